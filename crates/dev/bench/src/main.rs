@@ -143,6 +143,9 @@ enum Child {
     /// Do the same in PostgreSQL
     #[command(hide = true)]
     BarePostgres { port: u16, url: String },
+    /// Do the same while the head of a log is locked
+    #[command(hide = true)]
+    BareLocking { port: u16, url: String },
 }
 
 impl Cli {
@@ -169,6 +172,7 @@ fn main() -> anyhow::Result<()> {
         Some(Child::Bare { port }) => served::bare::serve(*port)?,
         Some(Child::BareCommands { port, file }) => served::bare_commands::serve(*port, file)?,
         Some(Child::BarePostgres { port, url }) => served::bare_commands::serve_on_postgres(*port, url)?,
+        Some(Child::BareLocking { port, url }) => served::bare_commands::serve_with_locked_head(*port, url)?,
         None => bench(&cli)?,
     }
     Ok(())

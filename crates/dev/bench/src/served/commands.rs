@@ -3,23 +3,23 @@
 use super::{
     client::request,
     fleet::Fleet,
+    grants::{grants, with_idempotency_key},
     load::{Measured, Requests},
     process::Process,
-    server::{RAISED_RATE_LIMITS, Server, object_name, wait_for_tables},
+    server::{RAISED_RATE_LIMITS, Server, wait_for_tables},
 };
 use crate::{
-    measure::{Spread, count, ratio, shown},
+    measure::{Spread, count, once, ratio, shown},
     report::Report,
     world::World,
 };
-use charter_testkit::{
-    Rng,
-    workload::{ROLES, RbacW, Size},
-};
+use charter_testkit::workload::Size;
 use serde_json::json;
-use std::{collections::HashSet, ffi::OsStr, process::Command};
+use std::{ffi::OsStr, process::Command};
 
-const SECONDS: f64 = 1.5;
+/// Several times the longest pause of the tables, so that their work counts.
+const SECONDS: f64 = 4.0;
+const BARE_SECONDS: f64 = 1.0;
 /// More commands than a server accepts in that time.
 const COMMANDS_MAX: usize = 100_000;
 const P99_PER_MEDIAN_MAX: f64 = 4.0;
@@ -28,12 +28,14 @@ const THREE_SERVERS_SHARE_MIN: f64 = 0.7;
 struct Case {
     what: &'static str,
     callers: usize,
-    share_min: f64,
+    has_keys: bool,
+    share_min: Option<f64>,
 }
 
-const CASES: [Case; 2] = [
-    Case { what: "commands of one caller", callers: 1, share_min: 0.55 },
-    Case { what: "commands of 64 callers", callers: 64, share_min: 0.3 },
+const CASES: [Case; 3] = [
+    Case { what: "commands of one caller", callers: 1, has_keys: false, share_min: Some(0.55) },
+    Case { what: "commands of 64 callers", callers: 64, has_keys: false, share_min: Some(0.3) },
+    Case { what: "the same with idempotency keys", callers: 64, has_keys: true, share_min: None },
 ];
 
 /// Measures one server on SQLite.
@@ -42,7 +44,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let server = Server::start(world, &RAISED_RATE_LIMITS)?;
     let folder = world.private_folder()?;
     let bare = start_bare("bare-commands", folder.path().join("bare.db").as_os_str())?;
-    let mut comparison = Comparison::begin(report, world, &server.administrator_token, bare);
+    let mut comparison = Comparison::begin(report, world, server.port(), &server.administrator_token, bare)?;
     for case in &CASES {
         comparison.measure(report, case, "SQLite", &[server.port()])?;
     }
@@ -56,8 +58,8 @@ pub(crate) fn run_on_postgres(report: &mut Report, world: &World<'_>) -> anyhow:
     let Some(mut fleet) = Fleet::install(report, world)? else { return Ok(()) };
     let bare = start_bare("bare-postgres", fleet.postgres.admin_url().as_ref())?;
     let token = fleet.administrator_token.clone();
-    let mut comparison = Comparison::begin(report, world, &token, bare);
     fleet.grow_to(world, 1, &[])?;
+    let mut comparison = Comparison::begin(report, world, fleet.ports()[0], &token, bare)?;
     let mut of_one = Vec::new();
     for case in &CASES {
         of_one.push(comparison.measure(report, case, "PostgreSQL, one server", &fleet.ports())?);
@@ -65,7 +67,7 @@ pub(crate) fn run_on_postgres(report: &mut Report, world: &World<'_>) -> anyhow:
     fleet.grow_to(world, 3, &[])?;
     for (case, of_one) in CASES.iter().zip(of_one) {
         let of_three = comparison.measure(report, case, "PostgreSQL, three servers", &fleet.ports())?;
-        if world.size == Size::M {
+        if world.size == Size::M && case.share_min.is_some() {
             let what = format!("{}, three servers", case.what);
             report.at_least(
                 &what,
@@ -75,8 +77,9 @@ pub(crate) fn run_on_postgres(report: &mut Report, world: &World<'_>) -> anyhow:
             );
         }
     }
-    report.paragraph("");
-    Ok(())
+    wait_for_tables(fleet.ports()[0], &token)?;
+    let locking = start_bare("bare-locking", fleet.postgres.admin_url().as_ref())?;
+    comparison.measure_bound(report, &locking)
 }
 
 fn start_bare(verb: &str, database: &OsStr) -> anyhow::Result<Process> {
@@ -96,7 +99,13 @@ struct Comparison<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    fn begin(report: &mut Report, world: &'a World<'a>, token: &'a str, bare: Process) -> Self {
+    fn begin(
+        report: &mut Report,
+        world: &'a World<'a>,
+        port: u16,
+        token: &'a str,
+        bare: Process,
+    ) -> anyhow::Result<Self> {
         report.paragraph(
             "Each command is `POST /grants`, and the tables follow as usual. Bare axum shows what bounds it: it \
              commits one row for each request, together with all that wait, and does nothing else.",
@@ -106,11 +115,34 @@ impl<'a> Comparison<'a> {
             "per second",
             "median latency",
             "p99",
+            "the tables catch up in",
             "bare axum, per second",
             "its p99 ÷ median",
             "ratio",
         ]);
-        Self { world, token, grants: Box::new(grants(world, token)), bare }
+        Ok(Self { world, token, grants: Box::new(grants(world, port, token)?), bare })
+    }
+
+    /// Measures bare axum that asks the database as often as a server has to.
+    fn measure_bound(&mut self, report: &mut Report, locking: &Process) -> anyhow::Result<()> {
+        report.paragraph(
+            "\nServers that share a log ask the database five times for a commit: they read the head, lock it, \
+             insert, move it, and commit. This is bare axum with those five requests in place of its one.",
+        );
+        report.head(&["what", "per second", "ratio to bare axum"]);
+        let requests = Requests::repeatable(&self.world.folder, &Vec::from_iter(self.grants.next()))?;
+        for case in CASES.iter().filter(|case| !case.has_keys) {
+            let mut rates = Vec::new();
+            let mut limits = Vec::new();
+            for _ in 0..self.world.options.repeats {
+                limits.push(requests.load(self.bare.port, case.callers, BARE_SECONDS)?.per_second);
+                rates.push(requests.load(locking.port, case.callers, BARE_SECONDS)?.per_second);
+            }
+            let share = Spread::of_ratios(&rates, &limits);
+            report.row(&[case.what.to_owned(), Spread::of(rates).text(count), share.text(ratio)]);
+        }
+        report.paragraph("");
+        Ok(())
     }
 
     /// Measures a case in turns with its limit, and returns its commands a second.
@@ -123,12 +155,18 @@ impl<'a> Comparison<'a> {
     ) -> anyhow::Result<Spread> {
         let mut loads = Vec::new();
         let mut limits = Vec::new();
+        let mut catching_up = Vec::new();
+        wait_for_tables(ports[0], self.token)?;
         for _ in 0..self.world.options.repeats {
-            let requests: Vec<_> = self.grants.by_ref().take(COMMANDS_MAX).collect();
+            let as_sent =
+                |request: Vec<u8>| if case.has_keys { with_idempotency_key(&request) } else { request };
+            let requests: Vec<_> = self.grants.by_ref().take(COMMANDS_MAX).map(as_sent).collect();
             let requests = Requests::single_use(&self.world.folder, &requests)?;
-            wait_for_tables(ports[0], self.token)?;
-            limits.push(requests.load(self.bare.port, case.callers, SECONDS)?);
+            limits.push(requests.load(self.bare.port, case.callers, BARE_SECONDS)?);
             loads.push(requests.load_all(ports, case.callers, SECONDS)?);
+            let (caught_up, nanos) = once(|| wait_for_tables(ports[0], self.token));
+            caught_up?;
+            catching_up.push(nanos);
         }
         let rates = |loads: &[Measured]| loads.iter().map(|load| load.per_second).collect::<Vec<_>>();
         let tail = |loads: &[Measured]| Spread::of(loads.iter().map(|load| load.p99 / load.median).collect());
@@ -140,39 +178,19 @@ impl<'a> Comparison<'a> {
             rate.text(count),
             shown(Spread::of(loads.iter().map(|load| load.median).collect())),
             shown(Spread::of(loads.iter().map(|load| load.p99).collect())),
+            shown(Spread::of(catching_up)),
             Spread::of(rates(&limits)).text(count),
             tail(&limits).text(ratio),
             share.text(ratio),
         ]);
-        if self.world.size == Size::M {
-            report.at_least(&what, case.share_min, "bare axum", share);
+        if self.world.size == Size::M
+            && let Some(share_min) = case.share_min
+        {
+            report.at_least(&what, share_min, "bare axum", share);
             if case.callers > 1 {
                 report.at_most("their p99", P99_PER_MEDIAN_MAX, "their median", tail(&loads));
             }
         }
         Ok(rate)
     }
-}
-
-/// Returns requests that each grant a random role to a random user on a random object.
-pub(super) fn grants<'a>(world: &World<'_>, token: &'a str) -> impl Iterator<Item = Vec<u8>> + use<'a> {
-    let (users, objects) = world.size.counts();
-    let rbac = RbacW::new(world.size, world.options.seed);
-    let mut rng = Rng::part(world.options.seed, 100, 0);
-    let mut granted = HashSet::new();
-    std::iter::repeat_with(move || (rng.below(users), rng.below(ROLES), rng.below(objects))).filter_map(
-        move |(user, role, object)| {
-            // The server refuses a grant that exists.
-            let exists = rbac.grants_on(object).iter().any(|grant| !grant.to_group && grant.subject == user);
-            if exists || !granted.insert((user, role, object)) {
-                return None;
-            }
-            let body = json!({
-                "subject": format!("user:{}", RbacW::user_id(user)),
-                "role": format!("role-{role}"),
-                "scope": object_name(&rbac, object),
-            });
-            Some(request("/api/v1/grants", token, Some(&body)))
-        },
-    )
 }

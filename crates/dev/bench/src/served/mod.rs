@@ -21,6 +21,7 @@ pub(crate) mod summaries;
 mod application;
 mod client;
 mod fleet;
+mod grants;
 mod pairs;
 mod process;
 mod server;

@@ -4,8 +4,8 @@
 
 use super::{
     client::{Client, request, request_by},
-    commands::grants,
     fleet::Fleet,
+    grants::grants,
 };
 use crate::{
     measure::{count, time},
@@ -61,13 +61,13 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> Result<()> {
 async fn measure(report: &mut Report, world: &World<'_>, fleet: &Fleet, nats: &Nats) -> Result<()> {
     let ports = fleet.ports();
     let token = &fleet.administrator_token;
+    let mut grants = grants(world, ports[0], token)?;
     let followers = start_followers(ports[0], token, nats).await?;
     let stop = CancellationToken::new();
     let watching = stop.clone().drop_guard();
     let of_servers: Vec<_> = ports[1..].iter().map(|port| watch_server(*port, token, stop.clone())).collect();
     let of_followers: Vec<_> =
         followers.iter().map(|follower| watch_follower(follower, stop.clone())).collect();
-    let mut grants = grants(world, token);
     let begin = Instant::now() + Duration::from_millis(200);
     let callers = (0..CALLERS).map(|caller| {
         let first = begin + Duration::from_secs(1) * caller / COMMANDS_PER_SECOND;
