@@ -49,8 +49,10 @@ impl PermissionKey {
     }
 
     /// Returns the first segment.
+    #[inline]
     pub fn namespace(&self) -> &str {
-        self.0.split('.').next().unwrap_or_default()
+        let end = self.0.bytes().position(|byte| byte == b'.').unwrap_or_default();
+        self.0.get(..end).unwrap_or_default()
     }
 
     /// Returns the second segment.

@@ -1,7 +1,7 @@
 //! The trait by which use cases check access, and its implementation by a policy at a time.
 
 use crate::{
-    AllowedObjects, Caller, Decision, DecisionReason, EffectiveEntry, Page, Policy, Verdict,
+    AllowedObjects, Caller, Decision, DecisionReason, EffectiveEntry, Page, Policy, PreparedCheck, Verdict,
     integration_callers::Standing,
 };
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
@@ -119,13 +119,21 @@ impl<'a> At<'a> {
         self.now
     }
 
+    /// Prepares the checks of one permission of a caller. Returns `None` unless their grants alone decide, at every
+    /// scope: [`AccessControl::is_allowed`] knows the other cases.
+    pub fn prepare(&self, actor: &Caller, permission: &PermissionKey) -> Option<PreparedCheck<'a>> {
+        let user =
+            actor.user().filter(|_| actor.token_allows(permission) && self.has_no_integration(actor))?;
+        PreparedCheck::new(self.policy, user, permission, self.now)
+    }
+
     /// Returns the user to evaluate; `None` if the caller is not permission-checked.
     fn checked_user(
         &self,
         actor: &Caller,
         permission: &PermissionKey,
     ) -> Result<Option<UserId>, AccessError> {
-        if self.policy.permission(permission.as_str()).is_none() {
+        if self.policy.registered_permission(permission).is_none() {
             return Err(AccessError::UnknownPermission(permission.clone()));
         }
         if !actor.token_allows(permission) {

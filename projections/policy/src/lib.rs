@@ -38,6 +38,7 @@ mod intern;
 mod list_filter;
 mod persistent_set;
 mod persistent_vec;
+mod prepared_check;
 mod queries;
 mod query_types;
 mod snapshot;
@@ -65,6 +66,7 @@ pub use features::factors::Factor;
 pub use features::integrations::{FOLDER_PERMISSIONS, Integration};
 pub use features::modules::{InstalledModule, ModuleConnection, UninstallStage};
 pub use list_filter::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
+pub use prepared_check::PreparedCheck;
 pub use queries::escalations::{escalation_grant, potential_grants};
 pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,

@@ -92,6 +92,8 @@ cases! {
         w.refused_as(&through_docs("b"), revoke("b:other"), Code::NotFound);
         let outside = w.policy.at(w.now).is_allowed(&through_docs("b"), &key(READ), on_folder("other"));
         assert!(!outside.unwrap().allowed());
+        let is_prepared = |caller| w.policy.at(w.now).prepare(&caller, &key(READ)).is_some();
+        assert!(is_prepared(caller("b")) && !is_prepared(through_docs("b")) && !is_prepared(caller("docs")));
         w.refused_as(&through_docs("b"), token("b", None, None), Code::IntegrationBoundary);
     }
 

@@ -20,6 +20,7 @@ impl Policy {
     }
 
     /// Returns a permission of the catalog.
+    #[inline]
     pub fn permission(&self, key: &str) -> Option<PermissionView<'_>> {
         self.permission_view(self.catalog.registered_key(key)?)
     }
@@ -29,6 +30,7 @@ impl Policy {
         self.catalog.registered.values().filter_map(|ix| self.permission_view(*ix))
     }
 
+    #[inline]
     fn permission_view(&self, ix: KeyIx) -> Option<PermissionView<'_>> {
         let facts = self.catalog.facts.get(ix.as_usize())?.as_ref()?;
         let registration = facts.registration.as_ref()?;

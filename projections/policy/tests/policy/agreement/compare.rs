@@ -43,7 +43,9 @@ impl ModelComparison<'_> {
         let now = self.history.now;
         let decision = self.policy.check(q.user, &q.key, q.scope, now);
         let expected = self.world.check(q.user, &q.key, q.scope, now);
+        let prepared = self.policy.at(now).prepare(&Caller::of(q.user), &q.key);
         let same = matches_model(&decision, &expected)
+            && prepared.is_some_and(|check| check.allows(q.scope)) == decision.allowed()
             && decision.version == self.policy.version()
             && decision.at == now;
         (!same).then(|| format!("check {q:?}\n  model  {expected:?}\n  policy {decision:?}"))
