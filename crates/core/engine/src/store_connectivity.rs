@@ -79,16 +79,16 @@ impl StoreConnectivity {
 
     /// Returns for how long there has been no contact. None while there is.
     pub(crate) fn unavailable_for(&self) -> Option<Duration> {
-        let now = self.millis();
+        let age = |millis| Duration::from_millis(self.millis().saturating_sub(millis));
         let last = self.last_contact_millis.load(Ordering::Relaxed);
         let since = match (*self.failing(), self.silence_max) {
             // No other server writes, so this one had the whole log until the store failed.
             (failing, None) => failing?,
             (Some(_), Some(_)) => last,
-            (None, Some(max)) if Duration::from_millis(now.saturating_sub(last)) > max => last,
+            (None, Some(max)) if age(last) > max => last,
             (None, Some(_)) => return None,
         };
-        Some(Duration::from_millis(now.saturating_sub(since)))
+        Some(age(since))
     }
 
     pub(crate) fn freshness(&self, stale_max: Duration) -> Freshness {

@@ -136,7 +136,13 @@ async fn process_queue(inner: &Arc<EngineState>, mut jobs: Jobs) {
         }
         #[expect(clippy::cast_precision_loss, reason = "a gauge is a float; a queue is short")]
         metrics::gauge!("charter_writer_queue_depth").set(jobs.len() as f64);
+        let replaced = inner.published.policy();
         write_batch(inner, &mut pending.waiting).await;
+        // Freeing what a command has copied takes about as long as to apply it, so the responses go first.
+        if pending.waiting.is_empty() && jobs.is_empty() {
+            tokio::task::yield_now().await;
+        }
+        drop(replaced);
         pending.catch_up(inner).await;
     }
 }
