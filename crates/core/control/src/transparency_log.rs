@@ -24,7 +24,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How many events are read and verified at once. Other tasks get a turn between two pages.
+/// How many events are read and verified at once.
 const PAGE_EVENTS_MAX: usize = 1_000;
 
 /// Why a checkpoint, a tile or a proof can't be given.
@@ -151,15 +151,18 @@ async fn grow(log: &TransparencyLog) -> Result<u64, StoreError> {
         if page.is_empty() {
             return Err(Fault::new(at.plus(1).unwrap_or(Offset::MAX), FaultKind::Missing).into());
         }
-        for event in page.iter().take(limit) {
-            verifier.next(event)?;
-        }
+        // A page takes milliseconds, for which the requests on this thread would wait.
+        let verifying = tokio::task::spawn_blocking(move || {
+            let leaves = page.iter().take(limit).map(|event| verifier.next(event).map(|head| head.hash));
+            leaves.collect::<Result<Vec<Hash>, Fault>>().map(|leaves| (leaves, verifier))
+        });
+        let (leaves, verifier) =
+            verifying.await.map_err(|error| StoreError::unavailable("verifying the log", error))??;
         log.update(|state| {
             let tree = Arc::make_mut(&mut state.tree);
-            page.iter().take(limit).for_each(|event| tree.push(event.hash));
+            leaves.into_iter().for_each(|leaf| tree.push(leaf));
             state.verifier = verifier;
         });
-        tokio::task::yield_now().await;
     }
     let signed = log.load().signed.map_or(0, |signed| signed.checkpoint.size);
     if signed != size {
