@@ -85,16 +85,16 @@ impl Features {
         if let Some(gateway) = &gateway {
             config.feature_states.insert(Arc::clone(&gateway.routes));
         }
-        let router = charter_http::router_with_features(control.clone(), config.clone(), FEATURES);
+        let routes = charter_http::routes_with_features(control.clone(), config.clone(), FEATURES);
         let Some(gateway) = gateway else {
-            return charter_http::serve_with(api, options, router, shutdown).await;
+            return charter_http::serve_with(api, options, routes, shutdown).await;
         };
         let stopping = CancellationToken::new();
         let shutdown = async {
             shutdown.await;
             stopping.cancel();
         };
-        let serving_api = charter_http::serve_with(api, options.clone(), router, shutdown);
+        let serving_api = charter_http::serve_with(api, options.clone(), routes, shutdown);
         let serving_gateways = gateway.serve(control.clone(), config, options, stopping.cancelled());
         tokio::try_join!(serving_api, serving_gateways).map(drop)
     }

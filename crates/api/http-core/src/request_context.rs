@@ -301,12 +301,12 @@ impl AuthenticatedRequest {
 
     /// Whether the caller has a permission at the scope. A token is also limited by its own permissions.
     pub(crate) fn has_permission(&self, key: &PermissionKey, scope: Scope) -> bool {
+        let at = self.policy.at(self.now);
         self.as_of.is_some()
-            || self
-                .policy
-                .at(self.now)
-                .is_allowed(&self.caller, key, scope)
-                .is_ok_and(|decision| decision.allowed())
+            || match at.prepare(&self.caller, key) {
+                Some(check) => check.allows(scope),
+                None => at.is_allowed(&self.caller, key, scope).is_ok_and(|decision| decision.allowed()),
+            }
     }
 
     /// Whether the caller has one of core's keys at the scope.

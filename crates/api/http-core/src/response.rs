@@ -15,8 +15,8 @@ pub const POLICY_VERSION: HeaderName = HeaderName::from_static("policy-version")
 const JSON: HeaderValue = HeaderValue::from_static("application/json");
 /// How many headers a response usually has, with those that the middleware adds.
 const USUAL_HEADERS: usize = 12;
-/// How much room a body has at first, in bytes. A decision fits in it.
-const USUAL_BODY_BYTES: usize = 512;
+/// How much room a body has at first, in bytes. A grant fits in it.
+const USUAL_BODY_BYTES: usize = 1024;
 
 /// What a handler returns: a response, or the problem that prevented it.
 pub type ApiResult<T> = Result<ApiResponse<T>, Problem>;
@@ -94,17 +94,28 @@ impl ApiResponse<()> {
     }
 }
 
+/// A body that is written already.
+pub struct JsonText(pub(crate) Vec<u8>);
+
 impl<T: Serialize> IntoResponse for ApiResponse<T> {
     fn into_response(self) -> Response {
+        let mut text = Vec::with_capacity(USUAL_BODY_BYTES);
+        if let Some(body) = &self.body
+            && let Err(error) = serde_json::to_writer(&mut text, &WithBothNames(body))
+        {
+            tracing::error!(%error, "a response can't be written as JSON");
+            return Problem::internal().into_response();
+        }
+        self.map(|_| JsonText(text)).into_response()
+    }
+}
+
+impl IntoResponse for ApiResponse<JsonText> {
+    fn into_response(self) -> Response {
         let mut headers = HeaderMap::with_capacity(USUAL_HEADERS);
-        let mut response = match &self.body {
+        let mut response = match self.body {
             None => Response::default(),
-            Some(body) => {
-                let mut text = Vec::with_capacity(USUAL_BODY_BYTES);
-                if let Err(error) = serde_json::to_writer(&mut text, &WithBothNames(body)) {
-                    tracing::error!(%error, "a response can't be written as JSON");
-                    return Problem::internal().into_response();
-                }
+            Some(JsonText(text)) => {
                 headers.insert(header::CONTENT_TYPE, JSON);
                 Response::new(Body::from(text))
             }

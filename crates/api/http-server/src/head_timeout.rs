@@ -3,6 +3,7 @@
 
 use axum::{http::StatusCode, response::Response};
 use std::{
+    convert::Infallible,
     future::Future,
     io,
     pin::Pin,
@@ -28,17 +29,17 @@ pub(crate) struct RequestCounter(Arc<AtomicU64>);
 impl RequestCounter {
     /// Counts a beginning now, and an end when the response is ready. A request that switches to another protocol never
     /// ends, because what the client sends afterwards is no head.
-    pub(crate) fn count<E>(
+    pub(crate) fn count(
         self,
-        response: impl Future<Output = Result<Response, E>>,
-    ) -> impl Future<Output = Result<Response, E>> {
+        response: impl Future<Output = Response>,
+    ) -> impl Future<Output = Result<Response, Infallible>> {
         self.0.fetch_add(1, Ordering::Relaxed);
         async move {
             let response = response.await;
-            if !response.as_ref().is_ok_and(|response| response.status() == StatusCode::SWITCHING_PROTOCOLS) {
+            if response.status() != StatusCode::SWITCHING_PROTOCOLS {
                 self.0.fetch_add(1, Ordering::Relaxed);
             }
-            response
+            Ok(response)
         }
     }
 

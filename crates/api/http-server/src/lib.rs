@@ -4,7 +4,9 @@
 mod client_ip;
 mod connection_limit;
 mod head_timeout;
+mod idle_timer;
 mod open_files;
+mod routes;
 mod server;
 mod shutdown;
 mod tls;
@@ -12,6 +14,7 @@ mod write_timeout;
 
 pub use client_ip::{Peer, client_ip};
 pub use open_files::raise_open_files_limit;
+pub use routes::{PendingResponse, Routes};
 pub use server::{CONNECTIONS_MAX, ServerOptions, serve, serve_with};
 pub use shutdown::ShutdownSignal;
 pub use tls::{Tls, TlsError};

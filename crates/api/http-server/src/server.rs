@@ -5,34 +5,28 @@ use crate::{
     client_ip::Peer,
     connection_limit::ConnectionLimiter,
     head_timeout::{HeadTimeout, RequestCounter},
+    idle_timer::IdleTimer,
+    routes::Routes,
     shutdown::ShutdownSignal,
     tls::Tls,
     write_timeout::WriteTimeout,
 };
-use axum::{Router, http::Request};
+use axum::{body::Body, http::Request};
+use hyper::{body::Incoming, service::service_fn};
 use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
     server::{
         conn::auto,
         graceful::{GracefulShutdown, Watcher},
     },
-    service::TowerToHyperService,
 };
 use ipnet::IpNet;
-use std::{
-    future::Future,
-    net::SocketAddr,
-    num::NonZeroUsize,
-    sync::Arc,
-    task::{Context, Poll},
-    time::Duration,
-};
+use std::{future::Future, net::SocketAddr, num::NonZeroUsize, pin::Pin, sync::Arc, time::Duration};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
-    net::TcpListener,
+    net::{TcpListener, TcpStream},
     sync::{Semaphore, watch},
 };
-use tower::{Service, util::MapFuture};
 
 pub const CONNECTIONS_MAX: usize = 4_096;
 /// How long a request's head may take to arrive, in seconds.
@@ -68,10 +62,10 @@ pub struct ServerOptions {
 /// None today: if a connection can't be accepted, that is logged and the next one is tried.
 pub async fn serve(
     listener: TcpListener,
-    router: Router,
+    routes: impl Into<Routes>,
     shutdown: impl Future<Output = ()> + Send,
 ) -> std::io::Result<()> {
-    serve_with(listener, ServerOptions::default(), router, shutdown).await
+    serve_with(listener, ServerOptions::default(), routes, shutdown).await
 }
 
 /// Serves like [`serve`], with options.
@@ -81,17 +75,18 @@ pub async fn serve(
 pub async fn serve_with(
     listener: TcpListener,
     options: ServerOptions,
-    router: Router,
+    routes: impl Into<Routes>,
     shutdown: impl Future<Output = ()> + Send,
 ) -> std::io::Result<()> {
-    serve_with_timeout(listener, options, router, Duration::from_secs(HEAD_SECONDS_MAX), shutdown).await
+    let head_time_max = Duration::from_secs(HEAD_SECONDS_MAX);
+    serve_with_timeout(listener, options, routes.into(), head_time_max, shutdown).await
 }
 
 /// Serves like [`serve_with`], with another time limit for the TLS handshake and for request heads.
 async fn serve_with_timeout(
     listener: TcpListener,
     options: ServerOptions,
-    router: Router,
+    routes: Routes,
     handshake_time_max: Duration,
     shutdown: impl Future<Output = ()> + Send,
 ) -> std::io::Result<()> {
@@ -103,9 +98,7 @@ async fn serve_with_timeout(
     refused.increment(0);
     let graceful = GracefulShutdown::new();
     let (shutdown_sender, stopping) = watch::channel(false);
-    // This prepares the routes once. Otherwise the router would do it for every request.
-    let router = router.with_state(());
-    let handler = ConnectionHandler { server: Arc::new(builder()), router, stopping, handshake_time_max };
+    let handler = ConnectionHandler { routes: Arc::new(routes), stopping, handshake_time_max, tls };
     tokio::pin!(shutdown);
     loop {
         let accepted = tokio::select! {
@@ -125,22 +118,9 @@ async fn serve_with_timeout(
             tracing::debug!(address = %address.ip(), "a connection was refused: its address has too many");
             continue;
         };
-        let stream = WriteTimeout::new(stream, Duration::from_secs(STALL_SECONDS_MAX));
-        let peer = Peer { address, encrypted: tls.is_some() };
-        let handler = handler.clone();
-        let watcher = graceful.watcher();
-        let tls = tls.clone();
+        let serving = handler.clone().open(stream, address, graceful.watcher());
         tokio::spawn(async move {
-            match tls {
-                None => handler.serve(stream, peer, watcher).await,
-                Some(tls) => {
-                    match tokio::time::timeout(handshake_time_max, tls.acceptor().accept(stream)).await {
-                        Ok(Ok(stream)) => handler.serve(stream, peer, watcher).await,
-                        Ok(Err(error)) => tracing::debug!(%error, "a TLS handshake failed"),
-                        Err(_) => tracing::debug!("a TLS handshake took too long"),
-                    }
-                }
-            }
+            serving.await;
             drop((address_permit, permit));
         });
     }
@@ -155,56 +135,52 @@ async fn serve_with_timeout(
 /// Serves one connection. It is cloned for each.
 #[derive(Clone)]
 struct ConnectionHandler {
-    server: Arc<auto::Builder<TokioExecutor>>,
-    router: Router,
+    routes: Arc<Routes>,
+    tls: Option<Tls>,
     stopping: watch::Receiver<bool>,
     handshake_time_max: Duration,
 }
 
 impl ConnectionHandler {
+    /// The future is boxed here, so that the HTTP implementation is compiled once, and not in each crate that serves.
+    fn open(
+        self,
+        stream: TcpStream,
+        address: SocketAddr,
+        watcher: Watcher,
+    ) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+        let stream = WriteTimeout::new(stream, Duration::from_secs(STALL_SECONDS_MAX));
+        let peer = Peer { address, encrypted: self.tls.is_some() };
+        Box::pin(async move {
+            let Some(tls) = &self.tls else { return self.serve(stream, peer, watcher).await };
+            let handshake = tls.acceptor().accept(stream);
+            match tokio::time::timeout(self.handshake_time_max, handshake).await {
+                Ok(Ok(stream)) => self.serve(stream, peer, watcher).await,
+                Ok(Err(error)) => tracing::debug!(%error, "a TLS handshake failed"),
+                Err(_) => tracing::debug!("a TLS handshake took too long"),
+            }
+        })
+    }
+
     async fn serve<S>(self, stream: S, peer: Peer, watcher: Watcher)
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
         let requests = RequestCounter::default();
         let stream = TokioIo::new(HeadTimeout::new(stream, self.handshake_time_max, requests.clone()));
-        let service =
-            WithConnection { inner: self.router, peer, shutdown: ShutdownSignal::new(self.stopping) };
-        let service = TowerToHyperService::new(MapFuture::new(service, move |response| {
-            requests.clone().count(response)
-        }));
-        let connection = self.server.serve_connection_with_upgrades(stream, service).into_owned();
+        let shutdown = ShutdownSignal::new(self.stopping);
+        let service = service_fn(move |request: Request<Incoming>| {
+            requests.clone().count(self.routes.respond(request.map(Body::new), peer, &shutdown))
+        });
+        let server = builder();
+        let connection = server.serve_connection_with_upgrades(stream, service);
         if let Err(error) = watcher.watch(connection).await {
             tracing::debug!(error = %error, "a connection was interrupted");
         }
     }
 }
 
-/// A service that tells each request the other end of its connection, and when the server stops.
-#[derive(Clone)]
-struct WithConnection<S> {
-    inner: S,
-    peer: Peer,
-    shutdown: ShutdownSignal,
-}
-
-impl<S: Service<Request<B>>, B> Service<Request<B>> for WithConnection<S> {
-    type Response = S::Response;
-    type Error = S::Error;
-    type Future = S::Future;
-
-    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
-        self.inner.poll_ready(context)
-    }
-
-    fn call(&mut self, mut request: Request<B>) -> S::Future {
-        request.extensions_mut().insert(self.peer);
-        request.extensions_mut().insert(self.shutdown.clone());
-        self.inner.call(request)
-    }
-}
-
-type Accepted = std::io::Result<(tokio::net::TcpStream, SocketAddr, tokio::sync::OwnedSemaphorePermit)>;
+type Accepted = std::io::Result<(TcpStream, SocketAddr, tokio::sync::OwnedSemaphorePermit)>;
 
 /// Accepts the next connection, once fewer than [`CONNECTIONS_MAX`] are open.
 async fn accept(listener: &TcpListener, connections: &Arc<Semaphore>) -> Accepted {
@@ -214,11 +190,12 @@ async fn accept(listener: &TcpListener, connections: &Arc<Semaphore>) -> Accepte
     Ok((stream, address, permit))
 }
 
+/// Returns the settings of one connection.
 fn builder() -> auto::Builder<TokioExecutor> {
     let mut server = auto::Builder::new(TokioExecutor::new());
     server
         .http1()
-        .timer(TokioTimer::new())
+        .timer(IdleTimer::new())
         .header_read_timeout(Duration::from_secs(IDLE_SECONDS_MAX))
         .max_buf_size(HEAD_BYTES_MAX)
         .max_headers(HEADERS_MAX);
@@ -235,11 +212,8 @@ fn builder() -> auto::Builder<TokioExecutor> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use axum::routing::get;
-    use tokio::{
-        io::{AsyncReadExt, AsyncWriteExt},
-        net::TcpStream,
-    };
+    use axum::{Router, routing::get};
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     const HANDSHAKE_TIME_MAX: Duration = Duration::from_millis(50);
 
@@ -250,7 +224,7 @@ mod tests {
         tokio::spawn(serve_with_timeout(
             listener,
             ServerOptions::default(),
-            router,
+            router.into(),
             HANDSHAKE_TIME_MAX,
             std::future::pending(),
         ));

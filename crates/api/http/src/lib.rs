@@ -34,7 +34,7 @@ pub use charter_http_core::{
     rule::{Gate, RouteRule, TypeKey},
 };
 pub use charter_http_server::{
-    CONNECTIONS_MAX, ServerOptions, Tls, TlsError, raise_open_files_limit, serve, serve_with,
+    CONNECTIONS_MAX, Routes, ServerOptions, Tls, TlsError, raise_open_files_limit, serve, serve_with,
 };
 pub use ipnet::IpNet;
 pub use not_ready::not_ready_router;
@@ -53,9 +53,18 @@ pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
 /// Builds the router that serves the API of a control plane, and the routes of these features.
 pub fn router_with_features(
     control: ControlPlane,
-    mut config: HttpConfig,
+    config: HttpConfig,
     features: &'static [Feature],
 ) -> Router {
+    routes_with_features(control, config, features).into_router()
+}
+
+/// Builds the same router, and a shorter way past it for checks and commands.
+pub fn routes_with_features(
+    control: ControlPlane,
+    mut config: HttpConfig,
+    features: &'static [Feature],
+) -> Routes {
     feature::install(features, &mut config);
     sign_in_attempt::register();
     let routes: Vec<_> = access_table::all_routes(features).collect();
@@ -73,7 +82,11 @@ pub fn router_with_features(
         }
         served = served.route(route.rule.path, methods);
     }
-    middleware::with_served_fallbacks(served, &app)
+    let mut served = Routes::from(middleware::with_served_fallbacks(served, &app));
+    for route in &routes {
+        middleware::serve_directly_if_possible(&mut served, route, &app);
+    }
+    served
 }
 
 /// Returns the OpenAPI 3.1 document of an API with these features.

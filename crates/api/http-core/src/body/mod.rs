@@ -102,6 +102,19 @@ impl<S: Sync> FromRequest<S> for ScimBody {
     }
 }
 
+/// The bytes of a JSON body, for a handler that borrows from them.
+pub struct JsonBytes(pub Bytes);
+
+impl<S: Sync> FromRequest<S> for JsonBytes {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        content_type(request.headers(), &["application/json"])?;
+        let (bytes, _) = read_bytes(request).await?;
+        Ok(Self(bytes))
+    }
+}
+
 /// The bytes of a form, for a protocol that prescribes one.
 pub struct FormBody(pub Bytes);
 
@@ -147,6 +160,9 @@ fn content_type(headers: &HeaderMap, accepted: &[&str]) -> Result<(), Problem> {
     let wrong = || Problem::unsupported_media_type(accepted);
     let mut values = headers.get_all(header::CONTENT_TYPE).iter();
     let (Some(value), None) = (values.next(), values.next()) else { return Err(wrong()) };
+    if accepted.iter().any(|known| value == known) {
+        return Ok(());
+    }
     let mut parts = value.to_str().map_err(|_| wrong())?.split(';').map(str::trim);
     let essence = parts.next().unwrap_or_default();
     let is_any_of = |text: &str, known: &[&str]| known.iter().any(|known| known.eq_ignore_ascii_case(text));

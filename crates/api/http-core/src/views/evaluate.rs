@@ -13,7 +13,7 @@ use charter_api_types as dto;
 use charter_control::decision_log::Asker;
 use charter_events::{InvalidName, ObjectId, ObjectType, PermissionKey, Scope, UserId};
 use charter_policy::{
-    AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, Verdict,
+    AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, PreparedCheck, Verdict,
 };
 use smallvec::SmallVec;
 use std::borrow::Cow;
@@ -104,6 +104,8 @@ pub struct Questions<'a> {
     name: Option<&'a str>,
     subject: QuestionSubject,
     read_decisions: PermissionKey,
+    /// A quicker way to learn that the caller has that permission.
+    prepared_read: Option<PreparedCheck<'a>>,
     /// Present if the decisions go into the decision log.
     asker: Option<Asker>,
 }
@@ -119,11 +121,13 @@ impl<'a> Questions<'a> {
         let is_caller = user == Some(request.user);
         let may_see_accounts = is_caller || request.has_core_permission("core.user.read", Scope::Global);
         let subject = QuestionSubject { user, is_caller, may_see_accounts };
+        let read_decisions = core_key(READ_DECISIONS)?;
         Ok(Self {
             request,
             name,
             subject,
-            read_decisions: core_key(READ_DECISIONS)?,
+            prepared_read: request.policy.at(request.now).prepare(&request.caller, &read_decisions),
+            read_decisions,
             asker: request.asker_about(user),
         })
     }
@@ -144,12 +148,17 @@ impl<'a> Questions<'a> {
         decision
     }
 
+    fn reads_decisions(&self, scope: Scope) -> bool {
+        self.prepared_read.as_ref().is_some_and(|check| check.allows(scope))
+            || self.request.has_permission(&self.read_decisions, scope)
+    }
+
     fn subject_at(&self, scope: Scope) -> Result<QuestionSubject, Problem> {
         if !self.request.reaches(scope) {
             let detail = "an integration asks only about what lies in its folder: name an object";
             return Err(AuthenticatedRequest::boundary_problem(detail).with_field("object"));
         }
-        if !self.subject.is_caller {
+        if !self.subject.is_caller && !self.reads_decisions(scope) {
             self.request.require_key(&self.read_decisions, scope)?;
         }
         if self.subject.user.is_none() && self.subject.may_see_accounts {
@@ -211,8 +220,7 @@ impl<'a> Questions<'a> {
         scope: Scope,
     ) -> dto::Decision {
         // A caller who asks about another user reads decisions on the scope, and mostly on the folders above it too.
-        let reads_decisions =
-            |at: Scope| at == scope || self.request.has_permission(&self.read_decisions, at);
+        let reads_decisions = |at: Scope| at == scope || self.reads_decisions(at);
         let may_see = !self.subject.is_caller && decision.scope.is_some_and(reads_decisions);
         dto::Decision {
             does_not_apply: !self.request.policy.permission_applies(permission, scope),

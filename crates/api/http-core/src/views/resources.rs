@@ -170,7 +170,7 @@ fn object_ref_without_path(request: &AuthenticatedRequest, view: &ObjectView<'_>
         id: view.id,
         object_type: view.object_type.clone(),
         external_id: request.external_id(view),
-        name: view.name.to_string(),
+        name: view.name.as_str().to_owned(),
         path: Vec::new(),
     }
 }

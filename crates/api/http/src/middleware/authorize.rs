@@ -2,7 +2,7 @@
 //! holds the rule's key at any scope. It fails closed. Handlers get these results only from here.
 
 use super::{
-    authenticate::authenticate_and_limit, integration_routes, repeated_deletion, request::LoggedUser, visits,
+    authenticate::authenticate_and_limit, integration_routes, repeated_deletion, request::Client, visits,
 };
 use axum::{
     RequestExt,
@@ -26,12 +26,9 @@ use charter_http_core::{
 use charter_policy::{AccessControl, Policy};
 use charter_scim as scim;
 use charter_store::as_of::{AsOf, InvalidAsOf};
-use std::{
-    net::IpAddr,
-    sync::{
-        Arc,
-        atomic::{AtomicUsize, Ordering},
-    },
+use std::sync::{
+    Arc,
+    atomic::{AtomicUsize, Ordering},
 };
 
 /// The query parameter that selects a historical state.
@@ -46,7 +43,7 @@ pub(super) async fn authorize(
     route: &'static RouteRule,
     handler: HandlerFn,
     mut request: Request,
-    client_ip: Option<IpAddr>,
+    client: &Client,
 ) -> Result<Response, Problem> {
     let path_params = path_params(route, &mut request).await?;
     let preview = request.extensions().get::<PreviewSlot>().cloned();
@@ -59,12 +56,12 @@ pub(super) async fn authorize(
     }
     let params = Params::parse(request.uri().query(), route.query)?;
     let identified =
-        authenticate_and_limit(app, route, request.method(), request.headers(), client_ip, preview.is_some())
+        authenticate_and_limit(app, route, request.method(), request.headers(), client.ip, preview.is_some())
             .await;
     let (share, identified) = match identified {
         Ok((Some(caller), rate_limits)) => (ClientKey::User(caller.user), Ok((Some(caller), rate_limits))),
         Err(problem) if !(denies_on_error && problem.is_unavailable()) => return Err(problem),
-        identified => (ClientKey::address(client_ip), identified),
+        identified => (ClientKey::address(client.ip), identified),
     };
     let takes_places = preview.is_none() && !PROBE_PATHS.contains(&route.path);
     let admission = if takes_places {
@@ -95,7 +92,7 @@ pub(super) async fn authorize(
         as_of: None,
         now: app.control.now(),
         share,
-        client_ip,
+        client_ip: client.ip,
         route,
         params,
         path_params,
@@ -106,7 +103,10 @@ pub(super) async fn authorize(
         app: app.clone(),
     });
     let response = match caller {
-        Some(caller) => run_handler(&context, caller, request, handler).await,
+        Some(caller) => {
+            client.user.get_or_init(|| caller.user);
+            run_handler(&context, caller, request, handler).await.into_response()
+        }
         None => {
             request.extensions_mut().insert(context);
             handler(request).await
@@ -147,43 +147,24 @@ async fn run_handler(
     caller: Authenticated,
     mut request: Request,
     handler: HandlerFn,
-) -> Response {
-    let user = LoggedUser(caller.user);
-    let current = match integration_routes::admit(AuthenticatedRequest::new(Arc::clone(context), caller)) {
-        Ok(current) => current,
-        Err(problem) => {
-            let mut response = problem.into_response();
-            response.extensions_mut().insert(user);
-            return response;
-        }
-    };
+) -> Result<Response, Problem> {
+    let current = integration_routes::admit(AuthenticatedRequest::new(Arc::clone(context), caller))?;
     visits::record(&current);
     if repeated_deletion::may_be_repeated(context)
-        && let Some(first) =
-            Box::pin(repeated_deletion::first_response(&current, &mut request)).await.transpose()
+        && let Some(first) = Box::pin(repeated_deletion::first_response(&current, &mut request)).await?
     {
-        let mut response = first.into_response();
-        response.extensions_mut().insert(user);
-        return response;
+        return Ok(first.into_response());
     }
     let admitted = match context.params.text(AS_OF) {
-        None => require_route_permission(&current).map(|()| current),
-        Some(text) => Box::pin(resolve_as_of(&current, text)).await,
+        None => require_route_permission(&current).map(|()| current)?,
+        Some(text) => Box::pin(resolve_as_of(&current, text)).await?,
     };
-    let mut response = match admitted {
-        Ok(admitted) => {
-            let as_of = admitted.as_of.map(|head| (head, admitted.now));
-            request.extensions_mut().insert(admitted);
-            let mut response =
-                name_missing_resource(handler(request).await, &context.path_params, context.route);
-            add_as_of_headers(&mut response, as_of);
-            add_credentials_ended_header(&mut response, &context.credentials_ended);
-            response
-        }
-        Err(problem) => problem.into_response(),
-    };
-    response.extensions_mut().insert(user);
-    response
+    let as_of = admitted.as_of.map(|head| (head, admitted.now));
+    request.extensions_mut().insert(admitted);
+    let mut response = name_missing_resource(handler(request).await, &context.path_params, context.route);
+    add_as_of_headers(&mut response, as_of);
+    add_credentials_ended_header(&mut response, &context.credentials_ended);
+    Ok(response)
 }
 
 /// What a path names with its first variable segment. Objects are not here: their look-up names them.

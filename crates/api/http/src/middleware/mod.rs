@@ -12,4 +12,6 @@ mod visits;
 
 pub(crate) use integration_routes::{ACTING_FOR, can_be_sent_for_user};
 pub(crate) use request::Revalidated;
-pub(crate) use route::{previewed, served, with_previewed_fallbacks, with_served_fallbacks};
+pub(crate) use route::{
+    previewed, serve_directly_if_possible, served, with_previewed_fallbacks, with_served_fallbacks,
+};

@@ -25,6 +25,7 @@ use std::{
     net::IpAddr,
     panic::AssertUnwindSafe,
     pin::{Pin, pin},
+    sync::OnceLock,
     task::Poll,
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
@@ -44,42 +45,52 @@ const NO_REFERRER: HeaderValue = HeaderValue::from_static("no-referrer");
 const NO_CONTENT_SOURCES: HeaderValue =
     HeaderValue::from_static("default-src 'none'; frame-ancestors 'none'");
 
-/// The user who sent the request, which the access log takes from the response's extensions.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct LoggedUser(pub(crate) UserId);
+/// Who sent a request, as far as that is known.
+#[derive(Debug, Default)]
+pub(super) struct Client {
+    pub(super) ip: Option<IpAddr>,
+    uses_tls: bool,
+    /// The gate sets it, for the access log.
+    pub(super) user: OnceLock<UserId>,
+}
+
+impl Client {
+    pub(super) fn new(app: &App, peer: Option<Peer>, headers: &HeaderMap) -> Self {
+        let Some(peer) = peer else { return Self::default() };
+        let ip = client_ip(peer, headers, &app.config.trusted_proxies, app.config.proxy_header.as_ref());
+        Self { ip: Some(ip), uses_tls: peer.encrypted, user: OnceLock::new() }
+    }
+}
 
 /// Marks a response that a browser may store, if it asks the server before each use. All others are never stored.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Revalidated;
 
-/// Answers one request. `respond` gets it with the client's address, as far as that is known.
+/// Answers one request.
 pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     app: &App,
     route: &str,
     rule: Option<&RouteRule>,
     metrics: &RequestMetrics,
+    client: &Client,
     mut request: Request,
-    respond: impl FnOnce(Request, Option<IpAddr>) -> F,
+    respond: impl FnOnce(Request) -> F,
 ) -> Response {
     let began = Instant::now();
     let id = request_id(request.headers());
     let echo = echoed_id(&request).unwrap_or_else(|| id.clone());
     request.headers_mut().insert(REQUEST_ID, id.clone());
-    let peer = request.extensions().get::<Peer>().copied();
-    let client_ip = peer.map(|peer| {
-        client_ip(peer, request.headers(), &app.config.trusted_proxies, app.config.proxy_header.as_ref())
-    });
     let span = trace::span(method_label(request.method()), route, request.headers());
-    let entry = AccessLogEntry::new(&request, route, client_ip, trace::exported_trace_id(&span), id);
+    let entry = AccessLogEntry::new(&request, route, client, trace::exported_trace_id(&span), id);
     let is_scim = scim::is_path(request.uri().path());
-    let responding = pin!(respond(request, client_ip));
+    let responding = pin!(respond(request));
     let mut response =
         respond_in_time(time_limit(app, rule), began, responding).instrument(span.clone()).await;
     complete_response(app, &mut response, echo);
     if is_scim {
         response = scim::into_scim_error(response);
     }
-    if peer.is_some_and(|peer| peer.encrypted) {
+    if client.uses_tls {
         response.headers_mut().insert(header::STRICT_TRANSPORT_SECURITY, HSTS);
     }
     trace::record_response(&span, &response);
@@ -207,7 +218,7 @@ struct AccessLogEntry<'a> {
     method: &'static str,
     path: Cow<'a, str>,
     route: &'a str,
-    client_ip: Option<IpAddr>,
+    client: &'a Client,
     trace: Option<String>,
     id: HeaderValue,
 }
@@ -248,7 +259,7 @@ impl<'a> AccessLogEntry<'a> {
     fn new(
         request: &Request,
         route: &'a str,
-        client_ip: Option<IpAddr>,
+        client: &'a Client,
         sent: Option<String>,
         id: HeaderValue,
     ) -> Self {
@@ -256,7 +267,7 @@ impl<'a> AccessLogEntry<'a> {
             method: method_label(request.method()),
             path: loggable_path(route, request.uri().path()),
             route,
-            client_ip,
+            client,
             trace: sent.or_else(|| trace::trace_id(request.headers())),
             id,
         }
@@ -273,8 +284,8 @@ impl<'a> AccessLogEntry<'a> {
                     path = %self.path,
                     status = response.status().as_u16(),
                     code = extensions.get::<ProblemCode>().map(|code| code.0),
-                    user = extensions.get::<LoggedUser>().map(|user| user.0.to_string()),
-                    client = self.client_ip.map(tracing::field::display),
+                    user = self.client.user.get().map(ToString::to_string),
+                    client = self.client.ip.map(tracing::field::display),
                     trace_id = self.trace.as_deref(),
                     request_id = self.id.to_str().unwrap_or_default(),
                     milliseconds = (seconds * 1_000_000.0).round() / 1_000.0,
@@ -317,9 +328,11 @@ mod tests {
             .route("/fails", get(|| async { (StatusCode::INTERNAL_SERVER_ERROR, "secret text") }))
             .route("/works", get(|| async { "fine" }));
         let request = Request::builder().uri(path).body(Body::empty()).unwrap();
-        let respond = |request: Request, _| async move { Ok(router.oneshot(request).await.unwrap()) };
+        let respond = |request: Request| async move { Ok(router.oneshot(request).await.unwrap()) };
         let (parts, body) =
-            wrap_request(&app, path, None, &RequestMetrics::default(), request, respond).await.into_parts();
+            wrap_request(&app, path, None, &RequestMetrics::default(), &Client::default(), request, respond)
+                .await
+                .into_parts();
         let bytes = axum::body::to_bytes(body, usize::MAX).await.unwrap();
         (parts.status.as_u16(), String::from_utf8(bytes.to_vec()).unwrap(), parts.headers)
     }

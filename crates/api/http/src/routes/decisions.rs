@@ -9,8 +9,9 @@ use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
     body::Body,
+    decision_json::decision_json,
     request_context::{AuthenticatedRequest, RequiredPermission},
-    response::{ApiResponse, ApiResult},
+    response::{ApiResponse, ApiResult, JsonText},
 };
 
 /// Checks whether a user has a permission on a scope.
@@ -22,13 +23,14 @@ use charter_http_core::{
 pub(crate) async fn check(
     request: AuthenticatedRequest,
     body: Body<dto::CheckRequest>,
-) -> ApiResult<dto::Decision> {
+) -> ApiResult<JsonText> {
     let question = body.value;
     let user = question.user.as_deref();
     let object = question.object.as_deref();
     let questions = Questions::about(&request, user)?;
     let (_, scope, result) = questions.evaluate(&question.permission, object)?;
-    Ok(ApiResponse::ok(request.policy.version(), questions.to_response(&result, &question.permission, scope)))
+    let decision = questions.to_response(&result, &question.permission, scope);
+    Ok(ApiResponse::ok(request.policy.version(), decision_json(&decision)?))
 }
 
 /// Checks a permission and explains the decision.

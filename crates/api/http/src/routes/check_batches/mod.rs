@@ -1,13 +1,17 @@
 //! Several checks for one user at one policy version, with their reasons or without.
 
+mod batch;
+
 use crate::views::{self, Questions};
+use batch::{Batch, Check};
 use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
-    body::Body,
+    body::{JsonBytes, parse},
+    decision_json::batch_json,
     problem::Problem,
     request_context::AuthenticatedRequest,
-    response::{ApiResponse, ApiResult},
+    response::{ApiResponse, ApiResult, JsonText},
 };
 use charter_policy::Decision;
 
@@ -22,21 +26,16 @@ const BATCH_CHECKS_MAX: usize = 1_000;
     request_body = dto::CheckBatchRequest,
     responses((status = 200, description = "The decisions, in the order of the checks",
                body = dto::CheckBatchResponse)))]
-pub(crate) async fn decisions(
-    request: AuthenticatedRequest,
-    body: Body<dto::CheckBatchRequest>,
-) -> ApiResult<dto::CheckBatchResponse> {
-    let batch = body.value;
-    let questions = prepare(&request, &batch)?;
-    let mut results = Vec::with_capacity(batch.checks.len());
-    for (index, item) in batch.checks.iter().enumerate() {
-        results.push(match evaluate(&request, &questions, &batch, index, item)? {
-            Some((scope, decision)) => questions.to_response(&decision, &item.permission, scope),
-            None => unknown_object(&request),
+pub(crate) async fn decisions(request: AuthenticatedRequest, body: JsonBytes) -> ApiResult<JsonText> {
+    answer(&request, &body, |batch, questions| {
+        let results = batch.checks.iter().enumerate().map(|(index, item)| {
+            Ok(match evaluate(&request, questions, batch, index, item)? {
+                Some((scope, decision)) => questions.to_response(&decision, item.permission, scope),
+                None => unknown_object(&request),
+            })
         });
-    }
-    let policy_version = request.policy.version();
-    Ok(ApiResponse::ok(policy_version, dto::CheckBatchResponse { results, policy_version }))
+        batch_json(results, request.policy.version())
+    })
 }
 
 /// Checks several permissions of a user, and returns only whether each is allowed.
@@ -47,51 +46,61 @@ pub(crate) async fn decisions(
     responses((status = 200, description = "One boolean for each check", body = dto::ShortCheckBatchResponse)))]
 pub(crate) async fn short(
     request: AuthenticatedRequest,
-    body: Body<dto::CheckBatchRequest>,
+    body: JsonBytes,
 ) -> ApiResult<dto::ShortCheckBatchResponse> {
-    let batch = body.value;
-    let questions = prepare(&request, &batch)?;
-    let mut allowed = Vec::with_capacity(batch.checks.len());
-    let mut unknown_objects = Vec::new();
-    for (index, item) in batch.checks.iter().enumerate() {
-        let evaluated = evaluate(&request, &questions, &batch, index, item)?;
-        if evaluated.is_none() {
-            unknown_objects.push(index as u64);
+    answer(&request, &body, |batch, questions| {
+        let mut allowed = Vec::with_capacity(batch.checks.len());
+        let mut unknown_objects = Vec::new();
+        for (index, item) in batch.checks.iter().enumerate() {
+            let evaluated = evaluate(&request, questions, batch, index, item)?;
+            if evaluated.is_none() {
+                unknown_objects.push(index as u64);
+            }
+            allowed.push(evaluated.is_some_and(|(_, decision)| decision.allowed()));
         }
-        allowed.push(evaluated.is_some_and(|(_, decision)| decision.allowed()));
-    }
-    let policy_version = request.policy.version();
-    Ok(ApiResponse::ok(
-        policy_version,
-        dto::ShortCheckBatchResponse { allowed, unknown_objects, policy_version },
-    ))
+        Ok(dto::ShortCheckBatchResponse {
+            allowed,
+            unknown_objects,
+            policy_version: request.policy.version(),
+        })
+    })
 }
 
-fn prepare<'a>(
-    request: &'a AuthenticatedRequest,
-    batch: &'a dto::CheckBatchRequest,
-) -> Result<Questions<'a>, Problem> {
+/// Reads a batch and prepares its questions, from which `decide` makes the body of the response.
+fn answer<T>(
+    request: &AuthenticatedRequest,
+    JsonBytes(body): &JsonBytes,
+    decide: impl FnOnce(&Batch<'_>, &Questions<'_>) -> Result<T, Problem>,
+) -> ApiResult<T> {
+    let unusual;
+    let batch = match Batch::read_usual(body, |key| request.policy.permission(key).map(|known| known.key)) {
+        Some(batch) => batch,
+        None => {
+            unusual = parse(body)?;
+            Batch::of(&unusual)
+        }
+    };
     if batch.checks.len() > BATCH_CHECKS_MAX {
         let detail = format!("must have at most {BATCH_CHECKS_MAX} checks");
         return Err(Problem::invalid_member("limit_exceeded", "checks", detail));
     }
-    let questions = Questions::about(request, batch.user.as_deref())?;
-    let objects = batch.checks.iter().filter_map(|item| item.object.as_deref());
+    let questions = Questions::about(request, batch.user)?;
+    let objects = batch.checks.iter().filter_map(|item| item.object);
     request.app.control.preload_objects(&request.policy, objects);
-    Ok(questions)
+    Ok(ApiResponse::ok(request.policy.version(), decide(&batch, &questions)?))
 }
 
 /// Returns `None` for an object that does not exist or that the caller may not know, if the batch accepts those.
 fn evaluate(
     request: &AuthenticatedRequest,
     questions: &Questions<'_>,
-    batch: &dto::CheckBatchRequest,
+    batch: &Batch<'_>,
     index: usize,
-    item: &dto::CheckItem,
+    item: &Check<'_>,
 ) -> Result<Option<(Scope, Decision)>, Problem> {
     let is_unknown_object =
         |problem: &Problem| problem.code() == "not_found" && problem.field() == Some("object");
-    match questions.evaluate(&item.permission, item.object.as_deref()) {
+    match questions.evaluate(item.permission, item.object) {
         Ok((_, scope, decision)) => Ok(Some((scope, decision))),
         Err(problem) if batch.deny_unknown_objects && is_unknown_object(&problem) => {
             // No object of a mistyped type will ever be mirrored, so that must not read as a denial.

@@ -1,0 +1,153 @@
+//! The body of a batch. A usual one is read in one pass, without copying a text. All others go to the strict reader,
+//! which alone says what is wrong with a body.
+
+use charter_api_types as dto;
+use charter_events::PermissionKey;
+use serde::{
+    Deserialize, Deserializer,
+    de::{MapAccess, Visitor, value::MapAccessDeserializer},
+};
+use std::{fmt, marker::PhantomData};
+
+/// A borrowed [`dto::CheckBatchRequest`].
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Batch<'a> {
+    pub(super) user: Option<&'a str>,
+    pub(super) checks: Vec<Check<'a>>,
+    pub(super) deny_unknown_objects: bool,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Check<'a> {
+    pub(super) permission: &'a PermissionKey,
+    pub(super) object: Option<&'a str>,
+}
+
+impl<'a> Batch<'a> {
+    pub(super) fn of(request: &'a dto::CheckBatchRequest) -> Self {
+        let dto::CheckBatchRequest { user, checks, deny_unknown_objects } = request;
+        let checks = checks
+            .iter()
+            .map(|dto::CheckItem { permission, object }| Check { permission, object: object.as_deref() });
+        Self { user: user.as_deref(), checks: checks.collect(), deny_unknown_objects: *deny_unknown_objects }
+    }
+
+    /// Reads a valid body whose values have no escapes, and whose permissions are all found.
+    pub(super) fn read_usual(
+        body: &'a [u8],
+        find_key: impl Fn(&str) -> Option<&'a PermissionKey>,
+    ) -> Option<Self> {
+        let Object(sent): Object<SentBatch<'a>> =
+            serde_json::from_str(std::str::from_utf8(body).ok()?).ok()?;
+        let mut checks = Vec::with_capacity(sent.checks.len());
+        for Object(check) in sent.checks {
+            checks.push(Check { permission: find_key(check.permission)?, object: check.object });
+        }
+        Some(Self { user: sent.user, checks, deny_unknown_objects: sent.deny_unknown_objects })
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SentBatch<'a> {
+    user: Option<&'a str>,
+    #[serde(borrow)]
+    checks: Vec<Object<SentCheck<'a>>>,
+    #[serde(default)]
+    deny_unknown_objects: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SentCheck<'a> {
+    permission: &'a str,
+    object: Option<&'a str>,
+}
+
+/// Derived code alone would also accept an array in place of an object.
+struct Object<T>(T);
+
+struct ObjectVisitor<T>(PhantomData<T>);
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Object<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_map(ObjectVisitor(PhantomData)).map(Self)
+    }
+}
+
+impl<'de, T: Deserialize<'de>> Visitor<'de> for ObjectVisitor<T> {
+    type Value = T;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("an object")
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, members: A) -> Result<T, A::Error> {
+        T::deserialize(MapAccessDeserializer::new(members))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use charter_http_core::body::parse;
+
+    const MEMBERS: [&str; 16] = [
+        r#""user":"bob""#,
+        r#""user":null"#,
+        r#""\u0075ser":"eve""#,
+        r#""user":"b\u006fb""#,
+        r#""user":7"#,
+        r#""other":1"#,
+        r#""deny_unknown_objects":true"#,
+        r#""deny_unknown_objects":null"#,
+        r#""checks":[]"#,
+        r#""checks":[{"permission":"a.b.c","object":"folder:馬"},{"object":null,"permission":"a.b.c"}]"#,
+        r#""checks":[["a.b.c","folder:eu"]]"#,
+        r#""checks":[{"permission":"a.b.c","object":null,"object":"folder:eu"}]"#,
+        r#""checks":[{"permission":"a.b.c","user":"eve"}]"#,
+        r#""checks":[{"permission":"a.b.*"}]"#,
+        r#""checks":[{}]"#,
+        r#""checks":null"#,
+    ];
+
+    /// Returns whether the body is a usual one.
+    fn assert_readers_agree(body: &[u8]) -> bool {
+        let key: PermissionKey = "a.b.c".parse().unwrap();
+        let Some(usual) = Batch::read_usual(body, |text| (text == key.as_str()).then_some(&key)) else {
+            return false;
+        };
+        let strict = parse::<dto::CheckBatchRequest>(body).ok();
+        assert_eq!(Some(usual), strict.as_ref().map(Batch::of), "{}", String::from_utf8_lossy(body));
+        true
+    }
+
+    #[test]
+    fn any_members_are_read_as_the_strict_reader_reads_them_or_left_to_it() {
+        let mut usual = 0;
+        for first in MEMBERS {
+            for second in MEMBERS {
+                for third in MEMBERS {
+                    usual +=
+                        usize::from(assert_readers_agree(format!("{{{first},{second},{third}}}").as_bytes()));
+                }
+            }
+        }
+        // Three users, two lists and one flag, in any order.
+        assert_eq!(usual, 3 * 2 * 6);
+        assert!(!assert_readers_agree(br#"["bob",[],false]"#));
+    }
+
+    #[test]
+    fn no_changed_byte_makes_the_readers_disagree() {
+        let body = format!(" {{{},{}}} ", MEMBERS[0], MEMBERS[9]).into_bytes();
+        assert!(assert_readers_agree(&body));
+        for position in 0..body.len() {
+            for byte in 0..=u8::MAX {
+                let mut changed = body.clone();
+                changed[position] = byte;
+                assert_readers_agree(&changed);
+            }
+        }
+    }
+}
