@@ -33,6 +33,7 @@
 use crate::{
     error::{Fault, FaultKind},
     limits::{COMMAND_EVENTS_MAX, TYPE_NAME_BYTES_MAX},
+    sha256::Sha256,
 };
 use charter_events::{
     Actor, ClockCorrected, CommandId, CommandMeta, Event, EventId, Hash, Head, LogId, Offset, StoredEvent,
@@ -40,7 +41,6 @@ use charter_events::{
     envelope::{REASON_BYTES_MAX, REQUEST_ID_BYTES_MAX},
     registry::PAYLOAD_BYTES_MAX,
 };
-use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 /// The version of the canonical record that this build writes.
@@ -131,7 +131,7 @@ pub fn hash(log_id: LogId, event: &StoredEvent) -> Hash {
     let mut record = Vec::with_capacity(320);
     record.push(0);
     write_record(log_id, event, &mut record);
-    Hash::new(Sha256::digest(&record).into())
+    Hash::new(Sha256::digest(&record))
 }
 
 /// Refuses an event with a field that is longer than its limit.

@@ -20,6 +20,7 @@ mod records;
 mod secret_export;
 mod secrets;
 mod servers;
+mod sha256;
 mod snapshot;
 mod snapshot_body;
 pub mod snapshot_files;

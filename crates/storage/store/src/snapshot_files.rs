@@ -20,12 +20,12 @@ use crate::{
     error::StoreError,
     limits::{SNAPSHOT_BYTES_MAX, SNAPSHOTS_KEPT},
     log::LogStore,
+    sha256::Sha256,
     snapshot::{SkippedSnapshot, Snapshot, SnapshotFilter, SnapshotHeader, SnapshotSearch, mismatch},
     snapshot_body::SnapshotBody,
     snapshot_retention::retained,
 };
 use charter_events::{Hash, LogId, Offset};
-use sha2::{Digest, Sha256};
 use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufReader, Read, Write},
@@ -234,7 +234,9 @@ fn header_bytes(snapshot: &Snapshot) -> Vec<u8> {
     bytes.extend(header.offset.get().to_be_bytes());
     bytes.extend(header.hash.as_bytes());
     bytes.extend(u64::try_from(snapshot.body.len()).unwrap_or(u64::MAX).to_be_bytes());
-    bytes.extend(snapshot.body.blocks().fold(Sha256::new(), |sum, block| sum.chain_update(block)).finalize());
+    let mut sum = Sha256::new();
+    snapshot.body.blocks().for_each(|block| sum.update(block));
+    bytes.extend(sum.finalize());
     bytes
 }
 
@@ -283,7 +285,7 @@ fn read_body(from: &mut (impl Read + Send), length: u64) -> io::Result<(Snapshot
             sum.update(&block);
             body.push(block);
         }
-        Ok((body, sum.finalize().into()))
+        Ok((body, sum.finalize()))
     })
 }
 
