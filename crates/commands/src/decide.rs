@@ -14,7 +14,7 @@ use crate::{
     refusal::{Code, Refusal},
     step_up::require_demanded_proof,
 };
-use charter_events::{Area, Event};
+use charter_events::{Area, Content, Event, GrantIssued};
 use charter_policy::Policy;
 
 /// Decides a command against a policy.
@@ -76,7 +76,7 @@ const fn may_be_large(event: &Event) -> bool {
         event,
         Event::RoleCreated(_)
             | Event::RolePermissionsChanged(_)
-            | Event::GrantIssued(_)
+            | Event::GrantIssued(GrantIssued { content: Content::Keys(_), .. })
             | Event::GrantKeysRemoved(_)
             | Event::PermissionsRegistered(_)
             | Event::PermissionsDeprecated(_)
