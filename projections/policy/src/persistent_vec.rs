@@ -95,6 +95,9 @@ impl<T: Clone + Default, const N: usize> PersistentVec<T, N> {
     #[inline]
     fn page_mut(&mut self, index: usize) -> Option<&mut [T; N]> {
         let middle = Arc::make_mut(&mut self.root).get_mut(index / (N * MIDDLE))?;
+        if Arc::strong_count(middle) > 1 {
+            preload_counts(middle);
+        }
         Arc::make_mut(middle).get_mut(index / N % MIDDLE).map(Arc::make_mut)
     }
 
@@ -120,6 +123,12 @@ impl<T: Clone + Default, const N: usize> PersistentVec<T, N> {
         }
         index
     }
+}
+
+/// Loads the reference counts of all pages at once. The atomic operations of a copy would wait for one after the other.
+#[cold]
+fn preload_counts<T, const N: usize>(middle: &Middle<T, N>) {
+    black_box(middle.iter().map(Arc::strong_count).max());
 }
 
 impl<T: Clone + Default, const N: usize> Extend<T> for PersistentVec<T, N> {
