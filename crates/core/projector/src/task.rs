@@ -20,15 +20,26 @@ const ROUND_INTERVAL_MIN: Duration = Duration::from_millis(10);
 const ROUND_INTERVAL_PER_EVENT: Duration = Duration::from_millis(5);
 /// It grows up to this.
 const ROUND_INTERVAL_MAX: Duration = Duration::from_millis(250);
-/// The pause is repeated if at least this many events came during it, …
+/// The pause is repeated if at least this many events came during it, within a [`BurstLimit`].
 const BURST_EVENTS_MIN: u64 = 100;
-/// … but only up to this total, because readers on other servers, and with SQL, can't cut it short, …
-const BURST_PAUSE_MAX: Duration = Duration::from_secs(1);
-/// … and only until so many events wait, because a reader has to wait for all of them.
-const BURST_EVENTS_MAX: u64 = 10_000;
 /// The pause after a failure: at first, and at most.
 const FAILED_PAUSE_MIN: Duration = Duration::from_millis(100);
 const FAILED_PAUSE_MAX: Duration = Duration::from_secs(5);
+
+/// How long the tables may wait during a burst of commands.
+#[derive(Clone, Copy)]
+struct BurstLimit {
+    time: Duration,
+    /// A reader has to wait until all of them are in the tables.
+    events: u64,
+}
+
+impl BurstLimit {
+    /// Every request that needs the tables ends the pause.
+    const ONLY_SERVER: Self = Self { time: Duration::from_secs(5), events: 25_000 };
+    /// Readers on other servers can't end it.
+    const SHARED_DATABASE: Self = Self { time: Duration::from_secs(1), events: 10_000 };
+}
 
 /// Logs and records the end of the runner, if it panics.
 struct PanicGuard {
@@ -104,9 +115,11 @@ async fn wait_for_work(
     let poll_every = projector.config.tables_poll_every;
     let poll_at = Instant::now() + poll_every;
     let interval = interval.saturating_sub(ROUND_INTERVAL_MIN).min(poll_every);
+    let is_shared = projector.engine.config().follow_every.is_some();
+    let limit = if is_shared { BurstLimit::SHARED_DATABASE } else { BurstLimit::ONLY_SERVER };
     let next_round = async {
         tokio::select! {
-            () = pause(versions, interval) => {}
+            () = pause(versions, interval, limit) => {}
             () = projector.tables.awaited.notified() => {}
         }
         timeout_at(poll_at, versions.changed()).await
@@ -118,15 +131,14 @@ async fn wait_for_work(
 }
 
 /// Waits for `interval`, and longer during a burst of commands, whose rows then share the pages that are written.
-async fn pause(versions: &watch::Receiver<Offset>, interval: Duration) {
-    let until = Instant::now() + BURST_PAUSE_MAX;
+async fn pause(versions: &watch::Receiver<Offset>, interval: Duration, limit: BurstLimit) {
+    let until = Instant::now() + limit.time;
     let first = versions.borrow().get();
     let mut previous = first;
     while !interval.is_zero() && Instant::now() + interval <= until {
         sleep(interval).await;
         let newest = versions.borrow().get();
-        if newest.saturating_sub(previous) < BURST_EVENTS_MIN
-            || newest.saturating_sub(first) >= BURST_EVENTS_MAX
+        if newest.saturating_sub(previous) < BURST_EVENTS_MIN || newest.saturating_sub(first) >= limit.events
         {
             return;
         }
@@ -166,7 +178,7 @@ mod tests {
             });
             let began = Instant::now();
 
-            pause(&versions, ROUND_INTERVAL_MAX).await;
+            pause(&versions, ROUND_INTERVAL_MAX, BurstLimit::SHARED_DATABASE).await;
 
             assert_eq!(began.elapsed().as_millis(), milliseconds, "{events_by_interval:?}");
         }
