@@ -4,19 +4,26 @@
 use crate::{
     config::{EngineConfig, StartProgress, StartProgressFn},
     engine::Engine,
+    engine_state::EngineState,
     load::{Folded, Folding, LoadError, fold_until, usable_snapshot},
     published_policy::State,
     snapshots,
 };
 use charter_events::{Head, Offset};
 use charter_policy::Policy;
-use charter_store::{SNAPSHOT_LOG_PARTS, Store, StoreError, as_of, background::Priority, chain};
+use charter_store::{
+    Pages, SNAPSHOT_LOG_PARTS, Store, StoreError, as_of,
+    background::{self, Priority},
+    causes, chain,
+};
 use std::sync::Arc;
 
 /// How far the base of a replayed state lies before it. The further, the less memory they share.
 const BASE_DISTANCE_EVENTS: u64 = 2_000;
 /// The recent past is one of this many parts of the events between two snapshots: 10,000 by default.
 const RECENT_PARTS: u64 = 5;
+/// Paced work rests only between pages.
+const PACED_PAGE_EVENTS_MAX: usize = 1_000;
 
 /// The state at an earlier head of the log.
 #[derive(Clone)]
@@ -34,8 +41,7 @@ impl Engine {
     pub async fn replay_from_snapshot(&self, head: Head) -> Result<Replayed, LoadError> {
         let inner = &self.inner;
         let store = inner.store.as_ref();
-        let part_of_log = inner.published.version().get() / SNAPSHOT_LOG_PARTS;
-        let gap_max = part_of_log.max(inner.config.snapshot_every_events);
+        let gap_max = gap_max(inner);
         let mut folding = nearest_snapshot(store, &head).await?;
         while let Some(stop) =
             stop_at(store, &folding, folding.head().offset.get().saturating_add(gap_max), &head).await?
@@ -52,6 +58,53 @@ impl Engine {
         let folding = fold_until(store, folding, &head, None).await?;
         Ok(Replayed { state: Arc::new(state_of(&folding)), base })
     }
+}
+
+/// Returns the most events between two snapshots.
+fn gap_max(inner: &EngineState) -> u64 {
+    let part_of_log = inner.published.version().get() / SNAPSHOT_LOG_PARTS;
+    part_of_log.max(inner.config.snapshot_every_events)
+}
+
+/// Writes the snapshots that a start without any has passed, up to `end`. That start would take half as long again if
+/// it wrote them itself.
+pub(crate) async fn write_missing_snapshots(inner: &EngineState, end: Head) {
+    let delay = tokio::time::sleep(inner.config.snapshot_check_every);
+    if inner.stop.run_until_cancelled(delay).await.is_none() {
+        return;
+    }
+    let mut folding = Folding::new(Policy::new(), chain::empty(end.log_id));
+    loop {
+        folding = match inner.stop.run_until_cancelled(fold_one_gap(inner, folding, &end)).await {
+            Some(Ok(Some(folding))) => folding,
+            Some(Ok(None)) | None => return,
+            Some(Err(error)) => {
+                return tracing::warn!(error = %causes(&error), "snapshots of earlier versions can't be created");
+            }
+        };
+        snapshots::write_earlier(inner, &state_of(&folding), Priority::Low).await;
+    }
+}
+
+/// Folds to where the next snapshot belongs, if that is before `end`. It yields to requests.
+async fn fold_one_gap(
+    inner: &EngineState,
+    mut folding: Folding,
+    end: &Head,
+) -> Result<Option<Folding>, LoadError> {
+    let store = inner.store.as_ref();
+    let begin = folding.head().offset;
+    let Some(stop) = stop_at(store, &folding, begin.get().saturating_add(gap_max(inner)), end).await? else {
+        background::discard(folding);
+        return Ok(None);
+    };
+    let mut pages = Pages::new(store, begin, stop.offset).with_events_max(PACED_PAGE_EVENTS_MAX);
+    while let Some(page) = pages.next().await? {
+        let folded = Priority::Paced.spawn(move || folding.fold(&page).map(|()| folding));
+        folding = folded.await.map_err(|error| StoreError::unavailable("folding the log", error))??;
+    }
+    folding.require_head(&stop)?;
+    Ok(Some(folding))
 }
 
 /// What a start has read.

@@ -16,14 +16,18 @@ use crate::{
     listener::Listeners,
     load::Folded,
     log_follower,
-    past::{ReadLog, read_log},
+    past::{ReadLog, read_log, write_missing_snapshots},
     published_policy::Published,
     snapshots,
     store_connectivity::StoreConnectivity,
     verify, writer,
 };
 use charter_events::Offset;
-use charter_store::{Store, background::Priority, causes};
+use charter_store::{
+    Store,
+    background::{self, Priority},
+    causes,
+};
 use std::sync::{Arc, atomic::AtomicU64};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -75,7 +79,14 @@ impl Engine {
         inner.tasks.spawn(renew_lease(Arc::clone(&inner)));
         if let Some(state) = earlier {
             let engine = Arc::clone(&inner);
-            inner.tasks.spawn(async move { snapshots::write_earlier(&engine, &state, Priority::Low).await });
+            inner.tasks.spawn(async move {
+                snapshots::write_earlier(&engine, &state, Priority::Low).await;
+                let end = state.head;
+                background::discard(state);
+                if from_snapshot.is_none() {
+                    write_missing_snapshots(&engine, end).await;
+                }
+            });
         }
         Ok((Self { inner }, from_snapshot))
     }

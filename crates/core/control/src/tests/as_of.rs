@@ -13,7 +13,7 @@ use charter_commands::ScheduleDeletion;
 use charter_events::{Actor, CommandId, CommandMeta, Event, EventMeta, Offset, Timestamp, Via};
 use charter_policy::{CODE_VERSION, Caller, Policy};
 use charter_store::{
-    AsOf, Batch, LogStore, MemoryStore, Snapshot, SnapshotHeader, SnapshotStore, Store,
+    AsOf, Batch, LogStore, MemoryStore, Snapshot, SnapshotFilter, SnapshotHeader, SnapshotStore, Store,
     as_of::last_complete_command, chain::Chain,
 };
 use charter_testkit::{
@@ -249,6 +249,42 @@ async fn log_without_snapshots_is_replayed_only_once_for_the_past() {
         let read = events_read_for(version).await;
         assert!(read <= events.len() / 5, "{read} events for version {version}");
     }
+}
+
+#[tokio::test]
+async fn start_without_snapshots_writes_those_of_the_past_unasked() {
+    let history = History::long(3, 6_000);
+    let events = history.events();
+    let store = MemoryStore::default();
+    append(&store, &history.steps, None).await;
+    let mut config = quiet_config(ManualClock::new()).engine;
+    config.snapshot_every_events = 500;
+    config.snapshot_check_every = Duration::ZERO;
+
+    let (engine, _) = Engine::start(Arc::new(store.clone()), config).await.unwrap();
+
+    let gap = events.len() / 5;
+    for version in (gap..events.len()).step_by(gap / 2) {
+        let filter = SnapshotFilter {
+            format: Policy::SNAPSHOT_FORMAT,
+            code_version: CODE_VERSION.to_owned(),
+            at_most: Some(offset(version as u64)),
+        };
+        let written = async {
+            loop {
+                match store.latest(&filter).await.unwrap().snapshot {
+                    Some(snapshot) if snapshot.header.offset.get() as usize + gap >= version => {
+                        return snapshot;
+                    }
+                    _ => tokio::time::sleep(Duration::from_millis(10)).await,
+                }
+            }
+        };
+        let snapshot = tokio::time::timeout(Duration::from_secs(60), written).await.unwrap();
+        let expected = fold_all(&events[..snapshot.header.offset.get() as usize]);
+        assert_eq!(Policy::read_snapshot(snapshot.body).unwrap().digest(), expected.digest());
+    }
+    engine.stop_tasks().await;
 }
 
 #[tokio::test]

@@ -11,7 +11,7 @@ use crate::{
     world::World,
 };
 use anyhow::{Context, ensure};
-use charter_store::snapshot_files::SnapshotFiles;
+use charter_store::{SNAPSHOT_LOG_PARTS, snapshot_files::SnapshotFiles};
 use charter_testkit::workload::{RbacW, Size};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
@@ -38,10 +38,12 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let (server, replay) = Server::start(world, &[])?.restart_without_snapshots()?;
     let snapshots = SnapshotFiles::new(server.data_folder().join("snapshots"));
     let started = Instant::now();
-    while snapshots.headers().is_empty() {
-        ensure!(started.elapsed() < TIMEOUT, "the start by replay left no snapshot");
+    // Those between the parts of the log, that before the recent past, and that of the head.
+    while snapshots.headers().len() as u64 <= SNAPSHOT_LOG_PARTS {
+        ensure!(started.elapsed() < TIMEOUT, "the start by replay left too few snapshots");
         std::thread::sleep(POLL);
     }
+    let until_written = started.elapsed().as_nanos() as f64;
     let head = Client::connect(server.port())?.version_after(&request(
         "/api/v1/roles",
         &server.administrator_token,
@@ -54,7 +56,8 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let times = measure(&server, head, &old_versions, world.options.repeats)?;
     let slowest_old = Spread::of(times.old.clone()).max;
 
-    report.paragraph(&format!("A start by replay took {}.", time(replay)));
+    report.paragraph(&format!("A start by replay took {}, and the older snapshots were written {} later. Until then, a question about \
+         an old version replays what is missing.", time(replay), time(until_written)));
     report.head(&["what", "time", "ratio to the replay"]);
     for (what, nanos, goal) in [
         ("a question as of one of the last 10,000 versions", times.recent, Some(0.15)),
@@ -63,7 +66,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
         ("the next diff nearby", times.nearby_diff, Some(0.01)),
         ("a question as of the version before an older snapshot", times.old, None),
         ("the slowest question as of an older version", vec![slowest_old], Some(0.35)),
-        ("the first such question after an upgrade or a restore", vec![first_old], Some(0.35)),
+        ("the first such question", vec![first_old], Some(0.35)),
     ] {
         let nanos = Spread::of(nanos);
         let share = nanos.times(1.0 / replay);
