@@ -136,7 +136,8 @@ impl Writer {
         for event in &decided.events {
             let offset = Offset::new(staged.version().get() + 1).context("offsets are used up")?;
             staged.apply(&EventMeta { offset, recorded_at: self.now, actor: actor.clone() }, event)?;
-            if let Event::GrantIssued(issued) = event {
+            // A new object comes with the grant of its owner, which can't be revoked.
+            if let (Command::IssueGrant(_), Event::GrantIssued(issued)) = (command, event) {
                 self.issued.push(issued.grant);
             }
         }
