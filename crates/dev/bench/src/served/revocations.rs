@@ -6,9 +6,10 @@ use super::{
     client::{Client, request, request_by},
     fleet::Fleet,
     grants::grants,
+    server::wait_for_tables,
 };
 use crate::{
-    measure::{count, time},
+    measure::{Spread, count, shown},
     report::Report,
     world::World,
 };
@@ -38,6 +39,15 @@ struct Revocation {
     acknowledged: Instant,
 }
 
+/// The commands a second of one load, and the delays of its revocations.
+struct Load {
+    rate: f64,
+    acknowledged: Vec<Duration>,
+    on_servers: Vec<Duration>,
+    in_followers: Vec<Duration>,
+    everywhere: Vec<Duration>,
+}
+
 /// When a server or a follower was seen to answer from a version.
 struct Sighting {
     version: u64,
@@ -63,6 +73,21 @@ async fn measure(report: &mut Report, world: &World<'_>, fleet: &Fleet, nats: &N
     let token = &fleet.administrator_token;
     let mut grants = grants(world, ports[0], token)?;
     let followers = start_followers(ports[0], token, nats).await?;
+    let mut loads = Vec::new();
+    for _ in 0..world.options.repeats {
+        wait_for_tables(ports[0], token)?;
+        loads.push(load(&ports, token, &followers, &mut grants).await?);
+    }
+    show(report, &loads);
+    Ok(())
+}
+
+async fn load(
+    ports: &[u16],
+    token: &str,
+    followers: &[Follower],
+    grants: &mut impl Iterator<Item = Vec<u8>>,
+) -> Result<Load> {
     let stop = CancellationToken::new();
     let watching = stop.clone().drop_guard();
     let of_servers: Vec<_> = ports[1..].iter().map(|port| watch_server(*port, token, stop.clone())).collect();
@@ -71,7 +96,7 @@ async fn measure(report: &mut Report, world: &World<'_>, fleet: &Fleet, nats: &N
     let begin = Instant::now() + Duration::from_millis(200);
     let callers = (0..CALLERS).map(|caller| {
         let first = begin + Duration::from_secs(1) * caller / COMMANDS_PER_SECOND;
-        issue_and_revoke(ports[0], token.clone(), grants.by_ref().take(GRANTS_PER_CALLER).collect(), first)
+        issue_and_revoke(ports[0], token.to_owned(), grants.by_ref().take(GRANTS_PER_CALLER).collect(), first)
     });
     let revocations: Vec<_> = joined(callers.collect()).await?.into_iter().flatten().collect();
     let rate = 2.0 * revocations.len() as f64 / begin.elapsed().as_secs_f64();
@@ -84,24 +109,34 @@ async fn measure(report: &mut Report, world: &World<'_>, fleet: &Fleet, nats: &N
     let on_servers = delays(&revocations, &joined(of_servers).await?)?;
     let in_followers = delays(&revocations, &joined(of_followers).await?)?;
     let everywhere = on_servers.iter().zip(&in_followers).map(|(one, other)| *one.max(other)).collect();
+    let acknowledged = revocations.iter().map(|it| it.acknowledged - it.sent).collect();
+    Ok(Load { rate, acknowledged, on_servers, in_followers, everywhere })
+}
 
+fn show(report: &mut Report, loads: &[Load]) {
+    let rate = Spread::of(loads.iter().map(|load| load.rate).collect());
     report.paragraph(&format!(
-        "One server takes {} commands a second, {} revocations in all. The others are asked every {SERVER_POLL:?}.",
-        count(rate), revocations.len()
+        "One server takes {} commands a second, half of them revocations. The others are asked every {SERVER_POLL:?}.",
+        rate.text(count)
     ));
     report.head(&["from sending a revocation until", "median", "p99"]);
-    row(report, "it is acknowledged", revocations.iter().map(|it| it.acknowledged - it.sent).collect());
-    row(report, "both other servers have it", on_servers);
-    row(report, "all ten followers have it", in_followers);
-    let p99 = row(report, "all of them have it", everywhere);
+    let mut row = |what: &str, delays: fn(&Load) -> &[Duration]| {
+        let of_loads =
+            |percent| Spread::of(loads.iter().map(|load| percentile(delays(load), percent)).collect());
+        report.row(&[what.to_owned(), shown(of_loads(50)), shown(of_loads(99))]);
+        of_loads(99)
+    };
+    row("it is acknowledged", |load| &load.acknowledged);
+    row("both other servers have it", |load| &load.on_servers);
+    row("all ten followers have it", |load| &load.in_followers);
+    let p99 = row("all of them have it", |load| &load.everywhere);
     report.paragraph("");
     report.goal(
         "a revocation reaches two other servers and ten followers",
         "p99 ≤ 50 ms at 500 commands/s",
-        &format!("{} at {}/s", time(p99), count(rate)),
-        p99 <= P99_NANOS_MAX && rate >= 0.98 * f64::from(COMMANDS_PER_SECOND),
+        &format!("{} at {}/s", shown(p99), count(rate.median)),
+        p99.median <= P99_NANOS_MAX && rate.median >= 0.98 * f64::from(COMMANDS_PER_SECOND),
     );
-    Ok(())
 }
 
 /// Starts the followers, and waits until the whole log is published and they read on from there.
@@ -198,10 +233,9 @@ fn delays(revocations: &[Revocation], watched: &[Vec<Sighting>]) -> Result<Vec<D
     revocations.iter().map(delay).collect()
 }
 
-/// Adds a row, and returns its p99 in nanoseconds.
-fn row(report: &mut Report, what: &str, mut delays: Vec<Duration>) -> f64 {
-    delays.sort_unstable();
-    let percentile = |percent: usize| delays[delays.len() * percent / 100].as_nanos() as f64;
-    report.row(&[what.to_owned(), time(percentile(50)), time(percentile(99))]);
-    percentile(99)
+/// Returns nanoseconds.
+fn percentile(delays: &[Duration], percent: usize) -> f64 {
+    let mut sorted = delays.to_vec();
+    sorted.sort_unstable();
+    sorted[sorted.len() * percent / 100].as_nanos() as f64
 }
