@@ -66,6 +66,7 @@ GUESTS := $(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) $(TOOLS)/guests.sh
 COMPONENTIZE := python-with-componentize target/tools/componentize/bin/componentize-py --quiet
 ROOM := crates/deploys/actors/examples/room
 GO_MODULE := $(BUILT)/debug/charter-module-echo
+EARLIER := target/earlier/7371cec/dist
 CERBOS := target/tools/cerbos/node_modules/@cerbos/cerbos-linux-x64/cerbos-linux-x64
 DASHBOARD := npm --prefix dashboard run --silent
 # runs the cases of all SDKs, for the drivers that follow
@@ -149,7 +150,10 @@ package-sdks: ## build the packages of the SDKs, in target/packages
 bench: need-cargo need-cc ## measure against the goals and the peers; writes target/bench/report.md
 	@$(MAKE) --no-print-directory --silent $(CERBOS) || echo "NOT MEASURED: Cerbos, which needs npm and Linux on x86-64"
 	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-bench
-	$(BUILT)/dist/charter-bench --sizes $(SIZES) $$([ ! -x $(CERBOS) ] || echo --cerbos $(CERBOS)) $(BENCH)
+	@$(if $(BENCH),$(if $(findstring earlier,$(BENCH)),,true ||)) $(MAKE) --no-print-directory $(EARLIER)/charter \
+	  || echo "NOT MEASURED: 7371cec, which is built from the history of the clone"
+	$(BUILT)/dist/charter-bench --sizes $(SIZES) $$([ ! -x $(CERBOS) ] || echo --cerbos $(CERBOS)) \
+	  $$([ ! -x $(EARLIER)/charter ] || echo --earlier $(EARLIER)) $(BENCH)
 	$(if $(BENCH),,$(MAKE) --no-print-directory bench-actors && cat target/bench/actors.md >> target/bench/report.md)
 
 bench-actors: need-cargo need-cc ## only the part of `bench` for the actor node; writes target/bench/actors.md
@@ -160,6 +164,14 @@ bench-actors: need-cargo need-cc ## only the part of `bench` for the actor node;
 	$(BUILT)/dist/examples/actor-bench --node $(BUILT)/dist/charter-actors \
 	  --counter crates/deploys/actors/examples/counter.wasm \
 	  $$([ ! -f target/guests/room.wasm ] || echo --room target/guests/room.wasm) | tee target/bench/actors.md
+
+$(EARLIER)/charter:
+	mkdir -p $(EARLIER)/source
+	git archive 7371cec | tar -x -C $(EARLIER)/source
+	cd $(EARLIER)/source && CARGO_TARGET_DIR=target $(CARGO) build $(FLAGS) --profile dist \
+	  --package charter-cli --package charter-bench
+	mv $(EARLIER)/source/target/dist/charter-bench $(EARLIER)/source/target/dist/charter $(EARLIER)
+	rm -r $(EARLIER)/source
 
 $(CERBOS):
 	npm install --silent --no-save --ignore-scripts --prefix target/tools/cerbos @cerbos/cerbos-linux-x64@0.55.0

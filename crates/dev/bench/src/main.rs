@@ -15,6 +15,7 @@ mod appends;
 mod baseline;
 mod charter;
 mod child;
+mod earlier;
 mod facts;
 mod logs;
 mod measure;
@@ -105,6 +106,8 @@ enum Part {
     Appends,
     /// Publishing and reading the stream, beside plain messages; at the first size only
     Stream,
+    /// The rows of the benchmark of 7371cec, beside that build
+    Earlier,
 }
 
 impl Part {
@@ -134,9 +137,9 @@ enum Child {
     /// Send the requests of a file, and print their rate and latency
     #[command(hide = true)]
     Load(served::load::Plan),
-    /// Answer checks without deciding anything
+    /// Answer checks without deciding anything, and from a snapshot
     #[command(hide = true)]
-    Bare { port: u16 },
+    Bare { port: u16, snapshot: PathBuf },
     /// Commit one row for each command without deciding anything
     #[command(hide = true)]
     BareCommands { port: u16, file: PathBuf },
@@ -169,7 +172,7 @@ fn main() -> anyhow::Result<()> {
             println!("{}", child::checks(snapshot, questions, *rounds)?);
         }
         Some(Child::Load(plan)) => println!("{}", serde_json::to_string(&served::load::send(plan)?)?),
-        Some(Child::Bare { port }) => served::bare::serve(*port)?,
+        Some(Child::Bare { port, snapshot }) => served::bare::serve(*port, snapshot)?,
         Some(Child::BareCommands { port, file }) => served::bare_commands::serve(*port, file)?,
         Some(Child::BarePostgres { port, url }) => served::bare_commands::serve_on_postgres(*port, url)?,
         Some(Child::BareLocking { port, url }) => served::bare_commands::serve_with_locked_head(*port, url)?,
@@ -188,6 +191,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
         println!("X: do all engines agree?");
         conflict(&mut report, options)?;
     }
+    let path = options.folder.join("report.md");
     let mut commands = Vec::new();
     for (index, world) in worlds.iter().enumerate() {
         let is_first = index == 0;
@@ -216,12 +220,15 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Lists => served::lists::run(&mut report, world)?,
                 Part::Appends => appends::run(&mut report, world)?,
                 Part::Stream => stream::run(&mut report, options)?,
+                Part::Earlier => earlier::run(&mut report, world)?,
                 Part::Process => {
                     let folder = &world.folder;
                     let name = &world.name;
                     commands.push((name, size::run(&mut report, folder, name, world.size, options.seed)?));
                 }
             }
+            // A part that fails must not cost the figures of those before it.
+            report.write(&path)?;
         }
         world.clear()?;
     }
@@ -232,7 +239,6 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
         served::map::run_on_company(&mut report, world)?;
     }
     growth(&mut report, &commands);
-    let path = options.folder.join("report.md");
     report.write(&path)?;
     println!("\n{}", report.text());
     println!("Measured in {:.0} s, and written to {}.", started.elapsed().as_secs_f64(), path.display());

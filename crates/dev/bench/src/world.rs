@@ -27,6 +27,9 @@ pub(crate) struct Options {
     /// The program of Cerbos. Without it, Cerbos is not measured
     #[arg(long, value_name = "FILE")]
     pub(crate) cerbos: Option<PathBuf>,
+    /// The folder with `charter` and `charter-bench` of 7371cec. Without it, that build is not measured
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) earlier: Option<PathBuf>,
     /// Keep the generated logs, and use those that an earlier run with the same seed kept
     #[arg(long)]
     pub(crate) keep: bool,

@@ -4,13 +4,13 @@
 //! and the headers of the server's responses.
 
 use axum::{
-    Json, Router,
+    Json,
     http::{HeaderMap, HeaderName, HeaderValue},
     routing::post,
     serve::ListenerExt,
 };
 use serde::{Deserialize, Serialize};
-use std::net::Ipv4Addr;
+use std::{net::Ipv4Addr, path::Path};
 use tokio::net::TcpListener;
 
 /// The path at which a single question gets a whole answer.
@@ -48,19 +48,19 @@ struct Batch {
 }
 
 #[derive(Deserialize)]
-struct Check {
-    permission: String,
-    object: String,
+pub(super) struct Check {
+    pub(super) permission: String,
+    pub(super) object: String,
 }
 
 #[derive(Serialize)]
-struct Decisions {
+pub(super) struct Decisions {
     results: Vec<Decision>,
     policy_version: u64,
 }
 
 #[derive(Serialize)]
-struct Decision {
+pub(super) struct Decision {
     allowed: bool,
     verdict: &'static str,
     reason_code: &'static str,
@@ -89,8 +89,8 @@ struct Object {
 }
 
 /// Serves until the process is ended.
-pub(crate) fn serve(port: u16) -> anyhow::Result<()> {
-    let router = Router::new()
+pub(crate) fn serve(port: u16, snapshot: &Path) -> anyhow::Result<()> {
+    let router = super::bare_decisions::router(snapshot)?
         .route("/api/v1/check", post(check))
         .route(WHOLE_ANSWER_PATH, post(whole_check))
         .route("/api/v1/check/batch", post(whole_batch));
@@ -106,29 +106,42 @@ async fn check(Json(question): Json<Question>) -> Json<Answer> {
 }
 
 async fn whole_check(Json(check): Json<Check>) -> (HeaderMap, Json<Decision>) {
-    (HEADERS.iter().cloned().collect(), Json(decision(&check)))
+    (headers(), Json(Decision::of(is_allowed(&check))))
 }
 
 async fn whole_batch(Json(batch): Json<Batch>) -> (HeaderMap, Json<Decisions>) {
-    let results = batch.checks.iter().map(decision).collect();
-    (HEADERS.iter().cloned().collect(), Json(Decisions { results, policy_version: VERSION }))
+    (headers(), Json(Decisions::of(batch.checks.iter().map(is_allowed))))
+}
+
+pub(super) fn headers() -> HeaderMap {
+    HEADERS.iter().cloned().collect()
 }
 
 /// Allows about half of the questions, as the workload does.
-fn decision(check: &Check) -> Decision {
-    let allowed =
-        !check.permission.is_empty() && check.object.bytes().last().is_some_and(|last| last % 2 == 0);
-    let (verdict, because) = if allowed { ("allow", "grant") } else { ("deny", "not_set") };
-    let object = Object { id: ID, r#type: "server", external_id: ID, name: "Object 12345" };
-    Decision {
-        allowed,
-        verdict,
-        reason_code: because,
-        because,
-        scope: allowed.then_some(DecidingScope { kind: "object", object }),
-        subject: allowed.then_some("group"),
-        grants: if allowed { &[ID] } else { &[] },
-        policy_version: VERSION,
-        at: "2026-01-01T00:00:00.123456Z",
+fn is_allowed(check: &Check) -> bool {
+    !check.permission.is_empty() && check.object.bytes().last().is_some_and(|last| last % 2 == 0)
+}
+
+impl Decisions {
+    pub(super) fn of(allowed: impl Iterator<Item = bool>) -> Self {
+        Self { results: allowed.map(Decision::of).collect(), policy_version: VERSION }
+    }
+}
+
+impl Decision {
+    pub(super) fn of(allowed: bool) -> Self {
+        let (verdict, because) = if allowed { ("allow", "grant") } else { ("deny", "not_set") };
+        let object = Object { id: ID, r#type: "server", external_id: ID, name: "Object 12345" };
+        Self {
+            allowed,
+            verdict,
+            reason_code: because,
+            because,
+            scope: allowed.then_some(DecidingScope { kind: "object", object }),
+            subject: allowed.then_some("group"),
+            grants: if allowed { &[ID] } else { &[] },
+            policy_version: VERSION,
+            at: "2026-01-01T00:00:00.123456Z",
+        }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{
     bare::WHOLE_ANSWER_PATH,
+    bare_decisions,
     cerbos::{Cerbos, Model},
     client::{Client, request},
     load::{Measured, Requests},
@@ -92,20 +93,16 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
          {COMPARED_QUESTIONS} questions, alone and in batches."
     ));
 
-    let port = charter_test_services::free_port()?;
-    let mut command = Command::new(std::env::current_exe()?);
-    let bare = Process::start(command.args(["bare", &port.to_string()]), port, &singles[0])?;
+    let bare = start_bare(world, &singles[0])?;
+    let on_bare = |name, path, requests| Contender::new(world, name, bare.port, &sent_to(path, requests));
     let mut contenders = vec![
         Contender::new(world, "`POST /check`", server.port(), &singles)?,
+        on_bare("bare axum, with all members and headers", WHOLE_ANSWER_PATH, &singles)?,
+        on_bare("the same, which also asks the policy", bare_decisions::PATH, &singles)?,
         Contender::new(world, "bare axum", bare.port, &singles)?,
         Contender::new(world, "`POST /check/batch` of 100", server.port(), &batch_requests)?,
-        Contender::new(
-            world,
-            "bare axum, with all members and headers",
-            bare.port,
-            &for_whole_answers(&singles),
-        )?,
         Contender::new(world, "bare axum, with 100 such answers", bare.port, &batch_requests)?,
+        on_bare("the same, which also asks the policy", bare_decisions::PATH, &batch_requests)?,
     ];
     let cerbos = world.options.cerbos.as_ref().map(|program| Cerbos::start(program, &index)).transpose()?;
     if let Some(cerbos) = &cerbos {
@@ -117,6 +114,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     } else {
         report.paragraph("Cerbos was not measured: `--cerbos` names its program.");
     }
+    server.wait_until_idle()?;
     for _ in 0..world.options.repeats {
         for contender in &mut contenders {
             let load = contender.load()?;
@@ -132,6 +130,14 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     Ok(())
 }
 
+fn start_bare(world: &World<'_>, probe: &[u8]) -> anyhow::Result<Process> {
+    let snapshot = tempfile::NamedTempFile::new_in(&world.folder)?;
+    std::fs::write(&snapshot, crate::charter::replay(&world.workload())?.policy.to_snapshot()?)?;
+    let port = charter_test_services::free_port()?;
+    let mut command = Command::new(std::env::current_exe()?);
+    Process::start(command.args(["bare", &port.to_string()]).arg(snapshot.path()), port, probe)
+}
+
 fn check(rbac: &RbacW, question: &Question) -> Value {
     let object = question.object.map(|number| object_name(rbac, number as usize));
     json!({"permission": question.request.key, "object": object})
@@ -143,10 +149,10 @@ pub(super) fn single(rbac: &RbacW, token: &str, question: &Question) -> Vec<u8> 
     request("/api/v1/check", token, Some(&body))
 }
 
-/// Returns the same requests for the bare handler that writes a whole answer.
-fn for_whole_answers(singles: &[Vec<u8>]) -> Vec<Vec<u8>> {
-    let texts = singles.iter().map(|single| String::from_utf8_lossy(single));
-    texts.map(|text| text.replacen("/api/v1/check", WHOLE_ANSWER_PATH, 1).into_bytes()).collect()
+/// Returns the same requests for another handler.
+fn sent_to(path: &str, requests: &[Vec<u8>]) -> Vec<Vec<u8>> {
+    let texts = requests.iter().map(|request| String::from_utf8_lossy(request));
+    texts.map(|text| text.replacen("/api/v1/check", path, 1).into_bytes()).collect()
 }
 
 /// A batch is about one user, so all of its questions get the user of the first.
@@ -201,7 +207,7 @@ fn show(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured]) 
 }
 
 fn goals(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured]) {
-    let [checks, _, batches, bare, bare_batches, cerbos @ ..] = contenders else { return };
+    let [checks, bare, _, _, batches, bare_batches, _, cerbos @ ..] = contenders else { return };
     let mut beside = |ours: &Contender, limit: &Contender, goal: f64| {
         report.at_least(ours.name, goal, limit.name, Spread::of_ratios(&ours.rates(), &limit.rates()));
     };

@@ -6,7 +6,8 @@ use super::{
     grants::{grants, with_idempotency_key},
     load::{Measured, Requests},
     process::Process,
-    server::{RAISED_RATE_LIMITS, Server, wait_for_tables},
+    server::{RAISED_RATE_LIMITS, Server, installation, wait_for_tables},
+    writer_alone,
 };
 use crate::{
     measure::{Spread, count, once, ratio, shown},
@@ -17,26 +18,54 @@ use charter_testkit::workload::Size;
 use serde_json::json;
 use std::{ffi::OsStr, process::Command};
 
-/// Several times the longest pause of the tables, so that their work counts.
+/// On SQLite, the tables wait for most of so short a load.
 const SECONDS: f64 = 4.0;
+/// Several times the longest pause of the tables, so that their work counts.
+const SUSTAINED_SECONDS: f64 = 15.0;
 const BARE_SECONDS: f64 = 1.0;
-/// More commands than a server accepts in that time.
-const COMMANDS_MAX: usize = 100_000;
+/// More than a server accepts.
+const COMMANDS_PER_SECOND_MAX: f64 = 25_000.0;
 const P99_PER_MEDIAN_MAX: f64 = 4.0;
 const THREE_SERVERS_SHARE_MIN: f64 = 0.7;
 
 struct Case {
     what: &'static str,
     callers: usize,
+    seconds: f64,
     has_keys: bool,
     share_min: Option<f64>,
 }
 
 const CASES: [Case; 3] = [
-    Case { what: "commands of one caller", callers: 1, has_keys: false, share_min: Some(0.55) },
-    Case { what: "commands of 64 callers", callers: 64, has_keys: false, share_min: Some(0.3) },
-    Case { what: "the same with idempotency keys", callers: 64, has_keys: true, share_min: None },
+    Case {
+        what: "commands of one caller",
+        callers: 1,
+        seconds: SECONDS,
+        has_keys: false,
+        share_min: Some(0.55),
+    },
+    Case {
+        what: "commands of 64 callers",
+        callers: 64,
+        seconds: SECONDS,
+        has_keys: false,
+        share_min: Some(0.3),
+    },
+    Case {
+        what: "the same with idempotency keys",
+        callers: 64,
+        seconds: SECONDS,
+        has_keys: true,
+        share_min: None,
+    },
 ];
+const SUSTAINED: Case = Case {
+    what: "64 callers for 15 seconds",
+    callers: 64,
+    seconds: SUSTAINED_SECONDS,
+    has_keys: false,
+    share_min: None,
+};
 
 /// Measures one server on SQLite.
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
@@ -44,12 +73,14 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let server = Server::start(world, &RAISED_RATE_LIMITS)?;
     let folder = world.private_folder()?;
     let bare = start_bare("bare-commands", folder.path().join("bare.db").as_os_str())?;
-    let mut comparison = Comparison::begin(report, world, server.port(), &server.administrator_token, bare)?;
-    for case in &CASES {
+    let token = server.administrator_token.clone();
+    let mut comparison = Comparison::begin(report, world, server.port(), &token, bare)?;
+    server.wait_until_idle()?;
+    for case in CASES.iter().chain([&SUSTAINED]) {
         comparison.measure(report, case, "SQLite", &[server.port()])?;
     }
-    report.paragraph("");
-    Ok(())
+    drop(server);
+    comparison.measure_writer_alone(report)
 }
 
 /// Measures one server on PostgreSQL, and then three, among which the callers are divided.
@@ -123,6 +154,39 @@ impl<'a> Comparison<'a> {
         Ok(Self { world, token, grants: Box::new(grants(world, port, token)?), bare })
     }
 
+    fn measure_writer_alone(&mut self, report: &mut Report) -> anyhow::Result<()> {
+        report.paragraph(
+            "\nThe same commands without HTTP and without a load: first the writer alone, and then the tables alone.",
+        );
+        report.head(&[
+            "what",
+            "the writer, per second",
+            "ratio to bare axum",
+            "the tables, per second",
+            "ratio",
+        ]);
+        let requests = Requests::repeatable(&self.world.folder, &Vec::from_iter(self.grants.next()))?;
+        for case in CASES.iter().filter(|case| !case.has_keys) {
+            let mut of_writer = Vec::new();
+            let mut of_tables = Vec::new();
+            let mut limits = Vec::new();
+            for _ in 0..self.world.options.repeats {
+                limits.push(requests.load(self.bare.port, case.callers, BARE_SECONDS)?.per_second);
+                let rates = writer_alone::measure(self.world, &installation(self.world)?, case.callers)?;
+                of_writer.push(rates.writer);
+                of_tables.push(rates.tables);
+            }
+            let mut cells = vec![case.what.to_owned()];
+            for rates in [of_writer, of_tables] {
+                let share = Spread::of_ratios(&rates, &limits);
+                cells.extend([Spread::of(rates).text(count), share.text(ratio)]);
+            }
+            report.row(&cells);
+        }
+        report.paragraph("");
+        Ok(())
+    }
+
     /// Measures bare axum that asks the database as often as a server has to.
     fn measure_bound(&mut self, report: &mut Report, locking: &Process) -> anyhow::Result<()> {
         report.paragraph(
@@ -160,10 +224,15 @@ impl<'a> Comparison<'a> {
         for _ in 0..self.world.options.repeats {
             let as_sent =
                 |request: Vec<u8>| if case.has_keys { with_idempotency_key(&request) } else { request };
-            let requests: Vec<_> = self.grants.by_ref().take(COMMANDS_MAX).map(as_sent).collect();
+            let requests: Vec<_> = self
+                .grants
+                .by_ref()
+                .take((COMMANDS_PER_SECOND_MAX * case.seconds) as usize)
+                .map(as_sent)
+                .collect();
             let requests = Requests::single_use(&self.world.folder, &requests)?;
             limits.push(requests.load(self.bare.port, case.callers, BARE_SECONDS)?);
-            loads.push(requests.load_all(ports, case.callers, SECONDS)?);
+            loads.push(requests.load_all(ports, case.callers, case.seconds)?);
             let (caught_up, nanos) = once(|| wait_for_tables(ports[0], self.token));
             caught_up?;
             catching_up.push(nanos);

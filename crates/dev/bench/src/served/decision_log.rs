@@ -41,6 +41,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let turns = Turns { plain: &plain, repeats: world.options.repeats };
 
     let recording = Server::start(world, &["--decision-days", "90"])?;
+    recording.wait_until_idle()?;
     let share = turns.compare(report, "`POST /check`", &singles, || rate_with_write(&recording, &singles))?;
     turns
         .compare(report, "`POST /check/batch` of 100", &batches, || rate_with_write(&recording, &batches))?;
@@ -50,6 +51,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
 
     // Its periods are so small that every question is a new row, and that they fill up while the store is locked.
     let small = Server::start(world, &["--decision-days", "90", "--decision-max-mib", "16"])?;
+    small.wait_until_idle()?;
     turns.compare(report, "`POST /check`, each a new row, in 16 MiB", &singles, || rate(&small, &singles))?;
     let other_writer = rusqlite::Connection::open(small.data_folder().join("charter.db"))?;
     other_writer.execute_batch("BEGIN IMMEDIATE")?;

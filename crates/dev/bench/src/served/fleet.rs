@@ -56,7 +56,8 @@ impl Fleet {
             self.servers.push(serve(folder.path(), &options)?);
             self.folders.push(folder);
         }
-        wait_for_tables(self.servers[0].port, &self.administrator_token)
+        wait_for_tables(self.servers[0].port, &self.administrator_token)?;
+        self.servers.iter().try_for_each(Process::wait_until_idle)
     }
 
     pub(super) fn ports(&self) -> Vec<u16> {

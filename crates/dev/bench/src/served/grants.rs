@@ -13,7 +13,7 @@ use charter_testkit::{
 use serde_json::json;
 use std::collections::HashSet;
 
-const USERS: usize = 1_000;
+pub(super) const USERS: usize = 1_000;
 
 /// Creates the users, and returns the requests. The workload's own users have no keys, so their names are never cached,
 /// and each response would look for them in the database.

@@ -19,9 +19,11 @@ pub(crate) mod start;
 pub(crate) mod summaries;
 
 mod application;
+mod bare_decisions;
 mod client;
 mod fleet;
 mod grants;
 mod pairs;
 mod process;
 mod server;
+mod writer_alone;

@@ -10,6 +10,9 @@ use tempfile::NamedTempFile;
 
 const READY_TIMEOUT: Duration = Duration::from_secs(600);
 const READY_POLL: Duration = Duration::from_millis(5);
+/// A server is idle if it uses at most so many hundredths of a processor second in this time.
+const IDLE_TICKS_MAX: u64 = 3;
+const IDLE_TIME: Duration = Duration::from_secs(1);
 
 /// A running server on loopback. It is killed when this is dropped.
 pub(super) struct Process {
@@ -37,6 +40,26 @@ impl Process {
         }
         process.ready_after = started.elapsed().as_nanos() as f64;
         Ok(process)
+    }
+
+    /// Waits for the end of what a server does after its start: it reads its whole log twice.
+    pub(super) fn wait_until_idle(&self) -> anyhow::Result<()> {
+        let started = Instant::now();
+        loop {
+            let before = self.processor_ticks()?;
+            std::thread::sleep(IDLE_TIME);
+            if self.processor_ticks()? - before <= IDLE_TICKS_MAX {
+                return Ok(());
+            }
+            ensure!(started.elapsed() < READY_TIMEOUT, "a server did not become idle");
+        }
+    }
+
+    fn processor_ticks(&self) -> anyhow::Result<u64> {
+        let status = std::fs::read_to_string(format!("/proc/{}/stat", self.child.id()))?;
+        let (_, after_name) = status.rsplit_once(") ").context("a process has a name")?;
+        let in_program_and_kernel = after_name.split(' ').skip(11).take(2);
+        Ok(in_program_and_kernel.map(str::parse::<u64>).sum::<Result<u64, _>>()?)
     }
 
     /// Returns the most memory that it has occupied, in bytes.

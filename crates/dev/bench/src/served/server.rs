@@ -43,11 +43,7 @@ pub(super) struct Server {
 impl Server {
     /// Starts a server on a copy of the world's installation, with further options.
     pub(super) fn start(world: &World<'_>, options: &[&str]) -> anyhow::Result<Self> {
-        let with_log = |folder: &Path| {
-            copy_folder(&logs::data_folder(world)?, folder)?;
-            install(folder, &DECIDING_SERVICE)
-        };
-        Self::on(world.copy_of(&world.once("installation", with_log)?)?, options)
+        Self::on(world.copy_of(&installation(world)?)?, options)
     }
 
     /// Starts a server on a new installation, whose service is that of the integration `application`.
@@ -113,10 +109,22 @@ impl Server {
         projections(self.port(), &self.administrator_token)
     }
 
+    pub(super) fn wait_until_idle(&self) -> anyhow::Result<()> {
+        self.process.wait_until_idle()
+    }
+
     /// Waits until no tables are behind or being built.
     pub(super) fn wait_for_tables(&self) -> anyhow::Result<()> {
         wait_for_tables(self.port(), &self.administrator_token)
     }
+}
+
+/// Returns a data folder with a world's log, its tables and the two tokens. Measurements work on a copy.
+pub(super) fn installation(world: &World<'_>) -> anyhow::Result<PathBuf> {
+    world.once("installation", |folder| {
+        copy_folder(&logs::data_folder(world)?, folder)?;
+        install(folder, &DECIDING_SERVICE)
+    })
 }
 
 /// Returns how the API names an object of the workload.
