@@ -262,8 +262,8 @@ mod tests {
     async fn seconds_until_closed(more: &str) -> u64 {
         let (mut client, server) = tokio::io::duplex(4_096);
         let handler = ConnectionHandler {
-            server: Arc::new(builder()),
-            router: Router::new().route("/", get(|| async { "fine" })),
+            routes: Arc::new(Router::new().route("/", get(|| async { "fine" })).into()),
+            tls: None,
             stopping: watch::channel(false).1,
             handshake_time_max: Duration::from_secs(HEAD_SECONDS_MAX),
         };
