@@ -172,7 +172,7 @@ fn main() -> anyhow::Result<()> {
             println!("{}", child::checks(snapshot, questions, *rounds)?);
         }
         Some(Child::Load(plan)) => println!("{}", serde_json::to_string(&served::load::send(plan)?)?),
-        Some(Child::Bare { port, snapshot }) => served::bare::serve(*port, snapshot)?,
+        Some(Child::Bare { port, snapshot }) => served::bare_decisions::serve(*port, snapshot)?,
         Some(Child::BareCommands { port, file }) => served::bare_commands::serve(*port, file)?,
         Some(Child::BarePostgres { port, url }) => served::bare_commands::serve_on_postgres(*port, url)?,
         Some(Child::BareLocking { port, url }) => served::bare_commands::serve_with_locked_head(*port, url)?,

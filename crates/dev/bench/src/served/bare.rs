@@ -4,13 +4,13 @@
 //! and the headers of the server's responses.
 
 use axum::{
-    Json,
+    Json, Router,
     http::{HeaderMap, HeaderName, HeaderValue},
     routing::post,
     serve::ListenerExt,
 };
 use serde::{Deserialize, Serialize};
-use std::{net::Ipv4Addr, path::Path};
+use std::net::Ipv4Addr;
 use tokio::net::TcpListener;
 
 /// The path at which a single question gets a whole answer.
@@ -89,8 +89,8 @@ struct Object {
 }
 
 /// Serves until the process is ended.
-pub(crate) fn serve(port: u16, snapshot: &Path) -> anyhow::Result<()> {
-    let router = super::bare_decisions::router(snapshot)?
+pub(super) fn serve(port: u16, more_routes: Router) -> anyhow::Result<()> {
+    let router = more_routes
         .route("/api/v1/check", post(check))
         .route(WHOLE_ANSWER_PATH, post(whole_check))
         .route("/api/v1/check/batch", post(whole_batch));

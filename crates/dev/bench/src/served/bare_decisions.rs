@@ -48,7 +48,12 @@ impl<S: Sync> FromRequestParts<S> for HashedToken {
 
 type Answer<T> = Result<(HeaderMap, Json<T>), StatusCode>;
 
-pub(super) fn router(snapshot: &Path) -> anyhow::Result<Router> {
+/// Serves these handlers beside the bare ones, until the process is ended.
+pub(crate) fn serve(port: u16, snapshot: &Path) -> anyhow::Result<()> {
+    super::bare::serve(port, router(snapshot)?)
+}
+
+fn router(snapshot: &Path) -> anyhow::Result<Router> {
     let policy = Arc::new(Policy::from_snapshot(&std::fs::read(snapshot)?)?);
     Ok(Router::new().route(PATH, post(check)).route(&format!("{PATH}/batch"), post(batch)).with_state(policy))
 }

@@ -1,7 +1,7 @@
 //! Measurements of the real program `charter`, over HTTP on loopback. The load comes from a process of its own.
 
-pub(crate) mod bare;
 pub(crate) mod bare_commands;
+pub(crate) mod bare_decisions;
 pub(crate) mod cerbos;
 pub(crate) mod checks;
 pub(crate) mod commands;
@@ -19,7 +19,7 @@ pub(crate) mod start;
 pub(crate) mod summaries;
 
 mod application;
-mod bare_decisions;
+mod bare;
 mod client;
 mod fleet;
 mod grants;
