@@ -131,6 +131,9 @@ async fn resumed_rebuild_replays_without_delaying_active_tables() {
     let faulty = FaultyStore::without_snapshots(&store);
     let control = start_server(faulty.clone(), config()).await;
     assert_eq!(control.operations().get(operation.id).await.unwrap().state, OperationState::Cancelled);
+    // Before their first round, the active tables would need a replay too.
+    wait_until_active_reaches(&store, groups, create_group(&control, &admin, "before").await).await;
+    faulty.take_page_offsets();
     faulty.hold_pages(true);
     control.operations().resume(operation.id).await.unwrap();
     wait_until("it is being replayed", || async { faulty.take_page_offsets().contains(&Offset::ZERO) }).await;
@@ -139,7 +142,7 @@ async fn resumed_rebuild_replays_without_delaying_active_tables() {
     wait_until_done(&control, operation.id).await;
     assert_eq!(
         (slugs(&control, groups).await.len(), active_generation(&control, groups).await),
-        (61, Some(2))
+        (62, Some(2))
     );
 }
 
