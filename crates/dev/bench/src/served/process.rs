@@ -58,6 +58,7 @@ impl Process {
     fn processor_ticks(&self) -> anyhow::Result<u64> {
         let status = std::fs::read_to_string(format!("/proc/{}/stat", self.child.id()))?;
         let (_, after_name) = status.rsplit_once(") ").context("a process has a name")?;
+        // `utime` and `stime` of proc_pid_stat(5).
         let in_program_and_kernel = after_name.split(' ').skip(11).take(2);
         Ok(in_program_and_kernel.map(str::parse::<u64>).sum::<Result<u64, _>>()?)
     }
