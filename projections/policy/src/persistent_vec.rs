@@ -6,8 +6,8 @@
 use crate::index::ITEMS_MAX;
 use std::{hint::black_box, sync::Arc};
 
-/// The number of pages in one middle.
-const MIDDLE: usize = 128;
+/// The number of pages in one middle. Copying it changes the reference count of each, and few of those are in a cache.
+const MIDDLE: usize = 64;
 
 type Page<T, const N: usize> = Arc<[T; N]>;
 type Middle<T, const N: usize> = Arc<[Page<T, N>; MIDDLE]>;
@@ -78,7 +78,10 @@ impl<T, const N: usize> PersistentVec<T, N> {
 
     /// Returns all entries in order.
     pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = &T> {
-        (0..self.len).filter_map(|index| self.get(index))
+        (0..self.len.div_ceil(N)).flat_map(|page| {
+            let first = page * N;
+            self.page(first).and_then(|entries| entries.get(..N.min(self.len - first))).unwrap_or_default()
+        })
     }
 }
 
@@ -189,6 +192,7 @@ mod tests {
         let at_once = (0..count).collect::<PersistentVec<u32, 4>>();
         for mut paged in [paged, at_once] {
             assert!(paged.iter().copied().eq(0..count));
+            assert!(paged.iter().rev().copied().eq((0..count).rev()));
             assert_eq!(paged.get(count as usize), None);
             assert_eq!(paged.push(count), count as usize);
             assert_eq!(paged.get(count as usize), Some(&count));
