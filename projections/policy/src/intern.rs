@@ -136,6 +136,11 @@ impl Interner {
         self.ids.get(index as usize).copied().unwrap_or_default()
     }
 
+    /// Returns all ids, in the order of their indexes.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Uuid> {
+        self.ids.iter()
+    }
+
     /// Returns the index of an id.
     #[inline]
     pub(crate) fn get(&self, id: Uuid) -> Option<u32> {

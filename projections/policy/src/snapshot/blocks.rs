@@ -57,8 +57,10 @@ impl<'a> BlockWriter<'a> {
         &mut self,
         mut records: impl Iterator<Item = impl Serialize>,
     ) -> Result<(), SnapshotError> {
+        let mut some = Vec::new();
         loop {
-            let some: Vec<_> = records.by_ref().take(BLOCK_RECORDS).collect();
+            some.clear();
+            some.extend(records.by_ref().take(BLOCK_RECORDS));
             self.block(&some)?;
             if some.is_empty() {
                 return Ok(());

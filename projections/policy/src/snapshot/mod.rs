@@ -24,6 +24,11 @@ use std::io::{Read, Write};
 const DUPLICATE_ID: SnapshotError = SnapshotError::Contradiction("an id occurs twice");
 const UNKNOWN_REFERENCE: SnapshotError = SnapshotError::Contradiction("a reference leads nowhere");
 
+/// Somewhat more than usual records take.
+const USER_BYTES: usize = 512;
+const OBJECT_BYTES: usize = 128;
+const GRANT_BYTES: usize = 64;
+
 fn codec_error(error: impl std::fmt::Display) -> SnapshotError {
     SnapshotError::Codec(error.to_string())
 }
@@ -50,7 +55,12 @@ impl Policy {
     /// # Errors
     /// [`SnapshotError::Codec`] when a value can't be encoded.
     pub fn to_snapshot(&self) -> Result<Vec<u8>, SnapshotError> {
-        let mut bytes = Vec::new();
+        // A buffer that grows is copied, and meanwhile in memory twice.
+        let mut bytes = Vec::with_capacity(
+            self.users.ids.len() * USER_BYTES
+                + self.objects.ids.len() * OBJECT_BYTES
+                + self.grants.ids.len() * GRANT_BYTES,
+        );
         self.write_snapshot(&mut bytes)?;
         Ok(bytes)
     }

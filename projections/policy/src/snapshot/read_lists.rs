@@ -71,17 +71,21 @@ impl Lists {
         let users = policy.users.ids.len();
         let groups = policy.groups.ids.len();
         let roles = policy.roles.ids.len();
-        let by_subject = || grants_by_subject(&grants, users, groups).ok_or(UNKNOWN_REFERENCE);
+        let by_subject_and_role = || {
+            let mut of_users = grants_by_subject(&grants, users, groups).ok_or(UNKNOWN_REFERENCE)?;
+            let of_groups = of_users.split_off(users);
+            let of_roles = grants_by_role(&grants, roles).ok_or(UNKNOWN_REFERENCE)?;
+            Ok((sets(of_users), sets(of_groups), sets(of_roles)))
+        };
         let others = || {
             policy.objects = Objects::from_lists(object_ids, nodes, object_facts);
             if !is_tree(&policy.objects) {
                 return Err(SnapshotError::Contradiction("the folders are not a tree"));
             }
-            index_objects(policy).and_then(|()| index_grants(policy, &grants, roles)).ok_or(UNKNOWN_REFERENCE)
+            index_objects(policy).and_then(|()| index_grants(policy, &grants)).ok_or(UNKNOWN_REFERENCE)
         };
-        let (mut of_subjects, ()) = in_parallel(by_subject, others)?;
-        policy.groups.grants = sets(of_subjects.split_off(users));
-        policy.users.grants = sets(of_subjects);
+        let (indexes, ()) = in_parallel(by_subject_and_role, others)?;
+        (policy.users.grants, policy.groups.grants, policy.roles.grants) = indexes;
         policy.grants.ids = grant_ids;
         policy.grants.hot = grants;
         policy.grants.facts = grant_facts;
@@ -181,22 +185,28 @@ fn grants_by_subject(grants: &GrantList, users: usize, groups: usize) -> Option<
     Some(lists)
 }
 
-/// Adds the grants to every index but the lists of their subjects. Returns `None` if a scope or role is unknown.
-fn index_grants(policy: &mut Policy, grants: &GrantList, roles: usize) -> Option<()> {
-    let mut of_roles = vec![Vec::new(); roles];
+/// Returns the grants of each role; `None` if a grant's role is unknown.
+fn grants_by_role(grants: &GrantList, roles: usize) -> Option<Vec<Vec<GrantIx>>> {
+    let mut lists = vec![Vec::new(); roles];
+    for (ix, grant) in existing(grants) {
+        if let RoleOrKeys::Role(role) = grant.content.unpack() {
+            lists.get_mut(role.as_usize())?.push(ix);
+        }
+    }
+    Some(lists)
+}
+
+/// Adds the grants to every index but the lists of their subjects and roles. Returns `None` if a scope is unknown.
+fn index_grants(policy: &mut Policy, grants: &GrantList) -> Option<()> {
     let mut all_nodes = std::mem::take(&mut policy.objects.nodes);
     let mut nodes = all_nodes.unshare();
     for (ix, grant) in existing(grants) {
         if let Some(object) = grant.scope.to_option() {
             nodes.get_mut(object.as_usize()).filter(|node| node.exists())?.entries.insert(grant.entry(ix));
         }
-        if let RoleOrKeys::Role(role) = grant.content.unpack() {
-            of_roles.get_mut(role.as_usize())?.push(ix);
-        }
         policy.add_to_shared_indexes(ix, grant);
     }
     policy.objects.nodes = all_nodes;
-    policy.roles.grants = sets(of_roles);
     Some(())
 }
 

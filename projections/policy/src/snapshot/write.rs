@@ -6,11 +6,13 @@ use super::records::{
 };
 use crate::{
     Policy,
-    index::{GroupIx, ObjectIx, RoleIx, UserIx},
+    index::{GroupIx, RoleIx, UserIx},
     intern::Interner,
     persistent_set::PersistentSet,
+    state::objects::{Node, ObjectFacts},
 };
 use charter_events::{Actor, ExternalId};
+use uuid::Uuid;
 
 /// Returns one record for each id that was ever interned.
 fn records_of<T>(ids: &Interner, record: impl Fn(u32) -> T) -> Vec<(u128, T)> {
@@ -120,18 +122,17 @@ fn group(policy: &Policy, ix: GroupIx) -> Option<GroupRecord> {
 
 /// Returns every id that was ever interned.
 pub(super) fn ids(ids: &Interner) -> impl Iterator<Item = u128> {
-    (0..ids.len() as u32).map(move |ix| ids.id(ix).as_u128())
+    ids.iter().map(Uuid::as_u128)
 }
 
 /// Returns one record for each object that was ever created.
 pub(super) fn objects(policy: &Policy) -> impl Iterator<Item = Option<ObjectRecord<'_>>> {
-    (0..policy.objects.ids.len() as u32).map(move |ix| object(policy, ObjectIx(ix)))
+    let both = policy.objects.nodes.iter().zip(policy.objects.facts.iter());
+    both.map(|(node, facts)| object(node, facts.as_ref()?))
 }
 
-fn object(policy: &Policy, ix: ObjectIx) -> Option<ObjectRecord<'_>> {
-    let node = policy.objects.node(ix)?;
-    let facts = policy.objects.get(ix)?;
-    Some(ObjectRecord {
+fn object<'a>(node: &Node, facts: &'a ObjectFacts) -> Option<ObjectRecord<'a>> {
+    node.exists().then(|| ObjectRecord {
         type_ix: node.type_ix,
         parent: node.parent,
         is_folder: node.is_folder(),
