@@ -27,19 +27,23 @@ struct Scan<I> {
     evaluations: I,
     allowed: Vec<ObjectIx>,
     limit: usize,
-    /// A page with room for all objects would take a scan to their end.
-    takes_turns: bool,
+    /// The step of the collection at which the next object is evaluated.
+    next_turn: u64,
     collection_steps: u64,
 }
 
 impl<I: Iterator<Item = Option<ObjectIx>>> Scan<I> {
     /// Counts a step of the collection. Breaks once the scan knows the page, and whether another follows.
-    fn take_turn(&mut self) -> ControlFlow<()> {
+    #[inline]
+    fn count_step(&mut self) -> ControlFlow<()> {
         self.collection_steps += 1;
-        let steps = self.collection_steps;
-        if !self.takes_turns || steps <= STEPS_BEFORE_SCAN || !steps.is_multiple_of(STEPS_PER_EVALUATION) {
-            return ControlFlow::Continue(());
-        }
+        if self.collection_steps < self.next_turn { ControlFlow::Continue(()) } else { self.take_turn() }
+    }
+
+    /// Inlined, the evaluator would slow the short loops of the collection.
+    #[inline(never)]
+    fn take_turn(&mut self) -> ControlFlow<()> {
+        self.next_turn += STEPS_PER_EVALUATION;
         let Some(evaluated) = self.evaluations.next() else { return ControlFlow::Break(()) };
         self.allowed.extend(evaluated);
         if self.allowed.len() > self.limit { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
@@ -89,14 +93,16 @@ impl Policy {
                 .is_some_and(|target| evaluator.evaluate(principal, requested, target).allowed())
         };
         let in_order = of_type.into_iter().flat_map(|objects| objects.range_from(&from));
+        // A page with room for all objects would take a scan to their end.
+        let takes_turns = page.limit < of_type.map_or(0, PersistentSet::len);
         let mut scan = Scan {
             evaluations: in_order.map(|object| is_allowed(&object).then_some(object)),
             allowed: Vec::new(),
             limit: page.limit,
-            takes_turns: page.limit < of_type.map_or(0, PersistentSet::len),
+            next_turn: if takes_turns { STEPS_BEFORE_SCAN + STEPS_PER_EVALUATION } else { u64::MAX },
             collection_steps: 0,
         };
-        let reached = self.reached_objects(principal, requested, type_ix, now, &mut || scan.take_turn());
+        let reached = self.reached_objects(principal, requested, type_ix, now, &mut || scan.count_step());
         let collection_steps = scan.collection_steps;
         let result = match reached {
             ControlFlow::Break(()) => {
@@ -135,13 +141,14 @@ impl Policy {
     ) -> ControlFlow<(), Vec<ObjectIx>> {
         let evaluator = Evaluator::new(self, now);
         let mut scopes = Vec::new();
-        for (subject, grant) in self.grants_of_principal(principal) {
+        self.grants_of_principal(principal).try_for_each(|(subject, grant)| {
             step()?;
             if evaluator.might_allow(grant.entry(subject), requested) {
                 let Some(scope) = grant.scope.to_option() else { return ControlFlow::Break(()) };
                 scopes.push((scope, grant.flags));
             }
-        }
+            ControlFlow::Continue(())
+        })?;
         // In a short loop of their own, the nodes of many scopes are loaded at the same time.
         let mut objects = Vec::new();
         for (scope, flags) in scopes {
