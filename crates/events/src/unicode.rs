@@ -19,10 +19,18 @@ pub fn comparable(text: &str) -> String {
 
 /// Returns the form for searching and sorting: in lower case and without accents. Other scripts keep their letters.
 pub fn search_key(text: &str) -> String {
-    if text.is_ascii() {
-        return text.to_ascii_lowercase();
-    }
     let mut key = String::with_capacity(text.len());
+    set_search_key(&mut key, text);
+    key
+}
+
+/// Replaces a key with the [`search_key`] of a text, and keeps its memory.
+pub fn set_search_key(key: &mut String, text: &str) {
+    key.clear();
+    if text.is_ascii() {
+        key.push_str(text);
+        return key.make_ascii_lowercase();
+    }
     for letter in text
         .nfd()
         .flat_map(char::to_lowercase)
@@ -36,7 +44,6 @@ pub fn search_key(text: &str) -> String {
             _ => key.push(letter),
         }
     }
-    key
 }
 
 /// Transliterates a text of any script to ASCII, in lower case.

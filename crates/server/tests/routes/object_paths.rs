@@ -98,6 +98,27 @@ async fn folders_come_first_and_then_names() {
 }
 
 #[tokio::test]
+async fn pages_of_any_size_have_the_same_order_also_among_equal_names() {
+    let api = two_regions().await;
+    let all = found(&api, &api.admin, "words=-").await;
+    assert_eq!(all.len(), 10);
+    for limit in 1..=4 {
+        let mut paged = Vec::new();
+        let mut cursor = Some(String::new());
+        while let Some(start) = cursor {
+            let page = api
+                .admin("GET", &format!("/objects?words=-&limit={limit}{start}"), Value::Null)
+                .await
+                .ok(200);
+            assert_eq!(page.body["total"], all.len());
+            paged.extend(page.texts("items", "external_id"));
+            cursor = page.body["next"].as_str().map(|next| format!("&cursor={next}"));
+        }
+        assert_eq!(paged, all, "{limit}");
+    }
+}
+
+#[tokio::test]
 async fn searches_find_the_same_once_the_names_are_indexed() {
     let api = two_regions().await;
     let queries = [

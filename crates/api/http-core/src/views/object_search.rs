@@ -3,8 +3,11 @@
 
 use super::lists::scan;
 use crate::request_context::{AuthenticatedRequest, PageRequest};
-use charter_events::{ObjectId, ObjectType, Scope, UserId, unicode::search_key};
-use charter_policy::{INDEXED_TEXT_BYTES_MIN, ObjectView, Position};
+use charter_events::{
+    ExternalId, ObjectId, ObjectType, Scope, UserId,
+    unicode::{search_key, set_search_key},
+};
+use charter_policy::{INDEXED_TEXT_BYTES_MIN, ObjectView, Position, PreparedCheck};
 use std::collections::{BTreeMap, HashMap};
 
 /// The most objects that are sorted without words. Each page sorts all of them again.
@@ -38,6 +41,13 @@ pub struct FoundObjects {
 /// The search keys of the folders that were looked at. A folder that the caller can't see has an empty one.
 type FolderKeys = HashMap<ObjectId, String>;
 
+/// The search keys of one object. A search may look at a million, so their memory is used again.
+#[derive(Default)]
+struct OwnKeys {
+    name: String,
+    external_id: String,
+}
+
 impl ObjectSearch {
     /// Returns one page. This may look at every object, so call it on a blocking thread.
     pub fn page(&self, request: &AuthenticatedRequest, page: &PageRequest) -> FoundObjects {
@@ -48,15 +58,25 @@ impl ObjectSearch {
             return FoundObjects { ids: views.iter().map(|view| view.id).collect(), next, total: None };
         }
         let mut folders = FolderKeys::new();
-        let mut first = BTreeMap::new();
+        let mut read_checks = ReadChecks::new();
+        let mut own = OwnKeys::default();
+        let mut rank = String::new();
+        let mut first = BTreeMap::<String, ObjectId>::new();
         let mut total = 0;
         for view in self.candidates_by_words(request).filter(|view| self.selects(view)) {
-            let name = search_key(view.name.as_str());
-            if !self.has_words(request, &view, &name, &mut folders) || !may_read(request, &view) {
+            set_search_key(&mut own.name, view.name.as_str());
+            set_search_key(&mut own.external_id, view.external_id.map_or("", ExternalId::as_str));
+            if !self.has_words(request, &view, &own, &mut folders)
+                || !may_read_with(&mut read_checks, request, &view)
+            {
                 continue;
             }
             total += 1;
-            let key = self.sort_key(&view, &name);
+            self.set_rank(&mut rank, &view, &own.name);
+            if first.len() > page.limit && first.last_key_value().is_some_and(|(last, _)| *last < rank) {
+                continue;
+            }
+            let key = format!("{rank}\n{}", view.id);
             if key > page.start.key {
                 first.insert(key, view.id);
             }
@@ -111,14 +131,13 @@ impl ObjectSearch {
         &self,
         request: &AuthenticatedRequest,
         view: &ObjectView<'_>,
-        name: &str,
+        own: &OwnKeys,
         folders: &mut FolderKeys,
     ) -> bool {
         if self.words.is_empty() {
             return true;
         }
-        let external_id = view.external_id.map(|id| search_key(id.as_str())).unwrap_or_default();
-        let is_own = |word: &str| name.contains(word) || external_id.contains(word);
+        let is_own = |word: &str| own.name.contains(word) || own.external_id.contains(word);
         let mut is_above = |word: &str| {
             request.policy.ancestors(view.id).any(|id| {
                 let visible = || request.policy.object(id).filter(|folder| request.can_see(folder));
@@ -130,23 +149,42 @@ impl ObjectSearch {
             && self.words.iter().all(|word| is_own(word) || is_above(word))
     }
 
-    /// Orders by how well the name fits the words, then folders first, by name, and by id.
-    fn sort_key(&self, view: &ObjectView<'_>, name: &str) -> String {
+    /// Orders by how well the name fits the words, then folders first, and by name.
+    fn set_rank(&self, rank: &mut String, view: &ObjectView<'_>, name: &str) {
         let is_word = |part: &str| self.words.iter().any(|word| word == part);
         let fit = if self.words.is_empty() || name.split_whitespace().all(is_word) {
-            0
+            '0'
         } else if self.words.iter().any(|word| name.contains(word.as_str())) {
-            1
+            '1'
         } else {
-            2
+            '2'
         };
-        format!("{fit}{}{name}\n{}", u8::from(!view.is_folder), view.id)
+        rank.clear();
+        rank.push(fit);
+        rank.push(if view.is_folder { '0' } else { '1' });
+        rank.push_str(name);
     }
 }
 
 fn is_in_a_visible_folder_name(request: &AuthenticatedRequest, word: &str) -> bool {
     let mut folders = request.policy.candidate_folders_with(word.to_owned());
     folders.any(|folder| search_key(folder.name.as_str()).contains(word) && request.can_see(&folder))
+}
+
+/// For each type that was met, the caller's permission to read, if it can be prepared.
+type ReadChecks<'a> = BTreeMap<&'a str, Option<PreparedCheck<'a>>>;
+
+/// Does the same as [`may_read`], and looks up the caller and the permission only once.
+fn may_read_with<'a>(
+    checks: &mut ReadChecks<'a>,
+    request: &'a AuthenticatedRequest,
+    view: &ObjectView<'a>,
+) -> bool {
+    let check = checks.entry(view.object_type.as_str()).or_insert_with_key(|name| {
+        let read = &request.policy.object_type(name)?.definition.read;
+        request.policy.at(request.now).prepare(&request.caller, read).filter(|_| request.as_of.is_none())
+    });
+    check.map_or_else(|| may_read(request, view), |check| check.allows(Scope::Object(view.id)))
 }
 
 fn may_read(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> bool {
