@@ -5,13 +5,13 @@
 use crate::boot_time::BootInstant;
 use charter_store::StoreError;
 use std::{
-    sync::{
-        Mutex, PoisonError,
-        atomic::{AtomicBool, AtomicU64, Ordering},
-    },
+    sync::atomic::{AtomicBool, AtomicU64, Ordering},
     time::Duration,
 };
 use tokio::time::timeout;
+
+/// Later than any failure.
+const NOT_FAILING: u64 = u64::MAX;
 
 /// How current the answers of a server are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,8 +36,8 @@ pub(crate) struct StoreConnectivity {
     created_at: BootInstant,
     /// The time of the last contact, since `created_at`.
     last_contact_millis: AtomicU64,
-    /// The time of the first failure after that, on the same scale.
-    failing_since: Mutex<Option<u64>>,
+    /// The time of the first failure after that, on the same scale, or [`NOT_FAILING`].
+    failing_since: AtomicU64,
     /// A follower without contact for longer than this is stale, even if no failure was seen. None if only one server
     /// can write.
     silence_max: Option<Duration>,
@@ -50,7 +50,7 @@ impl StoreConnectivity {
         Self {
             created_at: BootInstant::now(),
             last_contact_millis: AtomicU64::new(0),
-            failing_since: Mutex::new(None),
+            failing_since: AtomicU64::new(NOT_FAILING),
             silence_max,
             has_lost_events: AtomicBool::new(false),
         }
@@ -64,13 +64,12 @@ impl StoreConnectivity {
     pub(crate) fn record_contact(&self, as_of: BootInstant) {
         let millis = as_of.since(self.created_at).as_millis();
         self.last_contact_millis.fetch_max(u64::try_from(millis).unwrap_or(u64::MAX), Ordering::Relaxed);
-        *self.failing() = None;
+        self.failing_since.store(NOT_FAILING, Ordering::SeqCst);
     }
 
     /// Records that the store could not be reached, or the log not followed.
     pub(crate) fn record_failure(&self) {
-        let now = self.millis();
-        self.failing().get_or_insert(now);
+        self.failing_since.fetch_min(self.millis(), Ordering::SeqCst);
     }
 
     pub(crate) fn is_failing(&self) -> bool {
@@ -81,7 +80,7 @@ impl StoreConnectivity {
     pub(crate) fn unavailable_for(&self) -> Option<Duration> {
         let age = |millis| Duration::from_millis(self.millis().saturating_sub(millis));
         let last = self.last_contact_millis.load(Ordering::Relaxed);
-        let since = match (*self.failing(), self.silence_max) {
+        let since = match (self.failing(), self.silence_max) {
             // No other server writes, so this one had the whole log until the store failed.
             (failing, None) => failing?,
             (Some(_), Some(_)) => last,
@@ -102,8 +101,8 @@ impl StoreConnectivity {
         }
     }
 
-    fn failing(&self) -> std::sync::MutexGuard<'_, Option<u64>> {
-        self.failing_since.lock().unwrap_or_else(PoisonError::into_inner)
+    fn failing(&self) -> Option<u64> {
+        Some(self.failing_since.load(Ordering::SeqCst)).filter(|since| *since != NOT_FAILING)
     }
 
     fn millis(&self) -> u64 {

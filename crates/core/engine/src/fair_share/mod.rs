@@ -53,12 +53,19 @@ pub fn client_network(address: IpAddr) -> IpAddr {
 #[derive(Debug, Default)]
 struct Usage {
     total: usize,
-    /// Every request changes this several times, and comparing a few keys costs less than hashing one.
+    /// Mostly few requests are in a pool at once. The first client is kept beside the lock, and then no other memory
+    /// moves between the processors.
+    first_client: ClientKey,
+    of_first_client: usize,
+    /// All other clients. Comparing a few keys costs less than hashing one.
     by_client: BTreeMap<ClientKey, usize>,
 }
 
 impl Usage {
     fn used_by(&self, client: ClientKey) -> usize {
+        if client == self.first_client {
+            return self.of_first_client;
+        }
         self.by_client.get(&client).copied().unwrap_or_default()
     }
 
@@ -69,13 +76,24 @@ impl Usage {
     }
 
     fn add(&mut self, client: ClientKey, count: usize) {
+        if self.of_first_client == 0 && self.by_client.is_empty() {
+            self.first_client = client;
+        }
         self.total += count;
-        *self.by_client.entry(client).or_default() += count;
+        if client == self.first_client {
+            self.of_first_client += count;
+        } else {
+            *self.by_client.entry(client).or_default() += count;
+        }
     }
 
     /// Removes the entry of a client that holds nothing any more.
     fn remove(&mut self, client: ClientKey, count: usize) {
         self.total = self.total.saturating_sub(count);
+        if client == self.first_client {
+            self.of_first_client = self.of_first_client.saturating_sub(count);
+            return;
+        }
         let Entry::Occupied(mut used) = self.by_client.entry(client) else { return };
         if *used.get() <= count {
             used.remove();
@@ -88,6 +106,28 @@ impl Usage {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn usage_is_the_sum_for_each_client_after_any_steps() {
+        let address = |last| ClientKey::address(Some([192, 0, 2, last].into()));
+        let clients = [ClientKey::Unidentified, address(1), address(2)];
+        // Each digit to the base of 6 adds to a client, or removes from one.
+        for digits in 0..6_usize.pow(6) {
+            let mut usage = Usage::default();
+            let mut sums = [0; 3];
+            for step in (0..6).map(|place| digits / 6_usize.pow(place) % 6) {
+                let client = step % 3;
+                if step < 3 {
+                    usage.add(clients[client], 1);
+                    sums[client] += 1;
+                } else if sums[client] > 0 {
+                    usage.remove(clients[client], 1);
+                    sums[client] -= 1;
+                }
+                assert_eq!(clients.map(|client| usage.used_by(client)), sums, "{digits}");
+            }
+        }
+    }
 
     #[test]
     fn ipv6_clients_are_counted_by_network() {
