@@ -41,6 +41,8 @@ pub struct EngineConfig {
     pub queue_commands_max: usize,
     /// How many commands one transaction contains at most.
     pub batch_commands_max: usize,
+    /// How many events the slowest reader of the log may be behind before commands are slowed.
+    pub backlog_events: u32,
     /// How long a read waits for the version it requires.
     pub version_wait: Duration,
     /// A snapshot is written after this many events, …
@@ -86,6 +88,7 @@ impl Default for EngineConfig {
             progress: None,
             queue_commands_max: 4_096,
             batch_commands_max: 128,
+            backlog_events: 50_000,
             version_wait: Duration::from_secs(5),
             snapshot_every_events: 50_000,
             snapshot_every: Duration::from_secs(30 * 60),

@@ -17,7 +17,7 @@ use charter_commands::{CommandEvents, Limits, Refusal};
 use charter_events::{Head, LogId, Offset, StoredEvent, Timestamp};
 use charter_policy::{Caller, Policy};
 use charter_store::{Leadership, Lease, Store, StoreError, Task, causes};
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 use tokio::{sync::watch, task::JoinHandle, time::timeout};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -218,6 +218,16 @@ impl Engine {
     /// Why the command would be refused.
     pub fn dry_run(&self, request: &Request) -> Result<CommandEvents, Refusal> {
         writer::dry_run(&self.inner, &self.policy(), request)
+    }
+
+    /// Reports the last event of the slowest reader that has to keep up with the log, or that there is no such reader.
+    pub fn report_slowest_reader(&self, at: Option<Offset>) {
+        self.inner.backpressure.report_reader(at);
+    }
+
+    /// Returns how long the writer rests for each command, so that this reader can keep up.
+    pub fn command_delay(&self) -> Duration {
+        self.inner.backpressure.command_delay(self.version())
     }
 
     /// Whether the last attempt to reach the store failed.

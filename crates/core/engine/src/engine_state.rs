@@ -1,6 +1,7 @@
 //! The state that the tasks of the engine share.
 
 use crate::{
+    backpressure::Backpressure,
     clock::{LogTime, SteeredClock},
     command_queue::Queue,
     config::EngineConfig,
@@ -29,6 +30,7 @@ pub(crate) struct EngineState {
     pub(crate) log_follower: FollowerSignals,
     pub(crate) servers: Servers,
     pub(crate) queue: Queue,
+    pub(crate) backpressure: Backpressure,
     /// Limits how many previews are decided at the same time.
     pub(crate) previews: BlockingPool,
     /// The version of the last snapshot.
@@ -48,7 +50,7 @@ impl EngineState {
     /// Returns the current time, or that of the last event if it is later. So a clock that goes backwards revives
     /// nothing that has expired.
     pub(crate) fn now(&self) -> Timestamp {
-        self.now_of(&self.published.load().policy)
+        self.published.with_policy(|policy| self.now_of(policy))
     }
 
     /// Returns the time of decisions on a policy that may be newer than the published one.

@@ -4,6 +4,7 @@
 //! The only crate that connects decide → append → publish. Must not know passwords, names of users, tables,
 //! HTTP or a particular database. Features above it take part in commands as a [`Listener`].
 
+mod backpressure;
 mod boot_time;
 mod clock;
 mod clock_watch;

@@ -43,6 +43,11 @@ impl Published {
         Arc::clone(&self.state.load().policy)
     }
 
+    /// Reads the policy briefly, without changing a reference count that all threads share.
+    pub(crate) fn with_policy<T>(&self, read: impl FnOnce(&Policy) -> T) -> T {
+        read(&self.state.load().policy)
+    }
+
     pub(crate) fn version(&self) -> Offset {
         self.state.load().head.offset
     }

@@ -1,6 +1,7 @@
 //! Starts an engine on a store: takes a lease, folds the log, and spawns the tasks.
 
 use crate::{
+    backpressure::Backpressure,
     boot_time::BootInstant,
     clock::{LogTime, SteeredClock},
     clock_watch,
@@ -138,6 +139,7 @@ fn assemble(
         log_follower: FollowerSignals::new(),
         servers,
         queue,
+        backpressure: Backpressure::new(config.backlog_events),
         previews: BlockingPool::new(CONCURRENT_PREVIEWS_MAX, QUEUED_PREVIEWS_MAX),
         last_snapshot: AtomicU64::new(folded.from_snapshot.map_or(0, Offset::get)),
         listeners: Listeners::default(),

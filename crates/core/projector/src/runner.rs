@@ -126,7 +126,7 @@ impl ProjectionRunner {
             generations => generations?,
         };
         let leads = self.ensure_leadership().await;
-        projector.tables.record_generations(&self.generations);
+        projector.record_generations(&self.generations);
         record_metrics(&projector, &self.generations, leads);
         self.refreshed_at = Some(Instant::now());
         if leads {

@@ -72,7 +72,7 @@ impl ProjectionRunner {
                 }
             }
         }
-        self.projector.tables.record_generations(&self.generations);
+        self.projector.record_generations(&self.generations);
         record_metrics(&self.projector, &self.generations, true);
     }
 

@@ -52,6 +52,7 @@ impl Drop for PanicGuard {
         if !self.has_returned {
             tracing::error!("the task that updates the tables has failed: restart the server");
             self.projector.tables.record_runner_end();
+            self.projector.engine.report_slowest_reader(None);
         }
     }
 }
@@ -90,6 +91,7 @@ async fn run_rounds(projector: &Arc<Projector>) {
                     tracing::warn!(error = %causes(&error), "the tables can't be updated");
                 }
                 failing = true;
+                projector.engine.report_slowest_reader(None);
                 record_stopped(projector, &runner.generations);
                 runner.request_refresh();
                 sleep(backoff.next_pause()).await;

@@ -29,6 +29,8 @@ const TRANSACTION_EVENTS_MAX: usize = 10_000;
 const TRANSACTION_SECRETS_MAX: usize = charter_store::SECRET_WRITES_MAX / 2;
 /// How often the writer checks whether the store still answers, while it waits for the lock on the head.
 const LOCK_CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// The timer can wait no less.
+const REST_MIN: Duration = Duration::from_millis(1);
 
 pub(super) enum BatchError {
     Store(StoreError),
@@ -137,6 +139,7 @@ async fn process_queue(inner: &Arc<EngineState>, mut jobs: Jobs) {
         #[expect(clippy::cast_precision_loss, reason = "a gauge is a float; a queue is short")]
         metrics::gauge!("charter_writer_queue_depth").set(jobs.len() as f64);
         let replaced = inner.published.policy();
+        let taken = pending.waiting.len();
         write_batch(inner, &mut pending.waiting).await;
         // Freeing what a command has copied takes about as long as to apply it, so the responses go first.
         if pending.waiting.is_empty() && jobs.is_empty() {
@@ -144,6 +147,16 @@ async fn process_queue(inner: &Arc<EngineState>, mut jobs: Jobs) {
         }
         drop(replaced);
         pending.catch_up(inner).await;
+        rest(inner, taken.saturating_sub(pending.waiting.len())).await;
+    }
+}
+
+/// Gives a reader that is far behind time for the commands that were just answered. The head is not locked meanwhile.
+async fn rest(inner: &EngineState, commands: usize) {
+    let delay = inner.backpressure.command_delay(inner.published.version());
+    let rest = delay.saturating_mul(u32::try_from(commands).unwrap_or(u32::MAX));
+    if rest >= REST_MIN {
+        inner.stop.run_until_cancelled(tokio::time::sleep(rest)).await;
     }
 }
 

@@ -1,5 +1,6 @@
 //! The runner of the projections' tables, with small projections that can misbehave.
 
+mod backpressure;
 mod concurrent_rebuild;
 mod history;
 mod lost_events;

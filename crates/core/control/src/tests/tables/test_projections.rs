@@ -32,6 +32,8 @@ pub(super) enum Quirk {
     EmptyKey(&'static str),
     /// It returns other rows once this is set.
     ChangesRows(&'static AtomicBool),
+    /// It waits until this is set.
+    WaitsFor(&'static str, &'static AtomicBool),
     /// It is slow.
     Slow,
 }
@@ -92,6 +94,10 @@ impl Projection for TestProjection {
                     Quirk::Panics(at) if at == slug => panic!("no `{slug}` here"),
                     Quirk::ChangesRows(on) if on.load(Ordering::SeqCst) => value = 1,
                     _ => {}
+                }
+                while matches!(self.quirk, Quirk::WaitsFor(at, set) if at == slug && !set.load(Ordering::Relaxed))
+                {
+                    std::thread::sleep(Duration::from_millis(1));
                 }
                 let empty = matches!(self.quirk, Quirk::EmptyKey(at) if at == slug);
                 let shown = if empty { Value::Null } else { Value::text(slug) };
