@@ -4,7 +4,7 @@
 use std::{
     pin::Pin,
     sync::{Arc, Mutex, PoisonError},
-    task::{Context, Poll},
+    task::{Context, Poll, ready},
     time::{Duration, Instant},
 };
 use tokio::time::Sleep;
@@ -45,6 +45,10 @@ impl Future for Wait {
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
         let mut sleep = self.timer.0.lock().unwrap_or_else(PoisonError::into_inner);
+        // A timer that is set too early is moved only when it fires, so a busy connection seldom moves it.
+        if sleep.deadline() < self.until {
+            ready!(sleep.as_mut().poll(context));
+        }
         if sleep.deadline() != self.until {
             sleep.as_mut().reset(self.until);
         }
