@@ -17,7 +17,6 @@ use governor::{
 };
 use smallvec::{SmallVec, smallvec};
 use std::{
-    fmt::{self, Write},
     hash::Hash,
     net::IpAddr,
     num::NonZeroU32,
@@ -175,25 +174,28 @@ impl RateLimitStatus {
         if self.0.is_empty() {
             return;
         }
-        self.write_header(headers, POLICIES, |text, BucketState { limit, .. }| {
-            write!(text, "q={};w={}", limit.burst, limit.burst.get().div_ceil(limit.per_second.get()))
+        self.write_header(headers, POLICIES, |BucketState { limit, .. }| {
+            [(";q=", limit.burst.get()), (";w=", limit.burst.get().div_ceil(limit.per_second.get()))]
         });
-        self.write_header(headers, LEVELS, |text, state| write!(text, "r={}", state.remaining));
+        self.write_header(headers, LEVELS, |state| [(";r=", state.remaining)]);
     }
 
     /// Adds a header that lists the buckets, each with its parameters.
-    fn write_header(
+    fn write_header<const PARAMETERS: usize>(
         &self,
         headers: &mut HeaderMap,
         name: HeaderName,
-        write_parameters: impl Fn(&mut String, BucketState) -> fmt::Result,
+        parameters: impl Fn(BucketState) -> [(&'static str, u32); PARAMETERS],
     ) {
         let mut text = String::with_capacity(HEADER_BYTES);
         for state in &self.0 {
-            let opening = if text.is_empty() { "\"" } else { ", \"" };
-            text.extend([opening, state.name, "\";"]);
-            // Writing to a `String` can't fail.
-            let _ = write_parameters(&mut text, *state);
+            text.push_str(if text.is_empty() { "\"" } else { ", \"" });
+            text.push_str(state.name);
+            text.push('"');
+            for (opening, number) in parameters(*state) {
+                text.push_str(opening);
+                text.push_str(itoa::Buffer::new().format(number));
+            }
         }
         if let Ok(value) = HeaderValue::from_str(&text) {
             headers.insert(name, value);
