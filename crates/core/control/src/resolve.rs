@@ -4,7 +4,7 @@
 
 use crate::control::ControlPlane;
 use charter_accounts::{REFERENCE_BYTES_MAX, parse_id};
-use charter_events::{ExternalId, GroupId, ObjectId, RoleId};
+use charter_events::{ExternalId, GroupId, ObjectId, RoleId, UserId};
 use charter_policy::Policy;
 
 impl ControlPlane {
@@ -35,6 +35,15 @@ impl ControlPlane {
         let ids: Vec<ObjectId> =
             references.filter_map(|text| parse_id(text.split_once(':')?.1)).map(ObjectId::new).collect();
         policy.preload_objects(&ids);
+    }
+
+    /// Does the same for the user and the object of one check.
+    pub fn preload_check(&self, policy: &Policy, user: &str, object: &str) {
+        if let Some(user) = parse_id(user)
+            && let Some(object) = object.split_once(':').and_then(|(_, name)| parse_id(name))
+        {
+            policy.preload_check(UserId::new(user), ObjectId::new(object));
+        }
     }
 
     /// Finds an object of a type by id or external id. An object without an external id is found by id only.

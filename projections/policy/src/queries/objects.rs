@@ -1,7 +1,10 @@
 //! Queries for objects and the folder tree.
 
 use crate::{
-    ObjectView, Policy, Position, ancestry::Ancestry, index::ObjectIx, persistent_set::PersistentSet,
+    ObjectView, Policy, Position,
+    ancestry::Ancestry,
+    index::{ObjectIx, UserIx},
+    persistent_set::PersistentSet,
     who_can::first_index_after,
 };
 use charter_events::{ObjectId, ObjectType, UserId};
@@ -35,6 +38,19 @@ impl Policy {
             black_box(node.entries.as_short_list().and_then(|entries| entries.first()).copied());
             black_box(self.objects.nodes.get(node.parent.as_usize()).map(|parent| parent.parent));
         }
+    }
+
+    /// Does the same for the user and the object of one check.
+    pub fn preload_check(&self, user: UserId, object: ObjectId) {
+        let user = self.users.ids.look_up(user.as_uuid());
+        let object = self.objects.ids.look_up(object.as_uuid());
+        let (Some(user), Some(object)) = (user.finish().map(UserIx), object.finish().map(ObjectIx)) else {
+            return;
+        };
+        black_box(self.objects.node(object).map(|node| node.parent));
+        black_box(self.objects.get(object).map(|facts| facts.owner));
+        black_box(self.users.node(user).map(|node| node.active));
+        black_box(self.users.get(user).map(|facts| (facts.status, facts.profile.is_some())));
     }
 
     /// Returns the object of a type with an external id. An object without an external id is found by its own id.

@@ -16,7 +16,11 @@ use charter_policy::{
     AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, PreparedCheck, Verdict,
 };
 use smallvec::SmallVec;
-use std::borrow::Cow;
+use std::{borrow::Cow, sync::LazyLock};
+
+/// Every check needs these, so they are parsed once.
+static READ_USERS_KEY: LazyLock<Option<PermissionKey>> = LazyLock::new(|| core_key("core.user.read").ok());
+static READ_DECISIONS_KEY: LazyLock<Option<PermissionKey>> = LazyLock::new(|| core_key(READ_DECISIONS).ok());
 
 /// The user that a question is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -103,7 +107,7 @@ pub struct Questions<'a> {
     /// How the request names the user.
     name: Option<&'a str>,
     subject: QuestionSubject,
-    read_decisions: PermissionKey,
+    read_decisions: &'static PermissionKey,
     /// A quicker way to learn that the caller has that permission.
     prepared_read: Option<PreparedCheck<'a>>,
     /// Present if the decisions go into the decision log.
@@ -119,14 +123,15 @@ impl<'a> Questions<'a> {
     pub fn about(request: &'a AuthenticatedRequest, name: Option<&'a str>) -> Result<Self, Problem> {
         let user = name.map_or(Some(request.user), |text| request.find_user(text));
         let is_caller = user == Some(request.user);
-        let may_see_accounts = is_caller || request.has_core_permission("core.user.read", Scope::Global);
+        let reads_users = |key| request.has_permission(key, Scope::Global);
+        let may_see_accounts = is_caller || READ_USERS_KEY.as_ref().is_some_and(reads_users);
         let subject = QuestionSubject { user, is_caller, may_see_accounts };
-        let read_decisions = core_key(READ_DECISIONS)?;
+        let read_decisions = READ_DECISIONS_KEY.as_ref().ok_or_else(Problem::internal)?;
         Ok(Self {
             request,
             name,
             subject,
-            prepared_read: request.policy.at(request.now).prepare(&request.caller, &read_decisions),
+            prepared_read: request.policy.at(request.now).prepare(&request.caller, read_decisions),
             read_decisions,
             asker: request.asker_about(user),
         })
@@ -150,7 +155,7 @@ impl<'a> Questions<'a> {
 
     fn reads_decisions(&self, scope: Scope) -> bool {
         self.prepared_read.as_ref().is_some_and(|check| check.allows(scope))
-            || self.request.has_permission(&self.read_decisions, scope)
+            || self.request.has_permission(self.read_decisions, scope)
     }
 
     fn subject_at(&self, scope: Scope) -> Result<QuestionSubject, Problem> {
@@ -159,7 +164,7 @@ impl<'a> Questions<'a> {
             return Err(AuthenticatedRequest::boundary_problem(detail).with_field("object"));
         }
         if !self.subject.is_caller && !self.reads_decisions(scope) {
-            self.request.require_key(&self.read_decisions, scope)?;
+            self.request.require_key(self.read_decisions, scope)?;
         }
         if self.subject.user.is_none() && self.subject.may_see_accounts {
             return Err(Problem::no_such("user", self.name.unwrap_or_default()).with_field("user"));

@@ -1,5 +1,6 @@
 //! Permission checks and searches. All of them use the same evaluation of the policy.
 
+use super::check_bodies::Question;
 use crate::views::{
     self, Questions, UserNames, eligible_access,
     explanation::{Evaluated, explanation},
@@ -8,7 +9,7 @@ use crate::views::{
 use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
-    body::Body,
+    body::{Body, JsonBytes, parse},
     decision_json::decision_json,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult, JsonText},
@@ -20,16 +21,22 @@ use charter_http_core::{
 #[utoipa::path(post, path = "/api/v1/check", operation_id = "check", tag = "questions",
     request_body = dto::CheckRequest,
     responses((status = 200, description = "The decision", body = dto::Decision)))]
-pub(crate) async fn check(
-    request: AuthenticatedRequest,
-    body: Body<dto::CheckRequest>,
-) -> ApiResult<JsonText> {
-    let question = body.value;
-    let user = question.user.as_deref();
-    let object = question.object.as_deref();
+pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> ApiResult<JsonText> {
+    let unusual;
+    let find_key = |key: &str| request.policy.permission(key).map(|known| known.key);
+    let Question { user, permission, object } = match Question::read_usual(&body.0, find_key) {
+        Some(question) => question,
+        None => {
+            unusual = parse(&body.0)?;
+            Question::of(&unusual)
+        }
+    };
+    if let Some((user, object)) = user.zip(object) {
+        request.app.control.preload_check(&request.policy, user, object);
+    }
     let questions = Questions::about(&request, user)?;
-    let (_, scope, result) = questions.evaluate(&question.permission, object)?;
-    let decision = questions.to_response(&result, &question.permission, scope);
+    let (_, scope, result) = questions.evaluate(permission, object)?;
+    let decision = questions.to_response(&result, permission, scope);
     Ok(ApiResponse::ok(request.policy.version(), decision_json(&decision)?))
 }
 

@@ -7,6 +7,7 @@ mod audit;
 mod backups;
 mod changes;
 mod check_batches;
+mod check_bodies;
 mod clock;
 mod decisions;
 mod demo;

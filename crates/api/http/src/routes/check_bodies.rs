@@ -1,5 +1,5 @@
-//! The body of a batch. A usual one is read in one pass, without copying a text. All others go to the strict reader,
-//! which alone says what is wrong with a body.
+//! The bodies of a check and of a batch. A usual one is read in one pass, without copying a text. All others go to the
+//! strict reader, which alone says what is wrong with a body.
 
 use charter_api_types as dto;
 use charter_events::PermissionKey;
@@ -8,6 +8,30 @@ use serde::{
     de::{MapAccess, Visitor, value::MapAccessDeserializer},
 };
 use std::{fmt, marker::PhantomData};
+
+/// A borrowed [`dto::CheckRequest`].
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Question<'a> {
+    pub(super) user: Option<&'a str>,
+    pub(super) permission: &'a PermissionKey,
+    pub(super) object: Option<&'a str>,
+}
+
+impl<'a> Question<'a> {
+    pub(super) fn of(request: &'a dto::CheckRequest) -> Self {
+        let dto::CheckRequest { user, permission, object } = request;
+        Self { user: user.as_deref(), permission, object: object.as_deref() }
+    }
+
+    /// Reads a valid body whose values have no escapes, and whose permission is found.
+    pub(super) fn read_usual(
+        body: &'a [u8],
+        find_key: impl Fn(&str) -> Option<&'a PermissionKey>,
+    ) -> Option<Self> {
+        let SentQuestion { user, permission, object } = read_object(body)?;
+        Some(Self { user, permission: find_key(permission)?, object })
+    }
+}
 
 /// A borrowed [`dto::CheckBatchRequest`].
 #[derive(Debug, PartialEq, Eq)]
@@ -37,14 +61,26 @@ impl<'a> Batch<'a> {
         body: &'a [u8],
         find_key: impl Fn(&str) -> Option<&'a PermissionKey>,
     ) -> Option<Self> {
-        let Object(sent): Object<SentBatch<'a>> =
-            serde_json::from_str(std::str::from_utf8(body).ok()?).ok()?;
+        let sent: SentBatch<'a> = read_object(body)?;
         let mut checks = Vec::with_capacity(sent.checks.len());
         for Object(check) in sent.checks {
             checks.push(Check { permission: find_key(check.permission)?, object: check.object });
         }
         Some(Self { user: sent.user, checks, deny_unknown_objects: sent.deny_unknown_objects })
     }
+}
+
+fn read_object<'a, T: Deserialize<'a>>(body: &'a [u8]) -> Option<T> {
+    let Object(sent) = serde_json::from_str(std::str::from_utf8(body).ok()?).ok()?;
+    Some(sent)
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SentQuestion<'a> {
+    user: Option<&'a str>,
+    permission: &'a str,
+    object: Option<&'a str>,
 }
 
 #[derive(Deserialize)]
@@ -92,7 +128,7 @@ mod tests {
     use super::*;
     use charter_http_core::body::parse;
 
-    const MEMBERS: [&str; 16] = [
+    const MEMBERS: [&str; 20] = [
         r#""user":"bob""#,
         r#""user":null"#,
         r#""\u0075ser":"eve""#,
@@ -109,12 +145,22 @@ mod tests {
         r#""checks":[{"permission":"a.b.*"}]"#,
         r#""checks":[{}]"#,
         r#""checks":null"#,
+        r#""permission":"a.b.c""#,
+        r#""permission":"a.b.*""#,
+        r#""object":"folder:馬""#,
+        r#""object":null"#,
     ];
 
     /// Returns whether the body is a usual one.
     fn assert_readers_agree(body: &[u8]) -> bool {
         let key: PermissionKey = "a.b.c".parse().unwrap();
-        let Some(usual) = Batch::read_usual(body, |text| (text == key.as_str()).then_some(&key)) else {
+        let find_key = |text: &str| (text == key.as_str()).then_some(&key);
+        if let Some(usual) = Question::read_usual(body, find_key) {
+            let strict = parse::<dto::CheckRequest>(body).ok();
+            assert_eq!(Some(usual), strict.as_ref().map(Question::of), "{}", String::from_utf8_lossy(body));
+            return true;
+        }
+        let Some(usual) = Batch::read_usual(body, find_key) else {
             return false;
         };
         let strict = parse::<dto::CheckBatchRequest>(body).ok();
@@ -133,20 +179,23 @@ mod tests {
                 }
             }
         }
-        // Three users, two lists and one flag, in any order.
-        assert_eq!(usual, 3 * 2 * 6);
+        // Three users, with two lists and one flag or with two objects and one permission, in any order.
+        assert_eq!(usual, 3 * (2 + 2) * 6);
+        assert!(!assert_readers_agree(br#"["bob","a.b.c",null]"#));
         assert!(!assert_readers_agree(br#"["bob",[],false]"#));
     }
 
     #[test]
     fn no_changed_byte_makes_the_readers_disagree() {
-        let body = format!(" {{{},{}}} ", MEMBERS[0], MEMBERS[9]).into_bytes();
-        assert!(assert_readers_agree(&body));
-        for position in 0..body.len() {
-            for byte in 0..=u8::MAX {
-                let mut changed = body.clone();
-                changed[position] = byte;
-                assert_readers_agree(&changed);
+        for members in [[MEMBERS[0], MEMBERS[9]], [MEMBERS[16], MEMBERS[18]]] {
+            let body = format!(" {{{}}} ", members.join(",")).into_bytes();
+            assert!(assert_readers_agree(&body));
+            for position in 0..body.len() {
+                for byte in 0..=u8::MAX {
+                    let mut changed = body.clone();
+                    changed[position] = byte;
+                    assert_readers_agree(&changed);
+                }
             }
         }
     }

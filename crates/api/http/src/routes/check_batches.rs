@@ -1,9 +1,7 @@
 //! Several checks for one user at one policy version, with their reasons or without.
 
-mod batch;
-
+use super::check_bodies::{Batch, Check};
 use crate::views::{self, Questions};
-use batch::{Batch, Check};
 use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
