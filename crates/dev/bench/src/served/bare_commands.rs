@@ -15,7 +15,7 @@ pub(crate) const ROW_BYTES: usize = 424;
 type Queue = mpsc::Sender<oneshot::Sender<()>>;
 
 #[derive(Deserialize, Serialize)]
-struct Grant {
+pub(super) struct Grant {
     subject: String,
     role: String,
     scope: String,

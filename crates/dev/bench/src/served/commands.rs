@@ -7,7 +7,7 @@ use super::{
     load::{Measured, Requests},
     process::Process,
     server::{RAISED_RATE_LIMITS, Server, installation, wait_for_tables},
-    writer_alone,
+    writer_alone::{BareWriters, Log},
 };
 use crate::{
     measure::{Spread, count, once, ratio, shown},
@@ -80,7 +80,10 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
         comparison.measure(report, case, "SQLite", &[server.port()])?;
     }
     drop(server);
-    comparison.measure_writer_alone(report)
+    let mut writers = begin_bare_writers(report, world);
+    comparison.measure_bare_writers(report, &mut writers, "SQLite", &Log::Sqlite(&installation(world)?))?;
+    report.paragraph("");
+    Ok(())
 }
 
 /// Measures one server on PostgreSQL, and then three, among which the callers are divided.
@@ -109,8 +112,20 @@ pub(crate) fn run_on_postgres(report: &mut Report, world: &World<'_>) -> anyhow:
         }
     }
     wait_for_tables(fleet.ports()[0], &token)?;
+    let mut writers = begin_bare_writers(report, world);
+    comparison.measure_bare_writers(report, &mut writers, "one writer", &fleet.stop(1))?;
+    comparison.measure_bare_writers(report, &mut writers, "three writers", &fleet.stop(3))?;
     let locking = start_bare("bare-locking", fleet.postgres.admin_url().as_ref())?;
     comparison.measure_bound(report, &locking)
+}
+
+fn begin_bare_writers<'a>(report: &mut Report, world: &'a World<'a>) -> BareWriters<'a> {
+    report.paragraph(
+        "\nBare axum in front of the real writer, and afterwards the tables alone. A lasting load needs both, on the \
+         same cores.",
+    );
+    report.head(&["what", "the writer, per second", "ratio to bare axum", "the tables, per second", "ratio"]);
+    BareWriters::new(world)
 }
 
 fn start_bare(verb: &str, database: &OsStr) -> anyhow::Result<Process> {
@@ -154,17 +169,13 @@ impl<'a> Comparison<'a> {
         Ok(Self { world, token, grants: Box::new(grants(world, port, token)?), bare })
     }
 
-    fn measure_writer_alone(&mut self, report: &mut Report) -> anyhow::Result<()> {
-        report.paragraph(
-            "\nThe same commands without HTTP and without a load: first the writer alone, and then the tables alone.",
-        );
-        report.head(&[
-            "what",
-            "the writer, per second",
-            "ratio to bare axum",
-            "the tables, per second",
-            "ratio",
-        ]);
+    fn measure_bare_writers(
+        &mut self,
+        report: &mut Report,
+        writers: &mut BareWriters<'_>,
+        place: &str,
+        log: &Log<'_>,
+    ) -> anyhow::Result<()> {
         let requests = Requests::repeatable(&self.world.folder, &Vec::from_iter(self.grants.next()))?;
         for case in CASES.iter().filter(|case| !case.has_keys) {
             let mut of_writer = Vec::new();
@@ -172,18 +183,17 @@ impl<'a> Comparison<'a> {
             let mut limits = Vec::new();
             for _ in 0..self.world.options.repeats {
                 limits.push(requests.load(self.bare.port, case.callers, BARE_SECONDS)?.per_second);
-                let rates = writer_alone::measure(self.world, &installation(self.world)?, case.callers)?;
+                let rates = writers.measure(log, &requests, case.callers)?;
                 of_writer.push(rates.writer);
                 of_tables.push(rates.tables);
             }
-            let mut cells = vec![case.what.to_owned()];
+            let mut cells = vec![format!("{}, {place}", case.what)];
             for rates in [of_writer, of_tables] {
                 let share = Spread::of_ratios(&rates, &limits);
                 cells.extend([Spread::of(rates).text(count), share.text(ratio)]);
             }
             report.row(&cells);
         }
-        report.paragraph("");
         Ok(())
     }
 

@@ -3,6 +3,7 @@
 use super::{
     process::Process,
     server::{ADMINISTRATOR_TOKEN, DECIDING_SERVICE, RAISED_RATE_LIMITS, install_on, serve, wait_for_tables},
+    writer_alone::Log,
 };
 use crate::{logs, report::Report, world::World};
 use charter_store_postgres::{Access, PostgresStore, migrate};
@@ -58,6 +59,15 @@ impl Fleet {
         }
         wait_for_tables(self.servers[0].port, &self.administrator_token)?;
         self.servers.iter().try_for_each(Process::wait_until_idle)
+    }
+
+    /// Ends all servers, and returns their log with the data folders of so many.
+    pub(super) fn stop(&mut self, folders: usize) -> Log<'_> {
+        self.servers.clear();
+        Log::Postgres {
+            url: &self.url,
+            folders: self.folders.iter().take(folders).map(TempDir::path).collect(),
+        }
     }
 
     pub(super) fn ports(&self) -> Vec<u16> {

@@ -1,24 +1,44 @@
-//! What bounds commands on SQLite: the real writer in this process, without HTTP, authentication, responses, the access
-//! log, the Merkle tree, or a load that needs the same cores. The tables follow afterwards, at their best rate.
+//! What bounds commands: bare axum in front of the real writer, without authentication, names to resolve, real responses,
+//! the access log or the Merkle tree. The tables follow afterwards, with both cores to themselves.
 
+use super::{bare_commands::Grant, load::Requests};
 use crate::{logs::timed, world::World};
 use anyhow::Context;
+use axum::{Json, Router, http::StatusCode, routing::post, serve::ListenerExt};
 use charter_commands::IssueGrant;
 use charter_control::{Engine, EngineConfig, Operations, Projector, ProjectorConfig, Request, RequestMeta};
 use charter_events::{Affects, ChildTypes, Content, Effect, Scope, Subject, Via};
 use charter_policy::Caller;
-use charter_store_sqlite::{Access, SqliteStore};
+use charter_store_postgres::PostgresStore;
+use charter_store_sqlite::SqliteStore;
 use charter_testkit::{
     Rng,
     workload::{ROLES, RbacW},
 };
-use futures_util::future::try_join_all;
-use std::{collections::HashSet, path::Path, sync::Arc, time::Duration};
+use std::{
+    collections::HashSet,
+    net::Ipv4Addr,
+    path::Path,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::{net::TcpListener, runtime::Runtime};
 
-const COMMANDS_OF_ONE_CALLER: usize = 2_000;
-const COMMANDS_MAX: usize = 32_000;
+const SECONDS: f64 = 2.0;
+/// More than a writer accepts in that time.
+const COMMANDS_MAX: usize = 200_000;
+/// As in a server.
+const FOLLOW_EVERY: Duration = Duration::from_millis(25);
 const TABLES_POLL: Duration = Duration::from_millis(20);
 const TABLES_TIMEOUT: Duration = Duration::from_secs(300);
+
+/// Where the writers append.
+pub(super) enum Log<'a> {
+    /// To a copy of this installation.
+    Sqlite(&'a Path),
+    /// One writer for each data folder.
+    Postgres { url: &'a str, folders: Vec<&'a Path> },
+}
 
 /// Commands a second.
 pub(super) struct Rates {
@@ -27,32 +47,97 @@ pub(super) struct Rates {
     pub(super) tables: f64,
 }
 
-/// Issues grants on a copy of an installation.
-pub(super) fn measure(world: &World<'_>, installation: &Path, callers: usize) -> anyhow::Result<Rates> {
-    let data = world.copy_of(installation)?;
-    let commands = COMMANDS_MAX.min(COMMANDS_OF_ONE_CALLER * callers);
-    let grants: Vec<_> = new_grants(world).take(commands).collect();
-    tokio::runtime::Runtime::new()?.block_on(async {
-        let store = SqliteStore::open(data.path(), Access::Server).await?;
-        let (engine, _) = Engine::start(store, EngineConfig::default()).await?;
-        let submitting =
-            grants.chunks(commands / callers).map(|grants| submit(engine.clone(), grants.to_vec()));
-        let on_tasks = submitting.map(|caller| async { tokio::spawn(caller).await? });
-        let (_, writer_nanos) = timed(try_join_all(on_tasks)).await?;
-        let updating = tokio::time::timeout(TABLES_TIMEOUT, timed(update_tables(&engine)));
-        let ((), tables_nanos) = updating.await.context("the tables did not catch up")??;
-        engine.stop_tasks().await;
-        let rate = |nanos: f64| commands as f64 / nanos * 1e9;
-        Ok(Rates { writer: rate(writer_nanos), tables: rate(tables_nanos) })
-    })
+type Grants = Arc<Mutex<Vec<IssueGrant>>>;
+
+/// Issues a new grant for each request, whatever that names.
+pub(super) struct BareWriters<'a> {
+    world: &'a World<'a>,
+    new_grants: Box<dyn Iterator<Item = IssueGrant> + 'a>,
+    unused: Grants,
 }
 
-async fn submit(engine: Engine, grants: Vec<IssueGrant>) -> anyhow::Result<()> {
-    for grant in grants {
-        let administrator = Caller::of(RbacW::user_id(0));
-        engine.submit(Request::new(administrator, grant.into(), RequestMeta::new(Via::Api))).await?;
+impl<'a> BareWriters<'a> {
+    pub(super) fn new(world: &'a World<'a>) -> Self {
+        Self { world, new_grants: Box::new(new_grants(world)), unused: Grants::default() }
     }
-    Ok(())
+
+    pub(super) fn measure(
+        &mut self,
+        log: &Log<'_>,
+        requests: &Requests,
+        callers: usize,
+    ) -> anyhow::Result<Rates> {
+        self.refill()?;
+        let copy;
+        let runtime = Runtime::new()?;
+        let engines = match log {
+            Log::Sqlite(installation) => {
+                copy = self.world.copy_of(installation)?;
+                vec![runtime.block_on(on_sqlite(copy.path()))?]
+            }
+            Log::Postgres { url, folders } => runtime.block_on(on_postgres(url, folders))?,
+        };
+        let serving =
+            engines.iter().map(|engine| runtime.block_on(serve(engine.clone(), Arc::clone(&self.unused))));
+        let ports: Vec<u16> = serving.collect::<anyhow::Result<_>>()?;
+        let first = engines[0].version();
+        let writer = requests.load_all(&ports, callers, SECONDS)?.per_second;
+        runtime.block_on(async {
+            let updating = tokio::time::timeout(TABLES_TIMEOUT, timed(update_tables(&engines[0])));
+            let ((), nanos) = updating.await.context("the tables did not catch up")??;
+            let commands = engines[0].version().get() - first.get();
+            for engine in &engines {
+                engine.close().await;
+            }
+            Ok(Rates { writer, tables: commands as f64 / nanos * 1e9 })
+        })
+    }
+
+    fn refill(&mut self) -> anyhow::Result<()> {
+        let mut unused = self.unused.lock().ok().context("a handler panicked")?;
+        let missing = COMMANDS_MAX - unused.len();
+        unused.extend(self.new_grants.by_ref().take(missing));
+        Ok(())
+    }
+}
+
+async fn on_sqlite(folder: &Path) -> anyhow::Result<Engine> {
+    let store = SqliteStore::open(folder, charter_store_sqlite::Access::Server).await?;
+    Ok(Engine::start(store, EngineConfig::default()).await?.0)
+}
+
+async fn on_postgres(url: &str, folders: &[&Path]) -> anyhow::Result<Vec<Engine>> {
+    let config = || EngineConfig { follow_every: Some(FOLLOW_EVERY), ..EngineConfig::default() };
+    let mut engines = Vec::new();
+    for folder in folders {
+        let store =
+            PostgresStore::open(&url.parse()?, folder, charter_store_postgres::Access::Server).await?;
+        // This leaves a snapshot at the head, so that neither the start nor the tables replay beside the load.
+        Engine::start(store.clone(), config()).await?.0.close().await;
+        engines.push(Engine::start(store, config()).await?.0);
+    }
+    Ok(engines)
+}
+
+/// Serves until the runtime ends, and returns the port.
+async fn serve(engine: Engine, grants: Grants) -> anyhow::Result<u16> {
+    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+    let port = listener.local_addr()?.port();
+    let router = Router::new().route("/api/v1/grants", post(move |sent| issue(engine, grants, sent)));
+    // Without the option a response is only slower, which the figures would show.
+    let listener = listener.tap_io(|stream| drop(stream.set_nodelay(true)));
+    tokio::spawn(async move { axum::serve(listener, router).await });
+    Ok(port)
+}
+
+async fn issue(engine: Engine, grants: Grants, sent: Json<Grant>) -> Result<Json<Grant>, StatusCode> {
+    let grant = grants.lock().ok().and_then(|mut grants| grants.pop()).ok_or(StatusCode::GONE)?;
+    // A request may name what another server has just created.
+    if !engine.sync().await {
+        return Err(StatusCode::SERVICE_UNAVAILABLE);
+    }
+    let request = Request::new(Caller::of(RbacW::user_id(0)), grant.into(), RequestMeta::new(Via::Api));
+    engine.submit(request).await.map(|_| sent).map_err(|_| StatusCode::CONFLICT)
 }
 
 async fn update_tables(engine: &Engine) -> anyhow::Result<()> {
