@@ -110,6 +110,28 @@ async fn waiting_writer_does_not_delay_following() {
 }
 
 #[tokio::test]
+async fn commands_that_come_during_the_wait_for_the_lock_share_its_commit() {
+    let fixture = Fixture::new().await;
+    let admin = fixture.administrator("root").await;
+    let other = passive_server(&fixture.store).await;
+    let submit = |slug| {
+        let control = other.clone();
+        let command = request(admin.clone(), group(slug));
+        tokio::spawn(async move { control.submit(command).await })
+    };
+    let mut paused = fixture.store.hooks().pause_at(PausePoint::BeforeLock);
+    let first = submit("first");
+    paused.reached().await;
+    let second = submit("second");
+    eventually("the second is queued", || other.queued_commands() == 1).await;
+
+    fixture.store.hooks().lose_next_commit();
+    paused.resume();
+
+    assert_eq!([code(first.await.unwrap()), code(second.await.unwrap())], ["unavailable"; 2]);
+}
+
+#[tokio::test]
 async fn head_locked_for_too_long_fails_only_commands() {
     let fixture = Fixture::new().await;
     let admin = fixture.administrator("root").await;

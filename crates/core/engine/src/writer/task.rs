@@ -88,9 +88,9 @@ pub(crate) async fn run(inner: Arc<EngineState>, jobs: Jobs) {
     guard.has_returned = true;
 }
 
-/// Messages that were taken from the queue.
-#[derive(Default)]
+/// The queue, and the messages that were taken from it.
 struct Pending {
+    jobs: Jobs,
     waiting: VecDeque<Job>,
     catch_up_requests: Vec<oneshot::Sender<()>>,
 }
@@ -101,6 +101,16 @@ impl Pending {
             WriterMessage::Command(job) => self.waiting.push_back(*job),
             WriterMessage::CatchUp(reply) => self.catch_up_requests.push(reply),
         }
+    }
+
+    /// Takes messages from the queue until a batch is full.
+    fn fill_batch(&mut self, inner: &EngineState) {
+        while self.waiting.len() < inner.config.batch_commands_max {
+            let Ok(message) = self.jobs.try_recv() else { break };
+            self.push(message);
+        }
+        #[expect(clippy::cast_precision_loss, reason = "a gauge is a float; a queue is short")]
+        metrics::gauge!("charter_writer_queue_depth").set(self.jobs.len() as f64);
     }
 
     /// Catches up if a caller has requested it.
@@ -115,16 +125,16 @@ impl Pending {
     }
 }
 
-async fn process_queue(inner: &Arc<EngineState>, mut jobs: Jobs) {
-    let mut pending = Pending::default();
+async fn process_queue(inner: &Arc<EngineState>, jobs: Jobs) {
+    let mut pending = Pending { jobs, waiting: VecDeque::new(), catch_up_requests: Vec::new() };
     loop {
         if pending.waiting.is_empty() {
             tokio::select! {
-                job = jobs.recv() => match job {
+                job = pending.jobs.recv() => match job {
                     Some(message) => pending.push(message),
                     None => return,
                 },
-                () = inner.stop.cancelled(), if !jobs.is_closed() => jobs.close(),
+                () = inner.stop.cancelled(), if !pending.jobs.is_closed() => pending.jobs.close(),
                 () = inner.log_follower.head_check_requested.notified() => catch_up(inner).await,
             }
             pending.catch_up(inner).await;
@@ -132,22 +142,16 @@ async fn process_queue(inner: &Arc<EngineState>, mut jobs: Jobs) {
                 continue;
             }
         }
-        while pending.waiting.len() < inner.config.batch_commands_max {
-            let Ok(message) = jobs.try_recv() else { break };
-            pending.push(message);
-        }
-        #[expect(clippy::cast_precision_loss, reason = "a gauge is a float; a queue is short")]
-        metrics::gauge!("charter_writer_queue_depth").set(jobs.len() as f64);
+        pending.fill_batch(inner);
         let replaced = inner.published.policy();
-        let taken = pending.waiting.len();
-        write_batch(inner, &mut pending.waiting).await;
+        let commands = write_batch(inner, &mut pending).await;
         // Freeing what a command has copied takes about as long as to apply it, so the responses go first.
-        if pending.waiting.is_empty() && jobs.is_empty() {
+        if pending.waiting.is_empty() && pending.jobs.is_empty() {
             tokio::task::yield_now().await;
         }
         drop(replaced);
         pending.catch_up(inner).await;
-        rest(inner, taken.saturating_sub(pending.waiting.len())).await;
+        rest(inner, commands).await;
     }
 }
 
@@ -226,20 +230,32 @@ fn is_lock_contention(inner: &EngineState, requested_at: Instant) -> bool {
     polls && requested_at.elapsed() >= LOCK_CHECK_INTERVAL
 }
 
-/// Runs one transaction, and answers every command in it.
-async fn write_batch(inner: &Arc<EngineState>, waiting: &mut VecDeque<Job>) {
+/// A transaction that has ended, and whose commands are answered.
+struct Completed {
+    /// When the head was locked.
+    as_of: BootInstant,
+    commands: usize,
+}
+
+/// Runs one transaction, and answers every command in it. Returns their number, or 0 if it failed.
+async fn write_batch(inner: &Arc<EngineState>, pending: &mut Pending) -> usize {
     if let Some(reason) = inner.write_blocker() {
-        return reject_all(waiting, reason.reason());
+        reject_all(&mut pending.waiting, reason.reason());
+        return 0;
     }
     let mut stage = None;
-    match transaction(inner, waiting, &mut stage).await {
-        Ok(as_of) => record_store_contact(inner, as_of),
+    match transaction(inner, pending, &mut stage).await {
+        Ok(Completed { as_of, commands }) => {
+            record_store_contact(inner, as_of);
+            commands
+        }
         Err(failed) => {
             let reason = report_failure(inner, &failed);
             if let Some(stage) = stage {
                 stage.reply_unavailable(reason);
             }
-            reject_all(waiting, reason);
+            reject_all(&mut pending.waiting, reason);
+            0
         }
     }
 }
@@ -297,9 +313,9 @@ fn reject_all(waiting: &mut VecDeque<Job>, reason: &'static str) {
 
 async fn transaction(
     inner: &Arc<EngineState>,
-    waiting: &mut VecDeque<Job>,
+    pending: &mut Pending,
     slot: &mut Option<StagedBatch>,
-) -> Result<BootInstant, BatchError> {
+) -> Result<Completed, BatchError> {
     let started_at = Instant::now();
     // Before the head is locked, because a server that holds the lock must not wait for anything else.
     inner.servers.refresh(inner.store.as_ref(), &inner.config, inner.time()).await;
@@ -307,6 +323,12 @@ async fn transaction(
     let mut append = lock_head(inner).await?;
     let as_of = BootInstant::now();
     let state = follow::catch_up(inner, append.as_mut()).await?;
+    // What came while other servers had the lock would otherwise wait for all of them again.
+    if inner.config.follow_every.is_some() {
+        pending.fill_batch(inner);
+    }
+    let waiting = &mut pending.waiting;
+    let taken = waiting.len();
     step!(inner, Decide);
     let keys: Vec<_> =
         waiting.iter().filter_map(|job| idempotency_key(job.work.caller(), job.work.meta())).collect();
@@ -341,7 +363,7 @@ async fn transaction(
     if let Some(stage) = slot.take() {
         stage.reply_all();
     }
-    Ok(as_of)
+    Ok(Completed { as_of, commands: taken.saturating_sub(waiting.len()) })
 }
 
 /// Makes the batch durable. An error of a commit says nothing about its outcome. The log shows it, if the batch has
