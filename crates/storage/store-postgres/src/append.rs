@@ -2,7 +2,7 @@
 //! reads on the writer's connection: if it waited for another one while it holds the head's lock, one slow reader would
 //! block every writer.
 
-use crate::{idempotency, insert, read, statement::Statement, writer::Session};
+use crate::{idempotency, insert, read, rows, statement::Statement, writer::Session};
 use async_trait::async_trait;
 use charter_events::{Head, Offset, StoredEvent};
 use charter_store::{Append, Batch, IdempotencyKey, IdempotencyRecord, Staging, StoreError};
@@ -24,6 +24,18 @@ impl PostgresAppend {
         let initial_head = session.head;
         Self { session, staging: Staging::new(initial_head), initial_head, initial_records: BTreeMap::new() }
     }
+
+    /// Returns `None` if a row is unreadable, large, or written by this append.
+    async fn small_events(
+        &self,
+        after: Offset,
+        limit: usize,
+    ) -> Result<Option<Vec<StoredEvent>>, StoreError> {
+        let page = self.session.read(read::READING_EVENTS, read::page_of_small_events(after, limit)?).await;
+        let page = page.map_err(|error| read::with_offset(error, after))?;
+        let is_committed = |event: &StoredEvent| event.offset <= self.initial_head.offset;
+        Ok(page.iter().map(|row| rows::event(row).ok().filter(is_committed)).collect())
+    }
 }
 
 #[async_trait]
@@ -36,6 +48,9 @@ impl Append for PostgresAppend {
         let Some(statement) = read::page(after, self.initial_head.offset, limit)? else {
             return Ok(Vec::new());
         };
+        if let Some(events) = self.small_events(after, limit).await? {
+            return Ok(events);
+        }
         let rows = self.session.read(read::READING_EVENTS, statement).await;
         read::events(&rows.map_err(|error| read::with_offset(error, after))?)
     }

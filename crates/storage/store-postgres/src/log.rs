@@ -11,8 +11,8 @@ use crate::{
 use async_trait::async_trait;
 use charter_events::{Hash, Head, LogId, Offset, StoredEvent, Timestamp};
 use charter_store::{
-    Append, DELETE_ROWS_MAX, Fault, FaultKind, IdempotencyKey, IdempotencyRecord, LogStore, READ_EVENTS_MAX,
-    READ_HASHES_MAX, READ_PAYLOAD_BYTES_MAX, StoreError, consecutive_hashes,
+    Append, DELETE_ROWS_MAX, Fault, FaultKind, IdempotencyKey, IdempotencyRecord, LogStore, READ_HASHES_MAX,
+    StoreError, consecutive_hashes,
 };
 use sqlx::{Row, postgres::PgRow};
 use std::sync::Arc;
@@ -82,18 +82,13 @@ impl LogStore for PostgresStore {
     }
 }
 
-/// Reads a page without the running total of its bytes, which is about a quarter of the database's work. Returns `None`
-/// if a row is unreadable, or a payload is so large that a page of such payloads would exceed the limit.
+/// Returns `None` if a row is unreadable or large.
 async fn small_events(
     from: &pool::ConnectionPool,
     after: Offset,
     limit: usize,
 ) -> Result<Option<Vec<StoredEvent>>, StoreError> {
-    let limit = limit.min(READ_EVENTS_MAX);
-    let statement = Statement::new(rows::SELECT_SMALL_EVENTS)
-        .with(integer(after.get())?)?
-        .with(statement::limit(limit))?
-        .with(statement::limit(READ_PAYLOAD_BYTES_MAX / limit.max(1)))?;
+    let statement = read::page_of_small_events(after, limit)?;
     let events =
         from.rows_as(READING_EVENTS, statement, pool::READ_MAX, |row| rows::event(&row).ok()).await?;
     Ok(events.into_iter().collect())

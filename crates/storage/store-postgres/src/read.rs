@@ -39,6 +39,16 @@ pub(crate) fn page(after: Offset, up_to: Offset, limit: usize) -> Result<Option<
     Ok(Some(statement))
 }
 
+/// Returns the statement for a page without the running total of its bytes, which is about a quarter of the database's
+/// work. A row is unreadable if its payload is so large that a page of such payloads would exceed the limit.
+pub(crate) fn page_of_small_events(after: Offset, limit: usize) -> Result<Statement, StoreError> {
+    let limit = limit.min(READ_EVENTS_MAX);
+    Statement::new(rows::SELECT_SMALL_EVENTS)
+        .with(integer(after.get())?)?
+        .with(statement::limit(limit))?
+        .with(statement::limit(READ_PAYLOAD_BYTES_MAX / limit.max(1)))
+}
+
 /// Decodes the events of a page. An unreadable row ends the page, or is the error if it is the first.
 pub(crate) fn events(rows: &[PgRow]) -> Result<Vec<StoredEvent>, StoreError> {
     let mut events = Vec::with_capacity(rows.len());
