@@ -46,6 +46,32 @@ impl<'a> BlockWriter<'a> {
         self.buffer.clear();
         bincode::serde::encode_into_std_write(value, &mut self.buffer, config::<BLOCK_BYTES_MAX>())
             .map_err(codec_error)?;
+        self.write_buffer()
+    }
+
+    /// Writes the same as [`Self::list`], for records that `append` encodes.
+    pub(super) fn list_with<T>(
+        &mut self,
+        mut records: impl Iterator<Item = T>,
+        append: impl Fn(&T, &mut Vec<u8>),
+    ) -> Result<(), SnapshotError> {
+        loop {
+            let mut count = 0_u64;
+            self.buffer.clear();
+            self.buffer.extend(count.to_le_bytes());
+            for record in records.by_ref().take(BLOCK_RECORDS) {
+                append(&record, &mut self.buffer);
+                count += 1;
+            }
+            self.buffer.splice(..size_of::<u64>(), count.to_le_bytes());
+            self.write_buffer()?;
+            if count == 0 {
+                return Ok(());
+            }
+        }
+    }
+
+    fn write_buffer(&mut self) -> Result<(), SnapshotError> {
         if self.buffer.len() > BLOCK_BYTES_MAX {
             return Err(codec_error("a block would be larger than 2 GiB"));
         }

@@ -18,7 +18,7 @@ mod write;
 use crate::{Policy, SnapshotError};
 use blocks::{BlockReader, BlockWriter};
 use read_lists::Lists;
-use records::Head;
+use records::{GrantRecord, Head};
 use std::io::{Read, Write};
 
 const DUPLICATE_ID: SnapshotError = SnapshotError::Contradiction("an id occurs twice");
@@ -77,10 +77,11 @@ impl Policy {
         writer.write_all(&Self::SNAPSHOT_FORMAT.to_le_bytes()).map_err(codec_error)?;
         let mut blocks = BlockWriter::new(writer);
         blocks.block(&Head::of(self))?;
-        blocks.list(write::ids(&self.objects.ids))?;
-        blocks.list(write::ids(&self.grants.ids))?;
+        for ids in [&self.objects.ids, &self.grants.ids] {
+            blocks.list_with(write::ids(ids), |id, bytes| bytes.extend_from_slice(&id.to_le_bytes()))?;
+        }
         blocks.list(write::objects(self))?;
-        blocks.list(write::grants(self))
+        blocks.list_with(write::grants(self), GrantRecord::append_to)
     }
 
     /// Reads a policy from bytes. Dense indexes, and so positions, stay the same.

@@ -198,6 +198,25 @@ pub(super) struct GrantRecord {
     pub(super) issued_by: ActorIx,
 }
 
+impl GrantRecord {
+    /// Appends the bytes that the derived code writes. That makes a call for each field, and most records are grants.
+    #[inline]
+    pub(super) fn append_to(&self, bytes: &mut Vec<u8>) {
+        let Self { subject, content, scope, flags, not_before, expires_at, issued_at, changed_at, issued_by } =
+            *self;
+        bytes.extend_from_slice([subject, content.0, scope.0, flags].map(u32::to_le_bytes).as_flattened());
+        for time in [not_before, expires_at] {
+            bytes.push(u8::from(time.is_some()));
+            if let Some(time) = time {
+                bytes.extend_from_slice(&time.as_micros().to_le_bytes());
+            }
+        }
+        bytes.extend_from_slice(&issued_at.as_micros().to_le_bytes());
+        bytes.extend_from_slice(&changed_at.get().to_le_bytes());
+        bytes.extend_from_slice(&issued_by.0.to_le_bytes());
+    }
+}
+
 #[derive(Serialize, Deserialize)]
 pub(super) struct TokenRecord {
     pub(super) id: u128,
