@@ -130,7 +130,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     Ok(())
 }
 
-fn start_bare(world: &World<'_>, probe: &[u8]) -> anyhow::Result<Process> {
+pub(super) fn start_bare(world: &World<'_>, probe: &[u8]) -> anyhow::Result<Process> {
     let snapshot = tempfile::NamedTempFile::new_in(&world.folder)?;
     std::fs::write(&snapshot, crate::charter::replay(&world.workload())?.policy.to_snapshot()?)?;
     let port = charter_test_services::free_port()?;

@@ -3,13 +3,15 @@
 //! The other servers are asked for no version, because that would make them read the log at once.
 
 use super::{
+    checks::{CONNECTIONS, start_bare},
     client::{Client, request, request_by},
     fleet::Fleet,
     grants::grants,
+    load::Requests,
     server::wait_for_tables,
 };
 use crate::{
-    measure::{Spread, count, shown},
+    measure::{Spread, count, shown, time},
     report::Report,
     world::World,
 };
@@ -19,7 +21,10 @@ use charter_test_services::Nats;
 use futures_util::future::try_join_all;
 use serde_json::json;
 use std::time::{Duration, Instant};
-use tokio::task::{JoinHandle, spawn_blocking};
+use tokio::{
+    runtime::{Builder, Runtime},
+    task::{JoinHandle, spawn_blocking},
+};
 use tokio_util::sync::CancellationToken;
 
 const FOLLOWERS: usize = 10;
@@ -32,6 +37,9 @@ const SERVER_POLL: Duration = Duration::from_millis(2);
 const LAST_ARRIVAL_MAX: Duration = Duration::from_secs(2);
 const START_TIMEOUT: Duration = Duration::from_secs(300);
 const P99_NANOS_MAX: f64 = 50e6;
+/// That time is for a machine on which bare axum answers so many requests a second.
+const REFERENCE_RATE: f64 = 80_000.0;
+const BARE_SECONDS: f64 = 1.5;
 
 struct Revocation {
     version: u64,
@@ -65,20 +73,35 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> Result<()> {
     };
     let Some(mut fleet) = Fleet::install(report, world)? else { return Ok(()) };
     fleet.grow_to(world, 3, &["--nats-url", &nats.url()])?;
-    tokio::runtime::Runtime::new()?.block_on(measure(report, world, &fleet, &nats))
+    // Followers are in separate applications, so none waits for a thread of another.
+    let application = |_| Builder::new_multi_thread().worker_threads(1).enable_all().build();
+    let applications: Vec<Runtime> = (0..FOLLOWERS).map(application).collect::<Result<_, _>>()?;
+    Runtime::new()?.block_on(measure(report, world, &fleet, &nats, &applications))
 }
 
-async fn measure(report: &mut Report, world: &World<'_>, fleet: &Fleet, nats: &Nats) -> Result<()> {
+async fn measure(
+    report: &mut Report,
+    world: &World<'_>,
+    fleet: &Fleet,
+    nats: &Nats,
+    applications: &[Runtime],
+) -> Result<()> {
     let ports = fleet.ports();
     let token = &fleet.administrator_token;
     let mut grants = grants(world, ports[0], token)?;
-    let followers = start_followers(ports[0], token, nats).await?;
+    let followers = start_followers(ports[0], token, nats, applications).await?;
+    let check =
+        request("/api/v1/check", token, Some(&json!({"user": "a", "permission": "a.b.c", "object": "a:b"})));
+    let bare = start_bare(world, &check)?;
+    let checks = Requests::repeatable(&world.folder, &[check])?;
+    let mut bare_rates = Vec::new();
     let mut loads = Vec::new();
     for _ in 0..world.options.repeats {
         wait_for_tables(ports[0], token)?;
-        loads.push(load(&ports, token, &followers, &mut grants).await?);
+        bare_rates.push(checks.load(bare.port, CONNECTIONS, BARE_SECONDS)?.per_second);
+        loads.push(load(&ports, token, &followers, applications, &mut grants).await?);
     }
-    show(report, &loads);
+    show(report, &loads, Spread::of(bare_rates));
     Ok(())
 }
 
@@ -86,13 +109,17 @@ async fn load(
     ports: &[u16],
     token: &str,
     followers: &[Follower],
+    applications: &[Runtime],
     grants: &mut impl Iterator<Item = Vec<u8>>,
 ) -> Result<Load> {
     let stop = CancellationToken::new();
     let watching = stop.clone().drop_guard();
     let of_servers: Vec<_> = ports[1..].iter().map(|port| watch_server(*port, token, stop.clone())).collect();
-    let of_followers: Vec<_> =
-        followers.iter().map(|follower| watch_follower(follower, stop.clone())).collect();
+    let of_followers: Vec<_> = followers
+        .iter()
+        .zip(applications)
+        .map(|(follower, on)| watch_follower(follower, on, stop.clone()))
+        .collect();
     let begin = Instant::now() + Duration::from_millis(200);
     let callers = (0..CALLERS).map(|caller| {
         let first = begin + Duration::from_secs(1) * caller / COMMANDS_PER_SECOND;
@@ -113,7 +140,7 @@ async fn load(
     Ok(Load { rate, acknowledged, on_servers, in_followers, everywhere })
 }
 
-fn show(report: &mut Report, loads: &[Load]) {
+fn show(report: &mut Report, loads: &[Load], bare_rate: Spread) {
     let rate = Spread::of(loads.iter().map(|load| load.rate).collect());
     report.paragraph(&format!(
         "One server takes {} commands a second, half of them revocations. The others are asked every {SERVER_POLL:?}.",
@@ -130,22 +157,31 @@ fn show(report: &mut Report, loads: &[Load]) {
     row("both other servers have it", |load| &load.on_servers);
     row("all ten followers have it", |load| &load.in_followers);
     let p99 = row("all of them have it", |load| &load.everywhere);
-    report.paragraph("");
+    report.paragraph(&format!(
+        "\nBetween the loads, bare axum answers {} requests a second.",
+        bare_rate.text(count)
+    ));
+    let p99_max = P99_NANOS_MAX * REFERENCE_RATE / bare_rate.median;
     report.goal(
         "a revocation reaches two other servers and ten followers",
-        "p99 ≤ 50 ms at 500 commands/s",
+        &format!("p99 ≤ 50 ms at 500 commands/s, scaled to this machine: {}", time(p99_max)),
         &format!("{} at {}/s", shown(p99), count(rate.median)),
-        p99.median <= P99_NANOS_MAX && rate.median >= 0.98 * f64::from(COMMANDS_PER_SECOND),
+        p99.median <= p99_max && rate.median >= 0.98 * f64::from(COMMANDS_PER_SECOND),
     );
 }
 
 /// Starts the followers, and waits until the whole log is published and they read on from there.
-async fn start_followers(port: u16, token: &str, nats: &Nats) -> Result<Vec<Follower>> {
+async fn start_followers(
+    port: u16,
+    token: &str,
+    nats: &Nats,
+    applications: &[Runtime],
+) -> Result<Vec<Follower>> {
     let mut config = FollowerConfig::new(format!("http://127.0.0.1:{port}"), Token::new(token));
     config.nats = Some(NatsConfig::new(nats.url().parse()?, "bench"));
     let mut followers = Vec::new();
-    for _ in 0..FOLLOWERS {
-        followers.push(Follower::start(config.clone()).await?);
+    for application in applications {
+        followers.push(application.spawn(Follower::start(config.clone())).await??);
     }
     let streams = async_nats::jetstream::new(async_nats::connect(nats.url()).await?);
     let started = Instant::now();
@@ -204,9 +240,13 @@ fn watch_server(port: u16, token: &str, stop: CancellationToken) -> JoinHandle<R
     })
 }
 
-fn watch_follower(follower: &Follower, stop: CancellationToken) -> JoinHandle<Result<Vec<Sighting>>> {
+fn watch_follower(
+    follower: &Follower,
+    application: &Runtime,
+    stop: CancellationToken,
+) -> JoinHandle<Result<Vec<Sighting>>> {
     let mut versions = follower.versions();
-    tokio::spawn(async move {
+    application.spawn(async move {
         let mut sightings = Vec::new();
         while let Some(changed) = stop.run_until_cancelled(versions.changed()).await {
             changed?;
