@@ -1,5 +1,5 @@
-//! What bounds commands: bare axum in front of the real writer, without authentication, names to resolve, real responses,
-//! the access log or the Merkle tree. The tables follow afterwards, with both cores to themselves.
+//! What bounds commands: bare axum in front of the real writer, without authentication, names to resolve, real
+//! responses, the access log or the Merkle tree. The tables follow afterwards, with both cores to themselves.
 
 use super::{bare_commands::Grant, load::Requests};
 use crate::{logs::timed, world::World};
