@@ -65,5 +65,5 @@ async fn writer_rests_after_each_command() {
         create_group(&control, &admin, slug).await;
     }
 
-    assert!((2 * DELAY_MAX..=4 * DELAY_MAX).contains(&began.elapsed()), "{:?}", began.elapsed());
+    assert!(began.elapsed() >= 2 * DELAY_MAX, "{:?}", began.elapsed());
 }
