@@ -8,6 +8,8 @@ use std::io::{Read, Write};
 
 /// The number of records in a block of a list: few enough to stay in the processor's cache.
 const BLOCK_RECORDS: usize = 4_096;
+/// So many decoded records fit into the processor's fastest cache.
+const DECODED_AT_ONCE: usize = 128;
 /// The size of the largest block. It also limits what a damaged length can make the decoder allocate.
 const BLOCK_BYTES_MAX: usize = (1 << 31) - 1;
 /// The same limit for blocks up to this size. The decoder takes it only as a constant, and allocates a text before it
@@ -30,6 +32,14 @@ pub(super) fn decode<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, Snaps
         return Err(codec_error("a block is longer than its value"));
     }
     Ok(value)
+}
+
+/// Removes the first bytes and returns them; `None` if there are too few.
+#[inline]
+pub(super) fn take_bytes<const N: usize>(bytes: &mut &[u8]) -> Option<[u8; N]> {
+    let (first, rest) = bytes.split_first_chunk()?;
+    *bytes = rest;
+    Some(*first)
 }
 
 pub(super) struct BlockWriter<'a> {
@@ -118,6 +128,35 @@ impl<'a> BlockReader<'a> {
         Ok((!records.is_empty()).then_some(records))
     }
 
+    /// Reads a whole list of records that `take` decodes, and hands them to `add`, a few at a time.
+    pub(super) fn list_with<T>(
+        &mut self,
+        take: impl Fn(&mut &[u8]) -> Option<T>,
+        mut add: impl FnMut(&[T]),
+    ) -> Result<(), SnapshotError> {
+        let damaged = || codec_error("a record is cut off or invalid");
+        let mut records = Vec::with_capacity(DECODED_AT_ONCE);
+        loop {
+            self.fill_buffer()?;
+            let mut rest = self.buffer.as_slice();
+            let count = take_bytes(&mut rest).map(u64::from_le_bytes).ok_or_else(damaged)?;
+            for _ in 0..count {
+                if records.len() == DECODED_AT_ONCE {
+                    add(&records);
+                    records.clear();
+                }
+                records.push(take(&mut rest).ok_or_else(damaged)?);
+            }
+            if !rest.is_empty() {
+                return Err(codec_error("a block is longer than its records"));
+            }
+            if count == 0 {
+                add(&records);
+                return Ok(());
+            }
+        }
+    }
+
     /// Checks that nothing follows.
     pub(super) fn end(mut self) -> Result<(), SnapshotError> {
         if self.read_at_most(1)? > 0 {
@@ -136,9 +175,10 @@ impl<'a> BlockReader<'a> {
         Ok(())
     }
 
-    /// Replaces the buffer's bytes. It grows only as bytes arrive, whatever a damaged length says.
+    /// Replaces the buffer's bytes. Beyond a small block it grows only as bytes arrive, whatever a damaged length says.
     fn read_at_most(&mut self, length: u32) -> Result<usize, SnapshotError> {
         self.buffer.clear();
+        self.buffer.reserve_exact((length as usize).min(SMALL_BLOCK_BYTES_MAX));
         Read::take(&mut *self.reader, u64::from(length)).read_to_end(&mut self.buffer).map_err(codec_error)
     }
 }

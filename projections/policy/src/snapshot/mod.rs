@@ -10,6 +10,7 @@
 
 mod blocks;
 mod escalations;
+mod grant_record;
 mod read;
 mod read_lists;
 mod records;
@@ -17,8 +18,9 @@ mod write;
 
 use crate::{Policy, SnapshotError};
 use blocks::{BlockReader, BlockWriter};
+use grant_record::GrantRecord;
 use read_lists::Lists;
-use records::{GrantRecord, Head};
+use records::Head;
 use std::io::{Read, Write};
 
 const DUPLICATE_ID: SnapshotError = SnapshotError::Contradiction("an id occurs twice");

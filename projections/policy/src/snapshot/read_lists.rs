@@ -3,9 +3,11 @@
 
 use super::{
     DUPLICATE_ID, UNKNOWN_REFERENCE,
-    blocks::BlockReader,
-    codec_error, in_parallel,
-    records::{GrantRecord, ObjectRecord},
+    blocks::{BlockReader, take_bytes},
+    codec_error,
+    grant_record::GrantRecord,
+    in_parallel,
+    records::ObjectRecord,
 };
 use crate::{
     Policy, SnapshotError,
@@ -51,17 +53,22 @@ impl Lists {
         while let Some(records) = blocks.records::<Option<ObjectRecord<'_>>>()? {
             let records = records.iter().map(Option::as_ref);
             lists.nodes.extend(records.clone().map(|record| record.map_or_else(Node::default, node)));
-            let facts = records.map(|record| record.map(object_facts).transpose());
-            lists.object_facts.extend(facts.collect::<Result<Vec<_>, _>>()?);
+            lists.object_facts.extend(records.map_while(|record| match record {
+                Some(record) => object_facts(record).map(Some),
+                None => Some(None),
+            }));
+            if lists.object_facts.len() < lists.nodes.len() {
+                return Err(codec_error("an object's name or external id is invalid"));
+            }
         }
-        while let Some(records) = blocks.records::<GrantRecord>()? {
+        blocks.list_with(GrantRecord::take_from, |records| {
             lists.grants.extend(records.iter().map(grant));
             lists.grant_facts.extend(records.iter().map(|record| GrantFacts {
                 issued_at: record.issued_at,
                 changed_at: record.changed_at,
                 issued_by: record.issued_by,
             }));
-        }
+        })?;
         Ok(lists)
     }
 
@@ -95,9 +102,8 @@ impl Lists {
 
 fn read_ids(blocks: &mut BlockReader<'_>) -> Result<Ids, SnapshotError> {
     let mut ids = Ids::default();
-    while let Some(numbers) = blocks.records::<u128>()? {
-        ids.extend(numbers.into_iter().map(Uuid::from_u128));
-    }
+    let take = |bytes: &mut &[u8]| take_bytes(bytes).map(u128::from_le_bytes).map(Uuid::from_u128);
+    blocks.list_with(take, |some| ids.extend(some.iter().copied()))?;
     Ok(ids)
 }
 
@@ -111,10 +117,15 @@ fn node(record: &ObjectRecord<'_>) -> Node {
     }
 }
 
-fn object_facts(record: &ObjectRecord<'_>) -> Result<ObjectFacts, SnapshotError> {
-    Ok(ObjectFacts {
-        name: record.name.parse().map_err(codec_error)?,
-        external_id: record.external_id.map(str::parse).transpose().map_err(codec_error)?,
+/// Returns `None` if the name or the external id is invalid.
+#[inline]
+fn object_facts(record: &ObjectRecord<'_>) -> Option<ObjectFacts> {
+    Some(ObjectFacts {
+        name: record.name.parse().ok()?,
+        external_id: match record.external_id {
+            Some(text) => Some(text.parse().ok()?),
+            None => None,
+        },
         owner: record.owner,
         owner_grant: record.owner_grant,
         created_at: record.created_at,

@@ -3,7 +3,7 @@
 
 use crate::{
     UserStatus,
-    index::{ActorIx, ContentIx, GrantIx, KeyIx, ObjectIx, UserIx},
+    index::{GrantIx, KeyIx, ObjectIx, UserIx},
     state::makers::{AccountMakers, Makers},
 };
 use charter_events::{
@@ -182,38 +182,6 @@ impl ActorRecord {
             Self::Module(namespace) => Actor::Module(namespace),
             Self::System => Actor::System,
         }
-    }
-}
-
-#[derive(Serialize, Deserialize)]
-pub(super) struct GrantRecord {
-    pub(super) subject: u32,
-    pub(super) content: ContentIx,
-    pub(super) scope: ObjectIx,
-    pub(super) flags: u32,
-    pub(super) not_before: Option<Timestamp>,
-    pub(super) expires_at: Option<Timestamp>,
-    pub(super) issued_at: Timestamp,
-    pub(super) changed_at: Offset,
-    pub(super) issued_by: ActorIx,
-}
-
-impl GrantRecord {
-    /// Appends the bytes that the derived code writes. That makes a call for each field, and most records are grants.
-    #[inline]
-    pub(super) fn append_to(&self, bytes: &mut Vec<u8>) {
-        let Self { subject, content, scope, flags, not_before, expires_at, issued_at, changed_at, issued_by } =
-            *self;
-        bytes.extend_from_slice([subject, content.0, scope.0, flags].map(u32::to_le_bytes).as_flattened());
-        for time in [not_before, expires_at] {
-            bytes.push(u8::from(time.is_some()));
-            if let Some(time) = time {
-                bytes.extend_from_slice(&time.as_micros().to_le_bytes());
-            }
-        }
-        bytes.extend_from_slice(&issued_at.as_micros().to_le_bytes());
-        bytes.extend_from_slice(&changed_at.get().to_le_bytes());
-        bytes.extend_from_slice(&issued_by.0.to_le_bytes());
     }
 }
 

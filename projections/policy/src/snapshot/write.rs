@@ -1,8 +1,9 @@
 //! Converts a policy to the records.
 
+use super::grant_record::GrantRecord;
 use super::records::{
-    ActorRecord, DefinitionRecord, GrantRecord, GroupRecord, Head, KeyRecord, ObjectRecord, ProfileRecord,
-    RoleRecord, TokenRecord, TypeRecord, UserRecord,
+    ActorRecord, DefinitionRecord, GroupRecord, Head, KeyRecord, ObjectRecord, ProfileRecord, RoleRecord,
+    TokenRecord, TypeRecord, UserRecord,
 };
 use crate::{
     Policy,

@@ -211,6 +211,31 @@ fn snapshot_whose_folders_are_no_tree_is_rejected() {
 }
 
 #[test]
+fn invalid_name_of_an_object_is_rejected() {
+    let line_break = [&1_u64.to_le_bytes()[..], b"\n"].concat();
+    let error = Policy::from_snapshot(&changed_before("g", 0, &line_break)).unwrap_err();
+    assert!(error.to_string().contains("an object's name or external id is invalid"), "{error}");
+}
+
+#[test]
+fn invalid_record_of_a_grant_is_rejected() {
+    let snapshot = folded(&world()).to_snapshot().unwrap();
+    // The last grant is followed by an empty block of 12 bytes. These are distances from the end.
+    for (what, distance) in [
+        ("the number of records", 1),
+        ("the highest byte of the version", 17),
+        ("the highest byte of the time", 25),
+        ("whether it expires", 33),
+        ("whether it begins later", 34),
+    ] {
+        let mut damaged = snapshot.clone();
+        damaged[snapshot.len() - distance] = 0x80;
+        let error = Policy::from_snapshot(&damaged).unwrap_err();
+        assert!(error.to_string().contains("a record is cut off or invalid"), "{what}: {error}");
+    }
+}
+
+#[test]
 fn damaged_length_of_a_text_is_rejected_before_it_is_allocated() {
     let error = Policy::from_snapshot(&changed_before("t1", 0, &(1_u64 << 30).to_le_bytes())).unwrap_err();
     assert!(matches!(&error, SnapshotError::Codec(cause) if cause == "LimitExceeded"), "{error}");
