@@ -130,16 +130,16 @@ impl Objects {
 
     /// Builds the data of all objects from lists.
     pub(crate) fn from_lists(ids: Interner, nodes: NodeList, facts: ObjectFactsList) -> Self {
-        let mut children = HashMap::<ObjectIx, Vec<ObjectIx>, BuildHasherDefault<IndexHasher>>::default();
-        let mut of_type = Vec::<Vec<ObjectIx>>::new();
+        // Counted first: a list that grows leaves memory of every size behind.
+        let counts = ObjectCounts::of(&nodes);
+        let hasher = BuildHasherDefault::<IndexHasher>::default();
+        let mut children = HashMap::<_, Vec<ObjectIx>, _>::with_capacity_and_hasher(counts.folders, hasher);
+        let mut of_type: Vec<Vec<ObjectIx>> = counts.of_type.into_iter().map(Vec::with_capacity).collect();
         let mut external = OrdMap::<TypeIx, OrdMap<ExternalId, ObjectIx>>::new();
         for (ix, (node, facts)) in (0..).map(ObjectIx).zip(nodes.iter().zip(facts.iter())) {
             let Some(facts) = facts else { continue };
             let object_type = node.object_type();
             children.entry(node.parent).or_default().push(ix);
-            if of_type.len() <= object_type.as_usize() {
-                of_type.resize(object_type.as_usize() + 1, Vec::new());
-            }
             if let Some(list) = of_type.get_mut(object_type.as_usize()) {
                 list.push(ix);
             }
@@ -254,6 +254,30 @@ impl Objects {
                 list.remove(&ix)
             };
         }
+    }
+}
+
+/// How many objects exist.
+#[derive(Default)]
+struct ObjectCounts {
+    folders: usize,
+    of_type: Vec<usize>,
+}
+
+impl ObjectCounts {
+    fn of(nodes: &NodeList) -> Self {
+        let mut counts = Self::default();
+        for node in nodes.iter().filter(|node| node.exists()) {
+            let object_type = node.object_type().as_usize();
+            if counts.of_type.len() <= object_type {
+                counts.of_type.resize(object_type + 1, 0);
+            }
+            if let Some(count) = counts.of_type.get_mut(object_type) {
+                *count += 1;
+            }
+            counts.folders += usize::from(node.is_folder());
+        }
+        counts
     }
 }
 
