@@ -47,7 +47,7 @@ pub(crate) struct UserFacts {
 pub(crate) struct Users {
     pub(crate) ids: Interner,
     pub(crate) nodes: PersistentVec<UserNode, 62>,
-    pub(crate) facts: PersistentVec<Option<UserFacts>, 64>,
+    pub(crate) facts: PersistentVec<Option<UserFacts>, 30>,
     pub(crate) grants: PersistentVec<PersistentSet<SubjectGrant>, SETS_A_PAGE>,
     pub(crate) owned: PersistentVec<PersistentSet<ObjectIx>, SETS_A_PAGE>,
     pub(crate) tags: OrdMap<NameTag, UserIx>,
