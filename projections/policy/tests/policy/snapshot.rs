@@ -236,6 +236,19 @@ fn invalid_record_of_a_grant_is_rejected() {
 }
 
 #[test]
+fn block_with_bytes_after_its_records_is_rejected() {
+    let mut snapshot = folded(&world()).to_snapshot().unwrap();
+    // The last block has 12 bytes: its length, and that it has no records.
+    let last_block = snapshot.len() - 12;
+    snapshot[last_block] += 1;
+    snapshot.push(0);
+
+    let error = Policy::from_snapshot(&snapshot).unwrap_err();
+
+    assert!(error.to_string().contains("a block is longer than its records"), "{error}");
+}
+
+#[test]
 fn damaged_length_of_a_text_is_rejected_before_it_is_allocated() {
     let error = Policy::from_snapshot(&changed_before("t1", 0, &(1_u64 << 30).to_le_bytes())).unwrap_err();
     assert!(matches!(&error, SnapshotError::Codec(cause) if cause == "LimitExceeded"), "{error}");
