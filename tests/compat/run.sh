@@ -19,7 +19,7 @@ choose() {
       ;;
     7371cec)
       programs=(charter charter-{agent,actors} charter-module-{acl,minetest} charter-runtime-{acl,actors,minetest})
-      tests='binary_id(charter-cli::cli) & test(/^(compat::output|compat::features|follow)::/)'
+      tests='binary_id(charter-cli::cli) & test(/^(compat::(output|features|deploys)|follow)::/)'
       tests+=' | binary_id(charter-tests::system) & test(/^(modules::minetest|actors::agent)::/)'
       tests+=' | test(/^modules::agents::runtime::(every_route|game_runs|node_keeps)/)'
       tests+=' | test(=actors::every_case_holds_on_a_folder)'

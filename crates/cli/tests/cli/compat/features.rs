@@ -1,21 +1,14 @@
-//! The output of the commands that are newer than 90bed61: those of modules, agents, lists of access, escalations and
-//! deploys. `output.rs` explains how a command is written here.
+//! The output of the commands that are newer than 90bed61: those of modules, agents, lists of access and
+//! escalations. `output.rs` explains how a command is written here.
 
 use super::{
     assert_compatible,
+    background::{Background, until_printed},
     output::{describe_labels, describe_outputs, metrics_of},
 };
 use crate::support::{Home, PASSWORD, Server, finish, program};
 use charter_testkit::Surface;
-use std::{
-    fs,
-    os::unix::fs::symlink,
-    process::{Child, Stdio},
-    time::{Duration, Instant},
-};
-
-/// How long an agent or a node may take to show up.
-const WAIT_MAX: Duration = Duration::from_secs(120);
+use std::os::unix::fs::symlink;
 
 const MODULE_COMMANDS: &[&str] = &[
     "module install | charter-module-minetest",
@@ -49,43 +42,6 @@ const ACL_COMMANDS: &[&str] = &[
     "acl undo | <acl history TARGET> TARGET",
     "acl drift | lists.pp TARGET",
 ];
-
-const DEPLOY_COMMANDS: &[&str] = &[
-    "deploy --dry-run | --app acme/site --access counter=internal",
-    "deploy | --app acme/site --access counter=internal --config counter=counter.env --reason Close --wait",
-    "*deploy ls |",
-    "*deploy ls --app | acme/site",
-    "deploy show | --app acme/site",
-    "deploy diff | --app acme/site",
-    "deploy --rollback | --app acme/site --allow-reopen",
-    "deploy collect | --app acme/site --dry-run",
-];
-
-/// A process that is killed when this is dropped.
-struct Background(Child);
-
-impl Background {
-    fn start(home: &Home, name: &str, arguments: &str) -> Self {
-        let mut command = home.command_of(&program(name));
-        Self(command.args(arguments.split(' ')).stdin(Stdio::null()).spawn().unwrap())
-    }
-}
-
-impl Drop for Background {
-    fn drop(&mut self) {
-        // This fails if the process has exited already.
-        drop(self.0.kill());
-        drop(self.0.wait());
-    }
-}
-
-fn until_printed(home: &Home, arguments: &str, text: &str) {
-    let deadline = Instant::now() + WAIT_MAX;
-    while !home.run(arguments).done().stdout.contains(text) {
-        assert!(Instant::now() < deadline, "`charter {arguments}` does not print `{text}`");
-        std::thread::sleep(Duration::from_millis(200));
-    }
-}
 
 fn start_agent(server: &Server, home: &Home) -> Background {
     let address = server.banner.lines().find_map(|line| line.trim().strip_prefix("agents:")).unwrap();
@@ -165,25 +121,10 @@ fn describe_escalations(surface: &mut Surface, server: &Server, ada: &Home) {
     }
 }
 
-fn describe_deploys(surface: &mut Surface, home: &Home, bucket: &str) {
-    let counter = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploys/actors/examples/counter.wasm");
-    fs::copy(counter, home.path("counter.wasm")).unwrap();
-    home.file("counter.env", "API_TOKEN=1\n");
-    describe_outputs(surface, home, &[], &["deploy | --app acme/site --actor counter=counter.wasm"]);
-    symlink(bucket, home.path("bucket")).unwrap();
-    let flags =
-        "serve --app acme/site --bucket bucket --listen 127.0.0.1:0 --heartbeat 300ms --name first-node";
-    let _node = Background::start(home, "charter-actors", flags);
-    until_printed(home, "deploy show --app acme/site", "first-node");
-    describe_outputs(surface, home, &[], DEPLOY_COMMANDS);
-}
-
 #[tokio::test]
 async fn output_of_earlier_builds_exists() {
     let host = Home::new();
-    let bucket = host.path("bucket").display().to_string();
-    let settings = [("CHARTER_AGENT_LISTEN", "127.0.0.1:0"), ("CHARTER_BUCKET", bucket.as_str())];
-    let server = Server::start_with(&host.path("data"), &settings);
+    let server = Server::start_with(&host.path("data"), &[("CHARTER_AGENT_LISTEN", "127.0.0.1:0")]);
     let home = server.set_up();
     let _agent = start_agent(&server, &home);
     let mut surface = Surface::default();
@@ -191,7 +132,6 @@ async fn output_of_earlier_builds_exists() {
     describe_outputs(&mut surface, &home, &[], MODULE_COMMANDS);
     describe_escalations(&mut surface, &server, &home);
     describe_lists_of_access(&mut surface, &home);
-    describe_deploys(&mut surface, &home, &bucket);
     describe_outputs(&mut surface, &home, &[], &["export users |", "export groups |", "export grants |"]);
     describe_labels(&mut surface, &metrics_of(&home).await);
 

@@ -5,7 +5,6 @@ use super::assert_compatible;
 use crate::support::{Home, finish, program};
 use charter_testkit::Surface;
 
-const PROGRAMS: [&str; 4] = ["charter-actors", "charter-agent", "charter-kubernetes", "kubectl-escalate"];
 /// Lines that are indented further continue the item above them.
 const ITEM_INDENT_MAX: usize = 6;
 
@@ -103,19 +102,34 @@ fn help_of(path: &str) -> String {
     finish(command.env_clear().args(words).arg("--help"), "").done().stdout
 }
 
-#[test]
-fn verbs_and_flags_of_earlier_builds_exist() {
+/// Compares some programs, and all their verbs, with a list.
+fn assert_programs_compatible(file: &str, programs: &[&str]) {
     let mut surface = Surface::default();
-    let mut paths = PROGRAMS.map(str::to_owned).to_vec();
+    let mut paths: Vec<String> = programs.iter().map(ToString::to_string).collect();
     while let Some(path) = paths.pop() {
         let verbs = describe(&mut surface, &path, &help_of(&path));
         paths.extend(verbs.iter().map(|verb| format!("{path} {verb}")));
     }
-    assert_compatible("other-programs.txt", &surface, "scripts and units call it");
+    assert_compatible(file, &surface, "scripts and units call it");
 }
 
 #[test]
-fn flag_that_no_help_shows_is_accepted() {
+fn verbs_and_flags_of_the_agent_exist() {
+    assert_programs_compatible("program-agent.txt", &["charter-agent"]);
+}
+
+#[test]
+fn verbs_and_flags_of_the_actor_node_exist() {
+    assert_programs_compatible("program-actor-node.txt", &["charter-actors"]);
+}
+
+#[test]
+fn verbs_and_flags_of_the_kubernetes_programs_exist() {
+    assert_programs_compatible("programs-kubernetes.txt", &["charter-kubernetes", "kubectl-escalate"]);
+}
+
+#[test]
+fn hidden_flag_of_the_kubernetes_plug_in_is_accepted() {
     let help = help_of("kubectl-escalate targets --operator-namespace kube-escalate");
     assert!(help.contains("Usage: kubectl escalate targets"), "{help}");
 }
