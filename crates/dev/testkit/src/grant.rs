@@ -1,7 +1,8 @@
 //! A short notation for grants: subject, content, scope, duration and reach.
 
-use crate::{clock::at, ids, values::sorted};
+use crate::{clock::at, ids};
 use charter_events::{Affects, ChildTypes, Content, Effect, GrantIssued, Scope, Subject, Timestamp};
+use charter_workloads::values::sorted;
 
 /// A grant to issue. It starts as a global allow without content: call `role` or `keys`.
 #[derive(Debug, Clone)]

@@ -2,7 +2,7 @@
 //!
 //! It checks nothing, so a test can create any history.
 
-pub use crate::values::{parsed, sorted};
+pub use charter_workloads::values::{parsed, sorted};
 
 use crate::{
     clock::{START, at},

@@ -1,8 +1,8 @@
 //! Tools for tests: builders, fixed times and ids, the naive model, workload generators, and the comparison of API
 //! surfaces.
 //!
-//! For tests, benchmarks and `charter bench gen`. Knows the events and the decision model. Must not know the real
-//! policy: the model has to compute its answers independently.
+//! For tests and benchmarks. Knows the events and the decision model. Must not know the real policy: the model has to
+//! compute its answers independently.
 #![expect(
     clippy::expect_used,
     clippy::indexing_slicing,
@@ -10,19 +10,17 @@
 )]
 
 pub mod captured;
-pub mod clock;
 pub mod grant;
 pub mod history;
-pub mod ids;
 pub mod model;
 pub mod random;
-pub mod rng;
 mod run_length;
 pub mod surface;
-mod values;
-pub mod workload;
+#[cfg(test)]
+mod workload_tests;
 
 pub use captured::CapturedOutput;
+pub use charter_workloads::{self as workload, clock, ids, rng};
 pub use clock::at;
 pub use grant::{GrantSpec, to_group, to_user};
 pub use history::History;

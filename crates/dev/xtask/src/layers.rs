@@ -28,7 +28,7 @@ const LAYERS: &[&str] = &[
 /// The folders beside all layers. Their crates may depend on any, and only tests may depend on them.
 const BESIDE: &[&str] = &["crates/dev", "tests"];
 /// The one exception: `charter bench gen` generates workloads.
-const GENERATOR: Dependency = Dependency { of: "cli", on: "testkit" };
+const GENERATOR: Dependency = Dependency { of: "cli", on: "workloads" };
 /// Crates that nothing may depend on, not even tests.
 const NEVER_BELOW: &[&str] = &["bench", "fuzz", "xtask", "tests"];
 

@@ -13,7 +13,7 @@ use charter_server::{
     store::{Access, OpenStore, StoreLocation, database_url, store_failure},
 };
 use charter_store::{Batch, Store, chain::Chain};
-use charter_testkit::workload::{Conflict, RbacW, Size as Rbac};
+use charter_workloads::{Conflict, RbacW, Size as Rbac};
 use serde_json::json;
 use std::path::PathBuf;
 use uuid::Uuid;

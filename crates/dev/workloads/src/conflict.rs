@@ -7,13 +7,13 @@ use super::{OBJECT_TYPE, initial_events, numbered, profile, role};
 use crate::{
     Rng,
     clock::{START, at, plus_micros},
-    history::{parsed, seeded},
     ids::{self, shaped},
+    values::parsed,
 };
 use charter_events::{
     Affects, ChildTypes, Content, Effect, Event, EventMeta, GrantId, GrantIssued, GroupCreated, GroupId,
-    GroupMemberAdded, ObjectCreated, ObjectId, Pattern, PermissionKey, RoleId, RoleScope, Scope, SeededRole,
-    Subject, Timestamp, UserId, UserKind, UserRegistered, UserSuspended,
+    GroupMemberAdded, ObjectCreated, ObjectId, Pattern, PermissionKey, RoleId, RoleScope, Scope, Subject,
+    Timestamp, UserId, UserKind, UserRegistered, UserSuspended,
 };
 
 const USERS: usize = 100;
@@ -154,7 +154,7 @@ impl EventBuilder<'_> {
                 .into(),
             );
             if let Some(owner) = owner {
-                let content = Content::Role(seeded(SeededRole::Owner));
+                let content = Content::Role(ids::role("owner"));
                 let grant =
                     self.issued(Subject::User(user_id(owner)), content, Scope::Object(object), Effect::Allow);
                 events.push(grant.into());
@@ -164,7 +164,7 @@ impl EventBuilder<'_> {
 
     fn grants(&mut self, events: &mut Vec<Event>) {
         for number in 0..2 {
-            let content = Content::Role(seeded(SeededRole::Administrator));
+            let content = Content::Role(ids::role("administrator"));
             events.push(
                 self.issued(Subject::User(user_id(number)), content, Scope::Global, Effect::Allow).into(),
             );
@@ -237,27 +237,5 @@ impl EventBuilder<'_> {
             affects: Affects::All,
             child_types: ChildTypes::All,
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::model::{Reason, World};
-
-    #[test]
-    fn conflict_workload_has_contradicting_scopes() {
-        let world = Conflict::new(2);
-        let model = World::of(&world.events);
-        let answers: Vec<_> = world
-            .questions(1)
-            .take(400)
-            .map(|(user, key, scope)| model.check(user, &key, scope, world.now()))
-            .collect();
-        let count =
-            |test: fn(&crate::model::Answer) -> bool| answers.iter().filter(|answer| test(answer)).count();
-        let allowed = count(|a| a.allowed);
-        let denied = count(|a| !a.allowed && a.reason == Reason::Grant);
-        assert!(allowed > 80 && denied > 40, "{allowed} allowed, {denied} denied by a grant, of 400");
     }
 }

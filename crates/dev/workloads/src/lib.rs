@@ -2,10 +2,22 @@
 //!
 //! `RBAC-W` is large and has few conflicts: most scopes have no applicable grants. `X` is small and has many conflicts,
 //! so it reveals wrong evaluations. Both generate events one by one and do not know how they are applied.
+//!
+//! `charter bench gen` writes these logs, so this crate is part of the program. Must not know the policy or the naive
+//! model.
+#![expect(
+    clippy::expect_used,
+    clippy::indexing_slicing,
+    reason = "the data is generated here, so a mistake in it should stop the generator at once"
+)]
 
+pub mod clock;
 mod conflict;
+pub mod ids;
 mod questions;
 mod rbac_w;
+pub mod rng;
+pub mod values;
 
 pub use conflict::Conflict;
 pub use questions::{Question, Questions};
@@ -13,11 +25,11 @@ pub use rbac_w::{
     ADMINISTRATORS, GrantedContent, KEYS, OBJECT_GRANTS, ROLE_KEYS, ROLES, RbacW, Size, USER_GROUPS,
     WILDCARD_ROLES, WorkloadGrant,
 };
+pub use rng::Rng;
 
 use crate::{
     clock::{START, at, plus_micros},
-    history::parsed,
-    ids,
+    values::parsed,
 };
 use charter_events::{
     Actor, Event, EventMeta, InstallationCreated, NameTag, ObjectTypeDefinition, ObjectTypesRegistered,

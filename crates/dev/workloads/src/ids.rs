@@ -28,7 +28,7 @@ impl SequentialIds {
 }
 
 /// Creates a UUIDv7 from a kind and a number.
-pub(crate) const fn shaped(kind: u16, number: u128) -> Uuid {
+pub const fn shaped(kind: u16, number: u128) -> Uuid {
     let number = number & ((1 << 62) - 1);
     Uuid::from_u128(
         (0x019b_7600_0000 << 80) | (7 << 76) | (((kind & 0xfff) as u128) << 64) | (2 << 62) | number,
@@ -36,7 +36,7 @@ pub(crate) const fn shaped(kind: u16, number: u128) -> Uuid {
 }
 
 /// Returns a 64-bit hash of a text (FNV-1a, then mixed).
-pub(crate) fn hashed(text: &str, salt: u64) -> u64 {
+pub fn hashed(text: &str, salt: u64) -> u64 {
     let fnv = text.bytes().fold(0xcbf2_9ce4_8422_2325_u64 ^ salt, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
     });

@@ -8,13 +8,13 @@
 use super::{OBJECT_TYPE, initial_events, numbered, profile, role, to_u32};
 use crate::{
     Rng,
-    history::{parsed, seeded},
     ids::{self, shaped},
+    values::parsed,
 };
 use charter_events::{
     Affects, ChildTypes, Content, Effect, Event, EventMeta, GrantId, GrantIssued, GroupCreated, GroupId,
-    GroupMemberAdded, ObjectCreated, ObjectId, Pattern, PermissionKey, RoleId, RoleScope, Scope, SeededRole,
-    Subject, UserId, UserKind, UserRegistered,
+    GroupMemberAdded, ObjectCreated, ObjectId, Pattern, PermissionKey, RoleId, RoleScope, Scope, Subject,
+    UserId, UserKind, UserRegistered,
 };
 
 /// The size of a workload.
@@ -270,7 +270,7 @@ impl RbacW {
             })
         });
         let administrators = (0..ADMINISTRATORS).map(|number| {
-            let content = Content::Role(seeded(SeededRole::Administrator));
+            let content = Content::Role(ids::role("administrator"));
             let grant = GrantId::new(shaped(6, number as u128));
             issued(grant, Subject::User(Self::user_id(number)), content, Scope::Global, Effect::Allow)
         });
@@ -350,54 +350,4 @@ fn issued(grant: GrantId, subject: Subject, content: Content, scope: Scope, effe
         child_types: ChildTypes::All,
     }
     .into()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{at, model::World};
-
-    #[test]
-    fn rbac_workload_has_the_documented_shape() {
-        let workload = RbacW::new(Size::S, 1);
-        let mut depths = [0; 5];
-        for object in 0..workload.object_count() {
-            let mut depth = 1;
-            let mut folder = workload.parent(object);
-            while let Some(at) = folder {
-                assert!(at < workload.folder_count() && at < object);
-                depth += 1;
-                folder = workload.parent(at);
-            }
-            depths[depth] += 1;
-        }
-        assert_eq!(depths, [0, 10, 100, 1_000, 8_890]);
-        let events: Vec<_> = workload.events().collect();
-        let issued = events.iter().filter(|(_, event)| matches!(event, Event::GrantIssued(_))).count();
-        assert_eq!(issued, 3 * 10_000 + 10);
-        let denies =
-            events.iter().filter(|(_, e)| matches!(e, Event::GrantIssued(g) if g.effect == Effect::Deny));
-        assert!((1_300..1_700).contains(&denies.count()), "about 5% deny");
-    }
-
-    #[test]
-    fn same_seed_gives_the_same_log() {
-        let log = |seed| RbacW::new(Size::Xs, seed).events().collect::<Vec<_>>();
-        assert_eq!(log(3), log(3));
-        assert_ne!(log(3), log(4));
-    }
-
-    #[test]
-    fn half_of_the_questions_are_allowed() {
-        let workload = RbacW::new(Size::Xs, 5);
-        let events: Vec<Event> = workload.events().map(|(_, event)| event).collect();
-        let world = World::of(&events);
-        let now = at("2026-06-01T00:00:00Z");
-        let allowed = workload
-            .questions(9)
-            .take(200)
-            .filter(|q| world.check(q.user, &q.key, q.scope, now).allowed)
-            .count();
-        assert!((70..=150).contains(&allowed), "{allowed} of 200");
-    }
 }
