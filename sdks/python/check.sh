@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks the Python SDK, with the runner of the cases and examples/documents.
-# Usage: check.sh lint | test [options of pytest] | driver [--async] | package FOLDER
+# Usage: check.sh lint | compat | test [options of pytest] | driver [--async] | package FOLDER
 set -euo pipefail
 sdk=$(cd "$(dirname "$0")" && pwd)
 checkout=${sdk%/sdks/python}
@@ -16,6 +16,9 @@ check_types() { # folders and files
   MYPYPATH=$sdk/src python-with-componentize -m mypy --strict --no-error-summary --cache-dir target/mypy-sdk \
     --python-executable "$checkout/target/tools/bin/python-with-frameworks" "$@"
 }
+compare_with_earlier_releases() {
+  python_with_sdk "$sdk/tests/public_items.py" | "$checkout/tests/compat/compare.sh" sdk-python.txt
+}
 
 case ${1:-} in
 lint)
@@ -23,9 +26,11 @@ lint)
   sources=(sdks/python sdks/cases examples/documents crates/cli/deploy)
   ruff format --quiet --no-cache --config sdks/ruff.toml --diff "${sources[@]}"
   ruff check --quiet --no-cache --config sdks/ruff.toml "${sources[@]}"
-  check_types --exclude '/test_' sdks/python/{src,tests/driver.py,tests/typed_keys.py} sdks/cases \
+  check_types --exclude '/test_' sdks/python/{src,tests/{driver,public_items,typed_keys}.py} sdks/cases \
     examples/documents crates/cli/deploy
+  compare_with_earlier_releases
   ;;
+compat) compare_with_earlier_releases ;;
 test)
   cd "$sdk"
   python_with_sdk -m pytest --quiet -p no:cacheprovider -p charter_sdk.pytest_plugin "${@:2}"
