@@ -10,7 +10,8 @@ use charter_events::{Effect, Event};
 #[test]
 fn conflict_workload_has_contradicting_scopes() {
     let world = Conflict::new(2);
-    let model = World::of(&world.events);
+    let events: Vec<Event> = world.events().map(|(_, event)| event).collect();
+    let model = World::of(&events);
     let answers: Vec<_> = world
         .questions(1)
         .take(400)
