@@ -2,7 +2,7 @@
 //! expected one. `CHARTER_VECTORS` names the folder that holds the suites.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
-use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, PASSWORD, Server, on_both_databases};
+use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, PASSWORD, Server};
 use serde_json::{Map, Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -58,7 +58,9 @@ struct SuiteServer {
 }
 
 impl SuiteServer {
-    async fn start(installation: Installation, suite: &str, scenario_name: Option<&str>) -> Self {
+    async fn start(suite: &str, scenario_name: Option<&str>) -> Self {
+        // Decisions are made in memory, so a second database would repeat them.
+        let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
         let installation = installation.with_env("CHARTER_AUTHZEN_SUBJECT_TYPE", SUBJECT_TYPE);
         let server = Server::start(&installation).await.unwrap();
         let admin = server.set_up().await.unwrap();
@@ -279,38 +281,33 @@ fn sorted(results: &Value) -> Vec<String> {
     texts
 }
 
-async fn search_suite_gets_expected_results(installation: Installation) {
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn search_suite_gets_expected_results() {
     for scenario_name in [None, Some("authzen search, flat")] {
-        let suite_server =
-            SuiteServer::start(Installation::new(installation.kind()).unwrap(), "search", scenario_name)
-                .await;
+        let suite_server = SuiteServer::start("search", scenario_name).await;
         assert_eq!(suite_server.check_searches("search/subject", "search-subject.json").await, 60);
         assert_eq!(suite_server.check_searches("search/resource", "search-resource.json").await, 18);
         assert_eq!(suite_server.check_searches("search/action", "search-action.json").await, 120);
     }
 }
 
-async fn identity_provider_suite_gets_expected_results(installation: Installation) {
-    let suite_server = SuiteServer::start(installation, "idp", None).await;
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn identity_provider_suite_gets_expected_results() {
+    let suite_server = SuiteServer::start("idp", None).await;
     assert_eq!(suite_server.check_searches("search/resource", "idp-results.json").await, 6);
 }
 
-async fn gateway_suite_gets_expected_decisions(installation: Installation) {
-    let suite_server = SuiteServer::start(installation, "gateway", None).await;
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn gateway_suite_gets_expected_decisions() {
+    let suite_server = SuiteServer::start("gateway", None).await;
     assert_eq!(suite_server.check_evaluations("gateway-decisions.json").await, 25);
 }
 
-async fn todo_suite_gets_expected_decisions(installation: Installation) {
-    let suite_server = SuiteServer::start(installation, "todo", None).await;
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn todo_suite_gets_expected_decisions() {
+    let suite_server = SuiteServer::start("todo", None).await;
     assert_eq!(suite_server.check_evaluations("todo-decisions.json").await, 43);
 }
-
-on_both_databases!(
-    search_suite_gets_expected_results,
-    identity_provider_suite_gets_expected_results,
-    gateway_suite_gets_expected_decisions,
-    todo_suite_gets_expected_decisions,
-);
 
 #[tokio::test]
 async fn authzen_configuration_names_the_endpoints() {
