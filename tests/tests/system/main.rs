@@ -33,6 +33,7 @@ mod modules;
 mod oidc;
 mod one_server;
 mod openapi_fuzz;
+mod openmetrics;
 mod projections;
 mod protocols_across_servers;
 mod race;

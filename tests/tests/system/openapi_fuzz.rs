@@ -46,35 +46,3 @@ async fn generated_requests_get_documented_responses() {
     let users = caller.get("/api/v1/users").await.unwrap();
     assert_eq!(users.status, 200, "a request ended the token: {report}");
 }
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn metrics_are_openmetrics_if_the_client_accepts_it() {
-    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
-    let server = Server::start(&installation).await.unwrap();
-    let admin = server.set_up().await.unwrap();
-    let request = admin.request(reqwest::Method::GET, "/metrics");
-    let response =
-        request.header("accept", "application/openmetrics-text;version=1.0.0").send().await.unwrap();
-    let content_type = response.headers().get("content-type").unwrap().to_str().unwrap().to_owned();
-    let text = response.text().await.unwrap();
-
-    assert_eq!(content_type, "application/openmetrics-text; version=1.0.0; charset=utf-8");
-    assert!(text.ends_with("# EOF\n") && !text.contains("\n\n"), "{text}");
-    for line in [
-        "# TYPE charter_http_requests counter",
-        "# TYPE charter_http_request_seconds histogram",
-        "# UNIT charter_http_request_seconds seconds",
-        "# TYPE charter_policy_version gauge",
-    ] {
-        assert!(text.lines().any(|found| found == line), "{line}: {text}");
-    }
-    for described in text.lines().filter_map(|line| line.strip_prefix("# TYPE ")) {
-        let name = described.split(' ').next().unwrap();
-        assert!(text.contains(&format!("# HELP {name} ")), "{name} is not described");
-    }
-    let plain = admin.get_text("/metrics").await.unwrap();
-    assert!(
-        plain.contains("# TYPE charter_http_requests_total counter") && !plain.contains("# EOF"),
-        "{plain}"
-    );
-}
