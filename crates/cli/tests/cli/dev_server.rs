@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::{
     fs,
     io::{BufRead, BufReader},
-    process::{Child, Command, Stdio},
+    process::{Child, Stdio},
 };
 
 const CATALOG: &str = "namespace: docs
@@ -59,7 +59,7 @@ fn temporary_installation_prints_one_line_and_leaves_nothing() {
     let shown = run("admin_token", "-o json integration show docs").json();
     assert_eq!((&shown["usage"]["users"], &ready["folder"]), (&Value::from(1), &Value::from("folder:docs")));
 
-    assert!(Command::new("kill").args(["-TERM", &server.0.id().to_string()]).status().unwrap().success());
+    charter_test_services::signal(server.0.id(), "TERM").unwrap();
     assert!(server.0.wait().unwrap().success());
     assert!(lines.next().is_none());
     assert_eq!(fs::read_dir(&temporary).unwrap().count(), 0);

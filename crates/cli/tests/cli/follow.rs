@@ -4,7 +4,7 @@ use crate::support::{Home, Server, earlier_build, finish};
 use serde_json::Value;
 use std::{
     io::{BufRead, BufReader, Lines, Read},
-    process::{Child, ChildStdout, Command, Stdio},
+    process::{Child, ChildStdout, Stdio},
 };
 
 /// A running `charter follow`; killed when dropped.
@@ -29,8 +29,7 @@ impl FollowProcess {
 
     /// Interrupts the process. Returns its exit code, or `None` if it only ends with the timeout of its request.
     fn interrupt(&mut self) -> Option<i32> {
-        let pid = self.child.id().to_string();
-        assert!(Command::new("kill").args(["-INT", &pid]).status().unwrap().success());
+        charter_test_services::signal(self.child.id(), "INT").unwrap();
         for _ in 0..1_500 {
             if let Some(status) = self.child.try_wait().unwrap() {
                 return status.code();
@@ -52,8 +51,7 @@ impl FollowProcess {
     }
 
     fn stop(mut self, signal: &str) -> Option<i32> {
-        let pid = self.child.id().to_string();
-        assert!(Command::new("kill").args([signal, &pid]).status().unwrap().success());
+        charter_test_services::signal(self.child.id(), signal.trim_start_matches('-')).unwrap();
         self.child.wait().unwrap().code()
     }
 }
