@@ -10,6 +10,11 @@ cd "$(dirname "$0")/../.."
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
+# They run the agent, the modules, the runtimes and the actor node.
+tests_of_companions=' | binary_id(charter-tests::system) & test(/^(modules::minetest|actors::agent)::/)'
+tests_of_companions+=' | test(/^modules::agents::runtime::(every_route|game_runs|node_keeps)/)'
+tests_of_companions+=' | test(=actors::every_case_holds_on_a_folder)'
+
 # Sets `programs` to those of a commit that have to run, and `tests` to the tests that run them.
 choose() {
   case $1 in
@@ -20,9 +25,12 @@ choose() {
     7371cec)
       programs=(charter charter-{agent,actors} charter-module-{acl,minetest} charter-runtime-{acl,actors,minetest})
       tests='binary_id(charter-cli::cli) & test(/^(compat::(output|features|deploys)|follow)::/)'
-      tests+=' | binary_id(charter-tests::system) & test(/^(modules::minetest|actors::agent)::/)'
-      tests+=' | test(/^modules::agents::runtime::(every_route|game_runs|node_keeps)/)'
-      tests+=' | test(=actors::every_case_holds_on_a_folder)'
+      tests+=$tests_of_companions
+      ;;
+    5e98c12)
+      programs=(charter charter-{agent,actors} charter-module-{acl,minetest} charter-runtime-{acl,actors,minetest})
+      tests='binary_id(charter-cli::cli) & test(/^(compat::(output|features|deploys|oversight)|follow)::/)'
+      tests+=$tests_of_companions
       ;;
     *)
       echo "no compatibility is promised with '$1'" >&2
@@ -64,7 +72,7 @@ run_tests() {
   echo "$commit works with this server: ${programs[*]}"
 }
 
-[ $# -gt 0 ] || set -- 90bed61 7371cec
+[ $# -gt 0 ] || set -- 90bed61 7371cec 5e98c12
 for commit in "$@"; do
   choose "$commit"
   build_if_missing "$commit" "$PWD/target/earlier/$commit"

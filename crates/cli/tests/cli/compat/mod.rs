@@ -5,6 +5,7 @@ mod deploys;
 mod features;
 mod other_programs;
 mod output;
+mod oversight;
 
 use crate::support::earlier_build;
 use charter_testkit::Surface;

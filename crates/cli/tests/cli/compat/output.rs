@@ -102,7 +102,7 @@ const HOST_COMMANDS: &[&str] = &[
 ];
 
 /// Describes each member of a value, and its type if it is set.
-fn describe_members(surface: &mut Surface, name: &str, value: &Value) {
+pub(super) fn describe_members(surface: &mut Surface, name: &str, value: &Value) {
     surface.offer(name);
     let kind = match value {
         // Whether a member is set depends on the resource.

@@ -5,9 +5,11 @@
 //! that, and this command runs them.
 
 mod api;
+mod charts;
 pub(crate) mod codes;
 mod metrics;
 mod proto;
+mod rust_items;
 pub(crate) mod schema;
 mod settings_files;
 mod tables;
@@ -60,6 +62,26 @@ fn interfaces() -> anyhow::Result<Vec<Interface>> {
             file: "other-metrics.txt",
             now: metrics::surface(&tree),
             why: "dashboards and alarms read it",
+        },
+        Interface {
+            file: "sdk-rust.txt",
+            now: rust_items::surface(&tree, rust_items::CLIENT)?,
+            why: "programs use it",
+        },
+        Interface {
+            file: "crates.txt",
+            now: rust_items::surface(&tree, rust_items::OTHER_LIBRARIES)?,
+            why: "programs use it",
+        },
+        Interface {
+            file: "chart-charter.txt",
+            now: charts::surface(&tree, "crates/cli/deploy/chart")?,
+            why: "people's files of values rely on it",
+        },
+        Interface {
+            file: "chart-kubernetes.txt",
+            now: charts::surface(&tree, "crates/escalation/kubernetes/deploy/chart")?,
+            why: "people's files of values rely on it",
         },
     ])
 }

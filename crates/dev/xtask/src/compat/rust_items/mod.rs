@@ -1,0 +1,222 @@
+//! The public items of the crates that programs outside this workspace build on, read from their source: each by the
+//! path that users write, with its signature, members and traits. What a macro writes has only its name.
+
+mod modules;
+mod signatures;
+
+use crate::tree::Tree;
+use charter_testkit::Surface;
+use modules::{Definition, Implementation, Modules, is_public};
+use signatures::{bounds_text, path_text, signature_text, type_text};
+use syn::{Attribute, Fields, ImplItem, Item, ItemImpl, ItemTrait, Signature, TraitItem};
+
+pub(super) struct Library {
+    /// Its name in a `use`.
+    name: &'static str,
+    folder: &'static str,
+}
+
+/// The Rust SDK. The client exports the second crate as its `types`.
+pub(super) const CLIENT: &[Library] = &[
+    Library { name: "charter_client", folder: "crates/sdk/client" },
+    Library { name: "charter_api_types", folder: "crates/api/api-types" },
+];
+
+pub(super) const OTHER_LIBRARIES: &[Library] = &[
+    Library { name: "charter_bus_nats", folder: "crates/sdk/bus-nats" },
+    Library { name: "charter_follower", folder: "crates/sdk/follower" },
+    Library { name: "charter_import_files", folder: "crates/sdk/import-files" },
+    Library { name: "charter_module_screens", folder: "crates/modules/module-screens" },
+    Library { name: "charter_module_sdk", folder: "crates/modules/module-sdk" },
+    Library { name: "charter_scenarios", folder: "crates/sdk/scenarios" },
+];
+
+/// Returns the public items of some crates.
+pub(super) fn surface(tree: &Tree, libraries: &[Library]) -> anyhow::Result<Surface> {
+    let mut surface = Surface::default();
+    for library in libraries {
+        let modules = Modules::parse(tree, library.folder)?;
+        let mut describer = Describer { surface: &mut surface, modules: &modules, impls: modules.impls() };
+        describer.add_module(library.name, &[])?;
+    }
+    Ok(surface)
+}
+
+struct Describer<'a> {
+    surface: &'a mut Surface,
+    modules: &'a Modules,
+    impls: Vec<Implementation<'a>>,
+}
+
+impl Describer<'_> {
+    fn add_module(&mut self, path: &str, module: &[String]) -> syn::Result<()> {
+        let modules = self.modules;
+        for binding in modules.bindings(module).iter().filter(|binding| binding.is_public) {
+            let path = format!("{path}::{}", binding.name);
+            self.surface.offer(&path);
+            if let Some(definition) = modules.definition(module, binding) {
+                self.add_item(&path, &definition)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn add_item(&mut self, path: &str, definition: &Definition<'_>) -> syn::Result<()> {
+        match definition.item {
+            Item::Mod(child) => {
+                self.add_module(path, &[definition.module.as_slice(), &[child.ident.to_string()]].concat())?;
+            }
+            Item::Fn(function) => add_function(self.surface, path, &function.sig),
+            Item::Const(constant) => self.surface.offer_with(path, &type_text(&constant.ty)),
+            Item::Static(value) => self.surface.offer_with(path, &type_text(&value.ty)),
+            Item::Trait(described) => add_trait(self.surface, path, described),
+            Item::Struct(described) => {
+                add_attributes(self.surface, path, &described.attrs)?;
+                add_fields(self.surface, path, &described.fields, |field| is_public(&field.vis));
+            }
+            Item::Enum(described) => {
+                add_attributes(self.surface, path, &described.attrs)?;
+                for variant in &described.variants {
+                    let path = format!("{path}::{}", variant.ident);
+                    self.surface.offer(&path);
+                    add_fields(self.surface, &path, &variant.fields, |_| true);
+                }
+            }
+            _ => {}
+        }
+        for implementation in self.impls.iter().filter(|found| std::ptr::eq(found.of, definition.item)) {
+            add_impl(self.surface, path, implementation.block);
+        }
+        Ok(())
+    }
+}
+
+fn add_function(surface: &mut Surface, path: &str, signature: &Signature) {
+    surface.offer_with(path, &signature_text(signature));
+    if signature.constness.is_some() {
+        surface.offer_with(path, "const");
+    }
+}
+
+fn add_attributes(surface: &mut Surface, path: &str, attributes: &[Attribute]) -> syn::Result<()> {
+    for attribute in attributes {
+        if attribute.path().is_ident("non_exhaustive") {
+            surface.demand(path, "non_exhaustive");
+        } else if attribute.path().is_ident("derive") {
+            attribute.parse_nested_meta(|derived| {
+                surface.offer_with(path, &format!("impl {}", path_text(&derived.path)));
+                Ok(())
+            })?;
+        }
+    }
+    Ok(())
+}
+
+fn add_fields(surface: &mut Surface, path: &str, fields: &Fields, is_shown: fn(&syn::Field) -> bool) {
+    for (position, field) in fields.iter().enumerate().filter(|(_, field)| is_shown(field)) {
+        let name = field.ident.as_ref().map_or_else(|| position.to_string(), ToString::to_string);
+        surface.offer_with(&format!("{path}.{name}"), &type_text(&field.ty));
+    }
+}
+
+fn add_trait(surface: &mut Surface, path: &str, described: &ItemTrait) {
+    for required in &described.supertraits {
+        surface.demand(path, &bounds_text([required]));
+    }
+    for item in &described.items {
+        let TraitItem::Fn(method) = item else { continue };
+        add_function(surface, &format!("{path}::{}", method.sig.ident), &method.sig);
+        if method.default.is_none() {
+            surface.demand(path, &format!("fn {}", method.sig.ident));
+        }
+    }
+}
+
+fn add_impl(surface: &mut Surface, path: &str, block: &ItemImpl) {
+    if let Some((_, implemented, _)) = &block.trait_ {
+        return surface.offer_with(path, &format!("impl {}", path_text(implemented)));
+    }
+    for item in &block.items {
+        match item {
+            ImplItem::Fn(method) if is_public(&method.vis) => {
+                add_function(surface, &format!("{path}::{}", method.sig.ident), &method.sig);
+            }
+            ImplItem::Const(constant) if is_public(&constant.vis) => {
+                surface.offer_with(&format!("{path}::{}", constant.ident), &type_text(&constant.ty));
+            }
+            _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tree::File;
+
+    const SOURCE: &str = "
+        mod client {
+            #[derive(Clone)]
+            pub struct Client { pub url: String, secret: String }
+            pub struct Hidden;
+        }
+        mod calls {
+            use crate::client::Client;
+            impl Client {
+                pub async fn can(&self, user: &str) -> Result<bool, Error> {}
+                fn send(&self) {}
+            }
+        }
+        pub mod proofs {
+            pub enum Kind { Code(u32) }
+            pub trait Prover { fn prove(&self); }
+        }
+        pub use client::Client;";
+
+    fn surface_of(source: &str) -> Surface {
+        let file = File { path: "sdk/src/lib.rs".to_owned(), text: source.to_owned() };
+        let tree = Tree { files: vec![file], ..Tree::default() };
+        surface(&tree, &[Library { name: "sdk", folder: "sdk" }]).unwrap()
+    }
+
+    fn breaks(old: &str, new: &str) -> Vec<String> {
+        assert!(SOURCE.contains(old), "{old}");
+        surface_of(SOURCE).broken_by(&surface_of(&SOURCE.replace(old, new)), "programs use it")
+    }
+
+    #[test]
+    fn items_have_the_paths_that_users_write() {
+        let expected = "\
+sdk::Client: impl Clone
+sdk::Client.url: String
+sdk::Client::can: async fn(&Self,&str) -> Result<bool,Error>
+sdk::proofs
+sdk::proofs::Kind
+sdk::proofs::Kind::Code
+sdk::proofs::Kind::Code.0: u32
+sdk::proofs::Prover: !fn prove
+sdk::proofs::Prover::prove: fn(&Self)
+";
+        assert_eq!(surface_of(SOURCE).to_string(), expected);
+    }
+
+    #[test]
+    fn additions_and_private_changes_are_allowed() {
+        assert_eq!(breaks("fn send", "pub fn send"), Vec::<String>::new());
+        assert_eq!(breaks("client", "connection"), Vec::<String>::new());
+        assert_eq!(breaks("user: &str", "name: &str"), Vec::<String>::new());
+    }
+
+    #[test]
+    fn renamed_item_changed_type_and_new_required_method_are_reported() {
+        assert_eq!(breaks("fn can", "fn may"), ["`sdk::Client::can` is gone: programs use it"]);
+        assert_eq!(
+            breaks("url: String", "url: Url"),
+            ["`sdk::Client.url` no longer has `String`: programs use it"]
+        );
+        assert_eq!(
+            breaks("fn prove(&self);", "fn prove(&self); fn forget(&self);"),
+            ["`sdk::proofs::Prover` newly demands `fn forget`: programs use it"]
+        );
+    }
+}
