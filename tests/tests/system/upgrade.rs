@@ -3,7 +3,10 @@
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
 mod answers;
+mod factors;
 mod features;
+mod one_time_code;
+mod oversight;
 mod upgraded_server;
 
 use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, PASSWORD, Server};
@@ -83,15 +86,38 @@ const POSTGRES_4: Fixture = Fixture {
     state_digest: "71ca00b7720deba4f142eae935cbf3ed4c50233b5e60811b57a1040d969840b7",
 };
 
+/// Written by 5e98c12, with every feature in use. Every later build supports its clients and its data.
+const SQLITE_5: Fixture = Fixture {
+    folder: "sqlite-5",
+    head: 318,
+    head_hash: "5da595893eec5fbf0b3c327fcd68f507570d8141ad15ecf60eab3d9546892fb3",
+    state_digest: "f7d4218b59e198f45f23b913d6f17b43bbb99bb304a749661580eaccec4ebe6a",
+};
+
+/// Written by the same build as `SQLITE_5`, on PostgreSQL.
+const POSTGRES_5: Fixture = Fixture {
+    folder: "postgres-5",
+    head: 318,
+    head_hash: "af57a5f9d84accd1ce7fe4f038094161800c8240128d460f9809b1fa6dc89bae",
+    state_digest: "ad4945b9c14dd24f427c62a7fd22ff878235ac22027cbfb9c5924ee8dc730efd",
+};
+
 impl Fixture {
     fn path(&self, file: &str) -> PathBuf {
         PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(self.folder).join(file)
     }
 
-    /// The API token in the fixture.
-    fn token(&self) -> String {
+    /// Returns one of its secrets, such as `token`, if it has that.
+    fn secret(&self, name: &str) -> Option<String> {
         let secrets = fs::read_to_string(self.path("secrets.txt")).unwrap();
-        secrets.lines().find_map(|line| line.strip_prefix("token ")).unwrap().to_owned()
+        secrets.lines().find_map(|line| line.strip_prefix(&format!("{name} "))).map(str::to_owned)
+    }
+
+    /// Gives an installation the fixture's wrapping key, if it has one.
+    fn with_wrapping_key(&self, installation: Installation) -> Installation {
+        let Some(key) = self.secret("wrapping-key") else { return installation };
+        let file = installation.secret_file("wrapping.key", &key).unwrap();
+        installation.with_env("CHARTER_WRAPPING_KEY_FILE", file.to_str().unwrap())
     }
 }
 
@@ -103,7 +129,7 @@ fn copy_data_folder(fixture: &Fixture) -> Installation {
     fs::create_dir(&snapshots).unwrap();
     let snapshot = format!("{:020}.snapshot", fixture.head);
     fs::copy(fixture.path(&snapshot), snapshots.join(&snapshot)).unwrap();
-    installation
+    fixture.with_wrapping_key(installation)
 }
 
 /// Creates a database and restores the dump as its owner.
@@ -118,7 +144,7 @@ fn restore_dump(fixture: &Fixture) -> Installation {
         database.server_role
     );
     database.sql(&database.sql(&hand_over).unwrap()).unwrap();
-    Installation::unmigrated(Some(database)).unwrap()
+    fixture.with_wrapping_key(Installation::unmigrated(Some(database)).unwrap())
 }
 
 fn json_of(installation: &Installation, arguments: &[&str]) -> Value {
@@ -132,8 +158,9 @@ fn check_log_and_state(installation: &Installation, fixture: &Fixture) {
     let expected = (json!(fixture.head), json!(fixture.head_hash), json!(fixture.state_digest));
     assert_eq!(found, (&expected.0, &expected.1, &expected.2));
     let doctor = installation.run_ok(&["doctor"]).unwrap();
-    // The snapshot of 7371cec is used for as long as the code that folds events stays the same.
-    assert!(fixture.folder == SQLITE_4.folder || doctor.contains("without a snapshot"), "{doctor}");
+    // The snapshot of a recent build is used for as long as the code that folds events stays the same.
+    let is_recent = [SQLITE_4.folder, SQLITE_5.folder].contains(&fixture.folder);
+    assert!(is_recent || doctor.contains("without a snapshot"), "{doctor}");
     assert!(doctor.contains(fixture.state_digest) && !doctor.contains("WRONG"), "{doctor}");
 }
 
@@ -143,7 +170,7 @@ fn check_idempotency_record(installation: &Installation) {
     let data = installation.data_folder(0);
     fs::create_dir_all(&data).unwrap();
     let log = data.join("log");
-    let secrets = data.join("secrets");
+    let secrets = data.join("secrets.ndjson");
     let log = log.to_str().unwrap();
     let secrets = secrets.to_str().unwrap();
     installation.run_ok(&["replay", "export", "--out", log, "--secrets", secrets]).unwrap();
@@ -157,7 +184,7 @@ async fn check_server(installation: &Installation, fixture: &Fixture) {
     assert!(server.setup_code.is_none(), "it has its administrator");
     let ada = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     server.sign_in("grace", PASSWORD).await.unwrap();
-    let robot = Caller::new(&server.url, Some(fixture.token()));
+    let robot = Caller::new(&server.url, fixture.secret("token"));
     let me = robot.get("/api/v1/user/me").await.unwrap().expect(200).unwrap();
     assert_eq!(me.body["user"]["username"], ADMIN, "{me:?}");
     let grace = ada.get("/api/v1/users/grace").await.unwrap().expect(200).unwrap();
@@ -173,7 +200,7 @@ async fn check_server(installation: &Installation, fixture: &Fixture) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn data_folder_of_each_earlier_schema_can_be_used() {
-    for fixture in [&SQLITE_1, &SQLITE_2, &SQLITE_3, &SQLITE_4] {
+    for fixture in [&SQLITE_1, &SQLITE_2, &SQLITE_3, &SQLITE_4, &SQLITE_5] {
         let installation = copy_data_folder(fixture);
 
         check_log_and_state(&installation, fixture);
@@ -186,8 +213,8 @@ async fn data_folder_of_each_earlier_schema_can_be_used() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn database_of_each_earlier_schema_can_be_used() {
-    for fixture in [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3, &POSTGRES_4] {
+async fn each_earlier_schema_can_be_used_on_postgres() {
+    for fixture in [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3, &POSTGRES_4, &POSTGRES_5] {
         let installation = restore_dump(fixture);
 
         // The roles are those of this PostgreSQL cluster, so `migrate` has to grant the server its privileges.

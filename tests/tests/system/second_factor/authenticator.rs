@@ -12,14 +12,14 @@ const HAS_CREDENTIAL: u8 = 0x40;
 
 /// What a browser and an authenticator say of a ceremony, besides its challenge.
 #[derive(Clone, Copy)]
-pub(super) struct Ceremony<'a> {
+pub(crate) struct Ceremony<'a> {
     pub(super) origin: &'a str,
     pub(super) rp_id: &'a str,
     pub(super) flags: u8,
 }
 
 impl<'a> Ceremony<'a> {
-    pub(super) const fn at(origin: &'a str) -> Self {
+    pub(crate) const fn at(origin: &'a str) -> Self {
         Self { origin, rp_id: "localhost", flags: USER_PRESENT | USER_VERIFIED }
     }
 
@@ -33,13 +33,13 @@ impl<'a> Ceremony<'a> {
     }
 }
 
-pub(super) struct Authenticator {
-    pub(super) id: Uuid,
-    key: KeyPair,
+pub(crate) struct Authenticator {
+    pub(crate) id: Uuid,
+    pub(crate) key: KeyPair,
 }
 
 impl Authenticator {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self { id: Uuid::now_v7(), key: KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap() }
     }
 
@@ -63,7 +63,7 @@ impl Authenticator {
     }
 
     /// Returns the proof for the passkey's challenge among the options.
-    pub(super) fn prove(&self, options: &Value, ceremony: Ceremony<'_>) -> Value {
+    pub(crate) fn prove(&self, options: &Value, ceremony: Ceremony<'_>) -> Value {
         let client_data = ceremony.client_data("webauthn.get", &options["passkey"]["challenge"]);
         let data = ceremony.authenticator_data();
         let signed = [&data[..], Sha256::digest(&client_data).as_slice()].concat();

@@ -1,12 +1,12 @@
 //! Second factors and step-up, with one server on SQLite and two on PostgreSQL.
 
 mod app;
-mod authenticator;
+pub(crate) mod authenticator;
 mod codes;
 mod command_line;
 mod help_desk;
 mod passkeys;
-mod requests;
+pub(crate) mod requests;
 mod site;
 mod step_up;
 mod terminal;

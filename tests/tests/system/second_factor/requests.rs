@@ -10,7 +10,7 @@ pub(super) async fn get(caller: &Caller, path: &str) -> Response {
     caller.get(&format!("/api/v1{path}")).await.unwrap()
 }
 
-pub(super) async fn post(caller: &Caller, path: &str, body: Value) -> Response {
+pub(crate) async fn post(caller: &Caller, path: &str, body: Value) -> Response {
     caller.post(&format!("/api/v1{path}"), &body).await.unwrap()
 }
 
@@ -23,7 +23,7 @@ pub(super) async fn is_signed_in(caller: &Caller) -> bool {
     get(caller, "/user/me").await.status == 200
 }
 
-pub(super) trait Expectations {
+pub(crate) trait Expectations {
     /// Returns the body of a successful response.
     fn accepted(self) -> Value;
     fn refused(self, status: u16, code: &str);
@@ -42,6 +42,6 @@ impl Expectations for Response {
     }
 }
 
-pub(super) fn text(value: &Value) -> String {
+pub(crate) fn text(value: &Value) -> String {
     value.as_str().unwrap_or_else(|| panic!("{value} is no text")).to_owned()
 }

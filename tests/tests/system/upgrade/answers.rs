@@ -1,18 +1,25 @@
-//! A server on the data of 7371cec answers as 7371cec did: on either database, and after a restore.
+//! A server on the data of an earlier release answers as that release did: on either database, and after a restore or
+//! an import.
 
 use super::{
-    POSTGRES_4, SQLITE_4, copy_data_folder, restore_dump,
+    Fixture, POSTGRES_4, POSTGRES_5, SQLITE_4, SQLITE_5, check_log_and_state,
     upgraded_server::{Files, TIMEOUT_SECONDS, UpgradedServer},
 };
 use charter_tests::{DatabaseKind, Installation, eventually};
 use serde_json::{Value, json};
 use std::fs;
 
+const ANSWERS: &str = "answers.jsonl";
+/// The explanations of recorded decisions. They are apart from the other answers, because no backup has them.
+pub(super) const DECISIONS: &str = "audit/decisions.jsonl";
+
 /// Whether a value has all that an earlier one had. It may have more members, and a list more items.
 pub(super) fn contains(now: &Value, earlier: &Value) -> bool {
     match (now, earlier) {
         (Value::Object(now), Value::Object(earlier)) => {
-            earlier.iter().all(|(name, value)| now.get(name).is_some_and(|now| contains(now, value)))
+            // The answers of schema 4 count the grants on each object, and some of those expire.
+            let mut lasting = earlier.iter().filter(|(name, _)| *name != "grant_count");
+            lasting.all(|(name, value)| now.get(name).is_some_and(|now| contains(now, value)))
         }
         (Value::Array(now), Value::Array(earlier)) => {
             let mut rest = now.iter();
@@ -22,8 +29,9 @@ pub(super) fn contains(now: &Value, earlier: &Value) -> bool {
     }
 }
 
-async fn check_answers(upgraded: &UpgradedServer) {
-    let answers = upgraded.files.read("answers.jsonl");
+/// Compares the server's answers with those in a file of the fixture.
+pub(super) async fn check_answers(upgraded: &UpgradedServer, file: &str) {
+    let answers = upgraded.files.read(file);
     assert!(!answers.is_empty());
     for line in answers.lines() {
         let earlier: Value = serde_json::from_str(line).unwrap();
@@ -39,34 +47,62 @@ async fn check_answers(upgraded: &UpgradedServer) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn data_folder_has_its_content() {
-    check_answers(&UpgradedServer::start(copy_data_folder(&SQLITE_4), Files::of(&SQLITE_4)).await).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn database_has_its_content() {
-    let installation = restore_dump(&POSTGRES_4);
-    installation.run_ok(&["migrate"]).unwrap();
-    check_answers(&UpgradedServer::start(installation, Files::of(&POSTGRES_4)).await).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn backup_is_restored_with_its_content() {
-    let files = Files::of(&SQLITE_4);
+/// Returns a server on a new installation, into which the fixture's backup was restored.
+pub(super) async fn restore_backup(fixture: &Fixture) -> UpgradedServer {
+    let files = Files::of(fixture);
     let ending_in = |ending: &str| {
         let paths = fs::read_dir(files.path("backup")).unwrap().map(|entry| entry.unwrap().path());
         paths.map(|path| path.display().to_string()).find(|path| path.ends_with(ending)).unwrap()
     };
     let backup = ending_in(".backup");
     let keys = ending_in(".keys");
-    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
-
+    let installation = fixture.with_wrapping_key(Installation::new(DatabaseKind::Sqlite).unwrap());
     installation.run_ok(&["restore", &backup, "--keys", &keys, "--keep-passwords"]).unwrap();
+    UpgradedServer::start(installation, files).await
+}
 
-    let upgraded = UpgradedServer::start(installation, files).await;
-    check_answers(&upgraded).await;
-    assert_eq!(upgraded.json("audit --type operations.backup_restored").as_array().unwrap().len(), 1);
+/// Returns a server on a new installation, into which the fixture's export was imported.
+async fn import_export(fixture: &Fixture) -> UpgradedServer {
+    let files = Files::of(fixture);
+    let installation = fixture.with_wrapping_key(Installation::new(DatabaseKind::Sqlite).unwrap());
+    let log = files.path("export/log.ndjson");
+    let secrets = installation.secret_file("secrets.ndjson", &files.read("export/secrets.ndjson")).unwrap();
+    let import = ["replay", "import", log.to_str().unwrap(), "--secrets", secrets.to_str().unwrap()];
+    installation.run_ok(&import).unwrap();
+    check_log_and_state(&installation, fixture);
+    UpgradedServer::start(installation, files).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn data_folder_has_its_content() {
+    for fixture in [&SQLITE_4, &SQLITE_5] {
+        check_answers(&UpgradedServer::on_sqlite(fixture).await, ANSWERS).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn database_has_its_content_on_postgres() {
+    for fixture in [&POSTGRES_4, &POSTGRES_5] {
+        check_answers(&UpgradedServer::on_postgres(fixture).await, ANSWERS).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn backup_is_restored_with_its_content() {
+    for fixture in [&SQLITE_4, &SQLITE_5] {
+        let upgraded = restore_backup(fixture).await;
+
+        check_answers(&upgraded, ANSWERS).await;
+        assert_eq!(upgraded.json("audit --type operations.backup_restored").as_array().unwrap().len(), 1);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn export_is_imported_with_its_content() {
+    let upgraded = import_export(&SQLITE_5).await;
+
+    check_answers(&upgraded, ANSWERS).await;
+    check_answers(&upgraded, DECISIONS).await;
 }
 
 #[test]

@@ -1,34 +1,20 @@
-//! Today's programs go on where those of 7371cec stopped: with an agent's folder, the data of modules, a bucket, and
-//! the journals and saved plans of `charter acl`. `tests/fixtures/features.sh` shows what was done.
+//! Today's programs go on where those of earlier releases stopped: with an agent's folder, the data of modules, a
+//! bucket, and the journals and saved plans of `charter acl`. `tests/fixtures/features.sh` shows what was done.
 
 use super::{
-    SQLITE_4,
+    Fixture, SQLITE_4, SQLITE_5,
     answers::contains,
-    copy_data_folder,
-    upgraded_server::{Files, TIMEOUT_SECONDS, UpgradedServer},
+    upgraded_server::{TIMEOUT_SECONDS, UpgradedServer},
 };
 use charter_test_services::free_port;
 use charter_tests::{Background, Caller, companion, eventually};
 use serde_json::{Value, json};
-use std::{fs, os::unix::fs::symlink, process::Command, time::SystemTime};
+use std::{fs, os::unix::fs::symlink, process::Command};
 
-/// A few minutes after the fixture was made, in seconds since 1970. The agent's certificate, its queued job and an
-/// escalation were valid then.
-const SOON_AFTER: i64 = 1_798_292_100;
+/// The fixtures that have these files.
+const FIXTURES: [&Fixture; 2] = [&SQLITE_4, &SQLITE_5];
 /// What `files.sddl` had before the first apply.
 const FIRST_DESCRIPTORS: &str = "lab/\nO:BAG:BAD:AI(A;OICI;FA;;;BA)\n";
-
-async fn start_server() -> UpgradedServer {
-    UpgradedServer::start(copy_data_folder(&SQLITE_4), Files::of(&SQLITE_4)).await
-}
-
-/// Starts a server whose clock is set back to the time of the fixture.
-async fn start_server_soon_after() -> UpgradedServer {
-    let now = i64::try_from(SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs()).unwrap();
-    let offset = format!("{:+}", SOON_AFTER - now);
-    let installation = copy_data_folder(&SQLITE_4).with_agents(1).unwrap().with_clock_offsets(&[&offset]);
-    UpgradedServer::start(installation, Files::of(&SQLITE_4)).await
-}
 
 fn start_agent(upgraded: &UpgradedServer) -> Background {
     fs::create_dir(upgraded.files.path("runtimes")).unwrap();
@@ -85,86 +71,98 @@ fn check_game_server(upgraded: &UpgradedServer, name: &str, backups: usize) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn journal_and_saved_plan_of_a_file_are_applied_and_undone() {
-    let upgraded = start_server().await;
-    upgraded.files.relocate_journal("acl/journals", "acl/files.sddl");
-    upgraded.files.relocate(&upgraded.files.path("acl/file-plan.json"));
-    let target = Target {
-        upgraded: &upgraded,
-        name: "file",
-        flags: "--target sddl:acl/files.sddl --state acl/journals",
-    };
+    for fixture in FIXTURES {
+        let upgraded = UpgradedServer::on_sqlite(fixture).await;
+        upgraded.files.relocate_journal("acl/journals", "acl/files.sddl");
+        upgraded.files.relocate(&upgraded.files.path("acl/file-plan.json"));
+        let target = Target {
+            upgraded: &upgraded,
+            name: "file",
+            flags: "--target sddl:acl/files.sddl --state acl/journals",
+        };
 
-    target.check_first_apply();
-    target.apply_saved_plan();
-    target.undo_all();
+        target.check_first_apply();
+        target.apply_saved_plan();
+        target.undo_all();
 
-    assert_eq!(upgraded.files.read("acl/files.sddl"), FIRST_DESCRIPTORS);
+        assert_eq!(upgraded.files.read("acl/files.sddl"), FIRST_DESCRIPTORS);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn saved_plan_for_objects_is_applied() {
-    let upgraded = start_server().await;
-    // The plan names the server, which has another port here.
-    let mut plan: Value = serde_json::from_str(&upgraded.files.read("acl/charter-plan.json")).unwrap();
-    plan["target"] = upgraded.server.url.as_str().into();
-    fs::write(upgraded.files.path("acl/charter-plan.json"), plan.to_string()).unwrap();
+    for fixture in FIXTURES {
+        let upgraded = UpgradedServer::on_sqlite(fixture).await;
+        // The plan names the server, which has another port here.
+        let mut plan: Value = serde_json::from_str(&upgraded.files.read("acl/charter-plan.json")).unwrap();
+        plan["target"] = upgraded.server.url.as_str().into();
+        fs::write(upgraded.files.path("acl/charter-plan.json"), plan.to_string()).unwrap();
 
-    Target { upgraded: &upgraded, name: "charter", flags: "--target charter" }.apply_saved_plan();
+        Target { upgraded: &upgraded, name: "charter", flags: "--target charter" }.apply_saved_plan();
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn apply_on_objects_is_undone() {
-    let upgraded = start_server().await;
-    let target = Target { upgraded: &upgraded, name: "charter", flags: "--target charter" };
+    for fixture in FIXTURES {
+        let upgraded = UpgradedServer::on_sqlite(fixture).await;
+        let target = Target { upgraded: &upgraded, name: "charter", flags: "--target charter" };
 
-    target.check_first_apply();
-    target.undo_all();
+        target.check_first_apply();
+        target.undo_all();
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn agent_connects_with_its_folder_and_modules_keep_their_data() {
-    let upgraded = start_server_soon_after().await;
-    upgraded.files.relocate_journal("agent/runtimes/acl/journals", "agent/runtimes/acl/files.sddl");
-    for plan in fs::read_dir(upgraded.files.path("agent/runtimes/acl/plans/files")).unwrap() {
-        upgraded.files.relocate(&plan.unwrap().path());
-    }
-    // The fixture lacks the programs of its modules.
-    for module in ["acl", "minetest"] {
-        let program = companion(&format!("charter-module-{module}")).unwrap();
-        upgraded.run(&format!("module upgrade {module} {}", program.display()));
-    }
-    let jobs = "module call minetest GET servers/island/jobs";
-    assert_eq!(upgraded.json(jobs)["items"][0]["state"], "queued");
+    for fixture in FIXTURES {
+        let upgraded = UpgradedServer::soon_after(fixture).await;
+        upgraded.files.relocate_journal("agent/runtimes/acl/journals", "agent/runtimes/acl/files.sddl");
+        for plan in fs::read_dir(upgraded.files.path("agent/runtimes/acl/plans/files")).unwrap() {
+            upgraded.files.relocate(&plan.unwrap().path());
+        }
+        // The fixture lacks the programs of its modules.
+        for module in ["acl", "minetest"] {
+            let program = companion(&format!("charter-module-{module}")).unwrap();
+            upgraded.run(&format!("module upgrade {module} {}", program.display()));
+        }
+        let jobs = "module call minetest GET servers/island/jobs";
+        assert_eq!(upgraded.json(jobs)["items"][0]["state"], "queued");
 
-    let _agent = start_agent(&upgraded);
+        // The node of the newer fixture has its certificate from a wrapped authority that has been replaced since.
+        let _agent = start_agent(&upgraded);
 
-    upgraded.until_printed("agent ls", "connected").await;
-    let has_run = async || upgraded.json(jobs)["items"][0]["state"] == "succeeded";
-    eventually("the queued job has run", TIMEOUT_SECONDS, has_run).await.unwrap();
-    check_game_server(&upgraded, "survival", 1);
-    check_game_server(&upgraded, "island", 2);
-    let target = Target { upgraded: &upgraded, name: "node", flags: "--target acl-target:eu-1.files" };
-    target.check_first_apply();
-    target.apply_saved_plan();
-    target.undo_all();
-    assert_eq!(upgraded.files.read("agent/runtimes/acl/files.sddl"), FIRST_DESCRIPTORS);
+        upgraded.until_printed("agent ls", "connected").await;
+        let has_run = async || upgraded.json(jobs)["items"][0]["state"] == "succeeded";
+        eventually("the queued job has run", TIMEOUT_SECONDS, has_run).await.unwrap();
+        check_game_server(&upgraded, "survival", 1);
+        check_game_server(&upgraded, "island", 2);
+        let target = Target { upgraded: &upgraded, name: "node", flags: "--target acl-target:eu-1.files" };
+        target.check_first_apply();
+        target.apply_saved_plan();
+        target.undo_all();
+        assert_eq!(upgraded.files.read("agent/runtimes/acl/files.sddl"), FIRST_DESCRIPTORS);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn active_escalation_counts_and_its_extension_is_approved() {
-    let upgraded = start_server_soon_after().await;
-    assert_eq!(upgraded.run("check nina core.user.read").trim(), "yes");
-    let pending = upgraded.run("escalate status --state pending -o name");
-    let lea = upgraded.server.sign_in("lea", "a long night shift").await.unwrap();
+    for fixture in FIXTURES {
+        let upgraded = UpgradedServer::soon_after(fixture).await;
+        assert_eq!(upgraded.run("check nina core.user.read").trim(), "yes");
+        let pending = upgraded.run("escalate status --state pending -o name");
+        let lea = upgraded.server.sign_in("lea", "a long night shift").await.unwrap();
 
-    let approved = lea.post(&format!("/api/v1/escalations/{}/approve", pending.trim()), &json!({})).await;
+        let approved = lea.post(&format!("/api/v1/escalations/{}/approve", pending.trim()), &json!({})).await;
 
-    assert_eq!(approved.unwrap().expect(200).unwrap().body["approvals"][0]["by"]["username"], "lea");
+        assert_eq!(approved.unwrap().expect(200).unwrap().body["approvals"][0]["by"]["username"], "lea");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_runs_the_app_of_the_bucket_with_its_state() {
-    let upgraded = start_server().await;
+    // Only this fixture has the state of an actor.
+    let upgraded = UpgradedServer::on_sqlite(&SQLITE_4).await;
     let address = format!("127.0.0.1:{}", free_port().unwrap());
     let mut command = Command::new(companion("charter-actors").unwrap());
     command.args(["serve", "--app", "acme/site", "--bucket", "bucket", "--heartbeat", "300ms"]);

@@ -1,16 +1,20 @@
-//! A server on the data of 7371cec, with a copy of the files that belong to it.
+//! A server on the data of an earlier release, with a copy of the files that belong to it.
 
-use super::Fixture;
+use super::{Fixture, copy_data_folder, restore_dump};
 use charter_deploy_bucket::Digest;
 use charter_tests::{ADMIN, Caller, Installation, PASSWORD, Server, eventually};
 use serde_json::Value;
 use std::{
     fs,
     path::{Path, PathBuf},
+    time::SystemTime,
 };
 
 /// How long anything may take that has to happen. A machine that runs other tests is slow.
 pub(super) const TIMEOUT_SECONDS: u64 = 120;
+/// The address that the fixtures' passkeys were registered at.
+pub(super) const PUBLIC_URL: &str = "http://localhost:7400";
+const SOON_AFTER_SECONDS: i64 = 300;
 
 /// A copy of a fixture's files, which a test may change.
 pub(super) struct Files {
@@ -74,8 +78,32 @@ pub(super) struct UpgradedServer {
 }
 
 impl UpgradedServer {
+    pub(super) async fn on_sqlite(fixture: &Fixture) -> Self {
+        Self::start(copy_data_folder(fixture), Files::of(fixture)).await
+    }
+
+    pub(super) async fn on_postgres(fixture: &Fixture) -> Self {
+        let installation = restore_dump(fixture);
+        installation.run_ok(&["migrate"]).unwrap();
+        Self::start(installation, Files::of(fixture)).await
+    }
+
+    /// Starts a server whose clock is set back to a few minutes after the fixture's last event. What expires, such as
+    /// an agent's certificate or a pending request, was valid then.
+    pub(super) async fn soon_after(fixture: &Fixture) -> Self {
+        let installation = copy_data_folder(fixture).with_agents(1).unwrap();
+        let database = rusqlite::Connection::open(installation.data_folder(0).join("charter.db")).unwrap();
+        let last_event = "SELECT max(recorded_at) / 1000000 FROM events";
+        let made_at: i64 = database.query_row(last_event, [], |row| row.get(0)).unwrap();
+        drop(database);
+        let now = i64::try_from(SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs()).unwrap();
+        let offset = format!("{:+}", made_at + SOON_AFTER_SECONDS - now);
+        Self::start(installation.with_clock_offsets(&[&offset]), Files::of(fixture)).await
+    }
+
     pub(super) async fn start(installation: Installation, files: Files) -> Self {
         let installation = installation
+            .with_env("CHARTER_PUBLIC_URL", PUBLIC_URL)
             .with_env("CHARTER_BUCKET", files.path("bucket").to_str().unwrap())
             .with_env("CHARTER_MODULE_FOLDER", files.path("modules").to_str().unwrap());
         let server = Server::start(&installation).await.unwrap();
