@@ -9,6 +9,8 @@ use charter_tests::{DatabaseKind, Installation, eventually};
 use serde_json::{Value, json};
 use std::fs;
 
+/// Members of the recorded answers that change when a grant or an escalation in the fixture expires.
+const CHANGING_WITH_TIME: &[&str] = &["grant_count", "undoable"];
 const ANSWERS: &str = "answers.jsonl";
 /// The explanations of recorded decisions. They are apart from the other answers, because no backup has them.
 pub(super) const DECISIONS: &str = "audit/decisions.jsonl";
@@ -17,8 +19,7 @@ pub(super) const DECISIONS: &str = "audit/decisions.jsonl";
 pub(super) fn contains(now: &Value, earlier: &Value) -> bool {
     match (now, earlier) {
         (Value::Object(now), Value::Object(earlier)) => {
-            // The answers of schema 4 count the grants on each object, and some of those expire.
-            let mut lasting = earlier.iter().filter(|(name, _)| *name != "grant_count");
+            let mut lasting = earlier.iter().filter(|(name, _)| !CHANGING_WITH_TIME.contains(&name.as_str()));
             lasting.all(|(name, value)| now.get(name).is_some_and(|now| contains(now, value)))
         }
         (Value::Array(now), Value::Array(earlier)) => {
