@@ -29,34 +29,37 @@ fn every_disabled_guard_fails_a_case() {
 
 /// The guards that prevent permission gains. The random commands must find a violation for each of them. The guard of
 /// the command permissions is not among them, because holding is checked separately.
-const ESCALATION_GUARDS: [Guard; 27] = [
-    Guard::ActiveCaller,
-    Guard::SystemOnly,
-    Guard::HoldToIssue,
-    Guard::ShareWithAllPeople,
-    Guard::HoldToRevoke,
-    Guard::HoldPermanentlyToLiftDeny,
-    Guard::HoldRoleAtGrants,
-    Guard::HoldToAddMember,
-    Guard::HoldToRemoveMember,
-    Guard::LeaveWithDeny,
-    Guard::HoldToDeleteGroup,
-    Guard::HoldGainedAllows,
-    Guard::HoldLostDenies,
-    Guard::HoldToTransfer,
-    Guard::HoldToRename,
-    Guard::HoldToReset,
-    Guard::HoldToLink,
-    Guard::WithinTokenPermissions,
-    Guard::CredentialWithinIssuer,
-    Guard::RestoreAdministrator,
-    Guard::LastAdministrator,
-    Guard::InheritedCredentialEnds,
-    Guard::TokenEndsWithItsSignIn,
-    Guard::HoldAsLongAsService,
-    Guard::EligibilityEndsForItsGiver,
-    Guard::EligibilityReachesNamespace,
-    Guard::LastingWayIn,
+///
+/// Each guard has the seed of a world that exposes it. The search tries that world first, and goes through the others
+/// only if a change of the commands has made the seed outdated. It prints the new seed then.
+const ESCALATION_GUARDS: [(Guard, u64); 27] = [
+    (Guard::ActiveCaller, 3),
+    (Guard::SystemOnly, 0),
+    (Guard::HoldToIssue, 1),
+    (Guard::ShareWithAllPeople, 13),
+    (Guard::HoldToRevoke, 0),
+    (Guard::HoldPermanentlyToLiftDeny, 76),
+    (Guard::HoldRoleAtGrants, 31),
+    (Guard::HoldToAddMember, 0),
+    (Guard::HoldToRemoveMember, 8),
+    (Guard::LeaveWithDeny, 13),
+    (Guard::HoldToDeleteGroup, 12),
+    (Guard::HoldGainedAllows, 2),
+    (Guard::HoldLostDenies, 84),
+    (Guard::HoldToTransfer, 4),
+    (Guard::HoldToRename, 12),
+    (Guard::HoldToReset, 0),
+    (Guard::HoldToLink, 2),
+    (Guard::WithinTokenPermissions, 149),
+    (Guard::CredentialWithinIssuer, 3),
+    (Guard::RestoreAdministrator, 20),
+    (Guard::LastAdministrator, 0),
+    (Guard::InheritedCredentialEnds, 15),
+    (Guard::TokenEndsWithItsSignIn, 1),
+    (Guard::HoldAsLongAsService, 31),
+    (Guard::EligibilityEndsForItsGiver, 51),
+    (Guard::EligibilityReachesNamespace, 10),
+    (Guard::LastingWayIn, 28),
 ];
 
 #[test]
@@ -64,9 +67,9 @@ fn random_commands_detect_every_escalation_guard() {
     let worlds = 1_000;
     let untested: Vec<_> = ESCALATION_GUARDS
         .into_iter()
-        .filter(|guard| {
+        .filter(|(guard, seed)| {
             DISABLED_GUARDS.set(Guards::only(*guard));
-            let found = crate::no_escalation::run_worlds(0..worlds).err();
+            let found = crate::no_escalation::run_worlds(std::iter::once(*seed).chain(0..worlds)).err();
             println!("{guard:?}: {}", found.as_deref().and_then(|text| text.lines().next()).unwrap_or("-"));
             found.is_none()
         })
