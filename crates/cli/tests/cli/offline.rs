@@ -56,11 +56,22 @@ fn completions_exist_for_every_shell() {
     home.run("completions cobol").fails(2, "invalid value");
 }
 
+/// Returns the commit of the checkout. An unpacked archive has none.
+fn checked_out_commit() -> Option<String> {
+    let mut git = std::process::Command::new("git");
+    git.args(["--git-dir", "../../.git", "rev-parse", "--short=12", "HEAD"]);
+    let output = git.output().ok().filter(|output| output.status.success())?;
+    Some(String::from_utf8(output.stdout).unwrap().trim().to_owned())
+}
+
 #[test]
 fn version_is_printed_in_any_format() {
     let home = Home::new();
     let version = env!("CARGO_PKG_VERSION");
-    home.run("version").is(0, &format!("charter {version}\n"), "");
+    let commit = checked_out_commit();
+    let in_text = commit.as_deref().unwrap_or("unknown");
+    home.run("version").is(0, &format!("charter {version} (commit {in_text})\n"), "");
+    assert_eq!(home.run("version -o json").json()["commit"].as_str(), commit.as_deref());
     home.run("--version").is(0, &format!("charter {version}\n"), "");
     assert_eq!(home.run("version -o json").json()["version"], version);
     assert!(home.run("version -o yaml").stdout.contains(&format!("version: {version}")));
