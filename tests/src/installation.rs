@@ -224,9 +224,12 @@ impl Installation {
 pub fn companion(name: &str) -> anyhow::Result<PathBuf> {
     let path = match std::env::var_os("CHARTER_EARLIER") {
         Some(folder) => Path::new(&folder).join(name),
-        None => binary()?.with_file_name(name),
+        None => {
+            charter_test_services::require_program(name)?;
+            binary()?.with_file_name(name)
+        }
     };
-    ensure!(path.exists(), "`{}` is not built", path.display());
+    ensure!(path.exists(), "`{}` is not built: run this test's suite once", path.display());
     Ok(path)
 }
 
@@ -238,6 +241,6 @@ pub fn binary() -> anyhow::Result<PathBuf> {
     let test = std::env::current_exe()?;
     let profile = test.ancestors().nth(2).unwrap_or(Path::new(""));
     let path = profile.join("charter");
-    ensure!(path.exists(), "`charter` is not built: run `cargo build -p charter-cli` first");
+    ensure!(path.exists(), "`charter` is not built: run `make programs` first");
     Ok(path)
 }

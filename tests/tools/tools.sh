@@ -2,7 +2,7 @@
 # The one list of what the tests need besides Rust and a C compiler. setup.sh goes through it in this order.
 #
 #   tool NAME 'how a user gets it' [FILE...]   a change of a FILE installs it again
-#   tool_on_demand …                           the same, for one that `make test` does not need
+#   tool_on_demand …                           the same, for one that no suite needs
 #   works_NAME                                 succeeds if it is there, on the system or in the checkout
 #   install_NAME                               puts it into $folder, with the functions of sources.sh
 
@@ -12,18 +12,30 @@ works_nextest() {
   version=$(cargo-nextest --version | awk 'NR == 1 { print $2 }') &&
     printf '%s\n' 0.9.132 "$version" | sort --version-sort --check
 }
-install_nextest() { from_conda_or_cargo cargo-nextest 0.9.132; }
+# It is never compiled, which takes minutes: the suites also run without it.
+install_nextest() {
+  from_conda cargo-nextest=0.9.132
+  expose bin/cargo-nextest
+}
 
 tool cargo-deny 'cargo install --locked cargo-deny'
 works_cargo-deny() { cargo-deny --version; }
 install_cargo-deny() { from_conda_or_cargo cargo-deny 0.19.0; }
 
+# The manual's examples use its option --json.
+tool curl 'install curl 7.82 or newer'
+works_curl() { curl --json '{}' --version; }
+install_curl() {
+  from_debian curl
+  expose usr/bin/curl
+}
+
 # Small systems lack these.
-tool utilities 'install curl, openssl, procps and iproute2'
-works_utilities() { type -P curl && type -P openssl && type -P kill && type -P ip && curl --version; }
+tool utilities 'install openssl, procps and iproute2'
+works_utilities() { type -P openssl && type -P kill && type -P ip; }
 install_utilities() {
-  from_debian curl openssl procps iproute2
-  expose usr/bin/{curl,openssl} bin/{kill,ip}
+  from_debian openssl procps iproute2
+  expose usr/bin/openssl bin/{kill,ip}
 }
 
 tool postgres 'install PostgreSQL, or set CHARTER_PG_BIN to the folder of its programs'
@@ -220,7 +232,7 @@ install_traefik() {
 }
 
 tool kubernetes 'use Debian, and install micromamba'
-works_kubernetes() { [ -d "$folder" ] && works_utilities && etcd --version && kube-apiserver --version; }
+works_kubernetes() { [ -d "$folder" ] && works_curl && works_utilities && etcd --version && kube-apiserver --version; }
 install_kubernetes() {
   from_conda kubernetes-server=1.34 kubernetes-client=1.34
   expose bin/{kube-apiserver,kube-controller-manager,kubectl}
@@ -302,8 +314,8 @@ install_shellcheck() {
 
 tool packaging 'use Debian'
 works_packaging() {
-  works_utilities && dpkg-shlibdeps --version && systemd-analyze --version && systemd-sysusers --version &&
-    fakeroot true
+  works_curl && works_utilities && dpkg-shlibdeps --version && systemd-analyze --version &&
+    systemd-sysusers --version && fakeroot true
 }
 install_packaging() {
   from_debian systemd fakeroot libfakeroot dpkg-dev libdpkg-perl

@@ -1,7 +1,7 @@
 //! Runs `docs/kubernetes.md`, and then `docs/kubernetes/direct.md`, as printed, on a fresh cluster.
 
 use crate::transcripts::Terminal;
-use charter_test_services::{Kubernetes, path_with_tools, signal};
+use charter_test_services::{Kubernetes, path_with_tools, require_program, signal};
 use std::{fs, path::Path};
 
 /// Ends the connector that the page starts in the background.
@@ -22,6 +22,7 @@ fn first_file(page: &Path) -> String {
 
 #[test]
 fn installation_works_as_printed() {
+    require_program("charter-kubernetes").unwrap();
     let cluster = Kubernetes::start().unwrap();
     let page = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/kubernetes.md"));
     let folder = cluster.folder();

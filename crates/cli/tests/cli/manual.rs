@@ -23,7 +23,7 @@ pub(crate) fn read_page(name: &str) -> String {
 
 /// Runs a page in a terminal that was prepared for it.
 pub(crate) fn run_page_in(terminal: &Terminal, name: &str) -> String {
-    charter_test_services::Tool::UTILITIES.require().unwrap();
+    charter_test_services::Tool::CURL.require().unwrap();
     save_files(&read_page(name), terminal.folder());
     let printed = terminal.check(&Path::new(DOCS).join(name), terminal.folder());
     assert!(printed.contains("\n$ ") && !printed.contains("[exit "), "{printed}");

@@ -103,7 +103,10 @@ pub(crate) fn earlier_build() -> Option<String> {
 pub(crate) fn program(name: &str) -> PathBuf {
     match std::env::var_os("CHARTER_EARLIER") {
         Some(folder) => Path::new(&folder).join(name),
-        None => Path::new(env!("CARGO_BIN_EXE_charter")).with_file_name(name),
+        None => {
+            charter_test_services::require_program(name).unwrap();
+            Path::new(env!("CARGO_BIN_EXE_charter")).with_file_name(name)
+        }
     }
 }
 
@@ -242,8 +245,7 @@ impl Server {
 
     /// Sends the signal, and returns the exit code.
     pub(crate) fn stop(mut self, signal: &str) -> i32 {
-        let pid = self.child.id().to_string();
-        assert!(Command::new("kill").args([signal, &pid]).status().unwrap().success());
+        charter_test_services::signal(self.child.id(), signal.trim_start_matches('-')).unwrap();
         self.child.wait().unwrap().code().unwrap_or(-1)
     }
 }

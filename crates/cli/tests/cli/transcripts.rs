@@ -260,7 +260,8 @@ fn walkthroughs_work_as_printed() {
 
 #[test]
 fn actor_is_deployed_hardened_and_rolled_back_as_printed() {
-    charter_test_services::Tool::UTILITIES.require().unwrap();
+    charter_test_services::Tool::CURL.require().unwrap();
+    charter_test_services::require_program("charter-actors").unwrap();
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
     let home = Home::new();
     std::os::unix::fs::symlink(root.join("crates"), home.path("crates")).unwrap();

@@ -33,4 +33,4 @@ pub use proxy::{CommitFault, Proxy, ProxyMode};
 pub use s3::S3;
 pub use samba::Samba;
 pub use shared::{shared_nats, shared_postgres};
-pub use tool::{Tool, installed, path_with_tools};
+pub use tool::{Tool, installed, path_with_tools, require_program};

@@ -1,6 +1,6 @@
 //! The tools of `tests/tools/tools.sh` that tests ask for, and where `make setup` puts them.
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use std::{
     ffi::OsString,
     io::ErrorKind,
@@ -9,8 +9,11 @@ use std::{
 
 /// Names the file from which `tests/tools/record.sh` learns that a test lacked a tool.
 const LACKS_VARIABLE: &str = "CHARTER_TEST_LACKS";
+/// Lists the tools that `tests/suites.toml` gives the running suite. Without this variable a test may ask for any tool.
+const SUITE_TOOLS_VARIABLE: &str = "CHARTER_TEST_TOOLS";
 
-/// Something that a machine may be unable to give the tests. It has its name in `tests/tools/tools.sh`.
+/// Something that a test needs besides the programs that `make test` builds. It has its name in
+/// `tests/tools/tools.sh`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Tool(&'static str);
 
@@ -18,6 +21,7 @@ impl Tool {
     pub const API_CLIENTS: Self = Self("api-clients");
     pub const CADDY: Self = Self("caddy");
     pub const COMPONENTIZE: Self = Self("componentize");
+    pub const CURL: Self = Self("curl");
     pub const FAKETIME: Self = Self("faketime");
     pub const GO: Self = Self("go");
     pub const HELM: Self = Self("helm");
@@ -42,7 +46,6 @@ impl Tool {
     pub const SDDL_VECTORS: Self = Self("sddl-vectors");
     pub const SEAWEEDFS: Self = Self("seaweedfs");
     pub const TRAEFIK: Self = Self("traefik");
-    pub const UTILITIES: Self = Self("utilities");
     pub const VECTORS: Self = Self("vectors");
 }
 
@@ -50,9 +53,11 @@ impl Tool {
     /// Says that the caller can't go on without this tool.
     ///
     /// # Errors
-    /// Fails if `make setup` could not get it. The test then fails too, and `make test` lists it as not tested.
+    /// Fails if the running suite does not list the tool, which is a failure of the test. Also fails if `make setup`
+    /// could not get the tool: the run then lists the test as not tested.
     pub fn require(self) -> anyhow::Result<()> {
         let Self(name) = self;
+        require_of_suite(name)?;
         let hint = match std::fs::read_to_string(tools_folder().join("missing").join(name)) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
             hint => hint.context("read what `make setup` found")?,
@@ -72,6 +77,28 @@ impl Tool {
     pub fn folder(self) -> PathBuf {
         tools_folder().join(self.0)
     }
+}
+
+/// Says that the caller is about to start this program of the workspace.
+///
+/// # Errors
+/// Fails if only a suite builds the program, and another suite is running. A file of that name would be left from an
+/// earlier build.
+pub fn require_program(program: &str) -> anyhow::Result<()> {
+    match program {
+        "charter-actors" | "charter-runtime-actors" => require_of_suite("actor-node"),
+        "charter-kubernetes" | "kubectl-escalate" => require_of_suite("connector"),
+        _ => Ok(()),
+    }
+}
+
+fn require_of_suite(needed: &str) -> anyhow::Result<()> {
+    let Ok(listed) = std::env::var(SUITE_TOOLS_VARIABLE) else { return Ok(()) };
+    ensure!(
+        listed.split(' ').any(|name| name == needed),
+        "this test needs `{needed}`: give it to a suite that has `{needed}` in tests/suites.toml"
+    );
+    Ok(())
 }
 
 /// Returns the checkout that this crate was built from.
