@@ -9,10 +9,15 @@ const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
 #[test]
 fn quickstart_works_as_printed() {
-    charter_test_services::Tool::UTILITIES.require().unwrap();
     let terminal = Terminal::new();
-    let printed = terminal.check(Path::new(README), terminal.folder());
-    assert!(printed.contains("\"allowed\":") && !printed.contains("[exit "), "{printed}");
+    let printed = terminal.check(Path::new(README), Path::new(ROOT));
+    assert!(printed.contains("\n$ charter why ") && !printed.contains("[exit "), "{printed}");
+
+    // The README opens with a preview of a change to what the quickstart has created.
+    let (_, opening) = printed.split_once("```text\n$ ").unwrap();
+    let (preview, _) = opening.split_once("```").unwrap();
+    let (command, output) = preview.split_once('\n').unwrap();
+    assert_eq!(terminal.run(command, Path::new(ROOT)), output);
 }
 
 #[test]
