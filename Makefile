@@ -19,8 +19,8 @@ JOBS ?=
 PROFILE ?= default
 # the tests that `make tests` runs, as a filter of nextest
 FILTER ?= all()
-# lets `make test` run the short form of a suite that covers nothing changed; see tests/suites.toml
-SKIP_UNCHANGED ?=
+# the suite of tests/suites.toml that `make test` runs
+SUITE ?= basic
 # how many rounds `make faults` has on each store; each kind of fault once when it is empty
 ROUNDS ?=
 # what chooses their order
@@ -29,6 +29,8 @@ SEED ?= 1
 FAULTS ?=
 # how long `make soak` loads each store
 MINUTES ?= 60
+# the commits of the releases that `make compat` runs; all when it is empty
+COMMITS ?=
 # sizes `make bench` measures
 SIZES ?= S,M
 # further arguments of the benchmark, such as BENCH="--only http"
@@ -47,7 +49,19 @@ BUILT := $(or $(CARGO_TARGET_DIR),target)
 # Every build for tests selects these: another selection has other features, and most crates would compile again.
 # With `mutants`, a test takes each guard out once: some case has to fail without it.
 TESTED := --workspace --exclude charter-bench --features charter-commands/mutants
-# what nextest needs to run the built tests without cargo, which the linters keep busy
+# The programs that tests start. The actor node and the connector are left to their suites, because Wasmtime and kube
+# take minutes to compile.
+PROGRAMS := charter charter-services charter-agent charter-sdk-driver \
+  $(addprefix charter-module-,acl minetest notes) $(addprefix charter-runtime-,acl minetest)
+PROGRAMS_actor-node := charter-actors charter-runtime-actors
+PROGRAMS_connector := charter-kubernetes kubectl-escalate
+# Which of the two to build as well. Once one is built it is kept current, so that no test starts an outdated program.
+WITH ?= $(foreach name,actor-node connector,$(if $(wildcard $(BUILT)/debug/$(firstword $(PROGRAMS_$(name)))),$(name)))
+PROGRAM_TARGETS = $(addprefix --bin ,$(PROGRAMS) $(foreach name,$(WITH),$(PROGRAMS_$(name))))
+TEST_TARGETS = --tests $(addprefix --test ,$(WITH))
+# runs the suites; see crates/dev/suites
+SUITES := $(BUILT)/debug/examples/suites
+# what nextest needs to run the built tests
 TEST_PROGRAMS := $(BUILT)/test-programs.json
 TEST_METADATA := $(BUILT)/test-metadata.json
 # runs a test on each chosen store, one after the other, with its output and without a time limit
@@ -55,9 +69,11 @@ LONG_RUN = $(MAKE) --no-print-directory tests PROFILE=long NEXTEST_FLAGS=--no-ca
   FILTER='test(/^$(1)::on_$(if $(filter file,$(origin STORE)),,$(STORE))/)'
 # PostgreSQL and NATS on loopback, around a command or by themselves
 SERVICES := $(CARGO) run --quiet $(FLAGS) --package charter-test-services --
-# the same around tests, without a server that is missing
+# the same around tests, without a server that is missing, or that the running suite does not have
 SHARED_SERVICES = $(BUILT)/debug/charter-services $(SERVICES_LEFT_OUT) run --
-SERVICES_LEFT_OUT = $(addprefix --without-,$(notdir $(wildcard $(addprefix target/tools/missing/,postgres nats))))
+SERVICES_MISSING = $(notdir $(wildcard $(addprefix target/tools/missing/,postgres nats)))
+SERVICES_OF_OTHER_SUITES = $(if $(CHARTER_TEST_TOOLS),$(filter-out $(CHARTER_TEST_TOOLS),postgres nats))
+SERVICES_LEFT_OUT = $(addprefix --without-,$(sort $(SERVICES_MISSING) $(SERVICES_OF_OTHER_SUITES)))
 # where `make run` keeps the data of those it starts
 SERVICES_FOLDER := target/services
 SPECTRAL := $(TOOLS)/node_modules/.bin/spectral
@@ -79,7 +95,8 @@ BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   images package-charts charts lint-packaging example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
   lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
-  test test-long setup build test-programs tests faults soak doc-tests browser firefox packages compat oldest-rust \
+  test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
+  tests faults soak doc-tests browser firefox packages compat oldest-rust \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   lint-python generated-clients fuzz fmt schemas dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
@@ -176,28 +193,47 @@ $(EARLIER)/charter:
 $(CERBOS):
 	npm install --silent --no-save --ignore-scripts --prefix target/tools/cerbos @cerbos/cerbos-linux-x64@0.55.0
 
-test: need-cargo need-cc ## set up the tools, and run every test and linter
-	@tests/run.sh $(if $(SKIP_UNCHANGED),--skip-unchanged)
+test: suite-runner ## run the tests that need only Rust and curl; SUITE=kubernetes installs and runs another suite
+	@$(SUITES) one $(SUITE)
 
-test-long: ## `make test` with its whole searches, then `firefox`, `compat`, `oldest-rust` and `generated-clients`
-	CHARTER_TEST_FULL=1 $(MAKE) test
+test-all: suite-runner ## run every suite and linter, apart from the long suites; installs the tools in target/tools
+	@$(SUITES) all
+
+test-long: ## `make test-all` with its whole searches, then `firefox`, `compat`, `oldest-rust` and `generated-clients`
+	CHARTER_TEST_FULL=1 $(MAKE) test-all
 	$(MAKE) firefox compat oldest-rust generated-clients
 
-setup: need-cargo need-cc ## put the tools that the tests need into target/tools, without root
+suite-runner: need-cargo need-cc
+	@$(CARGO) build $(FLAGS) $(TESTED) --example suites
+
+setup: need-cargo need-cc ## put the tools of all suites into target/tools, without root
 	$(SETUP)
 
-# The steps of `make test` follow. By themselves, they need `make setup` once.
+# The steps of the suites follow. By themselves, they need their suite to have run once, or `make setup`.
+
+# With the example, the programs get the same features as in `build`.
+programs:
+	$(CARGO) build $(FLAGS) $(TESTED) $(PROGRAM_TARGETS) --example suites
 
 build:
-	$(CARGO) build $(FLAGS) $(TESTED) --bins --tests --example xtask
+	$(CARGO) build $(FLAGS) $(TESTED) $(PROGRAM_TARGETS) $(TEST_TARGETS)
 
-test-programs: build
+test-programs:
 	$(CARGO) metadata --locked --format-version 1 --filter-platform host-tuple >$(TEST_METADATA)
-	cargo-nextest nextest list --locked $(TESTED) --tests --list-type binaries-only --message-format json \
+	cargo-nextest nextest list --locked $(TESTED) $(TEST_TARGETS) --list-type binaries-only --message-format json \
 	  >$(TEST_PROGRAMS)
 
+# the same for a machine without nextest
+test-artifacts:
+	$(CARGO) test $(FLAGS) $(TESTED) $(TEST_TARGETS) --no-run --message-format json
+
+# what a suite has already done before it runs `tests`
+tests-alone: build
+	$(SETUP) nextest
+	$(SETUP) --if-possible python postgres nats
+
 # Some tests open two thousand connections.
-tests: $(if $(CHARTER_TEST_RECORDS),,test-programs) ## run the Rust tests, or some: FILTER='test(/^oidc::/)'
+tests: $(if $(CHARTER_TEST_RECORDS),,tests-alone) test-programs ## run some Rust tests: FILTER='test(/^oidc::/)'
 	ulimit -Sn 4096 2>/dev/null || echo "The limit of open files stays at $$(ulimit -n)."; \
 	$(SHARED_SERVICES) cargo-nextest nextest run --profile $(PROFILE) $(NEXTEST_FLAGS) \
 	  --cargo-metadata $(TEST_METADATA) --binaries-metadata $(TEST_PROGRAMS) --filterset "$$FILTER"
@@ -215,15 +251,16 @@ soak: ## load servers for an hour, and see whether their memory and open files g
 doc-tests:
 	$(CARGO) test $(FLAGS) $(TESTED) --doc --quiet | sed -E '/^$$|^running 0 tests| 0 passed; 0 failed/d'
 
-browser: ## drive the built programs in Chromium; TESTS="sharing --project mouse" selects some tests
+browser: programs ## drive the dashboard in Chromium; TESTS="sharing --project mouse" selects some tests
 	$(SHARED_SERVICES) $(DASHBOARD) test -- $(TESTS)
 
 firefox: ## walk the journeys of `browser` in Firefox
 	$(SETUP) node dashboard-tools firefox
 	$(MAKE) --no-print-directory browser TESTS="--config playwright.firefox.config.ts $(TESTS)"
 
-sdks: sdk-python sdk-typescript sdk-go sdk-rust ## test the SDKs and the example, on the programs that are built
+sdks: sdk-python sdk-typescript sdk-go sdk-rust ## test the SDKs and the example
 
+sdk-python sdk-typescript sdk-go sdk-rust: programs
 sdk-python sdk-typescript sdk-go sdk-rust: export CHARTER_PROGRAM := $(abspath $(BUILT))/debug/charter
 
 sdk-python:
@@ -237,17 +274,19 @@ sdk-typescript sdk-go: sdk-%:
 sdk-rust:
 	$(SDK_CASES) --driver 'rust=$(BUILT)/debug/charter-sdk-driver'
 
-packages:
+packages charts: WITH := actor-node connector
+
+packages: programs
 	tests/package.sh $(BUILT)/debug/charter
 	tests/maintainer-scripts.sh
 
-charts: ## install the charts and run the images, on the programs that are built; TESTS="-k sqlite" selects some
+charts: programs ## install the charts and run the images; TESTS="-k sqlite" selects some
 	tests/charts/run.sh $(BUILT)/debug $(TESTS)
 
-compat: setup test-programs ## run the programs of earlier releases against this server
-	tests/compat/run.sh
+compat: $(if $(CHARTER_TEST_RECORDS),,setup) build ## run the programs of earlier releases against this server
+	tests/compat/run.sh $(COMMITS)
 
-generated-clients: build ## generate clients in Go and TypeScript from the API's document, and try them; needs Java
+generated-clients: programs ## generate clients in Go and TypeScript from the API's document, and try them; needs Java
 	tests/generated-clients/run.sh $(BUILT)/debug/charter
 
 fuzz: need-cargo need-cc ## search for input that breaks a parser: TARGET=acl SECONDS=600
@@ -283,7 +322,9 @@ target/guests/room.wasm: $(ROOM)/room.py $(ROOM)/ruff.toml crates/deploys/actors
 	cp $< $(@D)/room/source
 	$(COMPONENTIZE) --wit-path $(ROOM)/wit --world actor componentize --stub-wasi -p $(@D)/room/source room -o $@
 
-check: need-cargo lint-rust ## the quick half of `test`: format, lints, layers, tidiness, schemas
+lint: need-cargo lint-rust doc-tests ## check the format, run clippy, and run the examples in comments
+
+check: need-cargo lint-rust ## without running tests: format, clippy, layers, tidiness, generated files
 	$(CARGO) xtask layers
 	$(CARGO) xtask tidy
 	$(CARGO) xtask schemas --check
@@ -294,7 +335,13 @@ check: need-cargo lint-rust ## the quick half of `test`: format, lints, layers, 
 lint-rust:
 	$(CARGO) fmt --all --check
 	rustfmt --edition 2024 --check tests/fuzz/main.rs
-	$(CARGO) clippy --quiet $(FLAGS) --workspace --all-targets -- -D warnings
+	$(CARGO) clippy --quiet $(FLAGS) $(TESTED) --lib --bins --examples --tests --test actor-node --test connector \
+	  -- -D warnings
+
+# The benchmark's peers change the features of other packages, so clippy checks most crates again. This time the guards
+# can't be taken out, as in the product.
+lint-bench:
+	$(CARGO) clippy --quiet $(FLAGS) --package charter-bench --all-targets -- -D warnings
 
 # The server is built from the committed files, so they have to be what the sources give.
 lint-dashboard:

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Puts the tools of tools.sh that this machine lacks into target/tools, without root. Their programs are then in
 # target/tools/bin. For each tool that can't be had, a file in target/tools/missing says why, and how to get it.
-# Usage: setup.sh           all tools of `make test`; one that can't be had is no error
-#        setup.sh TOOL...   these tools, which have to be there afterwards
+# Usage: setup.sh                         the tools of all suites; one that can't be had is no error
+#        setup.sh TOOL...                 these tools, which have to be there afterwards
+#        setup.sh --if-possible TOOL...   these tools; one that can't be had is no error
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 checkout=$PWD
@@ -76,6 +77,12 @@ provide() { # name, files
   fi
 }
 
+are_required=true
+if [ "${1:-}" = --if-possible ]; then
+  are_required=false
+  shift
+  [ $# != 0 ] || exit 0
+fi
 for wanted in "$@"; do
   [[ " ${names[*]} " == *" $wanted "* ]] || { echo "'$wanted' is not in tests/tools/tools.sh" >&2; exit 2; }
 done
@@ -94,4 +101,4 @@ for index in "${!names[@]}"; do
 done
 # The installed files are hard links or copies.
 rm -rf "$tools/conda" "$tools/npm" "$tools/apt"
-[ $# = 0 ] || $is_complete
+[ $# = 0 ] || ! $are_required || $is_complete

@@ -1,5 +1,5 @@
 //! The workspace's own checks and generators: `cargo xtask layers | tidy | schemas | openapi | asyncapi | manual |
-//! compat | suites | services`.
+//! compat | services`.
 //!
 //! Owns the checks of the whole source tree. Must know nothing of the product but its schemas and its API document.
 //! Each check is also a test, so `cargo nextest run` is enough.
@@ -15,7 +15,6 @@ mod metadata;
 mod module_cycles;
 mod openapi;
 mod schemas;
-mod suites;
 mod targets;
 mod tidy;
 mod tree;
@@ -70,9 +69,6 @@ enum Task {
         #[arg(long, value_name = "FOLDER")]
         write: Option<PathBuf>,
     },
-    /// The parts of `make test` that choose the tests, and report on them.
-    #[command(subcommand)]
-    Suites(suites::Task),
     /// Start a PostgreSQL and a NATS server on loopback, and print their URLs or run a command with them.
     Services(charter_test_services::Arguments),
 }
@@ -111,7 +107,6 @@ fn run(task: Task) -> anyhow::Result<ExitCode> {
             let interfaces_match = report("compat", &compat::check()?);
             compat::run_other_tests()? && interfaces_match
         }
-        Task::Suites(task) => suites::run(&task)?,
         Task::Services(arguments) => return charter_test_services::run(&arguments),
     };
     Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
