@@ -10,7 +10,7 @@ import { expect } from "@playwright/test";
 
 export const ROOT = resolve(import.meta.dirname, "../../..");
 
-/** Returns the path of a program that `make test` has built. */
+/** Returns the path of a program that `make programs` has built. */
 export const built = (name: string) => resolve(ROOT, process.env.CARGO_TARGET_DIR ?? "target", "debug", name);
 
 function findOnPath(names: string[]): string | undefined {
