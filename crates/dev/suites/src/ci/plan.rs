@@ -27,12 +27,6 @@ pub(super) enum Reason {
     },
 }
 
-impl Reason {
-    fn is_rotation(self) -> bool {
-        matches!(self, Self::Rotation { .. })
-    }
-}
-
 impl fmt::Display for Reason {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
@@ -57,15 +51,12 @@ pub(super) fn sort(candidates: &mut [Candidate<'_>]) {
 
 /// Returns the position of the suite to start, among the sorted suites that are waiting.
 pub(super) fn next(waiting: &[Candidate<'_>], seconds_used: u64) -> Option<usize> {
-    let ends_by = |candidate: &Candidate<'_>, limit| seconds_used + candidate.expected_seconds <= limit;
-    let is_due = |candidate: &Candidate<'_>| !candidate.reason.is_rotation();
-    let due_in_time =
-        waiting.iter().position(|candidate| is_due(candidate) && ends_by(candidate, END_SECONDS));
-    // The estimate may be too high, and a part of a suite can find a fault too.
-    let has_time_left = seconds_used + WORTH_STARTING_SECONDS <= END_SECONDS;
-    let due_too_long = waiting.iter().position(is_due).filter(|_| has_time_left);
-    let in_rotation = waiting.iter().position(|candidate| ends_by(candidate, ROTATION_END_SECONDS));
-    due_in_time.or(due_too_long).or(in_rotation)
+    waiting.iter().position(|candidate| match candidate.reason {
+        Reason::Rotation { .. } => seconds_used + candidate.expected_seconds <= ROTATION_END_SECONDS,
+        // A due suite starts even if it may be ended. A part of the newest change's suite is more likely to find a
+        // fault than the whole suite of an older change.
+        _ => seconds_used + WORTH_STARTING_SECONDS <= END_SECONDS,
+    })
 }
 
 #[cfg(test)]
@@ -120,9 +111,9 @@ mod tests {
     }
 
     #[test]
-    fn due_suite_that_does_not_fit_gets_the_time_that_other_due_suites_leave() {
-        assert_eq!(started(50, &[(NEW, 30), (OLD, 15), (NEVER_RUN, 1)]), [15, 30]);
-        assert_eq!(started(50, &[(NEW, 30), (OLD, 19)]), [19]);
+    fn due_suite_starts_even_if_it_may_be_ended() {
+        assert_eq!(started(50, &[(NEW, 30), (OLD, 15), (NEVER_RUN, 1)]), [30]);
+        assert_eq!(started(50, &[(NEW, 15), (OLD, 19)]), [15, 19]);
         assert_eq!(started(71, &[(Reason::Always, 1)]), [0; 0]);
     }
 }
