@@ -58,7 +58,7 @@ PROGRAMS_connector := charter-kubernetes kubectl-escalate
 # Which of the two to build as well. Once one is built it is kept current, so that no test starts an outdated program.
 WITH ?= $(foreach name,actor-node connector,$(if $(wildcard $(BUILT)/debug/$(firstword $(PROGRAMS_$(name)))),$(name)))
 PROGRAM_TARGETS = $(addprefix --bin ,$(PROGRAMS) $(foreach name,$(WITH),$(PROGRAMS_$(name))))
-TEST_TARGETS = --tests $(addprefix --test ,$(WITH))
+TEST_TARGETS = --tests $(addprefix --bench ,$(WITH))
 # runs the suites; see crates/dev/suites
 SUITES := $(BUILT)/debug/examples/suites
 # what nextest needs to run the built tests
@@ -335,7 +335,7 @@ check: need-cargo lint-rust ## without running tests: format, clippy, layers, ti
 lint-rust:
 	$(CARGO) fmt --all --check
 	rustfmt --edition 2024 --check tests/fuzz/main.rs
-	$(CARGO) clippy --quiet $(FLAGS) $(TESTED) --lib --bins --examples --tests --test actor-node --test connector \
+	$(CARGO) clippy --quiet $(FLAGS) $(TESTED) --lib --bins --examples --tests --bench actor-node --bench connector \
 	  -- -D warnings
 
 # The benchmark's peers change the features of other packages, so clippy checks most crates again. This time the guards
