@@ -21,7 +21,7 @@ async fn next_message(socket: &mut Socket) -> Value {
 async fn room_chats_keeps_its_history_and_calls_the_counter() {
     charter_test_services::Tool::COMPONENTIZE.require().unwrap();
     let fixture = Fixture::on_folder().await;
-    fixture.write("room.wasm", fs::read(ROOM).expect("`make test` builds the room"));
+    fixture.write("room.wasm", fs::read(ROOM).expect("`make test SUITE=deploys` builds the room"));
     fixture.write("counter.wasm", include_bytes!("../../../../crates/deploys/actors/examples/counter.wasm"));
     fixture
         .deploy("--actor room=room.wasm --actor counter=counter.wasm --access counter=existing")
