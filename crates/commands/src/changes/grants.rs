@@ -10,8 +10,8 @@ use crate::{
     item_result::ItemResult,
     refusal::{Code, Refusal},
 };
-use charter_events::{Content, GrantId, Scope, Subject};
-use charter_policy::{Caller, GrantView, RequiredDuration};
+use charter_events::{Content, Effect, GrantId, Scope, Subject};
+use charter_policy::{Caller, GrantView, Policy, RequiredDuration};
 use uuid::Uuid;
 
 /// How the grants that exist differ from a goal.
@@ -27,11 +27,15 @@ impl StagedChanges<'_, '_> {
     /// Issues the grant unless it exists, and revokes those that differ from it only in their times. Otherwise an end
     /// could never be brought forward.
     pub(super) fn ensure_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
+        if goal.expires_at.is_some_and(|end| end <= self.ctx.now) {
+            return self.end_grant(goal);
+        }
         let issue = self.to_command(goal);
         let Comparison { existing, replaced, changed } = self.compare(&issue);
         // It is sent even if it exists, so that only a caller who could issue the grant learns that.
         let id = match self.send(issue) {
             Err(refusal) if refusal.code == Code::AlreadyGranted => existing,
+            Err(refusal) if refusal.code == Code::DeprecatedPermission && existing.is_some() => existing,
             issued => issued?,
         };
         if existing.is_none() && replaced.is_empty() {
@@ -39,6 +43,17 @@ impl StagedChanges<'_, '_> {
         }
         self.revoke(replaced)?;
         Ok(ItemResult::updated(id, changed))
+    }
+
+    /// Reaches a goal whose end has passed. That is no error, because a request may arrive late or be sent again. The
+    /// goal gives nothing, and still replaces the grants that would last longer.
+    fn end_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
+        let now = self.ctx.now;
+        let lasts = |policy: &Policy, grant: &GrantView<'_>| {
+            !grant.has_ended(now) && !policy.is_escalation_grant(grant.id)
+        };
+        let changed = if self.revoke_alike(goal, lasts)? { vec!["expires_at"] } else { Vec::new() };
+        Ok(ItemResult::updated(None, changed))
     }
 
     fn compare(&self, issue: &IssueGrant) -> Comparison {
@@ -58,9 +73,19 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn remove_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
+        self.revoke_alike(goal, |_, _| true).map(ItemResult::gone)
+    }
+
+    /// Revokes the selected grants among those that differ from the goal only in their times. Returns whether there
+    /// were any.
+    fn revoke_alike(
+        &mut self,
+        goal: &GrantGoal,
+        selects: impl Fn(&Policy, &GrantView<'_>) -> bool,
+    ) -> Result<bool, Refusal> {
         if let Some(name) = goal.scope.as_ref().filter(|name| self.find_object(name).is_none()) {
             self.require_may_know_missing(&name.object_type, "scope")?;
-            return Ok(ItemResult::gone(false));
+            return Ok(false);
         }
         let mut issue = self.to_command(goal);
         // A group that an integration was given may have been taken from it since, and still have the grant.
@@ -70,14 +95,29 @@ impl StagedChanges<'_, '_> {
         {
             issue.subject = Subject::Group(group);
         }
-        require_manage_over(self.policy(), self.ctx, issue.scope, goal.reach, RequiredDuration::Now)?;
-        let alike: Vec<GrantId> = self.grants_like(&issue).iter().map(|grant| grant.id).collect();
+        let selected = self.grants_like(&issue).into_iter().filter(|grant| selects(self.policy(), grant));
+        let alike: Vec<GrantId> = selected.map(|grant| grant.id).collect();
         let existed = !alike.is_empty();
+        // Without such a grant, success would show that the object exists, unless a missing object succeeds too.
+        let may_know_scope = existed || self.may_know_missing_scope(goal);
+        if !(self.is_own_allow(&issue) && may_know_scope) {
+            require_manage_over(self.policy(), self.ctx, issue.scope, goal.reach, RequiredDuration::Now)?;
+        }
         if !existed {
             self.require_known_content(&goal.content)?;
         }
         self.revoke(alike)?;
-        Ok(ItemResult::gone(existed))
+        Ok(existed)
+    }
+
+    /// Users may always give up an allow of their own.
+    fn is_own_allow(&self, issue: &IssueGrant) -> bool {
+        issue.effect == Effect::Allow && self.ctx.caller.user().map(Subject::User) == Some(issue.subject)
+    }
+
+    fn may_know_missing_scope(&self, goal: &GrantGoal) -> bool {
+        let scope = goal.scope.as_ref();
+        scope.is_some_and(|name| self.require_may_know_missing(&name.object_type, "scope").is_ok())
     }
 
     fn revoke(&mut self, grants: Vec<GrantId>) -> Result<(), Refusal> {

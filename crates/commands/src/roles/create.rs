@@ -33,7 +33,8 @@ impl Decide for CreateRole {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_global(policy, ctx, "core.role.create")?;
         require_not_an_id(ctx, "slug", self.slug.as_str())?;
-        let permissions = valid_items(policy, ctx, "permissions", &self.permissions)?;
+        // The name comes first: a program that states its roles at each start goes on to edit the existing role, which
+        // may keep a permission that has been deprecated since.
         ctx.guard(Guard::NamesUnique, || match policy.role_by_slug(self.slug.as_str()) {
             Some(_) => Err(Refusal::for_field(
                 Code::NameTaken,
@@ -42,6 +43,7 @@ impl Decide for CreateRole {
             )),
             None => Ok(()),
         })?;
+        let permissions = valid_items(policy, ctx, "permissions", &self.permissions)?;
         // The content of a role never expires, so the caller must hold it permanently.
         ctx.guard(Guard::HoldRoleGlobally, || {
             require_held(policy, ctx, &permissions, Scope::Global, Reach::ALL, RequiredDuration::Until(None))
