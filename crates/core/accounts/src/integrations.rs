@@ -14,7 +14,7 @@ use crate::{
 use charter_commands::{ApplyCatalog, CreateIntegration};
 use charter_engine::{NewCredential, Request, RequestMeta};
 use charter_events::{
-    ExternalId, GroupId, IntegrationCounts, NameTag, Profile, SealedProfile, TokenId, UserId,
+    ExternalId, GroupId, IntegrationCounts, NameTag, Profile, SealedProfile, TokenId, UserId, UserKind,
 };
 use charter_policy::{Caller, Integration, Policy};
 use charter_store::{CredentialKind, CredentialRow};
@@ -93,7 +93,40 @@ impl Accounts {
             let detail = "an integration's users have no address";
             return Err(IdentityError::Invalid { field: "email", code: "invalid_value", detail });
         }
+        self.require_no_twin(&policy, integration, names)?;
         Ok(PreparedUser { profile: self.tagged_for(integration, names, prepared.profile), ..prepared })
+    }
+
+    /// Finds the person of the installation who has an external id, if the integration acts for them.
+    pub(crate) fn person_by_external_id(
+        &self,
+        policy: &Policy,
+        integration: &Integration,
+        external_id: &ExternalId,
+    ) -> Option<UserId> {
+        let user = policy.user(self.user_by_external_id(policy, external_id.as_str())?)?;
+        // The group of all people has only those who are active, but a suspended person must get no twin either.
+        let is_of_all_people =
+            user.kind == UserKind::Person && integration.acts_for.contains(&GroupId::ALL_PEOPLE);
+        (is_of_all_people || policy.may_act_for(integration, user.id)).then_some(user.id)
+    }
+
+    /// Refuses to give a user of an integration the external id of such a person. The integration's own users are found
+    /// first, so this user would get the person's later shares, and keep them when the directory suspends the person.
+    pub(crate) fn require_no_twin(
+        &self,
+        policy: &Policy,
+        integration: &Integration,
+        names: &Profile,
+    ) -> Result<(), IdentityError> {
+        match names.external_id.as_ref().and_then(|id| self.person_by_external_id(policy, integration, id)) {
+            Some(_) => Err(IdentityError::Invalid {
+                field: "external_id",
+                code: "reserved_name",
+                detail: "this is the external id of a person whom the integration acts for: use that person's account",
+            }),
+            None => Ok(()),
+        }
     }
 
     /// Returns the changed profile of a user with the tags of their space of names.

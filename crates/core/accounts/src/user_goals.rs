@@ -44,7 +44,8 @@ impl Accounts {
     ) -> Result<PlannedUser, IdentityError> {
         let found = self.user_by_external_id_for(policy, caller, wanted.external_id.as_str());
         let Some((user, profile)) = found.and_then(|user| Some((user, policy.user(user)?.profile?))) else {
-            return self.plan_new_user(caller, wanted);
+            let person = self.plan_person(policy, caller, &wanted.external_id);
+            return person.map_or_else(|| self.plan_new_user(caller, wanted), Ok);
         };
         let display_name = wanted.display_name.map(Some);
         let patch = ProfilePatch { username: wanted.username, display_name, ..ProfilePatch::default() };
@@ -55,6 +56,15 @@ impl Accounts {
         };
         let edit = edit.profile.is_some().then_some(edit);
         Ok(PlannedUser { user, goal: UserGoal::Existing { user, compared, edit }, key: None })
+    }
+
+    /// Returns an item that changes nothing, if the key is that of a person whom the caller's integration acts for.
+    /// Such a person has an account already, and their names are not the application's to change.
+    fn plan_person(&self, policy: &Policy, caller: &Caller, external_id: &ExternalId) -> Option<PlannedUser> {
+        let integration = policy.integration_of_caller(caller)?;
+        let user = self.person_by_external_id(policy, integration, external_id)?;
+        let compared = policy.user(user)?.profile?.sealed.clone();
+        Some(PlannedUser { user, goal: UserGoal::Existing { user, compared, edit: None }, key: None })
     }
 
     fn plan_new_user(&self, caller: &Caller, wanted: WantedUser) -> Result<PlannedUser, IdentityError> {

@@ -286,6 +286,12 @@ impl Accounts {
             return Ok((EditUser { user, kind, profile: None, changed: Vec::new() }, None));
         };
         let after = self.with_valid_names(patch.apply(&before, directory)?, Some(&before))?;
+        let policy = self.engine.policy();
+        if let Some(integration) = policy.integration_of_user(user)
+            && after.external_id != before.external_id
+        {
+            self.require_no_twin(&policy, integration, &after)?;
+        }
         let changed = changed_fields(&before, &after);
         let has_changes = !changed.is_empty();
         let profile = has_changes.then(|| self.profile_cipher.encrypt(user, &key, &after)).transpose()?;
