@@ -98,7 +98,7 @@ impl Docs {
         if body.is_null() { call.send().await } else { call.json(&body).send().await }
     }
 
-    async fn reads_plan(&self, user: &str) -> bool {
+    pub(crate) async fn reads_plan(&self, user: &str) -> bool {
         let check = json!({"user": user, "permission": READ, "object": "doc:plan"});
         self.send("POST", "/check", check).await.ok(200).body["allowed"].as_bool().unwrap()
     }

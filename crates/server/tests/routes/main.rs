@@ -49,6 +49,7 @@ mod generated_clients;
 mod grant_batches;
 mod grants;
 mod groups;
+mod integration_convergence;
 mod integration_mirror;
 mod integrations;
 mod invitations;

@@ -26,7 +26,7 @@ async fn check_integration(upgraded: &UpgradedServer, fixture: &Fixture) {
     application.send(as_alice.json(&json!({"changes": [{"grant": grant}]}))).await.unwrap().accepted();
 
     assert!(bob_may("docs.doc.edit").await);
-    application.get("/api/v1/users").await.unwrap().refused(403, "integration_boundary");
+    application.get("/api/v1/integrations").await.unwrap().refused(403, "integration_boundary");
 }
 
 fn check_granted_request(upgraded: &UpgradedServer) {

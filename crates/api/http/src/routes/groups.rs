@@ -23,6 +23,9 @@ use charter_policy::{GroupView, Position};
 #[utoipa::path(get, path = "/api/v1/groups", operation_id = "list_groups", tag = "groups",
     responses((status = 200, description = "One page of groups", body = dto::List<dto::Group>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Group>> {
+    if request.integration().is_some() {
+        return super::own_resources::groups(&request);
+    }
     request.require("core.group.read", Scope::Global)?;
     let page = request.page_from_query()?;
     let (views, next): (Vec<_>, _) = if views::search::is_requested(&request, &[]) {

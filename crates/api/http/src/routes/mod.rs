@@ -29,6 +29,7 @@ mod objects;
 mod offboarding;
 mod oidc;
 mod operations;
+mod own_resources;
 mod permissions;
 mod preview;
 mod projections;

@@ -20,6 +20,9 @@ use charter_policy::RoleView;
 #[utoipa::path(get, path = "/api/v1/roles", operation_id = "list_roles", tag = "roles",
     responses((status = 200, description = "One page of roles", body = dto::List<dto::Role>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Role>> {
+    if request.integration().is_some() {
+        return super::own_resources::roles(&request);
+    }
     request.require("core.role.read", Scope::Global)?;
     let page = request.page_from_query()?;
     let fits = match request.params.one_of("scope", &["global", "object"])? {

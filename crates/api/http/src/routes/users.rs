@@ -22,6 +22,9 @@ use charter_http_core::{
 #[utoipa::path(get, path = "/api/v1/users", operation_id = "list_users", tag = "users",
     responses((status = 200, description = "One page of users", body = dto::UserList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserList> {
+    if request.integration().is_some() {
+        return super::own_resources::users(&request).await;
+    }
     request.require("core.user.read", Scope::Global)?;
     let page = request.page_from_query()?;
     let filters = ["kind", "status", "group", "administrator"];
