@@ -89,7 +89,8 @@ impl Default for EngineConfig {
             queue_commands_max: 4_096,
             batch_commands_max: 128,
             backlog_events: 50_000,
-            version_wait: Duration::from_secs(5),
+            // The SDKs wait 5 seconds for a response, and must still get the refusal.
+            version_wait: Duration::from_secs(4),
             snapshot_every_events: 50_000,
             snapshot_every: Duration::from_secs(30 * 60),
             snapshot_check_every: Duration::from_secs(60),

@@ -94,7 +94,10 @@ impl Published {
 
 /// The requested version was not reached in time (503 `version_not_reached`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("this server is at version {current}, and did not reach version {requested} in time: try again")]
+#[error(
+    "this server is at version {current}, and did not reach version {requested} in time: try again. If an older \
+     backup was restored, restart the application, which remembers a version that no longer exists"
+)]
 pub struct VersionNotReached {
     pub requested: Offset,
     /// The version of this server.
