@@ -93,7 +93,7 @@ async def main() -> None:
             else:
                 reply = {"ok": await make(client, name, call)}
         except CharterError as error:
-            reply = {"error": {"kind": type(error).__name__, **vars(error)}}
+            reply = {"error": {"kind": type(error).__name__, "text": str(error), **vars(error)}}
         print(json.dumps(reply), flush=True)
 
 

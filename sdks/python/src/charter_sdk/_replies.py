@@ -88,8 +88,8 @@ def optional_part(body: object, name: str, read: Callable[[object], T]) -> T | N
 
 
 def problem(status: int, body: object) -> CharterError:
-    if status < 400:
-        raise bad_response(f"the response has the status {status}")
+    if status < 400 or not isinstance(body, dict) or "code" not in body:
+        return bad_response(f"the response has the status {status}, and is not Charter's")
     kind = ERROR_BY_STATUS.get(status, Invalid if status < 500 else Unavailable)
     code = member(body, "code", str)
     # The token has not ended, but this step needs a person.

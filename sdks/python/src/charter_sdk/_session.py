@@ -1,22 +1,29 @@
 """What the two clients share: their settings, their version, and the rules of an attempt. It sends nothing itself."""
 
 import json
+import math
 import random
 import ssl
 import threading
 from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from email.utils import parsedate_to_datetime
+from http import HTTPStatus
 from typing import Any, TypeVar
+from uuid import uuid4
 
 import httpx
 
 from . import _replies
 from ._calls import Call, is_header_value
+from ._connections import PerProcess
 from .errors import CharterError, Unavailable, invalid_argument
 
 T = TypeVar("T")
 
 BODY_BYTES_MAX = 64 * 1024 * 1024
 FIRST_PAUSE_SECONDS = 0.1
+REQUEST_ID = "X-Request-ID"
 
 
 @dataclass
@@ -28,7 +35,7 @@ class Session:
     max_wait: float
     allow_stale: bool
     version: int = 0
-    _lock: threading.Lock = field(default_factory=threading.Lock, repr=False)
+    _lock: PerProcess[threading.Lock] = field(default_factory=lambda: PerProcess(threading.Lock), repr=False)
 
     def __post_init__(self) -> None:
         if not is_server_address(self.url):
@@ -39,10 +46,12 @@ class Session:
             raise invalid_argument("timeout", "must be above 0, and `retries` and `max_wait` at least 0")
 
     def http_options(self, ssl_context: ssl.SSLContext | None) -> dict[str, Any]:
-        # A redirect, or a proxy of the environment, would get the token.
         return {
             "timeout": self.timeout,
+            # When an attempt has timed out on a dead connection, the other idle connections have expired by then.
+            "limits": httpx.Limits(max_connections=100, max_keepalive_connections=20, keepalive_expiry=self.timeout),
             "verify": ssl_context or ssl.create_default_context(),
+            # A redirect, or a proxy of the environment, would get the token.
             "follow_redirects": False,
             "trust_env": False,
         }
@@ -50,7 +59,7 @@ class Session:
     def observe(self, version: int) -> None:
         if type(version) is not int or not 0 <= version < 2**63:
             raise invalid_argument("version", "must be a number that `version` returned")
-        with self._lock:
+        with self._lock.get():
             self.version = max(self.version, version)
 
     def request(self, call: Call[T], acting_for: str | None) -> httpx.Request:
@@ -59,6 +68,7 @@ class Session:
             "Accept": "application/json",
             "Accept-Encoding": "identity",
             "User-Agent": "charter-sdk-python",
+            REQUEST_ID: uuid4().hex,
             **call.headers,
         }
         if self.version:
@@ -77,9 +87,7 @@ class Session:
         try:
             return self._read_success(call, response, parse(content))
         except CharterError as error:
-            if not response.is_success:
-                error.status = response.status_code
-                error.retry_after = number(response.headers.get("Retry-After"))
+            add_status(error, response)
             raise
 
     def _read_success(self, call: Call[T], response: httpx.Response, body: object) -> T:
@@ -94,12 +102,42 @@ class Session:
 
     def pause_after(self, error: Unavailable, attempt: int) -> float | None:
         """Returns the seconds before the next attempt, or None if there is none. The first attempt is 0."""
-        if attempt >= self.retries:
+        # A proxy that finds the request too large would refuse it again.
+        if attempt >= self.retries or error.status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
             return None
         if error.retry_after is not None:
             return error.retry_after if error.retry_after <= self.max_wait else None
         longest = min(FIRST_PAUSE_SECONDS * 2.0 ** min(attempt, 32), self.max_wait)
         return longest * random.uniform(0.5, 1)
+
+
+def require_response_to(request: httpx.Request, response: httpx.Response) -> None:
+    """Refuses the response to another request. Its body is not read, so its connection is not used again."""
+    if response.headers.get(REQUEST_ID) != request.headers[REQUEST_ID]:
+        error = _replies.bad_response(
+            f"the response has the status {response.status_code}, but not the {REQUEST_ID} of the request: "
+            "a proxy has responded in Charter's place, or does not pass that header unchanged"
+        )
+        add_status(error, response)
+        raise error
+
+
+def add_status(error: CharterError, response: httpx.Response) -> None:
+    if not response.is_success:
+        error.status = response.status_code
+        error.retry_after = seconds_to_wait(response.headers.get("Retry-After"))
+
+
+def seconds_to_wait(header: str | None) -> int | None:
+    """Reads `Retry-After`, which is a number of seconds or a date. A date that has passed counts as no header."""
+    if (seconds := number(header)) is not None:
+        return seconds
+    try:
+        date = parsedate_to_datetime(header or "")
+    except (ValueError, OverflowError):
+        return None
+    remaining = date.replace(tzinfo=date.tzinfo or UTC) - datetime.now(UTC)
+    return math.ceil(remaining.total_seconds()) if remaining.total_seconds() > 0 else None
 
 
 def is_server_address(text: str) -> bool:
@@ -116,10 +154,11 @@ def number(header: str | None) -> int | None:
 
 
 def parse(content: bytearray) -> object:
+    """Returns None for a body that is no JSON, which every reader then refuses."""
     try:
         return json.loads(content)
     except (ValueError, RecursionError):
-        raise _replies.bad_response("the response is not JSON") from None
+        return None
 
 
 def append(content: bytearray, chunk: bytes) -> None:

@@ -12,7 +12,8 @@ import httpx
 
 from . import _calls
 from ._base import BaseClient, Permission
-from ._session import Session, append, unreachable
+from ._connections import LoopPools, PerProcess
+from ._session import Session, append, require_response_to, unreachable
 from .access_requests import AccessRequest, RequestView
 from .errors import Conflict, Unavailable
 from .filter import Filter
@@ -22,7 +23,10 @@ T = TypeVar("T")
 
 
 class AsyncCharter(BaseClient[Permission]):
-    """A client of Charter. Create one, and share it between the tasks of one event loop. Times are in seconds."""
+    """A client of Charter. Create one, and share it between tasks, event loops and forked processes.
+
+    Times are in seconds.
+    """
 
     def __init__(
         self,
@@ -36,7 +40,8 @@ class AsyncCharter(BaseClient[Permission]):
         ssl_context: ssl.SSLContext | None = None,
     ) -> None:
         super().__init__(Session(url, token, timeout, retries, max_wait, allow_stale))
-        self._http = httpx.AsyncClient(**self._session.http_options(ssl_context))
+        options = self._session.http_options(ssl_context)
+        self._pools = PerProcess(lambda: LoopPools(lambda: httpx.AsyncClient(**options)))
 
     async def __aenter__(self) -> Self:
         return self
@@ -45,8 +50,8 @@ class AsyncCharter(BaseClient[Permission]):
         await self.aclose()
 
     async def aclose(self) -> None:
-        """Closes the connections, also those of the clients from `acting_for`."""
-        await self._http.aclose()
+        """Closes the connections of this event loop, also those of the clients from `acting_for`."""
+        await self._pools.get().close_of_running_loop()
 
     def can(self, user: str, permission: Permission, object: str) -> Coroutine[Any, Any, bool]:
         """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`."""
@@ -177,12 +182,14 @@ class AsyncCharter(BaseClient[Permission]):
 
     async def _attempt(self, call: _calls.Call[T]) -> T:
         request = self._session.request(call, self._acting_for)
+        http = await self._pools.get().of_running_loop()
         content = bytearray()
         try:
             async with (
                 asyncio.timeout(self._session.timeout),
-                aclosing(await self._http.send(request, stream=True)) as response,
+                aclosing(await http.send(request, stream=True)) as response,
             ):
+                require_response_to(request, response)
                 async for chunk in response.aiter_raw():
                     append(content, chunk)
         except (httpx.TransportError, TimeoutError) as error:

@@ -12,7 +12,8 @@ import httpx
 
 from . import _calls
 from ._base import BaseClient, Permission
-from ._session import Session, append, unreachable
+from ._connections import PerProcess
+from ._session import Session, append, require_response_to, unreachable
 from .access_requests import AccessRequest, RequestView
 from .errors import Conflict, Unavailable
 from .filter import Filter
@@ -22,7 +23,7 @@ T = TypeVar("T")
 
 
 class Charter(BaseClient[Permission]):
-    """A client of Charter. Create one, and share it between threads. Times are in seconds."""
+    """A client of Charter. Create one, and share it between threads and forked processes. Times are in seconds."""
 
     def __init__(
         self,
@@ -36,7 +37,8 @@ class Charter(BaseClient[Permission]):
         ssl_context: ssl.SSLContext | None = None,
     ) -> None:
         super().__init__(Session(url, token, timeout, retries, max_wait, allow_stale))
-        self._http = httpx.Client(**self._session.http_options(ssl_context))
+        options = self._session.http_options(ssl_context)
+        self._http = PerProcess(lambda: httpx.Client(**options))
 
     def __enter__(self) -> Self:
         return self
@@ -45,8 +47,8 @@ class Charter(BaseClient[Permission]):
         self.close()
 
     def close(self) -> None:
-        """Closes the connections, also those of the clients from `acting_for`."""
-        self._http.close()
+        """Closes the connections of this process, also those of the clients from `acting_for`."""
+        self._http.get().close()
 
     def can(self, user: str, permission: Permission, object: str) -> bool:
         """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`."""
@@ -175,7 +177,8 @@ class Charter(BaseClient[Permission]):
         request = self._session.request(call, self._acting_for)
         content = bytearray()
         try:
-            with closing(self._http.send(request, stream=True)) as response:
+            with closing(self._http.get().send(request, stream=True)) as response:
+                require_response_to(request, response)
                 for chunk in response.iter_raw():
                     append(content, chunk)
                     # httpx limits each wait, and not their sum.
