@@ -5,6 +5,7 @@
 package charter
 
 import (
+	"crypto/tls"
 	"net/http"
 	"time"
 )
@@ -38,6 +39,7 @@ func WithMaxWait(wait time.Duration) Option { return func(t *transport) { t.maxW
 func WithAllowStale(allow bool) Option { return func(t *transport) { t.allowStale = allow } }
 
 // WithTransport sends requests through your own transport, such as one with other certificates or with tracing.
+// If it uses HTTP/2, turn its pings on: without them it keeps using a connection that has died.
 func WithTransport(through http.RoundTripper) Option {
 	return func(t *transport) { t.http.Transport = through }
 }
@@ -55,11 +57,6 @@ func New(url, token string, options ...Option) (*Client, error) {
 		retries:   3,
 		maxWait:   5 * time.Second,
 		http: http.Client{
-			Transport: &http.Transport{
-				ForceAttemptHTTP2:   true,
-				MaxIdleConnsPerHost: idleConnectionsMax,
-				IdleConnTimeout:     30 * time.Second,
-			},
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}
@@ -74,7 +71,20 @@ func New(url, token string, options ...Option) (*Client, error) {
 	case t.maxWait < 0:
 		return nil, invalidArgument("max wait", "must not be negative")
 	}
+	if t.http.Transport == nil {
+		t.http.Transport = newConnections(t.timeout)
+	}
 	return &Client{transport: t}, nil
+}
+
+// newConnections returns a pool in which no attempt gets a connection that died before an earlier attempt timed out.
+func newConnections(timeout time.Duration) *http.Transport {
+	return &http.Transport{
+		// The empty map turns HTTP/2 off. With HTTP/2 a timeout ends only its request, and keeps the dead connection.
+		TLSNextProto:        map[string]func(string, *tls.Conn) http.RoundTripper{},
+		MaxIdleConnsPerHost: idleConnectionsMax,
+		IdleConnTimeout:     timeout,
+	}
 }
 
 // ActingFor returns a client whose changes are this user's, so that Charter's guards judge them. If the user is empty

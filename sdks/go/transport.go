@@ -17,6 +17,7 @@ import (
 const (
 	bodyBytesMax = 64 << 20
 	firstPause   = 100 * time.Millisecond
+	requestID    = "X-Request-ID"
 )
 
 // transport sends requests: timeouts, retries, idempotency keys, and the policy version that has been seen.
@@ -70,7 +71,7 @@ func (t *transport) send(ctx context.Context, call call) error {
 		if failure == nil {
 			return nil
 		}
-		if failure.Kind != ErrUnavailable || attempt >= t.retries || failure.RetryAfter > t.maxWait {
+		if !isWorthRetrying(failure) || attempt >= t.retries || failure.RetryAfter > t.maxWait {
 			return failure
 		}
 		if backoff > t.maxWait {
@@ -86,6 +87,11 @@ func (t *transport) send(ctx context.Context, call call) error {
 		}
 		backoff *= 2
 	}
+}
+
+// A proxy that finds the request too large would refuse it again.
+func isWorthRetrying(failure *Error) bool {
+	return failure.Kind == ErrUnavailable && failure.Status != http.StatusRequestEntityTooLarge
 }
 
 func (t *transport) header(call call) http.Header {
@@ -116,6 +122,8 @@ func (t *transport) attempt(ctx context.Context, call call, header http.Header, 
 	// With it, net/http repeats a request that has an idempotency key, whatever the number of retries.
 	request.GetBody = nil
 	request.Header = header.Clone()
+	id := hex.EncodeToString(randomBytes(16))
+	request.Header.Set(requestID, id)
 	if version := t.version.Load(); version > 0 {
 		request.Header.Set("Policy-Version-Min", strconv.FormatUint(version, 10))
 	}
@@ -124,7 +132,20 @@ func (t *transport) attempt(ctx context.Context, call call, header http.Header, 
 		return unreachable(err)
 	}
 	defer response.Body.Close()
+	if response.Header.Get(requestID) != id {
+		return responseToAnotherRequest(response)
+	}
 	return t.receive(call, response)
+}
+
+func responseToAnotherRequest(response *http.Response) *Error {
+	failure := badResponse(fmt.Sprintf("the response has the status %d, but not the %s of the request: "+
+		"a proxy has responded in Charter's place, or does not pass that header unchanged", response.StatusCode, requestID))
+	if response.StatusCode/100 != 2 {
+		failure.Status = response.StatusCode
+		failure.RetryAfter = retryAfter(response)
+	}
+	return failure
 }
 
 func (t *transport) receive(call call, response *http.Response) *Error {
@@ -174,10 +195,20 @@ func readProblem(response *http.Response, body []byte) *Error {
 		}
 	}
 	failure.Status = response.StatusCode
-	if seconds, err := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 32); err == nil {
-		failure.RetryAfter = time.Duration(seconds) * time.Second
-	}
+	failure.RetryAfter = retryAfter(response)
 	return failure
+}
+
+// retryAfter reads Retry-After, which is a number of seconds or a date. A date that has passed counts as no header.
+func retryAfter(response *http.Response) time.Duration {
+	header := response.Header.Get("Retry-After")
+	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	if date, err := http.ParseTime(header); err == nil && time.Until(date) > 0 {
+		return time.Until(date)
+	}
+	return 0
 }
 
 func encode(body members) ([]byte, error) {

@@ -95,6 +95,7 @@ func answer(result any, err error) members {
 	return members{"error": members{
 		"kind":        kindNames[refusal.Kind],
 		"code":        refusal.Code,
+		"text":        refusal.Error(),
 		"status":      refusal.Status,
 		"field":       refusal.Field,
 		"resource":    refusal.Resource,
