@@ -2,6 +2,7 @@
 
 import { apiAddress, headerValue, wholeNumber } from "./arguments.js";
 import { badResponse, CharterError, UnavailableError } from "./errors.js";
+import { fetchWithHttp1 } from "./http1.js";
 import { readProblem } from "./responses.js";
 import type { CharterOptions } from "./types.js";
 
@@ -9,6 +10,8 @@ const BODY_BYTES_MAX = 64 * 1024 * 1024;
 const FIRST_PAUSE_MS = 100;
 const RETRIES_MAX = 100;
 const HOUR_MS = 3_600_000;
+const REQUEST_ID = "X-Request-ID";
+const CONTENT_TOO_LARGE = 413;
 
 export interface Call<Answer> {
   method: "GET" | "POST" | "PATCH";
@@ -29,6 +32,7 @@ export class Transport {
   readonly #retries: number;
   readonly #maxWaitMs: number;
   readonly #allowStale: boolean;
+  readonly #fetch: typeof fetch;
   #version = 0;
 
   constructor(options: CharterOptions) {
@@ -38,6 +42,7 @@ export class Transport {
     this.#retries = wholeNumber("retries", options.retries ?? 3, 0, RETRIES_MAX);
     this.#maxWaitMs = wholeNumber("maxWaitMs", options.maxWaitMs ?? 5000, 0, HOUR_MS);
     this.#allowStale = options.allowStale === true;
+    this.#fetch = options.fetch ?? fetchWithHttp1;
   }
 
   get version(): number {
@@ -61,6 +66,8 @@ export class Transport {
         return await this.#attempt(call, headers, body);
       } catch (error) {
         if (!(error instanceof UnavailableError) || attempt >= this.#retries) throw error;
+        // A proxy that finds the request too large would refuse it again.
+        if (error.status === CONTENT_TOO_LARGE) throw error;
         const pauseMs = error.retryAfter === undefined ? this.#backoffMs(attempt) : error.retryAfter * 1000;
         if (pauseMs > this.#maxWaitMs) throw error;
         await new Promise((resolve) => setTimeout(resolve, pauseMs));
@@ -75,7 +82,7 @@ export class Transport {
   async #attempt<Answer>(call: Call<Answer>, headers: Headers, body: string | null): Promise<Answer> {
     if (this.#version > 0) headers.set("Policy-Version-Min", String(this.#version));
     const { response, json } = await this.#exchange(call.path, { method: call.method, headers, body });
-    if (!response.ok) throw readProblem(json, response.status, numberIn(response, "Retry-After"));
+    if (!response.ok) throw readProblem(json, response.status, secondsToWait(response));
     if (call.kind === "question" && response.headers.has("Policy-Stale") && !this.#allowStale) {
       throw new UnavailableError({ code: "stale_answer", detail: "the server has lost its database" });
     }
@@ -85,10 +92,24 @@ export class Transport {
   }
 
   async #exchange(path: string, request: RequestInit): Promise<{ response: Response; json: unknown }> {
+    const id = crypto.randomUUID().replaceAll("-", "");
+    const headers = new Headers(request.headers);
+    headers.set(REQUEST_ID, id);
+    // A browser's `fetch` refuses to be called as a method of another object.
+    const send = this.#fetch;
     const timeout = new AbortController();
     const timer = setTimeout(() => timeout.abort(), this.#timeoutMs);
     try {
-      const response = await fetch(this.#address + path, { ...request, redirect: "manual", signal: timeout.signal });
+      const response = await send(this.#address + path, {
+        ...request,
+        headers,
+        redirect: "manual",
+        signal: timeout.signal,
+      });
+      if (response.headers.get(REQUEST_ID) !== id) {
+        await response.body?.cancel();
+        throw responseToAnotherRequest(response);
+      }
       return { response, json: await jsonOf(response) };
     } catch (cause) {
       if (cause instanceof CharterError) throw cause;
@@ -98,6 +119,19 @@ export class Transport {
       clearTimeout(timer);
     }
   }
+}
+
+function responseToAnotherRequest(response: Response): UnavailableError {
+  const detail =
+    `the response has the status ${response.status}, but not the ${REQUEST_ID} of the request: ` +
+    "a proxy has responded in Charter's place, or does not pass that header unchanged";
+  return badResponse(detail, response.ok ? {} : { status: response.status, retryAfter: secondsToWait(response) });
+}
+
+/** Reads `Retry-After`, which is a number of seconds or a date. A date that has passed counts as no header. */
+function secondsToWait(response: Response): number | undefined {
+  const remainingMs = Date.parse(response.headers.get("Retry-After") ?? "") - Date.now();
+  return numberIn(response, "Retry-After") ?? (remainingMs > 0 ? Math.ceil(remainingMs / 1000) : undefined);
 }
 
 function numberIn(response: Response, header: string): number | undefined {

@@ -12,6 +12,8 @@ export interface CharterOptions {
   maxWaitMs?: number;
   /** Whether to accept answers of a server that has lost its database. The default is false. */
   allowStale?: boolean;
+  /** Sends the requests in place of the global `fetch`, for example with another authority or without a proxy. */
+  fetch?: typeof fetch;
 }
 
 /** An object as `type:id`, such as `doc:42`. */

@@ -138,6 +138,7 @@ for await (const line of createInterface(process.stdin)) {
     if (!(error instanceof CharterError)) throw error;
     const { code, status, field, resource, missing, retryAfter } = error;
     const kind = error.name.replace(/Error$/, "");
-    console.log(JSON.stringify({ error: { kind, code, status, field, resource, missing, retry_after: retryAfter } }));
+    const printed = { kind, code, text: error.message, status, field, resource, missing, retry_after: retryAfter };
+    console.log(JSON.stringify({ error: printed }));
   }
 }

@@ -23,10 +23,10 @@ export async function folderWithExample(): Promise<string> {
   return folder;
 }
 
-export async function startServer(): Promise<DevServer> {
+export async function startServer(...flags: string[]): Promise<DevServer> {
   const folder = await folderWithExample();
   try {
-    return await startDevServer({ catalog: join(folder, "docs.yaml") });
+    return await startDevServer({ catalog: join(folder, "docs.yaml"), flags });
   } finally {
     await rm(folder, { recursive: true });
   }
