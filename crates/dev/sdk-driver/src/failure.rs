@@ -21,6 +21,7 @@ impl Failure {
         json!({
             "kind": format!("{:?}", error.kind()),
             "code": error.code(),
+            "text": error.to_string(),
             "status": error.status().map(|status| status.as_u16()),
             "field": error.field(),
             "resource": error.resource(),

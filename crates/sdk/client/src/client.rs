@@ -14,6 +14,7 @@ use std::{fmt, sync::Arc, time::Duration};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(60);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+const IDLE_TIME_MAX: Duration = Duration::from_secs(90);
 const PAGE_ROWS_MAX: usize = 500;
 
 type Observer = Arc<dyn Fn(&Metadata) + Send + Sync>;
@@ -63,6 +64,10 @@ impl ClientBuilder {
         let mut http = reqwest::Client::builder()
             .user_agent(concat!("charter/", env!("CARGO_PKG_VERSION")))
             .connect_timeout(CONNECT_TIMEOUT)
+            // When a request has timed out on a dead connection, the other idle connections have expired by then.
+            .pool_idle_timeout(self.timeout.min(IDLE_TIME_MAX))
+            // With HTTP/2, which another crate of the program may enable, a timeout keeps the dead connection.
+            .http1_only()
             .redirect(redirect::Policy::none())
             .no_proxy();
         if let Some(pem) = &self.authorities {

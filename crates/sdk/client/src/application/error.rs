@@ -115,6 +115,16 @@ impl Error {
         Self::own(ErrorKind::Unavailable, "bad_response", format!("the response is not Charter's: {detail}"))
     }
 
+    pub(super) fn response_to_another_request(status: StatusCode, retry_after: Option<Duration>) -> Self {
+        let detail = format!(
+            "the response has the status {}, but not the X-Request-ID of the request: a proxy has responded in \
+             Charter's place, or does not pass that header unchanged",
+            status.as_u16()
+        );
+        let error = Self::own(ErrorKind::Unavailable, "bad_response", detail);
+        if status.is_success() { error } else { Self { status: Some(status), retry_after, ..error } }
+    }
+
     pub(super) fn stale_answer() -> Self {
         let detail = "the server is without its database, and may not know the latest revocations";
         Self::own(ErrorKind::Unavailable, "stale_answer", detail.to_owned())

@@ -2,11 +2,14 @@
 
 use super::error::{Error, ErrorKind};
 use crate::{client::Client, error::Error as ClientError, request::Request, response::Metadata};
-use reqwest::header::{HeaderName, RETRY_AFTER};
+use reqwest::{
+    StatusCode,
+    header::{HeaderMap, HeaderName, RETRY_AFTER},
+};
 use serde::de::DeserializeOwned;
 use std::{
     sync::atomic::{AtomicU64, Ordering},
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 use uuid::Uuid;
 
@@ -14,6 +17,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const ACTING_FOR: HeaderName = HeaderName::from_static("charter-acting-for");
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 const POLICY_VERSION_MIN: HeaderName = HeaderName::from_static("policy-version-min");
+const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Retries {
@@ -26,6 +30,10 @@ impl Retries {
     /// Returns the pause before the next attempt, or `None` if there is to be none.
     fn pause(self, error: &Error, earlier_retries: u32) -> Option<Duration> {
         if error.kind() != ErrorKind::Unavailable || earlier_retries >= self.count {
+            return None;
+        }
+        // A proxy that finds the request too large would refuse it again.
+        if error.status() == Some(StatusCode::PAYLOAD_TOO_LARGE) {
             return None;
         }
         if let Some(asked) = error.retry_after() {
@@ -94,15 +102,19 @@ impl Transport {
             request = request.header(POLICY_VERSION_MIN, version.to_string());
         }
         let accepts_stale = request.is_change || self.allows_stale;
-        let response = self.client.begin(request).await.map_err(without_response)?;
+        let id = Uuid::new_v4().simple().to_string();
+        let response =
+            self.client.begin(request.header(REQUEST_ID, id.clone())).await.map_err(without_response)?;
         let status = response.status();
         let metadata = Metadata::of(response.headers());
-        let retry_after =
-            response.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()?.parse().ok());
+        let retry_after = retry_after(response.headers());
+        if response.headers().get(REQUEST_ID).is_none_or(|repeated| *repeated != id) {
+            return Err(Error::response_to_another_request(status, retry_after));
+        }
         let body = self.client.read_body(response).await.map_err(without_response)?;
         let is_too_old = metadata.stale_seconds.is_some() && !accepts_stale;
         if !status.is_success() {
-            let error = Error::of_response(status, &body, retry_after.map(Duration::from_secs));
+            let error = Error::of_response(status, &body, retry_after);
             // A refusal may be outdated too.
             let is_outdated = is_too_old && error.kind() != ErrorKind::Unavailable;
             return Err(if is_outdated { Error::stale_answer() } else { error });
@@ -116,6 +128,15 @@ impl Transport {
         }
         self.observe(metadata.policy_version.unwrap_or_default());
         Ok(body)
+    }
+}
+
+/// Reads `Retry-After`, which is a number of seconds or a date. A date that has passed counts as no header.
+fn retry_after(headers: &HeaderMap) -> Option<Duration> {
+    let text = headers.get(RETRY_AFTER)?.to_str().ok()?;
+    match text.parse() {
+        Ok(seconds) => Some(Duration::from_secs(seconds)),
+        Err(_) => httpdate::parse_http_date(text).ok()?.duration_since(SystemTime::now()).ok(),
     }
 }
 

@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "tests")]
 
 mod application;
+mod connections;
 mod other_servers;
 mod requests;
 mod server;
