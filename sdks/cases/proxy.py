@@ -8,6 +8,7 @@ from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
+from email.utils import formatdate
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
@@ -26,11 +27,17 @@ class Request:
     retry_after: int = 0
 
 
+def headers_of(fault: dict[str, Any]) -> dict[str, str]:
+    in_an_hour = formatdate(time.time() + 3600, usegmt=True)
+    return {name: value.replace("{in an hour}", in_an_hour) for name, value in fault.get("headers", {}).items()}
+
+
 class Proxy(ThreadingHTTPServer):
     def __init__(self, server: Server) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.upstream = server
+        self.previous_response = Response(204, {}, b"")
         self.begin_step([])
 
     def begin_step(self, faults: list[Fault]) -> None:
@@ -56,9 +63,11 @@ class Handler(BaseHTTPRequestHandler):
         if fault in ("drop", "hang"):
             return
         response = self.response_with(fault, request, body)
+        self.server.previous_response = response
         if fault == "lose":
             return
-        request.retry_after = int(response.headers.get("retry-after", 0))
+        retry_after = response.headers.get("retry-after", "")
+        request.retry_after = int(retry_after) if retry_after.isdigit() else 0
         # A client that has timed out is gone.
         with suppress(ConnectionError):
             self.send_head(response)
@@ -70,12 +79,17 @@ class Handler(BaseHTTPRequestHandler):
     do_GET = do_POST = do_PATCH = do_PUT = do_DELETE = serve
 
     def response_with(self, fault: Fault, request: Request, body: bytes) -> Response:
+        echo = {"x-request-id": request.headers.get("x-request-id", "")}
+        if fault == "previous":
+            return self.server.previous_response
         if fault == "rate_limit":
-            return self.server.upstream.use_up_rate_limit()
+            refusal = self.server.upstream.use_up_rate_limit()
+            refusal.headers.update(echo)
+            return refusal
         if isinstance(fault, dict) and "status" in fault:
             content = fault["text"] if "text" in fault else json.dumps(fault["json"])
             kind = "application/json" if fault["status"] < 300 else "application/problem+json"
-            headers = {"content-type": "text/html" if "text" in fault else kind, **fault.get("headers", {})}
+            headers = {"content-type": "text/html" if "text" in fault else kind, **echo, **headers_of(fault)}
             return Response(fault["status"], headers, content.encode() + b" " * fault.get("spaces", 0))
         passed = {name: value for name, value in request.headers.items() if name not in HEADERS_OF_ONE_CONNECTION}
         path = re.sub(r"\blimit=\d+", "limit=1", self.path) if fault == "one_row" else self.path
@@ -83,7 +97,7 @@ class Handler(BaseHTTPRequestHandler):
         if isinstance(fault, dict) and "members" in fault:
             response.body = json.dumps(json.loads(response.body) | fault["members"]).encode()
         elif isinstance(fault, dict):
-            response.headers.update(fault["headers"])
+            response.headers.update(headers_of(fault))
         elif fault not in ("pass", "lose", "cut", "drip", "one_row"):
             raise ValueError(f"there is no fault `{fault}`")
         return response
@@ -91,7 +105,7 @@ class Handler(BaseHTTPRequestHandler):
     def send_head(self, response: Response) -> None:
         self.send_response_only(response.status)
         for name, value in response.headers.items():
-            if name not in HEADERS_OF_ONE_CONNECTION:
+            if value and name not in HEADERS_OF_ONE_CONNECTION:
                 self.send_header(name, value)
         self.send_header("Content-Length", str(len(response.body)))
         self.send_header("Connection", "close")

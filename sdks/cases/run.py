@@ -23,7 +23,7 @@ Json = dict[str, Any]
 CALL_SECONDS_MAX = 300
 CLIENT = {"timeout_ms": 30_000, "retries": 3, "max_wait_ms": 5000, "allow_stale": False}
 RATE_LIMIT = ["--credential-rate", "5"]
-EXPECTATIONS = {"faults", "ok", "error", "count", "requests", "keys", "sent", "save"}
+EXPECTATIONS = {"faults", "ok", "error", "mentions", "count", "requests", "keys", "sent", "save"}
 
 
 class Failure(Exception):
@@ -110,6 +110,8 @@ def check_reply(step: Json, reply: Json) -> None:
     if ("error" in step) != ("error" in reply):
         raise Failure(f"the reply is {json.dumps(reply)[:400]}")
     if "error" in step:
+        if step.get("mentions", "") not in reply["error"].get("text", ""):
+            raise Failure(f"the text of {json.dumps(reply)} lacks `{step['mentions']}`")
         for name, expected in step["error"].items():
             found = reply["error"].get(name)
             expect(f"`{name}` of {json.dumps(reply)}", int(found) if isinstance(found, float) else found, expected)
@@ -126,6 +128,8 @@ def check_requests(step: Json, requests: list[Request]) -> None:
     if "keys" in step:
         keys = {request.headers.get("idempotency-key") for request in requests}
         expect("the number of idempotency keys", 0 if None in keys else len(keys), step["keys"])
+    ids = {request.headers.get("x-request-id") for request in requests} - {None}
+    expect("the number of different request ids", len(ids), len(requests))
     for request in requests:
         for name, expected in step.get("sent", {}).items():
             expect(f"the header `{name}`", request.headers.get(name), expected)
