@@ -2,7 +2,7 @@
 
 import random
 import sqlite3
-from contextlib import closing
+from contextlib import closing, contextmanager
 from dataclasses import dataclass, replace
 from uuid import UUID
 
@@ -11,6 +11,9 @@ import pytest
 import sqlalchemy as sa
 from django.conf import settings
 from django.db import connections, models
+from sqlalchemy import orm
+from sqlalchemy.dialects import mysql
+from sqlmodel import Field, SQLModel
 
 from charter_sdk import Filter, sql
 from charter_sdk import django as django_adapter
@@ -59,14 +62,16 @@ def django_databases(engines):
     connections.close_all()
 
 
-def django_model(key_type):
+def django_model(key_type, table=None):
+    app_label = table or key_type
+
     def model(name, table, **fields):
-        meta = type("Meta", (), {"app_label": key_type, "db_table": table})
+        meta = type("Meta", (), {"app_label": app_label, "db_table": table})
         members = {"__module__": __name__, "Meta": meta, "id": FIELD[key_type](primary_key=True), **fields}
         return type(name, (models.Model,), members)
 
     folder = models.ForeignKey(model("Folder", "unused"), models.CASCADE, null=True)
-    return model("Doc", f"docs_{key_type}", folder=folder)
+    return model("Doc", table or f"docs_{key_type}", folder=folder)
 
 
 def random_items(key_type):
@@ -106,24 +111,27 @@ def world(request, shared, engines, django_databases):
     return World(key_type, table, django_model(key_type), rows)
 
 
-def by_sqlalchemy(world, engine, filter, has_folder):
+def by_sqlalchemy(world, engine, filter, has_folder, is_negated=False):
     columns = world.table.c
     condition = sqlalchemy_adapter.allowed(filter, columns.id, columns.folder_id if has_folder else None)
+    condition = ~condition if is_negated else condition
     with engine.connect() as connection:
         assert not connection.scalars(sa.select(columns.id).where(condition, columns.id.is_(None))).all()
         return set(connection.scalars(sa.select(columns.id).where(condition)))
 
 
-def by_django(world, engine, filter, has_folder):
-    rows = world.model.objects.using(engine.name).filter(django_adapter.allowed(filter, "pk", has_folder and "folder"))
+def by_django(world, engine, filter, has_folder, is_negated=False):
+    all_rows = world.model.objects.using(engine.name)
+    condition = django_adapter.allowed(filter, "pk", has_folder and "folder")
+    rows = all_rows.exclude(condition) if is_negated else all_rows.filter(condition)
     assert not rows.filter(pk__isnull=True).exists()
     return set(rows.values_list("pk", flat=True))
 
 
-def by_sql(world, engine, filter, has_folder):
+def by_sql(world, engine, filter, has_folder, is_negated=False):
     folder = has_folder and sql.Column("folder_id", world.key_type)
     condition = getattr(sql, engine.name)(filter, sql.Column("id", world.key_type), folder)
-    query = f"SELECT id FROM {world.table.name} WHERE {condition.sql}"
+    query = f"SELECT id FROM {world.table.name} WHERE {'NOT' if is_negated else ''} {condition.sql}"
     with engine.connect() as connection:
         cursor = connection.connection.cursor()
         assert not cursor.execute(f"{query} AND id IS NULL", condition.parameters).fetchall()
@@ -134,7 +142,11 @@ def by_sql(world, engine, filter, has_folder):
 @pytest.fixture(params=[by_sqlalchemy, by_django, by_sql])
 def select(request, world, engine):
     """Each adapter also checks that a further condition with AND applies to all of the filter."""
-    return lambda filter, has_folder=True: request.param(world, engine, filter, has_folder or None)
+
+    def select(filter, has_folder=True, is_negated=False):
+        return request.param(world, engine, filter, has_folder or None, is_negated)
+
+    return select
 
 
 def test_rows_are_those_that_single_checks_allow(select, world, shared):
@@ -144,12 +156,14 @@ def test_rows_are_those_that_single_checks_allow(select, world, shared):
         answers = shared.can_each(user, [(READ, f"doc:{key}") for key in world.rows])
         expected = {key for key, is_allowed in zip(world.rows, answers, strict=True) if is_allowed}
         assert select(filter) == expected, user
+        assert select(filter, is_negated=True) == set(world.rows) - expected, user
         assert {key for key, folder in world.rows.items() if filter.selects(key, folder)} == expected
 
 
 def test_empty_lists_select_nothing_and_all_selects_everything(select, world):
     assert select(NOTHING) == set()
     assert select(replace(NOTHING, all=True)) == set(world.rows)
+    assert select(replace(NOTHING, all=True), is_negated=True) == set()
 
 
 def test_table_without_folders_follows_top(select, world):
@@ -199,7 +213,147 @@ def test_spelling_in_sqlite_never_widens_a_list(declared, id, stored, lists, is_
 
 
 def test_other_types_of_keys_are_refused():
-    with pytest.raises(TypeError, match="not a Float"):
+    with pytest.raises(TypeError, match=r"not a Float.*id_type"):
         sqlalchemy_adapter.allowed(NOTHING, sa.column("id", sa.Float), None)
     with pytest.raises(ValueError, match="type of a key"):
         sql.postgresql(NOTHING, sql.Column("id", "text[])) OR (TRUE"), None)
+
+
+@contextmanager
+def filled(engine, table, rows):
+    with engine.begin() as connection:
+        table.create(connection)
+        connection.execute(table.insert(), rows)
+    try:
+        yield
+    finally:
+        table.drop(engine)
+
+
+def ids_of(engine, column, condition):
+    with engine.connect() as connection:
+        return set(connection.scalars(sa.select(column).where(condition)))
+
+
+@pytest.fixture(scope="module")
+def caseless_model(engines, django_databases):
+    with engines["postgresql"].begin() as connection:
+        options = "provider = icu, locale = 'und-u-ks-level2', deterministic = false"
+        connection.exec_driver_sql(f"CREATE COLLATION nocase ({options})")
+    return django_model("text", "caseless")
+
+
+@pytest.mark.parametrize("adapter", [by_sqlalchemy, by_django, by_sql])
+def test_collation_of_the_column_does_not_count(adapter, engine, caseless_model):
+    columns = [sa.Column(name, sa.String(collation="nocase")) for name in ["id", "folder_id"]]
+    world = World("text", sa.Table("caseless", sa.MetaData(), *columns), caseless_model, {})
+    rows = {"ours": "acme", "theirs": "Acme", "plan": "other", "Plan": "other", "memo": "acme", "Memo": "acme"}
+    filter = replace(NOTHING, parents=frozenset(["acme"]), allow=frozenset(["plan"]), deny=frozenset(["memo"]))
+    with filled(engine, world.table, [{"id": id, "folder_id": folder} for id, folder in rows.items()]):
+        assert adapter(world, engine, filter, True) == {"ours", "plan", "Memo"}
+
+
+class Note(SQLModel, table=True):
+    id: str = Field(primary_key=True)
+    folder_id: str | None = None
+
+
+NOTES = [{"id": "a", "folder_id": "f"}, {"id": "b", "folder_id": "g"}]
+
+
+def test_text_columns_of_sqlmodel_are_filtered(engine):
+    condition = sqlalchemy_adapter.allowed(replace(NOTHING, parents=frozenset(["f"])), Note.id, Note.folder_id)
+    with filled(engine, Note.__table__, NOTES):
+        assert ids_of(engine, Note.id, condition) == {"a"}
+
+
+def test_loader_criteria_give_each_user_their_rows_or_fail(engine):
+    def notes(criteria):
+        option = orm.with_loader_criteria(Note, criteria, track_closure_variables=False)
+        with orm.Session(engine) as session:
+            return {note.id for note in session.scalars(sa.select(Note).options(option))}
+
+    def condition_on(model):
+        return sqlalchemy_adapter.allowed(readable, model.id, model.folder_id)
+
+    with filled(engine, Note.__table__, NOTES):
+        for folder, expected in [("f", {"a"}), ("g", {"b"}), ("h", set())]:
+            readable = replace(NOTHING, parents=frozenset([folder]))
+            assert notes(condition_on(Note)) == expected
+            with pytest.raises(TypeError, match="rows of the first user"):
+                notes(lambda model: condition_on(model))
+            with pytest.raises(TypeError, match="rows of the first user"):
+                str(sa.lambda_stmt(lambda: sa.select(Note).where(condition_on(Note))))
+
+
+def test_uuid_that_is_stored_as_characters_is_filtered(engine):
+    table = sa.Table("hex_keys", sa.MetaData(), sa.Column("id", sa.Uuid(native_uuid=False)))
+    kept, hidden = map(KEY["uuid"], range(2))
+    condition = sqlalchemy_adapter.allowed(replace(NOTHING, top=True, deny=frozenset([str(hidden)])), table.c.id, None)
+    with filled(engine, table, [{"id": kept}, {"id": hidden}]):
+        assert ids_of(engine, table.c.id, condition) == {kept}
+
+
+class Ticket(sa.TypeDecorator):
+    """`T-7` is stored as 7."""
+
+    impl = sa.Integer
+    cache_ok = True
+
+    def process_bind_param(self, value, dialect):
+        return int(value.removeprefix("T-"))
+
+
+def test_column_that_converts_needs_its_type_and_the_stored_keys(engine):
+    table = sa.Table("tickets", sa.MetaData(), sa.Column("id", Ticket))
+
+    def all_but(key, **types):
+        return sqlalchemy_adapter.allowed(replace(NOTHING, top=True, deny=frozenset([key])), table.c.id, None, **types)
+
+    with pytest.raises(TypeError, match=r"not a Ticket.*id_type"):
+        all_but("7")
+    with pytest.raises(ValueError, match="'T-7'"):
+        all_but("T-7", id_type="bigint")
+    with filled(engine, table, [{"id": "T-7"}, {"id": "T-8"}]):
+        assert ids_of(engine, table.c.id, all_but("7", id_type="bigint")) == {8}
+
+
+@pytest.fixture(scope="module")
+def host_model(django_databases):
+    class TicketField(models.IntegerField):
+        def from_db_value(self, value, *_):
+            return f"T-{value}"
+
+    class Host(models.Model):
+        id = models.GenericIPAddressField(primary_key=True)
+        ticket = TicketField(null=True)
+
+        class Meta:
+            app_label = "hosts"
+
+    return Host
+
+
+def test_other_fields_of_django_need_their_type_and_the_stored_keys(engine, host_model):
+    hosts = host_model.objects.using(engine.name)
+
+    def all_but(key, field, **types):
+        condition = django_adapter.allowed(replace(NOTHING, top=True, deny=frozenset([key])), field, None, **types)
+        return {host.pk for host in hosts.filter(condition)}
+
+    with connections[engine.name].schema_editor() as editor:
+        editor.create_model(host_model)
+    hosts.bulk_create(host_model(id=f"192.0.2.{number}", ticket=number) for number in [7, 8])
+    assert all_but("192.0.2.7", "pk", id_type="text") == {"192.0.2.8"}
+    with pytest.raises(TypeError, match=r"not a GenericIPAddressField.*id_type"):
+        all_but("192.0.2.7", "pk")
+    with pytest.raises(ValueError, match="'T-7'"):
+        all_but("T-7", "ticket")
+
+
+def test_filter_of_an_administrator_fails_where_those_of_other_users_do():
+    everything = replace(NOTHING, all=True)
+    with pytest.raises(NotImplementedError, match="mysql"):
+        sqlalchemy_adapter.allowed(everything, Note.id, None).compile(dialect=mysql.dialect())
+    with pytest.raises(TypeError, match="not a Float"):
+        sqlalchemy_adapter.allowed(everything, sa.column("id", sa.Float), None)

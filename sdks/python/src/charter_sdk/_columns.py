@@ -31,6 +31,26 @@ class Lists:
         )
 
 
+def require_keys_fit(filter: Filter, id_type: KeyType) -> None:
+    """Refuses a column that converts its values, if it does not store the ids as Charter has them.
+
+    A column that stores a ULID as a UUID is an example. Every exception of the filter would miss its row.
+    """
+    for key in filter.allow | filter.deny:
+        if as_printed(key, id_type) is None:
+            raise ValueError(
+                f"Charter has the id {key!r}, which a column of the type `{id_type}` can't hold: "
+                "tell Charter each id as the database stores it"
+            )
+
+
+def unknown_key_type(name: str, argument: str) -> TypeError:
+    return TypeError(
+        f"the key of a filter is a text, an integer or a UUID, and not a {name}. If the database stores the key as "
+        f'Charter has it, pass `{argument}="text"`, `"bigint"` or `"uuid"`'
+    )
+
+
 def as_printed(key: str, key_type: KeyType) -> str | None:
     """Returns the key as `str` prints the column's value, or None if it is no such value."""
     if key_type == "bigint":
@@ -66,6 +86,23 @@ def rows_of(placeholder: str, key_type: KeyType, database: Database) -> str:
     # SQLite keeps a UUID as text, in the case that it was written in.
     collation = " COLLATE NOCASE" if key_type == "uuid" else ""
     return f"(SELECT value{collation} FROM json_each({placeholder}))"
+
+
+def compared_form(key_type: KeyType, database: Database) -> str:
+    """Returns the SQL around a column, which is `{}`, with which it equals only the key that Charter has for it."""
+    if key_type == "bigint":
+        return "{}"
+    if key_type == "uuid":
+        # Some libraries keep a UUID as 32 characters on PostgreSQL too.
+        return "CAST({} AS uuid)" if database == "postgresql" else "{}"
+    # The column's own collation may ignore case, and so does the type `citext`. If a column of integers is taken for
+    # text, PostgreSQL refuses the collation, and SQLite needs the cast: it would let `007` allow the row 7.
+    return 'CAST({} COLLATE "C" AS text)' if database == "postgresql" else "CAST({} AS text) COLLATE BINARY"
+
+
+def denied_form(key_type: KeyType, database: Database) -> str:
+    """Returns the same for the exceptions. On SQLite it has no cast, so that `007` still hides the integer 7."""
+    return "{} COLLATE BINARY" if (key_type, database) == ("text", "sqlite") else compared_form(key_type, database)
 
 
 def database_named(name: str) -> Database:

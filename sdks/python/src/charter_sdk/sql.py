@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from ._columns import Database, KeyType, Lists, parameter, rows_of
+from ._columns import Database, KeyType, Lists, compared_form, denied_form, parameter, rows_of
 from .filter import Filter
 
 
@@ -42,9 +42,12 @@ def condition(
     ids = rows_of(placeholder, id.type, database)
     folders = rows_of(placeholder, folder.type, database)
     everything = "TRUE OR " if filter.all else ""
-    top = f" OR {folder.name} IS NULL" if filter.top else ""
-    folder_allows = f"{_as_spelled(folder, database)} IN {folders}{top}"
-    sql = f"({everything}{_as_spelled(id, database)} IN {ids} OR (({folder_allows}) AND {id.name} NOT IN {ids}))"
+    # For a row without a folder the condition must be true or false. NULL would hide the row from a negation too.
+    top = f"OR {folder.name} IS NULL" if filter.top else f"AND {folder.name} IS NOT NULL"
+    is_allowed = f"{compared_form(id.type, database).format(id.name)} IN {ids}"
+    folder_allows = f"{compared_form(folder.type, database).format(folder.name)} IN {folders} {top}"
+    is_no_exception = f"{denied_form(id.type, database).format(id.name)} NOT IN {ids}"
+    sql = f"({everything}{is_allowed} OR (({folder_allows}) AND {is_no_exception}))"
     lists = Lists.of(filter, id.type, folder.type)
     parameters = [
         parameter(lists.allow, id.type, database),
@@ -52,8 +55,3 @@ def condition(
         parameter(lists.deny, id.type, database),
     ]
     return Condition(sql, parameters)
-
-
-def _as_spelled(column: Column, database: Database) -> str:
-    # If a column of integers is taken for text, PostgreSQL refuses the query. SQLite would let `007` allow the row 7.
-    return f"CAST({column.name} AS text)" if database == "sqlite" and column.type == "text" else column.name

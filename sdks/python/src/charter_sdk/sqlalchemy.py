@@ -1,47 +1,98 @@
 """A filter as a condition for SQLAlchemy's `where`."""
 
+import traceback
 from typing import Any
 
 import sqlalchemy as sa
 from sqlalchemy.ext.compiler import compiles
+from sqlalchemy.sql import lambdas
 from sqlalchemy.sql.compiler import SQLCompiler
 from sqlalchemy.sql.functions import FunctionElement
 
-from ._columns import KeyType, Lists, database_named, parameter, rows_of
+from ._columns import (
+    Database,
+    KeyType,
+    Lists,
+    compared_form,
+    database_named,
+    denied_form,
+    parameter,
+    require_keys_fit,
+    rows_of,
+    unknown_key_type,
+)
 from .filter import Filter
+
+# With one of these methods, a `TypeDecorator` may store another value than the key that Charter has.
+_CONVERSIONS = (
+    "process_bind_param",
+    "process_result_value",
+    "bind_processor",
+    "result_processor",
+    "bind_expression",
+    "column_expression",
+)
 
 
 def allowed(
-    filter: Filter, id: sa.SQLColumnExpression[Any], folder: sa.SQLColumnExpression[Any] | None
+    filter: Filter,
+    id: sa.SQLColumnExpression[Any],
+    folder: sa.SQLColumnExpression[Any] | None,
+    *,
+    id_type: KeyType | None = None,
+    folder_type: KeyType | None = None,
 ) -> sa.ColumnElement[bool]:
-    """Returns the condition on two columns, such as `Doc.id` and `Doc.folder_id`. `folder` is None if there is none."""
-    if filter.all:
-        return sa.true()
+    """Returns the condition on two columns, such as `Doc.id` and `Doc.folder_id`. `folder` is None if there is none.
+
+    For a column of another type than `String`, `Integer` and `Uuid`, `id_type` or `folder_type` says how the database
+    stores its values.
+    """
+    _refuse_cached_lambda()
     if folder is None:
         folder = sa.cast(sa.null(), sa.Text)
-    id_type = _key_type(id)
-    folder_type = _key_type(folder)
+        folder_type = "text"
+    if id_type is not None:
+        require_keys_fit(filter, id_type)
+    id_type = id_type or _key_type(id.label(None).type, "id_type")
+    folder_type = folder_type or _key_type(folder.label(None).type, "folder_type")
+    if filter.all:
+        return _Everything()
     lists = Lists.of(filter, id_type, folder_type)
-    folder_allows = _is_among(folder, lists.parents, folder_type)
-    if filter.top:
-        folder_allows |= folder.is_(None)
-    return _is_among(id, lists.allow, id_type) | (folder_allows & ~_is_among(id, lists.deny, id_type))
+    is_allowed = _IsAmong(id, _keys(lists.allow, id_type))
+    is_in_parents = _IsAmong(folder, _keys(lists.parents, folder_type))
+    # For a row without a folder the condition must be true or false. NULL would hide the row from a negation too.
+    folder_allows = is_in_parents | folder.is_(None) if filter.top else is_in_parents & folder.is_not(None)
+    is_no_exception = _IsNoException(id, _keys(lists.deny, id_type))
+    return is_allowed | (folder_allows & is_no_exception)
 
 
-def _key_type(column: sa.SQLColumnExpression[Any]) -> KeyType:
-    # A `TypeDecorator` is refused too: it may store another value than the key that Charter has.
-    column_type: object = column.label(None).type
+def _refuse_cached_lambda() -> None:
+    """SQLAlchemy calls a lambda once and keeps the result. Nothing but the stack shows that it is doing so."""
+    if any(frame.f_globals is vars(lambdas) for frame, _ in traceback.walk_stack(None)):
+        raise TypeError(
+            "`allowed` can't be called in a lambda that SQLAlchemy caches, because all users would get the rows of the "
+            "first user. Pass the condition itself: `with_loader_criteria(Doc, allowed(…))`"
+        )
+
+
+def _key_type(column_type: object, argument: str) -> KeyType:
+    if isinstance(column_type, sa.TypeDecorator) and not _converts_values(type(column_type)):
+        return _key_type(column_type.impl_instance, argument)
     if isinstance(column_type, sa.Integer):
         return "bigint"
     if isinstance(column_type, sa.Uuid):
         return "uuid"
     if isinstance(column_type, sa.String):
         return "text"
-    raise TypeError(f"the key of a filter is a String, an Integer or a Uuid, and not a {type(column_type).__name__}")
+    raise unknown_key_type(type(column_type).__name__, argument)
 
 
-def _is_among(column: sa.SQLColumnExpression[Any], keys: list[str], key_type: KeyType) -> sa.ColumnElement[bool]:
-    return column.bool_op("IN")(_Rows(sa.bindparam(None, keys, type_=_Keys(key_type))))
+def _converts_values(decorator: type) -> bool:
+    return any(getattr(decorator, name) is not getattr(sa.TypeDecorator, name) for name in _CONVERSIONS)
+
+
+def _keys(keys: list[str], key_type: KeyType) -> sa.BindParameter[list[str]]:
+    return sa.bindparam(None, keys, type_=_Keys(key_type))
 
 
 class _Keys(sa.TypeDecorator[list[str]]):
@@ -58,14 +109,49 @@ class _Keys(sa.TypeDecorator[list[str]]):
         return parameter(value or [], self.key_type, database_named(dialect.name))
 
 
-class _Rows(FunctionElement[Any]):
+class _Condition(FunctionElement[bool]):
+    """SQL that depends on the database, which is known only when the statement is compiled."""
+
+    type = sa.Boolean()
+    inherit_cache = True
+    # Otherwise SQLAlchemy adds `= 1` on SQLite, which keeps the database from using an index.
+    _is_implicitly_boolean = True
+
+
+class _Everything(_Condition):
+    """Unlike `sa.true()`, it refuses the databases on which the filters of other users would fail."""
+
     inherit_cache = True
 
 
-@compiles(_Rows)
-def _compile_rows(element: _Rows, compiler: SQLCompiler, **options: object) -> str:
-    (keys,) = element.clauses
+class _IsAmong(_Condition):
+    inherit_cache = True
+
+
+class _IsNoException(_Condition):
+    inherit_cache = True
+
+
+@compiles(_Everything)
+def _compile_everything(_: _Everything, compiler: SQLCompiler, **__: object) -> str:
+    _database_of(compiler)
+    return "(1 = 1)"
+
+
+@compiles(_IsAmong)
+@compiles(_IsNoException)
+def _compile_comparison(element: _Condition, compiler: SQLCompiler, **options: object) -> str:
+    column, keys = element.clauses
     assert isinstance(keys.type, _Keys)
+    key_type = keys.type.key_type
+    database = _database_of(compiler)
+    value = f"({compiler.process(column, **options)})"
+    rows = rows_of(compiler.process(keys, **options), key_type, database)
+    if isinstance(element, _IsNoException):
+        return f"({denied_form(key_type, database).format(value)} NOT IN {rows})"
+    return f"({compared_form(key_type, database).format(value)} IN {rows})"
+
+
+def _database_of(compiler: SQLCompiler) -> Database:
     # `str` of a statement has no database.
-    name = "postgresql" if compiler.dialect.name == "default" else compiler.dialect.name
-    return rows_of(compiler.process(keys, **options), keys.type.key_type, database_named(name))
+    return database_named("postgresql" if compiler.dialect.name == "default" else compiler.dialect.name)
