@@ -91,7 +91,12 @@ func (f *Filter) condition(columns Columns, sql syntax) (Condition, error) {
 	}
 	id := fmt.Sprintf("CAST(%s AS text)", columns.ID)
 	folder := fmt.Sprintf("CAST(%s AS text)", columns.Folder)
-	folderAllows := fmt.Sprintf("%s OR (%s AND %s IS NULL)", sql.among(folder, 1), truth(f.Top), columns.Folder)
+	// For a row without a folder the condition must be true or false. NULL would hide the row from a negation too.
+	top := fmt.Sprintf("AND %s IS NOT NULL", columns.Folder)
+	if f.Top {
+		top = fmt.Sprintf("OR %s IS NULL", columns.Folder)
+	}
+	folderAllows := sql.among(folder, 1) + " " + top
 	inherited := fmt.Sprintf("(%s) AND NOT (%s)", folderAllows, sql.among(sql.prefixOf(columns.ID)+" || "+id, 2))
 	text := fmt.Sprintf("(%s OR %s OR (%s))", truth(f.All), sql.among(id, 0), inherited)
 	return Condition{SQL: text, Args: args}, nil

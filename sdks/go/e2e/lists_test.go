@@ -69,6 +69,19 @@ func (table table) expectSelected(t *testing.T, filter *charter.Filter, want ...
 	expect(t, "in SQLite", selectIDs(t, table.sqlite, "twin <> ?", where), sorted(want))
 }
 
+func TestNegationSelectsARefusedRowWithoutAFolder(t *testing.T) {
+	table := newTable(t, text, []row{{"a", "f"}, {"b", ""}})
+	filter := &charter.Filter{Parents: []string{"f"}}
+	where, err := filter.PostgreSQL(columns, 2)
+	must(t, err)
+	where.SQL = "NOT " + where.SQL
+	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), []string{"b"})
+	where, err = filter.SQLite(columns)
+	must(t, err)
+	where.SQL = "NOT " + where.SQL
+	expect(t, "in SQLite", selectIDs(t, table.sqlite, "twin <> ?", where), []string{"b"})
+}
+
 func selectIDs(t *testing.T, db *sql.DB, noTwin string, where charter.Condition) (ids []string) {
 	rows, err := db.Query("SELECT id FROM docs d WHERE "+noTwin+" AND "+where.SQL, append([]any{1}, where.Args...)...)
 	must(t, err)

@@ -73,9 +73,9 @@ export function conditionOf(filter: Filter, dialect: Dialect): Piece[] {
     ...among(asText(ID), filter.allow),
     " OR ((",
     ...among(asText(FOLDER), filter.parents),
-    ` OR (${truth(filter.top)} AND `,
-    FOLDER,
-    " IS NULL)) AND NOT (",
+    // For a row without a folder the condition must be true or false. NULL would hide the row from a negation too.
+    ...(filter.top ? [" OR ", FOLDER, " IS NULL"] : [" AND ", FOLDER, " IS NOT NULL"]),
+    ") AND NOT (",
     ...among([...prefixOfId(syntax), " || ", ...asText(ID)], exceptions),
     ")))",
   ];

@@ -1,7 +1,7 @@
 // Each way to use a filter, on a real database.
 
 import assert from "node:assert/strict";
-import { and, ne } from "drizzle-orm";
+import { and, ne, not, type SQL } from "drizzle-orm";
 import { drizzle as onPg } from "drizzle-orm/node-postgres";
 import * as pgCore from "drizzle-orm/pg-core";
 import { drizzle as onPostgres } from "drizzle-orm/postgres-js";
@@ -24,7 +24,7 @@ export interface Database {
   /** Makes the table `docs` have these rows, in columns of a type. */
   fill(columnType: string, rows: Row[]): Promise<void>;
   /** Returns the ids that each adapter selects. Each joins the filter with a condition that hides every row's twin. */
-  select(filter: Filter): Promise<{ plain: unknown[]; drizzle: unknown[] }>;
+  select(filter: Filter, isNegated?: boolean): Promise<{ plain: unknown[]; drizzle: unknown[] }>;
   close(): Promise<void> | void;
 }
 
@@ -39,6 +39,7 @@ const COLUMNS = { id: "d.id", folder: 'd."Folder"' };
 const createTable = (type: string) => `CREATE TEMP TABLE docs (id ${type}, "Folder" ${type}, twin integer)`;
 const withTwins = (rows: Row[]) =>
   JSON.stringify(rows.flatMap((row) => [0, 1].map((twin) => ({ id: row.id, Folder: row.folder, twin }))));
+const negatedIf = (isNegated: boolean, condition: SQL) => (isNegated ? not(condition) : condition);
 const idsOf = (rows: readonly object[]) => rows.map((row) => (row as Row).id);
 
 type Query = (text: string, values?: string[]) => Promise<readonly object[]>;
@@ -56,11 +57,13 @@ function onPostgresql<Result extends pgCore.PgQueryResultHKT>(
         withTwins(rows),
       ]);
     },
-    async select(filter) {
+    async select(filter, isNegated = false) {
       const { text, values } = sqlFilter(filter, { dialect: "postgresql", ...COLUMNS, firstParameter: 2 });
-      const condition = and(ne(pgDocs.twin, 1), drizzleFilter(filter, pgDocs));
+      const condition = and(ne(pgDocs.twin, 1), negatedIf(isNegated, drizzleFilter(filter, pgDocs)));
       return {
-        plain: idsOf(await query(`SELECT id FROM docs d WHERE twin <> $1 AND ${text}`, ["1", ...values])),
+        plain: idsOf(
+          await query(`SELECT id FROM docs d WHERE twin <> $1 AND ${isNegated ? "NOT" : ""} ${text}`, ["1", ...values]),
+        ),
         drizzle: idsOf(await db.select({ id: pgDocs.id }).from(pgDocs).where(condition)),
       };
     },
@@ -95,10 +98,13 @@ async function withSqlJs(): Promise<Database> {
       client.run(`INSERT INTO docs SELECT ${members} FROM json_each(?)`, [withTwins(rows)]);
       return Promise.resolve();
     },
-    async select(filter) {
+    async select(filter, isNegated = false) {
       const { text, values } = sqlFilter(filter, { dialect: "sqlite", ...COLUMNS });
-      const [result] = client.exec(`SELECT id FROM docs d WHERE twin <> ? AND ${text}`, [1, ...values]);
-      const condition = and(ne(sqliteDocs.twin, 1), drizzleFilter(filter, sqliteDocs));
+      const [result] = client.exec(`SELECT id FROM docs d WHERE twin <> ? AND ${isNegated ? "NOT" : ""} ${text}`, [
+        1,
+        ...values,
+      ]);
+      const condition = and(ne(sqliteDocs.twin, 1), negatedIf(isNegated, drizzleFilter(filter, sqliteDocs)));
       const rows = await onSqlJs(client).select({ id: sqliteDocs.id }).from(sqliteDocs).where(condition);
       return { plain: result?.values.flat() ?? [], drizzle: idsOf(rows) };
     },

@@ -91,6 +91,16 @@ test("each member counts, and empty lists select nothing", async () => {
   await assertSelects(filterOf({ parents: ["F"], allow: ["A", "c"] }), rows, ["c"]);
 });
 
+test("a negation selects a refused row without a folder", async () => {
+  for (const database of databases) {
+    await database.fill("text", [
+      { id: "a", folder: "f" },
+      { id: "b", folder: null },
+    ]);
+    assert.deepEqual(await database.select(filterOf({ parents: ["f"] }), true), { plain: ["b"], drizzle: ["b"] });
+  }
+});
+
 test("each list may have more ids than a driver takes as parameters", async () => {
   const many = (prefix: string) => Array.from({ length: 66_000 }, (_, place) => `${prefix}${place}`);
   const rows = [
