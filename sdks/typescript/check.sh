@@ -26,7 +26,8 @@ package() { # folder
   mkdir -p "$staged/build/src" "$1"
   cp package.json README.md "$checkout/LICENSE" "$staged"
   for source in src/*.ts; do cp "build/${source%.ts}".{js,d.ts} "$staged/build/src"; done
-  (cd "$staged" && npm pack --silent --offline --cache cache --pack-destination "$1")
+  # The staged package is built already.
+  (cd "$staged" && npm pkg delete scripts && npm pack --silent --offline --cache cache --pack-destination "$1")
 }
 
 [ "${1:-}" != package ] || destination=$(realpath -m "${2:?needs a folder}")

@@ -150,7 +150,7 @@ from_pypi() { # requirements
   python3 -m pip install --quiet --disable-pip-version-check --no-cache-dir --target "$folder" "$@"
 }
 
-from_npm() { # folder with a lock file
+from_npm() { # folder with a lock file, and options
   works_node || { echo "this machine has no recent Node.js" >&2; return 1; }
-  npm --prefix "$checkout/$1" --cache "$tools/npm" ci
+  npm --prefix "$checkout/$1" --cache "$tools/npm" ci "${@:2}"
 }

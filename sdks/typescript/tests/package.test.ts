@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { mkdir, readdir, rm, symlink, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { cp, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { folderWithExample, readmeBlocks, SDK_FOLDER } from "./world.js";
@@ -35,4 +36,20 @@ test("the package installs alone outside the checkout, and runs the README's exa
   const commands = (await readmeBlocks()).find((block) => block.includes("node --test"));
   assert.ok(commands);
   assert.match(await shell(folder, commands), /pass 1\n/);
+});
+
+test("`npm pack` builds the package in a fresh copy of the folder", async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), "charter-sdk-"));
+  t.after(() => rm(folder, { recursive: true }));
+  const isCommitted = (path: string) => !["build", "node_modules"].includes(basename(path));
+  await cp(SDK_FOLDER, folder, { recursive: true, filter: isCommitted });
+
+  // The cache of the checkout has the compiler, so that the test needs no registry.
+  const cache = join(SDK_FOLDER, "../../target/tools/npm");
+  const files = await shell(
+    folder,
+    `npm pack --silent --prefer-offline --cache "${cache}" && tar -tf charter-sdk-*.tgz`,
+  );
+
+  assert.match(files, /^package\/build\/src\/index\.js$/m);
 });
