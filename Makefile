@@ -94,7 +94,7 @@ BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   images package-charts charts lint-packaging example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
-  lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
+  sdk-versions lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
@@ -260,8 +260,8 @@ firefox: ## walk the journeys of `browser` in Firefox
 
 sdks: sdk-python sdk-typescript sdk-go sdk-rust ## test the SDKs and the example
 
-sdk-python sdk-typescript sdk-go sdk-rust: programs
-sdk-python sdk-typescript sdk-go sdk-rust: export CHARTER_PROGRAM := $(abspath $(BUILT))/debug/charter
+sdk-python sdk-typescript sdk-go sdk-rust sdk-versions: programs
+sdk-python sdk-typescript sdk-go sdk-rust sdk-versions: export CHARTER_PROGRAM := $(abspath $(BUILT))/debug/charter
 
 sdk-python:
 	$(SDK_CASES) --driver 'python=sdks/python/check.sh driver' --driver 'asyncio=sdks/python/check.sh driver --async'
@@ -270,6 +270,12 @@ sdk-python:
 sdk-typescript sdk-go: sdk-%:
 	$(SDK_CASES) --driver '$*=sdks/$*/check.sh driver'
 	$(BUILT)/debug/charter-services --without-nats run -- sdks/$*/check.sh test
+
+sdk-versions:
+	for node in oldest-node newest-node; do \
+	  SDK_TOOLCHAIN=$(CURDIR)/target/tools/$$node $(MAKE) --no-print-directory sdk-typescript; \
+	done
+	SDK_TOOLCHAIN=$(CURDIR)/target/tools/newest-go $(MAKE) --no-print-directory sdk-go
 
 sdk-rust:
 	$(SDK_CASES) --driver 'rust=$(BUILT)/debug/charter-sdk-driver'

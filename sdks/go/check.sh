@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Checks the Go SDK. Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL.
+# SDK_TOOLCHAIN names the folder of another Go to run them with.
 # Usage: check.sh lint | compat | test [options of go test] | driver | package FOLDER
 set -euo pipefail
 sdk=$(cd "$(dirname "$0")" && pwd)
@@ -11,7 +12,7 @@ export CHARTER_PROGRAM
 # The `go` of `make setup` is a launcher that turns modules and cgo off, so this calls the program behind it.
 use_go() {
   mkdir -p "$built"
-  PATH=$(PATH=$checkout/target/tools/bin:$PATH go env GOROOT)/bin:$PATH
+  PATH=$(PATH=${SDK_TOOLCHAIN:+$SDK_TOOLCHAIN/bin:}$checkout/target/tools/bin:$PATH go env GOROOT)/bin:$PATH
   export PATH GOCACHE=$built/cache GOPATH=$built/path GO111MODULE=on GOPROXY=off GOFLAGS=-buildvcs=false
   cd "$sdk"
 }
@@ -22,7 +23,7 @@ use_drivers() { # name of the workspace
   [ -d "$usr" ] || { echo "The database drivers are missing: run tests/tools/setup.sh sdk-go-drivers" >&2; exit 1; }
   libraries=$(echo "$usr"/lib/*-linux-gnu)
   export GO_DRIVERS=$usr/share/gocode/src GOWORK=$built/$1.work
-  export CGO_ENABLED=1 CGO_CFLAGS="-I$usr/include" CGO_LDFLAGS="-L$libraries -Wl,-rpath,$libraries"
+  export CGO_ENABLED=1 CC=cc CGO_CFLAGS="-I$usr/include" CGO_LDFLAGS="-L$libraries -Wl,-rpath,$libraries"
   cat >"$GOWORK" <<END
 go 1.19
 use "$sdk"

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Checks the TypeScript SDK. Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL.
+# SDK_TOOLCHAIN names the folder of another Node.js to run them with.
 # Usage: check.sh lint | compat | test | driver | package FOLDER
 set -euo pipefail
 sdk=$(cd "$(dirname "$0")" && pwd)
 checkout=${sdk%/sdks/typescript}
-export PATH=$sdk/node_modules/.bin:$checkout/target/tools/bin:$PATH
+export PATH=${SDK_TOOLCHAIN:+$SDK_TOOLCHAIN/bin:}$sdk/node_modules/.bin:$checkout/target/tools/bin:$PATH
 CHARTER_PROGRAM=$(realpath -m "${CHARTER_PROGRAM:-$checkout/target/debug/charter}")
 export CHARTER_PROGRAM
 

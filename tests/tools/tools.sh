@@ -125,7 +125,21 @@ install_dashboard-tools() { from_npm dashboard; }
 
 tool sdk-typescript 'install Node.js with npm' sdks/typescript/package{,-lock}.json
 works_sdk-typescript() { [ -d "$folder" ] && works_node && [ -x sdks/typescript/node_modules/.bin/tsc ]; }
-install_sdk-typescript() { from_npm sdks/typescript; }
+install_sdk-typescript() { from_npm sdks/typescript --ignore-scripts; }
+
+# The SDKs run on the oldest version of Node.js that they claim, and on the newest versions of Node.js and Go. The tool
+# `go` is the oldest Go on Debian 12.
+tool oldest-node 'install micromamba'
+works_oldest-node() { "$folder/bin/node" --version; }
+install_oldest-node() { from_conda nodejs=20; }
+
+tool newest-node 'install micromamba'
+works_newest-node() { "$folder/bin/node" --version; }
+install_newest-node() { from_conda nodejs=26; }
+
+tool newest-go 'install micromamba'
+works_newest-go() { "$folder/bin/go" version; }
+install_newest-go() { from_conda go-nocgo=1.26; }
 
 tool chromium 'install Chromium, or set CHARTER_TEST_CHROMIUM to it'
 works_chromium() {
