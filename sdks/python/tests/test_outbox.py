@@ -66,17 +66,120 @@ def test_entry_that_arrives_again_does_not_undo_a_later_one(engine, outbox, shar
     assert name_of(shared, key) == "second"
 
 
-def test_refused_entry_holds_back_later_ones_until_it_is_discarded(engine, outbox, shared, key):
-    store(engine, outbox, doc(key, owner="nobody"), doc(key, name="later"))
+@pytest.fixture
+def plan(shared, key):
+    """A document of alice that bob may view."""
+    shared.apply([*({"user": {"external_id": name}} for name in ["alice", "bob", "carol"]), doc(key, owner="alice")])
+    shared.share(f"doc:{key}", "user:bob", role="viewer")
+    return f"doc:{key}"
+
+
+def share(plan, user, **members):
+    return {"grant": {"subject": f"user:{user}", "scope": plan, "role": "viewer", **members}}
+
+
+def unshare(plan, user):
+    return share(plan, user) | {"remove": True}
+
+
+def readers(charter, plan):
+    return {user for user in ["bob", "carol"] if charter.can(user, "docs.doc.read", plan)}
+
+
+def test_share_that_has_ended_holds_back_no_revocation(engine, outbox, shared, plan):
+    store(engine, outbox, share(plan, "carol", expires_at="2001-01-01T00:00:00Z"), unshare(plan, "bob"))
+    assert outbox.send(engine, shared) == 2
+    assert readers(shared, plan) == set()
+
+
+def test_refused_share_is_set_aside_and_never_sent_again(engine, outbox, shared, plan, key, caplog):
+    with engine.begin() as connection:
+        connection.execute(outbox.add([share(plan, key), unshare(plan, "bob")]))
+    assert outbox.send(engine, shared) == 0
+    assert readers(shared, plan) == set()
+    (item,) = outbox.set_aside(engine)
+    assert (item.change, item.code) == (share(plan, key), "not_found")
+    assert "set aside" in caplog.text
+
+    shared.apply([{"user": {"external_id": key}}])
+    assert outbox.send(engine, shared) == 0
+    assert not shared.can(key, "docs.doc.read", plan)
+    with engine.begin() as connection:
+        connection.execute(outbox.discard(item.entry))
+    assert outbox.set_aside(engine) == []
+
+
+def test_guards_judge_the_user_of_an_entry(engine, outbox, shared, plan):
+    with engine.begin() as connection:
+        connection.execute(outbox.add([share(plan, "carol")], acting_for="bob"))
+        connection.execute(outbox.add([unshare(plan, "bob")], acting_for="alice"))
+    assert outbox.send(engine, shared) == 1
+    assert readers(shared, plan) == set()
+    assert [(item.user, item.code) for item in outbox.set_aside(engine)] == [("bob", "forbidden")]
+
+
+def test_refused_removal_stays_pending_and_later_entries_pass_it(engine, outbox, shared, plan):
+    with engine.begin() as connection:
+        connection.execute(outbox.add([unshare(plan, "bob")], acting_for="carol"))
+    store(engine, outbox, share(plan, "carol"))
     for _ in range(2):
         with pytest.raises(EntryRefused) as refusal:
             outbox.send(engine, shared)
-    assert refusal.value.error.code == "not_found"
-    assert name_of(shared, key) is None
+        assert readers(shared, plan) == {"bob", "carol"}
+    assert refusal.value.error.code == "forbidden"
+
+    shared.share(plan, "user:carol", permissions=["core.grant.manage"])
+    assert outbox.send(engine, shared) == 1
+    assert readers(shared, plan) == {"carol"}
+
+
+def test_later_item_about_the_same_grant_replaces_a_pending_removal(engine, outbox, shared, plan):
+    with engine.begin() as connection:
+        connection.execute(outbox.add([unshare(plan, "bob")], acting_for="carol"))
+    store(engine, outbox, share(plan, "bob", effect="allow"))
+    assert outbox.send(engine, shared) == 1
+    shared.share(plan, "user:carol", permissions=["docs.doc.read", "core.grant.manage"])
+    assert outbox.send(engine, shared) == 0
+    assert "bob" in readers(shared, plan)
+
+
+def test_refused_move_stays_pending_without_undoing_a_later_name(engine, outbox, shared, plan, key):
+    renamed = {"object": {"type": "doc", "external_id": key, "name": "later"}}
+    store(engine, outbox, doc(key, parent=f"folder:{key}", name="earlier"), renamed)
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+    shared.create(f"folder:{key}", "folder:docs")
+    assert outbox.send(engine, shared) == 1
+    (row,) = (row for row in shared.objects("doc") if row["external_id"] == key)
+    assert (row["name"], row["parent"]["external_id"]) == ("later", key)
+
+
+def test_pending_end_of_a_share_does_not_restore_it_after_a_revocation(engine, outbox, shared, plan):
+    with engine.begin() as connection:
+        connection.execute(outbox.add([share(plan, "bob", expires_at="2099-01-01T00:00:00Z")], acting_for="carol"))
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+    shared.unshare(plan, "user:bob", role="viewer")
+    shared.share(plan, "user:carol", permissions=["docs.doc.read", "core.grant.manage"])
+    assert outbox.send(engine, shared) == 0
+    assert readers(shared, plan) == {"carol"}
+
+
+def test_pending_entry_can_be_discarded(engine, outbox, shared, plan):
+    store(engine, outbox, {"user": {"external_id": "alice"}, "remove": True})
+    with pytest.raises(EntryRefused) as refusal:
+        outbox.send(engine, shared)
     with engine.begin() as connection:
         connection.execute(outbox.discard(refusal.value.entry))
+    assert outbox.send(engine, shared) == 0
+
+
+def test_entry_that_is_too_large_for_one_request_is_sent_in_parts(engine, outbox, shared, plan):
+    repeated = {"grant": {"subject": "user:bob", "scope": plan, "permissions": ["docs.doc.read"] * 70}, "remove": True}
+    with engine.begin() as connection:
+        connection.execute(outbox.add([repeated] * 999 + [unshare(plan, "bob")]))
     assert outbox.send(engine, shared) == 1
-    assert name_of(shared, key) == "later"
+    assert readers(shared, plan) == set()
 
 
 def test_several_senders_keep_the_order(engine, outbox, shared, key):

@@ -3,9 +3,8 @@
 import copy
 from typing import TYPE_CHECKING, Generic, Self
 
-from ._calls import is_header_value
+from ._calls import user_to_act_for
 from ._session import Session
-from .errors import invalid_argument
 
 # Type variables have defaults only from Python 3.13, and type checkers bring `typing_extensions` with them.
 if TYPE_CHECKING:
@@ -30,10 +29,8 @@ class BaseClient(Generic[Permission]):
 
     def acting_for(self, user: str) -> Self:
         """Returns a client whose changes are this user's. It shares the connections and the version with this one."""
-        if not is_header_value(user):
-            raise invalid_argument("user", "must be printable ASCII, without a space at either end")
         client = copy.copy(self)
-        client._acting_for = user
+        client._acting_for = user_to_act_for(user)
         return client
 
     @property

@@ -44,6 +44,12 @@ def is_header_value(text: object) -> bool:
     return isinstance(text, str) and text != "" and text.isascii() and text.isprintable() and text == text.strip()
 
 
+def user_to_act_for(user: str) -> str:
+    if not is_header_value(user):
+        raise invalid_argument("user", "must be printable ASCII, without a space at either end")
+    return user
+
+
 def named_user(user: object) -> str:
     # Without a user, Charter would answer about the application itself.
     if not isinstance(user, str) or not user:

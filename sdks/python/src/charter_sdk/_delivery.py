@@ -1,0 +1,97 @@
+"""Sends the items of an entry of the outbox, so that an item which Charter refuses holds back no other item."""
+
+import json
+from dataclasses import dataclass, field
+from hashlib import sha256
+from http import HTTPStatus
+from typing import Any
+
+from ._pending import without
+from .client import Charter
+from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unauthenticated, Unavailable
+from .items import Change
+
+
+@dataclass(frozen=True)
+class Refusal:
+    change: Change
+    error: CharterError
+
+
+@dataclass
+class Delivery:
+    """Collects what became of the items. An outage raises its error, and the whole entry is then sent again."""
+
+    charter: Charter[Any]
+    user: str | None
+    idempotency_key: str
+    accepted: list[Change] = field(default_factory=list)
+    pending: list[Refusal] = field(default_factory=list)
+    set_aside: list[Refusal] = field(default_factory=list)
+
+    def send(self, changes: list[Change]) -> None:
+        """Sends a new entry as one request. If Charter refuses that request, it sends each half by itself."""
+        self._send_part(changes, self.idempotency_key)
+
+    def send_again(self, changes: list[Change]) -> None:
+        """Sends the items that were refused earlier, one by one."""
+        for change in changes:
+            if self._may_take_access_away(change):
+                self._send_part([change], _key_of_part(self.idempotency_key, [change]))
+            else:
+                # Sending the item would bring back what was removed after the refusal.
+                error = NotFound("not_found", "the grant or object that this item changes no longer exists")
+                self.set_aside.append(Refusal(change, error))
+
+    def _send_part(self, changes: list[Change], idempotency_key: str) -> None:
+        sender = self.charter if self.user is None else self.charter.acting_for(self.user)
+        try:
+            # With a key that stays the same, an attempt that arrives late can't undo a later entry.
+            sender.apply(changes, idempotency_key=idempotency_key)
+        except CharterError as error:
+            if _is_temporary(error):
+                raise
+            refusal = error
+        else:
+            self.accepted += changes
+            self.pending = [Refusal(rest, it.error) for it in self.pending for rest in without([it.change], changes)]
+            return
+        if len(changes) == 1:
+            refusals = self.pending if self._may_take_access_away(changes[0]) else self.set_aside
+            refusals.append(Refusal(changes[0], refusal))
+            return
+        middle = len(changes) // 2
+        for number, half in enumerate([changes[:middle], changes[middle:]]):
+            self._send_part(half, _key_of_part(f"{idempotency_key}/{number}", half))
+
+    def _may_take_access_away(self, change: Change) -> bool:
+        if change.get("remove"):
+            return True
+        if "grant" in change:
+            grant = change["grant"]
+            has_times = "expires_at" in grant or "not_before" in grant
+            return grant.get("effect") == "deny" or (has_times and self._exists(change))
+        if "object" in change:
+            return not {"parent", "owner", "inherits"}.isdisjoint(change["object"]) and self._exists(change)
+        return False
+
+    def _exists(self, change: Change) -> bool:
+        """Asks whether a removal would find anything."""
+        try:
+            (result,) = self.charter.apply([{**change, "remove": True}], dry_run=True)
+        except NotFound:
+            return False
+        except (Conflict, Denied, Invalid):
+            # This is a folder that is not empty, or an item so damaged that a person has to look at it.
+            return True
+        return result.outcome != "unchanged"
+
+
+def _is_temporary(error: CharterError) -> bool:
+    if isinstance(error, Unavailable):
+        return error.status != HTTPStatus.REQUEST_ENTITY_TOO_LARGE
+    return isinstance(error, Unauthenticated) or error.code == "stale"
+
+
+def _key_of_part(key_of_whole: str, changes: list[Change]) -> str:
+    return sha256(json.dumps([key_of_whole, changes], sort_keys=True).encode()).hexdigest()

@@ -1,0 +1,47 @@
+"""What becomes of an item that waits in the outbox, when Charter accepts a later item about the same thing."""
+
+from collections.abc import Iterable, Mapping
+from typing import Any, cast
+
+from .items import Change
+
+# The members by which Charter knows each kind of item.
+_KEYS = {
+    "user": ["external_id"],
+    "group": ["slug"],
+    "member": ["group", "user"],
+    "object": ["type", "external_id"],
+    "grant": ["subject", "scope", "role", "permissions", "effect", "affects", "child_types"],
+}
+_DEFAULTS = {"effect": "allow", "affects": "all", "child_types": "all"}
+
+
+def without(pending: Iterable[Change], accepted: Iterable[Change]) -> list[Change]:
+    """Returns what is still to be sent of the pending items, after Charter has accepted later items."""
+    remaining = list(pending)
+    for later in accepted:
+        remaining = [rest for change in remaining if (rest := _remainder(change, later)) is not None]
+    return remaining
+
+
+def _remainder(pending: Change, later: Change) -> Change | None:
+    """Returns the part of a pending item that the later item leaves open. Sending more would undo the later item."""
+    kind = next((kind for kind in _KEYS if kind in pending and kind in later), None)
+    if kind is None:
+        return pending
+    pending_members = cast(Mapping[str, Any], pending)[kind]
+    later_members = cast(Mapping[str, Any], later)[kind]
+    if _identity(kind, pending_members) != _identity(kind, later_members):
+        return pending
+    if pending.get("remove") or later.get("remove") or kind == "grant":
+        return None
+    still_open = {name: value for name, value in pending_members.items() if name not in later_members}
+    if not still_open:
+        return None
+    key = {name: pending_members[name] for name in _KEYS[kind]}
+    return cast(Change, {kind: key | still_open})
+
+
+def _identity(kind: str, members: Mapping[str, Any]) -> list[object]:
+    values = (members.get(name, _DEFAULTS.get(name)) for name in _KEYS[kind])
+    return [set(value) if isinstance(value, list) else value for value in values]
