@@ -1,3 +1,5 @@
+import httpx
+
 from charter_sdk.mirror import BATCH_ITEMS, Mirror
 
 
@@ -49,3 +51,28 @@ def test_repair_makes_only_what_was_previewed_and_is_still_needed(charter):
     items[1:] = [item("doc", "renamed", name="New"), item("doc", "committed-later")]
     assert summary(mirror.repair(preview)) == [("created", "missing")]
     assert summary(mirror.preview()) == [("created", "renamed")]
+
+
+def test_other_name_for_a_user_group_or_role_is_no_difference(charter, charter_server):
+    administrator = {"Authorization": f"Bearer {charter_server.admin_token}", "If-Match": "*"}
+    with httpx.Client(base_url=f"{charter_server.url}/api/v1", headers=administrator, trust_env=False) as api:
+        api.post("/users", json={"username": "lena", "external_id": "from-directory"}).raise_for_status()
+        api.patch("/integrations/docs", json={"acts_for": ["@people"]}).raise_for_status()
+    items = [
+        {"user": {"external_id": "u-1", "username": "alice"}},
+        {"user": {"external_id": "from-directory"}},
+        {"group": {"slug": "docs.team"}},
+        {"member": {"group": "docs.team", "user": "alice"}},
+        {"member": {"group": "docs.team", "user": "from-directory"}},
+    ]
+    subjects = ["user:alice", "user:from-directory", "group:docs.team", "group:@users"]
+    items += [{"grant": {"subject": subject, "scope": "folder:docs", "role": "viewer"}} for subject in subjects]
+    mirror = Mirror(charter, lambda: items, [], ["user", "group", "member", "grant"], {"viewer": ["docs.doc.read"]})
+    mirror.repair(mirror.preview())
+    assert len(list(charter.grants("folder:docs"))) >= len(subjects)
+    assert mirror.preview() == []
+
+    del items[3:]
+    mirror.repair(mirror.preview())
+    assert list(charter.members("team")) == []
+    assert not any(charter.can(user, "docs.doc.read", "folder:docs") for user in ["alice", "from-directory"])

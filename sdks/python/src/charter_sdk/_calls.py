@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import partial
-from typing import Any, Generic, TypeVar, get_args
+from typing import Any, Generic, Literal, TypeVar, get_args
 from urllib.parse import quote, urlencode
 from uuid import uuid4
 
@@ -168,6 +168,15 @@ def edit_role(slug: str, permissions: Sequence[str]) -> Call[None]:
     return Call("PATCH", f"roles/{path_segment('slug', slug)}", body, _replies.resource, change_headers() | ANY_VERSION)
 
 
+def delete_role(slug: str) -> Call[None]:
+    return Call("DELETE", f"roles/{path_segment('slug', slug)}", None, lambda _: None, change_headers() | ANY_VERSION)
+
+
+def id_of(collection: str, name: str) -> Call[str]:
+    read = partial(_replies.member, name="id", kind=str)
+    return Call("GET", f"{collection}/{path_segment('name', name)}", None, read)
+
+
 def request_terms(seconds: int | None, reason: str | None) -> dict[str, object]:
     terms: dict[str, object] = {}
     if seconds is not None:
@@ -226,6 +235,18 @@ def grants(reference: str) -> Listing[dict[str, Any]]:
 
 def objects(object_type: str) -> Listing[dict[str, Any]]:
     return Listing("objects", {"type": object_type}, dict)
+
+
+def own(collection: Literal["users", "groups", "roles"]) -> Listing[dict[str, Any]]:
+    return Listing(collection, {}, dict)
+
+
+def members(group: str) -> Listing[dict[str, Any]]:
+    return Listing(f"groups/{path_segment('group', group)}/members", {}, dict)
+
+
+def all_grants() -> Listing[dict[str, Any]]:
+    return Listing("grants", {}, dict)
 
 
 def page(listing: Listing[T], cursor: str | None) -> Call[_replies.Page[T]]:

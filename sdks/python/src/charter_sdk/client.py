@@ -120,6 +120,22 @@ class Charter(BaseClient[Permission]):
         """Iterates over the objects of a type, as the API describes them."""
         return self._rows(_calls.objects(type))
 
+    def users(self) -> Iterator[dict[str, Any]]:
+        """Iterates over the users that the integration has created, as the API describes them."""
+        return self._rows(_calls.own("users"))
+
+    def groups(self) -> Iterator[dict[str, Any]]:
+        """Iterates over the groups that the integration has created, as the API describes them."""
+        return self._rows(_calls.own("groups"))
+
+    def roles(self) -> Iterator[dict[str, Any]]:
+        """Iterates over the roles that the integration has created, as the API describes them."""
+        return self._rows(_calls.own("roles"))
+
+    def members(self, group: str) -> Iterator[dict[str, Any]]:
+        """Iterates over the members of a group, as the API describes them."""
+        return self._rows(_calls.members(group))
+
     def request_access(
         self,
         object: str,

@@ -1,16 +1,30 @@
 """Compares Charter with the application's database, and repairs what a preview has shown."""
 
 import json
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Generic
+from typing import Any, Generic, Required, TypedDict, cast, get_args
 
+from . import _calls
 from ._base import Permission
+from ._surplus import Kind, Surplus
 from .client import Charter
+from .errors import invalid_argument
 from .items import Change
 
 # With the longest keys and names, this many items stay below the limit of a request's body.
 BATCH_ITEMS = 500
+
+
+class RoleItem(TypedDict, total=False):
+    slug: Required[str]
+    permissions: list[str]
+
+
+class RoleChange(Change, total=False):
+    """The change of a difference that is about a role. `apply` does not take it."""
+
+    role: RoleItem
 
 
 @dataclass(frozen=True)
@@ -28,44 +42,81 @@ class Difference:
 class Mirror(Generic[Permission]):
     """`read` returns the items that should hold, each after those that it names.
 
-    It returns all objects of the `complete_types`, so any other object of those types is a difference too.
+    It returns all objects of the `complete_types`, so any other object of those types is a difference too. The
+    same holds for the `complete_kinds`: `user`, `group`, `member` and `grant`. `roles` has all roles of the
+    application, each with its permissions.
     """
 
     charter: Charter[Permission]
     read: Callable[[], Iterable[Change]]
     complete_types: Sequence[str] = ()
+    complete_kinds: Sequence[Kind] = ()
+    roles: Mapping[str, Sequence[str]] | None = None
+
+    def __post_init__(self) -> None:
+        if not set(self.complete_kinds) <= set(get_args(Kind)):
+            raise invalid_argument("complete_kinds", "must be a list of `user`, `group`, `member` and `grant`")
 
     def preview(self) -> list[Difference]:
         """Returns the differences, and changes nothing."""
-        comparison = _Comparison(self.charter)
-        # Before the database is read: an object that is created meanwhile must not look like one too many.
+        roles = [] if self.roles is None else _compare_roles(self.charter, self.roles)
+        stated_roles = [difference for difference in roles if difference.outcome != "removed"]
+        other_roles = [difference for difference in roles if difference.outcome == "removed"]
+        comparison = _Comparison(self.charter, stated_roles)
+        # Before the database is read: what is created meanwhile must not look like one too many.
         known = [row for name in self.complete_types for row in comparison.objects(name).values()]
+        surplus = Surplus(self.charter, self.complete_kinds)
         stated = set()
         for change in self.read():
             comparison.add(change)
+            surplus.note(change)
             stated.update(_names_of(change))
         comparison.ask()
         others = [row for row in known if f"{row['type']}:{row['external_id']}" not in stated]
-        return comparison.differences + _removals(others)
+        # Objects go before users, because a user who owns an object can't be deleted.
+        removals = _removals(others) + [Difference("removed", change) for change in surplus.removals()]
+        return stated_roles + comparison.differences + removals + other_roles
 
     def repair(self, preview: Iterable[Difference]) -> list[Difference]:
         """Compares again, and repairs and returns those differences of the preview that still exist."""
         approved = {str(difference) for difference in preview}
         differences = [difference for difference in self.preview() if str(difference) in approved]
-        for first in range(0, len(differences), BATCH_ITEMS):
-            self.charter.apply(difference.change for difference in differences[first : first + BATCH_ITEMS])
+        changes = [cast(RoleChange, difference.change) for difference in differences]
+        for change in changes:
+            if "role" in change and not change.get("remove"):
+                self.charter.put_role(change["role"]["slug"], change["role"]["permissions"])
+        items = [change for change in changes if "role" not in change]
+        for first in range(0, len(items), BATCH_ITEMS):
+            self.charter.apply(items[first : first + BATCH_ITEMS])
+        for change in changes:
+            if "role" in change and change.get("remove"):
+                self.charter._send(_calls.delete_role(change["role"]["slug"]))
         return differences
+
+
+def _compare_roles(charter: Charter[Permission], roles: Mapping[str, Sequence[str]]) -> list[Difference]:
+    # Charter stores the role `viewer` of the integration `docs` as `docs.viewer`, and takes both names.
+    stored = {row["slug"]: row for row in charter.roles()}
+    full_slugs = {slug.partition(".")[2]: slug for slug in stored} | {slug: slug for slug in stored}
+    differences = []
+    for slug, permissions in roles.items():
+        row = stored.pop(full_slugs.get(slug), None)
+        if row is None or set(row["permissions"]) != set(permissions):
+            change = RoleChange(role={"slug": slug, "permissions": list(permissions)})
+            differences.append(Difference("created" if row is None else "changed", change))
+    return differences + [Difference("removed", RoleChange(role={"slug": slug}, remove=True)) for slug in stored]
 
 
 class _Comparison(Generic[Permission]):
     """Asks for dry runs. One can't name what an earlier one would create, so such items are judged here."""
 
-    def __init__(self, charter: Charter[Permission]) -> None:
+    def __init__(self, charter: Charter[Permission], roles: Iterable[Difference]) -> None:
         self.differences: list[Difference] = []
         self._charter = charter
         self._batch: list[Change] = []
         self._outcomes: dict[int, str] = {}
-        self._missing: set[str] = set()
+        new_roles = [cast(RoleChange, it.change)["role"] for it in roles if it.outcome == "created"]
+        self._missing = {f"role:{role['slug']}" for role in new_roles}
         self._objects: dict[str, dict[str, dict[str, Any]]] = {}
 
     def objects(self, object_type: str) -> dict[str, dict[str, Any]]:
@@ -121,7 +172,7 @@ def _references_of(change: Change) -> list[str]:
     if "member" in change:
         return [f"group:{change['member']['group']}", f"user:{change['member']['user']}"]
     if "grant" in change:
-        return [change["grant"]["subject"], change["grant"]["scope"]]
+        return [change["grant"]["subject"], change["grant"]["scope"], f"role:{change['grant'].get('role', '')}"]
     return []
 
 
