@@ -90,16 +90,16 @@ const POSTGRES_4: Fixture = Fixture {
 const SQLITE_5: Fixture = Fixture {
     folder: "sqlite-5",
     head: 318,
-    head_hash: "5da595893eec5fbf0b3c327fcd68f507570d8141ad15ecf60eab3d9546892fb3",
-    state_digest: "f7d4218b59e198f45f23b913d6f17b43bbb99bb304a749661580eaccec4ebe6a",
+    head_hash: "2c12ee31c4b66c2fb2eb366292dbf8a8379579ae8265ccc0c222fefff6249dab",
+    state_digest: "dcfa13c626e810390d53d0181b4313250d820d2ba38bddc4f798faf6241d9b8c",
 };
 
 /// Written by the same build as `SQLITE_5`, on PostgreSQL.
 const POSTGRES_5: Fixture = Fixture {
     folder: "postgres-5",
     head: 318,
-    head_hash: "af57a5f9d84accd1ce7fe4f038094161800c8240128d460f9809b1fa6dc89bae",
-    state_digest: "ad4945b9c14dd24f427c62a7fd22ff878235ac22027cbfb9c5924ee8dc730efd",
+    head_hash: "52d97870900ff33fa186f1de018d316676f11af5fa96ea9e7488267a3ca958c5",
+    state_digest: "4d29f3879827527de6eb8441c5a018058a0dc1a455b65ee605a11acfad03186a",
 };
 
 impl Fixture {

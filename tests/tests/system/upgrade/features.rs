@@ -161,8 +161,12 @@ async fn active_escalation_counts_and_its_extension_is_approved() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_runs_the_app_of_the_bucket_with_its_state() {
-    // Only this fixture has the state of an actor.
-    let upgraded = UpgradedServer::on_sqlite(&SQLITE_4).await;
+    for fixture in FIXTURES {
+        run_the_app(&UpgradedServer::on_sqlite(fixture).await).await;
+    }
+}
+
+async fn run_the_app(upgraded: &UpgradedServer) {
     let address = format!("127.0.0.1:{}", free_port().unwrap());
     let mut command = Command::new(companion("charter-actors").unwrap());
     command.args(["serve", "--app", "acme/site", "--bucket", "bucket", "--heartbeat", "300ms"]);
