@@ -196,8 +196,11 @@ async fn second_connector_takes_over() {
     fixture.start_connector(&[("CHARTER_SERVER", format!("http://127.0.0.1:{}", free_port().unwrap()))]);
     fixture.metric("charter_kubernetes_leader 1").await;
     let _cut_off = fixture.connector.take();
-    fixture.metrics_port = free_port().unwrap();
+    let port_of_cut_off = std::mem::replace(&mut fixture.metrics_port, free_port().unwrap());
     fixture.start_connector(&[]);
+    // It learns of its successor at its next renewal. Until then both lead, and both report.
+    fixture.metrics_port = port_of_cut_off;
+    fixture.metric("charter_kubernetes_leader 0").await;
     let (ids, _) = fixture.escalate(600).await;
 
     // Revocations go on while the status can't be written.
