@@ -1,7 +1,7 @@
 //! An application can send a request again or late, and can find what only Charter still has.
 
 use crate::{
-    integrations::{Docs, READ, create_empty},
+    integrations::{Docs, READ, create_empty, share_with},
     support::Reply,
 };
 use serde_json::{Value, json};
@@ -12,22 +12,14 @@ fn outcomes(reply: Reply) -> Vec<String> {
     reply.ok(200).texts("results", "outcome")
 }
 
-async fn apply(docs: &Docs, changes: Value) -> Vec<String> {
-    outcomes(docs.send("POST", "/changes", json!({"changes": changes})).await)
-}
-
-fn share_with(user: &str) -> Value {
-    json!({"subject": format!("user:{user}"), "permissions": [READ], "scope": "doc:plan"})
-}
-
 #[tokio::test]
 async fn share_that_has_ended_gives_nothing_and_holds_back_no_revocation() {
     let docs = Docs::new().await;
-    apply(&docs, json!([{"grant": share_with("bob")}])).await;
+    docs.apply(json!([{"grant": share_with("bob")}])).await;
     let mut ended = share_with("ada");
     ended["expires_at"] = PAST.into();
 
-    let late = apply(&docs, json!([{"grant": ended}, {"grant": share_with("bob"), "remove": true}])).await;
+    let late = docs.apply(json!([{"grant": ended}, {"grant": share_with("bob"), "remove": true}])).await;
 
     assert_eq!(late, ["unchanged", "removed"]);
     assert!(!docs.reads_plan("bob").await);
@@ -36,7 +28,7 @@ async fn share_that_has_ended_gives_nothing_and_holds_back_no_revocation() {
 #[tokio::test]
 async fn end_in_the_past_replaces_a_longer_share_under_the_guards() {
     let docs = Docs::new().await;
-    apply(&docs, json!([{"grant": share_with("bob")}])).await;
+    docs.apply(json!([{"grant": share_with("bob")}])).await;
     let mut ended = share_with("bob");
     ended["expires_at"] = PAST.into();
     let request = json!({"changes": [{"grant": ended}]});
@@ -50,10 +42,10 @@ async fn end_in_the_past_replaces_a_longer_share_under_the_guards() {
 #[tokio::test]
 async fn grant_and_role_can_be_stated_again_after_their_permission_is_deprecated() {
     let docs = Docs::new().await;
-    apply(&docs, json!([{"grant": share_with("bob")}])).await;
+    docs.apply(json!([{"grant": share_with("bob")}])).await;
     docs.send("PUT", "/catalog/docs", json!({"permissions": []})).await.ok(200);
 
-    assert_eq!(apply(&docs, json!([{"grant": share_with("bob")}])).await, ["unchanged"]);
+    assert_eq!(docs.apply(json!([{"grant": share_with("bob")}])).await, ["unchanged"]);
     let role = json!({"slug": "editor", "scope": "object", "permissions": [READ]});
     docs.send("POST", "/roles", role).await.refused(409, "name_taken");
 
@@ -67,7 +59,7 @@ async fn viewer_leaves_their_share_but_not_a_deny_or_the_share_of_another_user()
     let mut deny = share_with("bob");
     deny["effect"] = "deny".into();
     deny["permissions"] = json!(["docs.doc.manage"]);
-    apply(&docs, json!([{"grant": share_with("bob")}, {"grant": share_with("ada")}, {"grant": deny}])).await;
+    docs.apply(json!([{"grant": share_with("bob")}, {"grant": share_with("ada")}, {"grant": deny}])).await;
     let remove_as_bob = |grant: Value| {
         docs.send_for("bob", "POST", "/changes", json!({"changes": [{"grant": grant, "remove": true}]}))
     };
@@ -87,21 +79,17 @@ async fn sign_up_makes_no_twin_of_a_person_from_the_directory() {
         let api = &docs.api;
         api.admin("POST", "/users", json!({"username": "lena", "external_id": "X"})).await.ok(201);
         api.admin("PUT", "/groups/staff/members/lena", Value::Null).await.ok(204);
-        let change = api.call("PATCH", "/integrations/docs").by(&api.admin).header("if-match", "*");
-        change.json(&json!({"acts_for": [group]})).send().await.ok(200);
+        docs.act_for_members_of(group).await;
         let sign_up = json!({"user": {"external_id": "X", "display_name": "Lena"}});
 
-        assert_eq!(
-            apply(&docs, json!([sign_up, {"grant": share_with("X")}])).await,
-            ["unchanged", "created"]
-        );
+        assert_eq!(docs.apply(json!([sign_up, {"grant": share_with("X")}])).await, ["unchanged", "created"]);
         assert!(docs.reads_plan("X").await);
         let twin = json!({"username": "twin", "external_id": "X"});
         docs.send("POST", "/users", twin).await.refused(422, "reserved_name");
         docs.send("PATCH", "/users/bob", json!({"external_id": "X"})).await.refused(422, "reserved_name");
 
         api.admin("POST", "/users/lena/suspend", Value::Null).await.ok(200);
-        assert_eq!(apply(&docs, json!([sign_up])).await, ["unchanged"], "{group}");
+        assert_eq!(docs.apply(json!([sign_up])).await, ["unchanged"], "{group}");
         assert!(!docs.reads_plan("X").await);
     }
 }
@@ -110,7 +98,7 @@ async fn sign_up_makes_no_twin_of_a_person_from_the_directory() {
 async fn integration_lists_only_what_it_has_created() {
     let docs = Docs::new().await;
     let all_users = json!({"subject": "group:@users", "permissions": [READ], "scope": "doc:plan"});
-    apply(&docs, json!([{"group": {"slug": "team"}}, {"grant": all_users}])).await;
+    docs.apply(json!([{"group": {"slug": "team"}}, {"grant": all_users}])).await;
     let other = create_empty(&docs.api, "other").await;
     let of_other = json!({"changes": [{"user": {"external_id": "u-1"}}, {"group": {"slug": "theirs"}}]});
     docs.api.by(&other, "POST", "/changes", of_other).await.ok(200);

@@ -98,10 +98,30 @@ impl Docs {
         if body.is_null() { call.send().await } else { call.json(&body).send().await }
     }
 
+    /// Sends changes, and returns their outcomes.
+    pub(crate) async fn apply(&self, changes: Value) -> Vec<String> {
+        self.try_apply(changes).await.ok(200).texts("results", "outcome")
+    }
+
+    pub(crate) async fn try_apply(&self, changes: Value) -> Reply {
+        self.send("POST", "/changes", json!({"changes": changes})).await
+    }
+
+    /// Lets the administrator name the only group that the integration acts for.
+    pub(crate) async fn act_for_members_of(&self, group: &str) {
+        let change = self.api.call("PATCH", "/integrations/docs").by(&self.api.admin).header("if-match", "*");
+        change.json(&json!({"acts_for": [group]})).send().await.ok(200);
+    }
+
     pub(crate) async fn reads_plan(&self, user: &str) -> bool {
         let check = json!({"user": user, "permission": READ, "object": "doc:plan"});
         self.send("POST", "/check", check).await.ok(200).body["allowed"].as_bool().unwrap()
     }
+}
+
+/// Returns a grant that lets a user read `doc:plan`.
+pub(crate) fn share_with(user: &str) -> Value {
+    json!({"subject": format!("user:{user}"), "permissions": [READ], "scope": "doc:plan"})
 }
 
 fn make_editor(user: &str) -> Value {
