@@ -7,7 +7,7 @@ use charter_events::{
     ProfileField, Reach, RoleId, RoleScope, Scope, SealedProfile, Subject, Timestamp, UserId, UserKind,
     UserProfileChanged,
 };
-use charter_policy::Policy;
+use charter_policy::{ContentView, Policy};
 use charter_testkit::{History, Rng, at, history::parsed, ids};
 
 /// The users who send commands. None of them is a permanent administrator.
@@ -270,7 +270,8 @@ impl CommandGenerator {
         let command = match self.rng.below(100) {
             0..30 => self.grant().into(),
             30..42 => self.existing_grant().into(),
-            42..50 => ChangeRole { role: self.role(), name: None, add: self.items(), remove: vec![] }.into(),
+            42..44 => self.addition_to_granted_role(actor).into(),
+            44..50 => ChangeRole { role: self.role(), name: None, add: self.items(), remove: vec![] }.into(),
             50..53 => ChangeRole { role: self.role(), name: None, add: vec![], remove: self.items() }.into(),
             53..60 => AddMember { group: self.group(), user: self.person_or_service() }.into(),
             60..65 => RemoveMember { group: self.group(), user: self.person() }.into(),
@@ -288,6 +289,21 @@ impl CommandGenerator {
             _ => self.token().into(),
         };
         (actor, command)
+    }
+
+    /// Adds a key to a role that is granted where the actor lacks that key, although they have it platform-wide. A
+    /// random addition would hardly ever be such a case.
+    fn addition_to_granted_role(&mut self, actor: UserId) -> ChangeRole {
+        let random = ChangeRole { role: self.role(), name: None, add: self.items(), remove: vec![] };
+        let policy = &self.world.policy;
+        let has = |key: &PermissionKey, scope| policy.check(actor, key, scope, self.world.now).allowed();
+        let aimed = policy.grants().filter(|grant| !grant.is_owner_grant).find_map(|grant| {
+            let ContentView::Role(role) = grant.content else { return None };
+            let key =
+                keys(policy).into_iter().find(|key| has(key, Scope::Global) && !has(key, grant.scope))?;
+            Some(ChangeRole { role, add: vec![key.into()], ..random.clone() })
+        });
+        aimed.unwrap_or(random)
     }
 
     pub(crate) fn new_object(&mut self) -> CreateObject {
