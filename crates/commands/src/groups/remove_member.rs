@@ -2,7 +2,8 @@
 //!
 //! Refusals: `forbidden` without `core.group.manage`, except for users who leave a group without denies; `not_found`;
 //! `stale`; `not_held` or `outlives_holder` for the content of a grant of the group that the caller does not hold over
-//! its reach, for a deny permanently; `last_administrator`.
+//! its reach, for a deny permanently; `last_administrator`. The directory that provisions the group is asked only about
+//! denies: otherwise any user could keep a leaver in the group by sharing something with it.
 
 use super::find_group;
 use crate::{
@@ -48,7 +49,10 @@ impl Decide for RemoveMember {
             let subject = Subject::Group(group.id);
             let platform_wide =
                 policy.potential_grants_of(subject).filter(|grant| grant.scope == Scope::Global);
-            let grants = group_grants_to_check(policy, ctx, group.id).chain(platform_wide);
+            let is_directory = ctx.caller.user().is_some_and(|caller| policy.provisions(caller, group.id));
+            let grants = group_grants_to_check(policy, ctx, group.id)
+                .chain(platform_wide)
+                .filter(|grant| !is_directory || grant.effect == Effect::Deny);
             ctx.guard(Guard::HoldToRemoveMember, || {
                 require_group_grants_held(policy, ctx, grants, RequiredDuration::Now)
             })?;

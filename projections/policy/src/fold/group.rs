@@ -7,8 +7,8 @@ use crate::{
     subject_filter::SubjectFilter,
 };
 use charter_events::{
-    GroupCreated, GroupDeleted, GroupExternalIdChanged, GroupMemberAdded, GroupMemberRemoved, GroupRenamed,
-    GroupSlugChanged,
+    Actor, GroupCreated, GroupDeleted, GroupExternalIdChanged, GroupMemberAdded, GroupMemberRemoved,
+    GroupRenamed, GroupSlugChanged,
 };
 
 impl Fold<'_> {
@@ -26,6 +26,10 @@ impl Fold<'_> {
             name: e.name.clone(),
             external_id: None,
             built_in: None,
+            created_by_service: match self.meta.actor {
+                Actor::Service(service) => Some(service),
+                _ => None,
+            },
             changed_at: self.meta.offset,
         }));
         Ok(())

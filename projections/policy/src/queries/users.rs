@@ -104,6 +104,13 @@ impl Policy {
         })
     }
 
+    /// Whether a user is the directory that provisions a group: the service that created it. Its external id does not
+    /// tell, because not every directory sends one, and whoever edits groups could set it.
+    pub fn provisions(&self, user: UserId, group: GroupId) -> bool {
+        let facts = self.group_ix(group).and_then(|ix| self.groups.get(ix));
+        facts.is_some_and(|facts| facts.created_by_service == Some(user))
+    }
+
     /// Returns the members of a group, in the order in which the users were created.
     pub fn members(&self, group: GroupId) -> impl Iterator<Item = UserId> {
         self.members_after(group, None)

@@ -146,8 +146,9 @@ fn groups(policy: &mut Policy, records: Vec<(u128, Option<GroupRecord>)>) -> Rea
         if record.built_in.is_none() {
             policy.groups.slugs.insert(record.slug.clone(), ix);
         }
-        let GroupRecord { slug, name, external_id, built_in, changed_at, members } = record;
-        let facts = GroupFacts { slug, name, external_id, built_in, changed_at };
+        let GroupRecord { slug, name, external_id, built_in, created_by_service, changed_at, members } =
+            record;
+        let facts = GroupFacts { slug, name, external_id, built_in, created_by_service, changed_at };
         policy.groups.push(Some(facts));
         for user in members {
             if policy.users.get(user).is_none() || !policy.set_membership(ix, user, true) {

@@ -138,6 +138,7 @@ pub(super) struct GroupRecord {
     pub(super) name: DisplayName,
     pub(super) external_id: Option<ExternalId>,
     pub(super) built_in: Option<String>,
+    pub(super) created_by_service: Option<UserId>,
     pub(super) changed_at: Offset,
     pub(super) members: Vec<UserIx>,
 }

@@ -116,6 +116,7 @@ fn group(policy: &Policy, ix: GroupIx) -> Option<GroupRecord> {
         name: facts.name.clone(),
         external_id: facts.external_id.clone(),
         built_in: facts.built_in.clone(),
+        created_by_service: facts.created_by_service,
         changed_at: facts.changed_at,
         members: policy.groups.members(ix).into_iter().flat_map(PersistentSet::iter).collect(),
     })

@@ -9,7 +9,9 @@ use crate::{
     state::makers::AccountMakers,
     subject_filter::SubjectFilter,
 };
-use charter_events::{DisplayName, ExternalId, NameTag, Offset, SealedProfile, Slug, Timestamp, UserKind};
+use charter_events::{
+    DisplayName, ExternalId, NameTag, Offset, SealedProfile, Slug, Timestamp, UserId, UserKind,
+};
 use imbl::OrdMap;
 use smallvec::SmallVec;
 
@@ -109,6 +111,8 @@ pub(crate) struct GroupFacts {
     pub(crate) external_id: Option<ExternalId>,
     /// The name of a built-in group, such as `@people`.
     pub(crate) built_in: Option<String>,
+    /// The service that created the group, unless a person or the system did.
+    pub(crate) created_by_service: Option<UserId>,
     pub(crate) changed_at: Offset,
 }
 

@@ -215,3 +215,37 @@ async fn response_without_permission_does_not_reveal_existence() {
     );
     let _: Value = unprivileged.get("/Nothing").await.scim_error(404, None).body;
 }
+
+#[tokio::test]
+async fn share_of_a_user_does_not_keep_the_directory_from_removing_a_member() {
+    let api = Api::populated().await;
+    let person = Provider::delegate(&api).await;
+    let service =
+        api.admin("POST", "/users", json!({"username": "directory", "kind": "service"})).await.ok(201);
+    let grant = json!({"subject": "user:directory", "role": "provisioning", "scope": "global"});
+    api.admin("POST", "/grants", grant).await.ok(201);
+    let token = api.token(service.body["id"].as_str().unwrap().parse().unwrap(), None).await;
+    let directory = Provider { api: &api, token };
+    let leaver = directory.user("leaver").await;
+    let provisioned = directory.group("Sales", &[&leaver]).await;
+    let with_deny = directory.group("Interns", &[&leaver]).await;
+    let of_person = person.group("Board", &[&leaver]).await;
+    for group in [&provisioned, &of_person] {
+        api.grant(&format!("group:{group}"), &["core.folder.read"], "folder:eu").await;
+    }
+    let deny = json!({"subject": format!("group:{with_deny}"), "permissions": ["core.folder.read"],
+        "scope": "folder:eu", "effect": "deny"});
+    api.admin("POST", "/grants", deny).await.ok(201);
+    let change = async |sender: &Provider<'_>, group: &str, op: &str| {
+        let operations = json!([{"op": op, "path": "members", "value": [{"value": leaver}]}]);
+        sender.patch(&format!("/Groups/{group}"), operations).await
+    };
+
+    change(&person, &provisioned, "remove").await.scim_error(403, None);
+    assert!(change(&directory, &provisioned, "remove").await.ok(200).members().is_empty());
+
+    change(&directory, &provisioned, "add").await.scim_error(403, None);
+    change(&directory, &with_deny, "remove").await.scim_error(403, None);
+    change(&directory, &of_person, "remove").await.scim_error(403, None);
+    change(&person, &of_person, "remove").await.scim_error(403, None);
+}
