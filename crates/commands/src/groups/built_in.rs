@@ -11,7 +11,8 @@ use crate::{
 use charter_events::{Effect, Event, GrantIssued, GroupBuiltInCreated, GroupId, Reach, Scope, Subject};
 use charter_policy::{BuiltInGroup, Policy, RequiredDuration};
 
-/// The permission that a grant to all people needs platform-wide. Every owner has it on their own objects.
+/// The permission that a grant to all people needs platform-wide, except in the folder of an integration that acts for
+/// all people. Every owner has it on their own objects.
 const SHARE_WITH_ALL: &str = "core.grant.manage";
 
 /// Returns the subject, if it is a built-in group.
@@ -52,7 +53,9 @@ pub(crate) fn prepare_grant(
         }
         Ok(())
     })?;
-    if group.id == GroupId::ALL_PEOPLE {
+    let is_part_of_sharing =
+        policy.integration_of_scope(grant.scope).is_some_and(|it| it.acts_for.contains(&GroupId::ALL_PEOPLE));
+    if group.id == GroupId::ALL_PEOPLE && !is_part_of_sharing {
         ctx.guard(Guard::ShareWithAllPeople, || require_may_share_with_all(policy, ctx, grant))?;
     }
     first_use(policy, group.id)

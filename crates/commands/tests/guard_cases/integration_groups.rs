@@ -59,16 +59,17 @@ cases! {
         w.refused("root", CreateIntegration { acts_for, ..new_integration("wikis", "wikis") }, Code::IntegrationBoundary);
     }
 
-    fn integration_may_act_for_all_people_and_never_shares_with_them() {
+    fn integration_that_acts_for_all_people_shares_with_them_in_its_folder() {
         let (mut w, docs) = Docs::new();
         let share = to(GroupId::ALL_PEOPLE, issue("", &[READ], Scope::Object(docs.doc)));
         w.refused("docs", share.clone(), Code::NotFound);
         w.ok("root", ChangeIntegration { name: parsed("docs"), acts_for: Some(vec![GroupId::ALL_PEOPLE]), quota: None });
         w.ok("docs", docs.make_editor("c"));
-        w.ok("root", issue("c", &["core.grant.manage"], Scope::Global));
         w.accepts("c", share.clone());
-        w.refused_as(&through_docs("c"), share.clone(), Code::NotHeld);
-        w.refused("docs", share, Code::NotHeld);
+        w.accepts("docs", share.clone());
+        assert!(w.decide(&through_docs("c"), share.clone()).is_ok());
+        w.ok("root", ChangeIntegration { name: parsed("docs"), acts_for: Some(Vec::new()), quota: None });
+        w.refused("c", share, Code::NotHeld);
     }
 
     fn group_of_an_integration_is_removed_with_it() {

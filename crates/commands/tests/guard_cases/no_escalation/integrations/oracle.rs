@@ -51,8 +51,15 @@ fn gain_without_administration(act: &AcceptedCommand<'_>, columns: &mut Columns)
 
 fn broken_rule_of_built_in_group(integration: &Integration, act: &AcceptedCommand<'_>) -> Option<String> {
     let all_users = GroupId::all_users_of(integration.service);
+    let all_people = Subject::Group(GroupId::ALL_PEOPLE);
+    let is_part_of_sharing = |scope| {
+        integration.acts_for.contains(&GroupId::ALL_PEOPLE) && integration.contains_scope(act.after, scope)
+    };
     let is_kept = |event: &&Event| match event {
         Event::GrantIssued(e) if e.subject == Subject::Group(all_users) => e.effect == Effect::Allow,
+        Event::GrantIssued(e) if e.subject == all_people && is_part_of_sharing(e.scope) => {
+            e.effect == Effect::Allow
+        }
         Event::GroupMemberAdded(e) if e.group == all_users => false,
         Event::GroupMemberRemoved(e) if e.group == all_users => false,
         Event::GroupDeleted(e) if e.group == all_users => false,
