@@ -10,10 +10,12 @@ use charter_events::{Content, GrantId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
     problem::Problem,
-    request_context::{AuthenticatedRequest, RequiredPermission},
+    request_context::{AuthenticatedRequest, RequiredPermission, core_key},
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::GrantView;
+use serde::Serialize;
+use utoipa::ToSchema;
 
 /// The most grants that one batch issues, and the most that it revokes.
 const BATCH_GRANTS_MAX: usize = 400;
@@ -22,20 +24,45 @@ const BATCH_OBJECTS_MAX: usize = 100;
 /// The most objects that one batch requires to be unchanged.
 const BATCH_UNCHANGED_MAX: usize = 1_000;
 
+/// The permission to see the grants of other users.
+const READ_GRANTS: &str = "core.grant.read";
+
+/// One page of a list. Each page shows the newest policy version, which the header `Policy-Version` contains.
+#[derive(Serialize, ToSchema)]
+#[schema(as = List_Grant)]
+pub(crate) struct GrantPage {
+    /// The items of this page.
+    items: Vec<dto::Grant>,
+    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+    /// `false` if the list may leave out grants, because the caller lacks `core.grant.read` on their scope. Earlier
+    /// releases don't send it.
+    #[schema(required = false)]
+    complete: bool,
+}
+
 /// Lists the grants that the caller may see, oldest first.
 ///
+/// Callers see their own grants, and all grants on the scopes where they have `core.grant.read`.
 /// `subject`, `scope`, `role` and `expires_before` limit the list. A name that does not exist is refused with 404.
 /// Callers who may not know which users, groups or roles exist get an empty list instead.
 #[utoipa::path(get, path = "/api/v1/grants", operation_id = "list_grants", tag = "grants",
-    responses((status = 200, description = "One page of grants", body = dto::List<dto::Grant>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Grant>> {
+    responses((status = 200, description = "One page of grants", body = GrantPage)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GrantPage> {
+    require_token_reads_grants(&request)?;
     let page = request.page_from_query()?;
-    let (views, next) = match filter(&request)? {
-        Some(filter) => views::list_grants(&request, &filter, &page),
+    let find_scope = |text| request.scope_ref(text, "scope", &RequiredPermission::Core(READ_GRANTS));
+    let scope = request.params.text("scope").map(find_scope).transpose()?;
+    let filter = filter(&request, scope)?;
+    let (views, next) = match &filter {
+        Some(filter) => views::list_grants(&request, filter, &page),
         None => (Vec::new(), None),
     };
     let items = views::grants(&request, &views).await;
-    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
+    let lists_own = filter.is_some_and(|filter| filter.subject == Some(Subject::User(request.user)));
+    let complete = lists_own || reads_all_grants(&request, scope);
+    Ok(ApiResponse::ok(request.policy.version(), GrantPage { items, next, complete }))
 }
 
 /// Issues a grant.
@@ -71,6 +98,7 @@ pub(crate) async fn issue(
     params(("id" = String, Path, description = "The grant's id")),
     responses((status = 200, description = "The grant", body = dto::Grant)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Grant> {
+    require_token_reads_grants(&request)?;
     let view = path_grant(&request, views::can_see_grant)?;
     let grant = to_response(&request, view).await?;
     let changed_at = grant.changed_at;
@@ -169,9 +197,8 @@ fn precondition(
 ) -> Result<Option<Precondition>, Problem> {
     let mut objects = Vec::new();
     for seen in unchanged {
-        let object =
-            request.object_ref(&seen.object, "unchanged", &RequiredPermission::Core("core.grant.read"))?;
-        request.require("core.grant.read", Scope::Object(object))?;
+        let object = request.object_ref(&seen.object, "unchanged", &RequiredPermission::Core(READ_GRANTS))?;
+        request.require(READ_GRANTS, Scope::Object(object))?;
         objects.push((object, seen.changed_at, seen.grant_count as usize));
     }
     // An object that is named many times would make the writer read its grants as often.
@@ -238,14 +265,31 @@ pub(super) fn content_of(
     }
 }
 
-/// Returns the filters of the list. `None` means that the list is empty.
-fn filter(request: &AuthenticatedRequest) -> Result<Option<GrantFilter>, Problem> {
-    let mut filter =
-        GrantFilter { expires_before: request.params.get("expires_before")?, ..GrantFilter::default() };
-    if let Some(text) = request.params.text("scope") {
-        filter.scope =
-            Some(request.scope_ref(text, "scope", &RequiredPermission::Core("core.grant.read"))?);
+/// Users need no permission to see their own grants, but a limited token must not learn what else its user has.
+fn require_token_reads_grants(request: &AuthenticatedRequest) -> Result<(), Problem> {
+    if request.as_of.is_some() || request.caller.token_allows(&core_key(READ_GRANTS)?) {
+        return Ok(());
     }
+    Err(Problem::token_too_narrow(READ_GRANTS))
+}
+
+/// Whether the caller sees every grant on a scope or, without one, everywhere. A platform-wide grant does not tell,
+/// because a deny or an object that does not inherit may overrule it.
+fn reads_all_grants(request: &AuthenticatedRequest, scope: Option<Scope>) -> bool {
+    match scope {
+        Some(scope) => request.has_core_permission(READ_GRANTS, scope),
+        None => {
+            request.as_of.is_some()
+                || request.policy.integration_served_by(&request.caller).is_some()
+                || request.policy.holds_any_content(&request.caller, request.now)
+        }
+    }
+}
+
+/// Returns the filters of the list. `None` means that the list is empty.
+fn filter(request: &AuthenticatedRequest, scope: Option<Scope>) -> Result<Option<GrantFilter>, Problem> {
+    let expires_before = request.params.get("expires_before")?;
+    let mut filter = GrantFilter { scope, expires_before, ..GrantFilter::default() };
     if let Some(text) = request.params.text("subject") {
         let Some(subject) = filters::subject(request, text)? else { return Ok(None) };
         filter.subject = Some(subject);

@@ -190,11 +190,11 @@ pub(crate) const ROUTES: &[Route] = routes! {
            ["limit", "cursor", "subject", "as_of"], object_access::get;
     read   GET    "/api/v1/objects/{type}/{id}/sharing", Key("core.grant.manage"), ["q"], sharing::options;
 
-    read   GET    "/api/v1/grants", Key("core.grant.read"),
+    read   GET    "/api/v1/grants", SignedIn,
            ["limit", "cursor", "subject", "scope", "role", "expires_before", "as_of"], grants::list;
     write  POST   "/api/v1/grants", Key("core.grant.manage"), [], grants::issue;
     write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch;
-    read   GET    "/api/v1/grants/{id}", Key("core.grant.read"), ["as_of"], grants::get;
+    read   GET    "/api/v1/grants/{id}", SignedIn, ["as_of"], grants::get;
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke;
 
     // Asking needs no permission, and the grant of a yes is checked like any other.
