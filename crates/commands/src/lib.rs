@@ -106,6 +106,7 @@ commands! {
     "integration.create" integrations::CreateIntegration;
     "integration.change" integrations::ChangeIntegration;
     "integration.remove" integrations::RemoveIntegration;
+    "integration.state_revision" integrations::StateRevision;
     "escalation.give_eligibility" escalations::GiveEligibility;
     "escalation.withdraw_eligibility" escalations::WithdrawEligibility;
     "escalation.request" escalations::RequestEscalation;

@@ -103,6 +103,7 @@ impl Sender<'_> {
     fn management(&self, command: &Command) -> Option<Result<(), Refusal>> {
         Some(match command {
             Command::ApplyCatalog(it) => self.catalog(it),
+            Command::StateRevision(_) => Ok(()),
             Command::CreateRole(it) => self.create_role(it),
             Command::ChangeRole(it) => {
                 self.own_role(it.role).and(self.grantable("add", it.add.iter().map(|item| item.as_str())))

@@ -3,10 +3,12 @@
 mod change;
 mod create;
 mod remove;
+mod revision;
 
 pub use change::ChangeIntegration;
 pub use create::CreateIntegration;
 pub use remove::RemoveIntegration;
+pub use revision::StateRevision;
 
 use crate::{Code, Context, Guard, Refusal, delegation::require_administrator, groups::built_in::first_use};
 use charter_events::{Event, GroupId, IntegrationCounts, Namespace};

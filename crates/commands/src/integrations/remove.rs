@@ -138,6 +138,7 @@ fn last_step(policy: &Policy, integration: &Integration, ctx: &Context<'_>) -> R
     let mut staged = policy.clone();
     apply_events(&mut staged, &events, ctx)?;
     events.extend(namespace_removal(&staged, &integration.name));
+    events.extend(super::revision::revision_reset(policy, &integration.name));
     events.extend(erasure(policy, integration.service, ctx));
     events.push(IntegrationRemoved { integration: integration.service }.into());
     Ok(events)

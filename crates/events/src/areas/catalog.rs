@@ -52,7 +52,8 @@ payload! {
     PermissionsRegistered {
         /// The namespace of the keys.
         namespace: Namespace,
-        /// The revision of core's catalog, only for core: an older build never overwrites a newer build's catalog.
+        /// The revision of core's catalog, or of an integration's application. An older build never overwrites what a
+        /// newer build has registered.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         revision: Option<u32>,
         /// The permissions, sorted by key.

@@ -238,6 +238,7 @@ const OTHER_PARAMETERS: &[&str] = &[
     "format",
     "return_to",
     "fresh",
+    "revision",
     // The routes of gateways are compared with it, and nothing is looked up.
     "request",
     // An identity provider sends these.

@@ -50,6 +50,7 @@ mod grant_batches;
 mod grants;
 mod groups;
 mod integration_convergence;
+mod integration_deploys;
 mod integration_mirror;
 mod integrations;
 mod invitations;

@@ -88,6 +88,12 @@ const DESCRIPTIONS: &[(&str, &str, &str)] = &[
         "",
         "The most `changes`; with more, the request is refused. The default is 1,000. With 0, there is only the summary",
     ),
+    (
+        "revision",
+        "",
+        "For an integration: the revision of its application. After a request with a higher revision, this request is \
+         refused with `stale`",
+    ),
     ("scope", "/grants", "Only grants on this scope: `global`, or an object as `<type>:<id or external id>`"),
     ("scope", "/roles", "Only roles that can be granted platform-wide (`global`) or on objects (`object`)"),
     ("scope", "", "With `object`, only permissions that can be granted on objects"),
@@ -159,6 +165,7 @@ fn schema(name: &str, path: &str) -> Schema {
         "names" => number(1, Some(1_000)),
         "startIndex" | "count" => integer(),
         "shape" => one_of(&["flat", "tree"]),
+        "revision" => number(0, Some(u32::MAX.into())),
         "days" => number(1, Some(3_650)),
         "verdict" => one_of(&["allow", "deny"]),
         "kind" if path.ends_with("/findings") => one_of(&FindingKind::ALL.map(FindingKind::as_str)),

@@ -37,6 +37,7 @@ mod proof_input;
 mod proofs;
 mod provider_sign_out;
 mod recorded_decisions;
+mod revision;
 mod roles;
 mod running_sessions;
 mod session;
@@ -147,7 +148,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
 
     read   GET    "/api/v1/permissions", Key("core.permission.read"),
            ["limit", "cursor", "shape", "namespace", "object_type", "scope", "as_of"], permissions::list;
-    write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"), [], permissions::apply;
+    write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"), ["revision"], permissions::apply;
     write DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
     read   GET    "/api/v1/demo/company", Key("core.module.install"), [], demo::company;
 
@@ -159,9 +160,9 @@ pub(crate) const ROUTES: &[Route] = routes! {
 
     read   GET    "/api/v1/roles", Key("core.role.read"),
            ["limit", "cursor", "q", "sort", "scope", "as_of"], roles::list;
-    write  POST   "/api/v1/roles", Key("core.role.create"), [], roles::create;
+    write  POST   "/api/v1/roles", Key("core.role.create"), ["revision"], roles::create;
     read   GET    "/api/v1/roles/{id}", Key("core.role.read"), ["as_of"], roles::get;
-    change PATCH  "/api/v1/roles/{id}", Key("core.role.edit"), [], roles::patch;
+    change PATCH  "/api/v1/roles/{id}", Key("core.role.edit"), ["revision"], roles::patch;
     change DELETE "/api/v1/roles/{id}", Key("core.role.delete"), [], roles::delete;
 
     read   GET    "/api/v1/groups", Key("core.group.read"),

@@ -1,5 +1,6 @@
 //! The routes for the permission catalog.
 
+use super::revision::with_revision;
 use crate::views::{self, filters};
 use charter_api_types as dto;
 use charter_commands::{ApplyCatalog, RemoveNamespace};
@@ -55,7 +56,8 @@ pub(crate) async fn apply(
         let detail = "must be the namespace in the path";
         return Err(Problem::invalid_member("outside_namespace", "namespace", detail));
     }
-    let receipt = request.submit(catalog_command(namespace.clone(), document)?, hash).await?;
+    let command = with_revision(&request, catalog_command(namespace.clone(), document)?)?;
+    let receipt = request.submit(command, hash).await?;
     let applied = dto::CatalogApplied { namespace, policy_version: receipt.last };
     Ok(ApiResponse::ok(receipt.last, applied))
 }

@@ -1,5 +1,6 @@
 //! The routes for roles.
 
+use super::revision::with_revision;
 use crate::views;
 use charter_api_types as dto;
 use charter_commands::{ChangeRole, CreateRole, DeleteRole};
@@ -60,7 +61,7 @@ pub(crate) async fn create(
     let Body { value: new, hash } = body;
     let name = new.name.map_or_else(|| slug_as_name(&new.slug), Ok)?;
     let command = CreateRole { slug: new.slug, name, scope: new.scope, permissions: new.permissions };
-    let receipt = request.submit(command, hash).await?;
+    let receipt = request.submit(with_revision(&request, command)?, hash).await?;
     let id = RoleId::new(receipt.created.ok_or_else(Problem::internal)?);
     let mut role = role_after(&request, &receipt, id).await?;
     role.warnings = views::warnings::for_role(&request, &role.permissions);
@@ -93,7 +94,7 @@ pub(crate) async fn patch(
         None => (Vec::new(), Vec::new()),
     };
     let command = ChangeRole { role: role.id, name: body.value.name, add, remove };
-    let receipt = request.submit(command, body.hash).await?;
+    let receipt = request.submit(with_revision(&request, command)?, body.hash).await?;
     let mut role = role_after(&request, &receipt, role.id).await?;
     role.warnings = views::warnings::for_role(&request, &role.permissions);
     let changed_at = role.changed_at;

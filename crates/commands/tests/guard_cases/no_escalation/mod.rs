@@ -39,6 +39,8 @@ use turns::Turn;
 
 /// The number of commands in each world.
 const COMMANDS_PER_WORLD: usize = 100;
+/// No user may send this command. The search of `integrations` has a caller who may.
+const SENT_BY_INTEGRATION: &str = "integration.state_revision";
 
 #[derive(Default, Clone, Copy)]
 struct Count {
@@ -97,7 +99,7 @@ fn random_commands_never_escalate_permissions() {
     let count = |name: &str| all.by_command.get(name).copied().unwrap_or_default();
     let rare: Vec<_> = Command::NAMES.iter().filter(|name| count(name).sent < 200).collect();
     assert!(rare.is_empty(), "commands that occurred too rarely: {rare:?}");
-    let is_expected = |name: &&&str| !SENT_BY_OPERATOR.contains(name);
+    let is_expected = |name: &&&str| !SENT_BY_OPERATOR.contains(name) && **name != SENT_BY_INTEGRATION;
     let seldom = Command::NAMES.iter().filter(is_expected).filter(|name| count(name).accepted < 3);
     assert_eq!(seldom.collect::<Vec<_>>(), Vec::<&&str>::new(), "commands that were hardly ever accepted");
 }

@@ -1,7 +1,7 @@
 //! The commands that create, change and remove an integration, in the search among users.
 
 use crate::{integration_fixture::new_integration, random_commands::CommandGenerator};
-use charter_commands::{ChangeIntegration, Command, RemoveIntegration};
+use charter_commands::{ChangeIntegration, Command, RemoveIntegration, StateRevision};
 use charter_testkit::history::parsed;
 
 /// Its catalog is empty, because the oracles have a column for each key that can exist.
@@ -23,6 +23,7 @@ impl CommandGenerator {
             "integration.remove" => {
                 RemoveIntegration { name: parsed(NAME), previewed_at: self.world.policy.version() }.into()
             }
+            "integration.state_revision" => StateRevision { revision: self.rng.below(3) as u32 }.into(),
             _ => return None,
         })
     }

@@ -73,6 +73,7 @@ impl CommandGenerator {
         let command = match self.rng.below(100) {
             _ if is_any => self.any_command(caller.user().unwrap(), log),
             0..30 => self.goals().into(),
+            30 => StateRevision { revision: self.rng.below(5) as u32 }.into(),
             _ => self.next().1,
         };
         let command = if self.rng.percent(75) { self.bend(command) } else { command };
