@@ -17,6 +17,8 @@ pub struct UserNames {
     own_users: Vec<UserId>,
     /// The integration of each user who belongs to another one.
     integrations: HashMap<UserId, Namespace>,
+    /// Whether the caller may read the keys of those users, which may be addresses.
+    shows_keys: bool,
 }
 
 impl UserNames {
@@ -29,7 +31,9 @@ impl UserNames {
         let (own_users, others): (Vec<UserId>, Vec<UserId>) =
             ids.into_iter().partition(|user| request.is_own_user(*user));
         let with_integration = |user| Some((user, request.policy.integration_of_user(user)?.name.clone()));
-        Self { profiles, own_users, integrations: others.into_iter().filter_map(with_integration).collect() }
+        let integrations: HashMap<_, _> = others.into_iter().filter_map(with_integration).collect();
+        let shows_keys = !integrations.is_empty() && request.has_core_permission_now("core.user.read");
+        Self { profiles, own_users, integrations, shows_keys }
     }
 
     /// Returns a username or external id as the caller has to write it. Outside its integration that is `docs:alice`,
@@ -55,10 +59,27 @@ impl UserNames {
                 .filter(|_| is_own)
                 .and_then(|p| p.external_id.as_ref())
                 .map(ToString::to_string),
-            username: profile.map(|p| self.as_written(id, p.username.as_str())),
+            username: profile.map(|p| self.as_written(id, self.telling_name(id, p))),
             display_name: profile.and_then(|p| p.display_name.as_ref()).map(ToString::to_string),
         }
     }
+
+    /// Returns the key of an integration's user who got no username from it. Both find the user, and a generated
+    /// username tells a reader nothing.
+    fn telling_name<'a>(&self, id: UserId, profile: &'a Profile) -> &'a str {
+        let username = profile.username.as_str();
+        let may_show_key = self.shows_keys && self.integrations.contains_key(&id);
+        match &profile.external_id {
+            Some(key) if may_show_key && is_generated(username) => key.as_str(),
+            _ => username,
+        }
+    }
+}
+
+/// Whether a username is `user-` and 32 hexadecimal digits.
+fn is_generated(username: &str) -> bool {
+    let ending = username.strip_prefix("user-").unwrap_or_default();
+    ending.len() == 32 && ending.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 /// Returns a reference to a user that the caller changed. It has no names if the caller may not read users.
