@@ -105,6 +105,7 @@ impl de::Error for MemberError {
     fn invalid_type(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
         let found = match found {
             de::Unexpected::Str(_) => "text".to_owned(),
+            de::Unexpected::Unit => "null".to_owned(),
             other => other.to_string(),
         };
         Self::new("invalid_type", format!("must be {expected}, not {found}"), None)
