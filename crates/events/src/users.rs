@@ -153,6 +153,13 @@ impl NameTag {
         Self(bytes)
     }
 
+    /// Returns the tag under which a username is kept when it must not be taken for an external id. It is computed
+    /// without the key of the tags, so a command can compute it, and it equals the tag of no name.
+    #[must_use]
+    pub fn set_aside(self) -> Self {
+        Self(self.0.map(|byte| !byte))
+    }
+
     /// Returns the tag's bytes.
     pub const fn as_bytes(&self) -> &[u8; 32] {
         &self.0

@@ -4,7 +4,7 @@
 //! `not_held` or `outlives_holder` for a present or future administrator, unless the caller is a permanent
 //! administrator; `outlives_holder` unless the caller has `core.user.delete` permanently.
 
-use super::{find_user, invalid_state, require_may_restore};
+use super::{find_user, invalid_state, keys_first::require_not_released, require_may_restore};
 use crate::{
     CommandEvents, Context,
     authorize::require_global,
@@ -34,6 +34,7 @@ impl Decide for CancelDeletion {
             let detail = "this account is erased with its integration, and can't be restored";
             return Err(Refusal::for_field(Code::InvalidState, "user", detail));
         }
+        require_not_released(&user)?;
         require_lasting_way_in(policy, ctx, "core.user.delete", None)?;
         Ok(CommandEvents::single(UserDeletionCancelled { user: user.id }))
     }

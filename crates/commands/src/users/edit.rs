@@ -12,7 +12,11 @@
 //! An identity authenticates the user it is linked to, so a change of the identity ends all sessions of the user in the
 //! same command, like a change of the password.
 
-use super::{find_existing_user, require_identity_fits, require_may_change, require_names_free};
+use super::{
+    find_existing_user,
+    keys_first::{require_not_released, separate_names},
+    require_identity_fits, require_may_change, require_names_free_but_for,
+};
 use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
@@ -46,7 +50,11 @@ impl Decide for EditUser {
         require_global(policy, ctx, "core.user.edit")?;
         let user = find_existing_user(policy, self.user)?;
         require_may_change(policy, ctx, user.id)?;
-        let changed = self.changed(&user);
+        require_not_released(&user)?;
+        let profile = self.profile.as_ref().or(user.profile).ok_or_else(|| super::invalid_state(&user))?;
+        let names = separate_names(policy, ctx, user.id, profile);
+        let profile = names.profile;
+        let changed = self.changed(&user, &profile);
         let kind = self.kind.unwrap_or(user.kind);
         if changed.is_empty() && kind == user.kind {
             return Ok(CommandEvents::unchanged());
@@ -68,19 +76,14 @@ impl Decide for EditUser {
         if kind != user.kind {
             require_may_change_kind(policy, ctx, user.id)?;
         }
-        let profile = match (&self.profile, user.profile) {
-            (Some(profile), _) => profile.clone(),
-            (None, Some(profile)) => profile.clone(),
-            (None, None) => return Err(super::invalid_state(&user)),
-        };
         require_identity_fits(kind, &profile)?;
-        require_names_free(policy, ctx, user.id, &profile)?;
+        require_names_free_but_for(policy, ctx, user.id, &profile, names.yielding_user)?;
         if !own && (changed.contains(&ProfileField::Email) || (relinked && profile.identity.is_some())) {
             require_lasting_way_in(policy, ctx, "core.user.edit", None)?;
         }
         let changed = changed.into_iter().collect();
-        let mut events: Vec<Event> =
-            vec![UserProfileChanged { user: user.id, kind, profile, changed }.into()];
+        let mut events: Vec<Event> = names.first_event.into_iter().collect();
+        events.push(UserProfileChanged { user: user.id, kind, profile, changed }.into());
         if loses_password {
             events.push(CredentialPasswordChanged { user: user.id, has_password: false }.into());
         }
@@ -94,8 +97,10 @@ impl Decide for EditUser {
 impl EditUser {
     /// Returns the fields that the caller lists, and those whose tags differ. The names are encrypted, but their tags
     /// can be compared.
-    fn changed(&self, user: &UserView<'_>) -> BTreeSet<ProfileField> {
-        let Some(profile) = &self.profile else { return BTreeSet::new() };
+    fn changed(&self, user: &UserView<'_>, profile: &SealedProfile) -> BTreeSet<ProfileField> {
+        if self.profile.is_none() {
+            return BTreeSet::new();
+        }
         let mut changed: BTreeSet<_> = self.changed.iter().copied().collect();
         let differs = |field, old: Option<_>, new: Option<_>| (old != new).then_some(field);
         let old = user.profile;

@@ -6,6 +6,7 @@ mod confirm_identity;
 mod edit;
 mod erase;
 mod invite;
+mod keys_first;
 mod reactivate;
 mod register;
 mod renew_invitation;
@@ -19,6 +20,7 @@ pub use confirm_identity::ConfirmIdentity;
 pub use edit::EditUser;
 pub use erase::EraseUser;
 pub use invite::InviteUser;
+pub(crate) use keys_first::{has_released_names, with_released_names};
 pub use reactivate::ReactivateUser;
 pub use register::RegisterUser;
 pub use renew_invitation::RenewInvitation;
@@ -76,6 +78,17 @@ pub(crate) fn require_names_free(
     user: UserId,
     profile: &SealedProfile,
 ) -> Result<(), Refusal> {
+    require_names_free_but_for(policy, ctx, user, profile, None)
+}
+
+/// Like [`require_names_free`], when another user gives up their name in the same command.
+fn require_names_free_but_for(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    user: UserId,
+    profile: &SealedProfile,
+    yielding_user: Option<UserId>,
+) -> Result<(), Refusal> {
     if profile.sealed.as_bytes().len() > SEALED_BYTES_MAX {
         return Err(Refusal::limit("profile", "bytes of names", SEALED_BYTES_MAX));
     }
@@ -87,6 +100,9 @@ pub(crate) fn require_names_free(
     ];
     for (field, tag) in names {
         let Some(tag) = tag else { continue };
+        if yielding_user.is_some() && Some(tag) == profile.external_id {
+            continue;
+        }
         ctx.guard(Guard::NamesUnique, || match policy.user_by_tag(&tag) {
             Some(other) if other != user => {
                 Err(Refusal::for_field(Code::NameTaken, field, name_taken_detail(policy, ctx, field, other)))

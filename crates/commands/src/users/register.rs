@@ -4,7 +4,10 @@
 //! `name_taken`; `limit_exceeded`; with a password or an identity, `outlives_holder` unless the caller has that
 //! permission permanently.
 
-use super::{require_identity_fits, require_names_free, require_new_user, require_password_fits};
+use super::{
+    keys_first::separate_names, require_identity_fits, require_names_free_but_for, require_new_user,
+    require_password_fits,
+};
 use crate::{
     CommandEvents, Context, authorize::require_global, command::Decide, delegation::require_lasting_way_in,
     refusal::Refusal,
@@ -31,13 +34,14 @@ impl Decide for RegisterUser {
         require_password_fits(self.kind, self.has_password)?;
         require_identity_fits(self.kind, &self.profile)?;
         require_new_user(policy, self.user)?;
-        require_names_free(policy, ctx, self.user, &self.profile)?;
+        let names = separate_names(policy, ctx, self.user, &self.profile);
+        require_names_free_but_for(policy, ctx, self.user, &names.profile, names.yielding_user)?;
         if self.has_password || self.profile.identity.is_some() {
             require_lasting_way_in(policy, ctx, "core.user.create", None)?;
         }
         let user = self.user;
-        let registered = UserRegistered { user, kind: self.kind, profile: self.profile.clone() };
-        let mut events: Vec<Event> = vec![registered.into()];
+        let registered = UserRegistered { user, kind: self.kind, profile: names.profile };
+        let mut events: Vec<Event> = names.first_event.into_iter().chain([registered.into()]).collect();
         if self.has_password {
             events.push(CredentialPasswordChanged { user, has_password: true }.into());
         }

@@ -14,7 +14,7 @@ use crate::{
 use charter_commands::{ApplyCatalog, CreateIntegration};
 use charter_engine::{NewCredential, Request, RequestMeta};
 use charter_events::{
-    ExternalId, GroupId, IntegrationCounts, NameTag, Profile, SealedProfile, TokenId, UserId, UserKind,
+    ExternalId, GroupId, IntegrationCounts, NameTag, Profile, SealedProfile, Slug, TokenId, UserId, UserKind,
 };
 use charter_policy::{Caller, Integration, Policy};
 use charter_store::{CredentialKind, CredentialRow};
@@ -102,9 +102,9 @@ impl Accounts {
         &self,
         policy: &Policy,
         integration: &Integration,
-        external_id: &ExternalId,
+        external_id: &str,
     ) -> Option<UserId> {
-        let user = policy.user(self.user_by_external_id(policy, external_id.as_str())?)?;
+        let user = policy.user(self.user_by_external_id(policy, external_id)?)?;
         // The group of all people has only those who are active, but a suspended person must get no twin either.
         let is_of_all_people =
             user.kind == UserKind::Person && integration.acts_for.contains(&GroupId::ALL_PEOPLE);
@@ -119,7 +119,11 @@ impl Accounts {
         integration: &Integration,
         names: &Profile,
     ) -> Result<(), IdentityError> {
-        match names.external_id.as_ref().and_then(|id| self.person_by_external_id(policy, integration, id)) {
+        match names
+            .external_id
+            .as_ref()
+            .and_then(|id| self.person_by_external_id(policy, integration, id.as_str()))
+        {
             Some(_) => Err(IdentityError::Invalid {
                 field: "external_id",
                 code: "reserved_name",
@@ -143,27 +147,18 @@ impl Accounts {
         names: &Profile,
         profile: SealedProfile,
     ) -> SealedProfile {
+        let username = self.tag_for(integration, names.username.as_str());
+        let key = names.external_id.as_ref();
+        let is_like_key = key.is_some_and(|key| looks_like_another_key(&names.username, key));
         SealedProfile {
-            username: self.tag_for(integration, names.username.as_str()),
-            external_id: names.external_id.as_ref().map(|id| self.tag_for(integration, id.as_str())),
+            username: if is_like_key { username.set_aside() } else { username },
+            external_id: key.map(|key| self.tag_for(integration, key.as_str())),
             ..profile
         }
     }
 
     fn tag_for(&self, integration: &Integration, name: &str) -> NameTag {
         self.profile_cipher.integration_tag(integration.service, name)
-    }
-
-    /// Finds a user of an integration by username or external id.
-    pub(crate) fn user_of_integration(
-        &self,
-        policy: &Policy,
-        integration: &Integration,
-        name: &str,
-    ) -> Option<UserId> {
-        (name.len() <= REFERENCE_BYTES_MAX)
-            .then(|| policy.user_by_tag(&self.tag_for(integration, name)))
-            .flatten()
     }
 
     /// Finds a user by external id only, in the caller's own space of names.
@@ -181,29 +176,63 @@ impl Accounts {
         (policy.user(id)?.profile?.external_id == Some(tag)).then_some(id)
     }
 
-    /// Finds a user by id, username or external id in the caller's own space of names only.
-    fn user_in_space(&self, policy: &Policy, caller: &Caller, name: &str) -> Option<UserId> {
-        let Some(integration) = policy.integration_of_caller(caller) else {
-            return self.resolve_user(policy, name);
-        };
-        let is_own =
-            |id: &UserId| policy.integration_of_user(*id).is_some_and(|it| it.service == integration.service);
-        let by_id = parse_id(name).map(UserId::new).filter(is_own);
-        by_id.or_else(|| self.user_of_integration(policy, integration, name))
+    /// Whether a name is the external id of a user whom the caller can name by it.
+    pub fn is_key(&self, policy: &Policy, caller: &Caller, name: &str) -> bool {
+        let integration = policy.integration_of_caller(caller);
+        self.user_by_external_id_for(policy, caller, name).is_some()
+            || integration.is_some_and(|it| self.person_by_external_id(policy, it, name).is_some())
     }
 
-    /// Finds a user that a caller names. The callers of an integration find its own users first, and besides only those
-    /// that it may act for. Other callers name an integration's user as `<integration>:<name>`.
+    /// Finds a user that a caller names. The callers of an integration find only users that it may act for. Other
+    /// callers name an integration's user as `<integration>:<name>`.
     pub fn resolve_user_for(&self, policy: &Policy, caller: &Caller, name: &str) -> Option<UserId> {
-        let own = self.user_in_space(policy, caller, name);
         match policy.integration_of_caller(caller) {
-            Some(integration) => own.or_else(|| {
-                self.resolve_user(policy, name).filter(|id| policy.may_act_for(integration, *id))
-            }),
-            None => own.or_else(|| {
-                let (integration, name) = name.split_once(':')?;
-                self.user_of_integration(policy, policy.integration(integration)?, name)
-            }),
+            Some(integration) => self.user_named_by(policy, integration, name),
+            None => self.resolve_user(policy, name).or_else(|| self.user_with_integration_name(policy, name)),
         }
     }
+
+    /// Looks for an id, then for a key, and only then for a username, because users may choose their usernames.
+    fn user_named_by(&self, policy: &Policy, integration: &Integration, name: &str) -> Option<UserId> {
+        if name.len() > REFERENCE_BYTES_MAX {
+            return None;
+        }
+        let is_acted_for = |user: &UserId| policy.may_act_for(integration, *user);
+        if let Some(user) = parse_id(name).map(UserId::new).filter(is_acted_for) {
+            return Some(user);
+        }
+        let tag = self.tag_for(integration, name);
+        let own = policy.user_by_tag(&tag);
+        let key_of_own = own.and_then(|user| policy.user(user)?.profile?.external_id);
+        if key_of_own == Some(tag) {
+            return own;
+        }
+        if let Some(person) = self.person_by_external_id(policy, integration, name) {
+            return Some(person).filter(is_acted_for);
+        }
+        // A number is the key of a user who is not mirrored yet. Earlier releases did not set such a username aside.
+        let is_number = name.bytes().all(|byte| byte.is_ascii_digit());
+        let by_username = own.filter(|_| key_of_own.is_none() || !is_number);
+        by_username.or_else(|| self.resolve_user(policy, name).filter(is_acted_for))
+    }
+
+    /// Finds a user by a name such as `docs:alice`. A username that is set aside is shown, so it is found too.
+    fn user_with_integration_name(&self, policy: &Policy, text: &str) -> Option<UserId> {
+        let (integration, name) =
+            text.split_once(':').filter(|(_, name)| name.len() <= REFERENCE_BYTES_MAX)?;
+        let tag = self.tag_for(policy.integration(integration)?, name);
+        policy.user_by_tag(&tag).or_else(|| policy.user_by_tag(&tag.set_aside()))
+    }
+}
+
+/// Whether a username is the user's own key with another number, such as `u-18` for the key `u-17`. A user could choose
+/// that name to be taken for the next user, until the application has mirrored them. Other keys can't be foreseen.
+pub(crate) fn looks_like_another_key(username: &Slug, own_key: &ExternalId) -> bool {
+    fn before_number(text: &str) -> Option<&str> {
+        Some(text.trim_end_matches(|char: char| char.is_ascii_digit())).filter(|rest| *rest != text)
+    }
+    let beginning = before_number(own_key.as_str());
+    beginning.is_some()
+        && beginning == before_number(username.as_str())
+        && username.as_str() != own_key.as_str()
 }

@@ -62,7 +62,7 @@ impl Accounts {
     /// Such a person has an account already, and their names are not the application's to change.
     fn plan_person(&self, policy: &Policy, caller: &Caller, external_id: &ExternalId) -> Option<PlannedUser> {
         let integration = policy.integration_of_caller(caller)?;
-        let user = self.person_by_external_id(policy, integration, external_id)?;
+        let user = self.person_by_external_id(policy, integration, external_id.as_str())?;
         let compared = policy.user(user)?.profile?.sealed.clone();
         Some(PlannedUser { user, goal: UserGoal::Existing { user, compared, edit: None }, key: None })
     }
