@@ -2,7 +2,7 @@
 
 use crate::{EditUser, RegisterUser, ScheduleDeletion};
 use charter_events::{
-    Content, DisplayName, Effect, ExternalId, ObjectType, Reach, Sealed, Slug, Timestamp, UserId,
+    Content, DisplayName, Effect, ExternalId, ObjectType, Reach, RoleId, Sealed, Slug, Timestamp, UserId,
 };
 
 /// An object by its type and its id or external id. It is looked up when its item is decided, so an earlier item may
@@ -45,6 +45,16 @@ pub struct GrantGoal {
     pub expires_at: Option<Timestamp>,
 }
 
+/// All that is allowed to a subject on an object itself, apart from owning it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AccessGoal {
+    pub subject: SubjectName,
+    pub object: ObjectName,
+    /// The only role. Without a role, nothing is allowed.
+    pub role: Option<RoleId>,
+    pub expires_at: Option<Timestamp>,
+}
+
 /// A user in a group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Membership {
@@ -67,6 +77,23 @@ pub enum UserGoal {
     },
 }
 
+/// What becomes of the objects of a user who is deleted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OwnedObjects {
+    Delete,
+    TransferTo(UserId),
+}
+
+/// The deletion of a user. Only an integration states `objects` and `erase`, for its own users.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UserRemoval {
+    pub deletion: ScheduleDeletion,
+    /// Without this, the user must own nothing.
+    pub objects: Option<OwnedObjects>,
+    /// Whether the user can't be restored, and their names are free at once.
+    pub erase: bool,
+}
+
 /// One thing that should hold.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Goal {
@@ -75,14 +102,21 @@ pub enum Goal {
     Grant(GrantGoal),
     /// No such grant exists, whatever its times.
     NoGrant(GrantGoal),
+    Access(AccessGoal),
     Group {
         slug: Slug,
         name: Option<DisplayName>,
+        /// All members.
+        members: Option<Vec<UserId>>,
     },
     NoGroup(Slug),
     Member(Membership),
     NoMember(Membership),
-    User(UserGoal),
+    User {
+        names: UserGoal,
+        /// With `None`, a suspended user stays suspended and a deleted user is not restored.
+        active: Option<bool>,
+    },
     /// The user is deleted, or awaits that.
-    NoUser(ScheduleDeletion),
+    NoUser(UserRemoval),
 }

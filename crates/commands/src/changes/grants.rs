@@ -1,16 +1,16 @@
 //! Brings a grant to its goal. A grant is known by its subject, content, scope, effect and reach.
 
 use super::{
-    goals::{GrantGoal, SubjectName},
+    goals::{AccessGoal, GrantGoal, SubjectName},
     staged::StagedChanges,
 };
 use crate::{
     IssueGrant, RevokeGrant,
     grants::require_manage_over,
-    item_result::ItemResult,
+    item_result::{ItemOutcome, ItemResult},
     refusal::{Code, Refusal},
 };
-use charter_events::{Content, Effect, GrantId, Scope, Subject};
+use charter_events::{Content, Effect, GrantId, Reach, Scope, Subject};
 use charter_policy::{Caller, GrantView, Policy, RequiredDuration};
 use uuid::Uuid;
 
@@ -49,10 +49,12 @@ impl StagedChanges<'_, '_> {
     /// goal gives nothing, and still replaces the grants that would last longer.
     fn end_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
         let now = self.ctx.now;
-        let lasts = |policy: &Policy, grant: &GrantView<'_>| {
-            !grant.has_ended(now) && !policy.is_escalation_grant(grant.id)
+        let lasts = |policy: &Policy, grant: &GrantView<'_>, like: &IssueGrant| {
+            like.has_terms_of(grant, &like.content)
+                && !grant.has_ended(now)
+                && !policy.is_escalation_grant(grant.id)
         };
-        let changed = if self.revoke_alike(goal, lasts)? { vec!["expires_at"] } else { Vec::new() };
+        let changed = if self.revoke_selected(goal, lasts)? { vec!["expires_at"] } else { Vec::new() };
         Ok(ItemResult::updated(None, changed))
     }
 
@@ -73,15 +75,45 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn remove_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
-        self.revoke_alike(goal, |_, _| true).map(ItemResult::gone)
+        self.revoke_selected(goal, |_, grant, like| like.has_terms_of(grant, &like.content))
+            .map(ItemResult::gone)
     }
 
-    /// Revokes the selected grants among those that differ from the goal only in their times. Returns whether there
-    /// were any.
-    fn revoke_alike(
+    /// Gives the role first: a user who lowers their own role may no longer share afterwards.
+    pub(super) fn ensure_access(&mut self, access: &AccessGoal) -> Result<ItemResult, Refusal> {
+        let goal = GrantGoal {
+            subject: access.subject.clone(),
+            content: access.role.map_or(Content::Keys(Vec::new()), Content::Role),
+            scope: Some(access.object.clone()),
+            effect: Effect::Allow,
+            reach: Reach::ALL,
+            not_before: None,
+            expires_at: access.expires_at,
+        };
+        let mut result = match access.role {
+            Some(_) => Some(self.ensure_grant(&goal)?),
+            None => None,
+        };
+        let is_other_share = |policy: &Policy, grant: &GrantView<'_>, like: &IssueGrant| {
+            let is_share = grant.effect == Effect::Allow
+                && !grant.is_owner_grant
+                && !policy.is_escalation_grant(grant.id);
+            is_share && !like.has_terms_of(grant, &like.content)
+        };
+        let had_other_shares = self.revoke_selected(&goal, is_other_share)?;
+        if let Some(result) = result.as_mut().filter(|_| had_other_shares) {
+            result.outcome = ItemOutcome::Changed;
+            result.changed.insert(0, "role");
+        }
+        Ok(result.unwrap_or(ItemResult::gone(had_other_shares)))
+    }
+
+    /// Revokes the selected grants among those of the goal's subject on its scope. `selects` also gets the goal as a
+    /// command. Returns whether there were any.
+    fn revoke_selected(
         &mut self,
         goal: &GrantGoal,
-        selects: impl Fn(&Policy, &GrantView<'_>) -> bool,
+        selects: impl Fn(&Policy, &GrantView<'_>, &IssueGrant) -> bool,
     ) -> Result<bool, Refusal> {
         if let Some(name) = goal.scope.as_ref().filter(|name| self.find_object(name).is_none()) {
             self.require_may_know_missing(&name.object_type, "scope")?;
@@ -95,7 +127,8 @@ impl StagedChanges<'_, '_> {
         {
             issue.subject = Subject::Group(group);
         }
-        let selected = self.grants_like(&issue).into_iter().filter(|grant| selects(self.policy(), grant));
+        let candidates = self.policy().grants_at_for(issue.scope, issue.subject);
+        let selected = candidates.filter(|grant| selects(self.policy(), grant, &issue));
         let alike: Vec<GrantId> = selected.map(|grant| grant.id).collect();
         let existed = !alike.is_empty();
         // Without such a grant, success would show that the object exists, unless a missing object succeeds too.

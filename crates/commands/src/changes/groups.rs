@@ -4,18 +4,63 @@
 use super::{goals::Membership, staged::StagedChanges};
 use crate::{
     AddMember, CreateGroup, DeleteGroup, RemoveMember, RenameGroup,
+    authorize::require_global,
     core_catalog::parse_constant,
-    item_result::ItemResult,
+    item_result::{ItemOutcome, ItemResult},
     refusal::{Code, Refusal},
 };
-use charter_events::{DisplayName, Slug, Subject};
+use charter_events::{DisplayName, GroupId, Slug, Subject, UserId};
+use std::collections::BTreeSet;
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_group(
         &mut self,
         slug: &Slug,
         name: Option<&DisplayName>,
+        members: Option<&[UserId]>,
     ) -> Result<ItemResult, Refusal> {
+        let mut result = self.ensure_named_group(slug, name)?;
+        let Some(members) = members else { return Ok(result) };
+        let members_differed = self.set_members(self.own_group_id(slug), members)?;
+        if members_differed && result.outcome != ItemOutcome::Created {
+            result.changed.push("members");
+            result.outcome = ItemOutcome::Changed;
+        }
+        Ok(result)
+    }
+
+    /// Makes these users the only members. Returns whether anything differed.
+    fn set_members(&mut self, group: GroupId, members: &[UserId]) -> Result<bool, Refusal> {
+        // The result shows who the members are, so an unchanged list needs the permission too.
+        require_global(self.policy(), self.ctx, "core.group.manage")?;
+        let wanted: BTreeSet<UserId> = members.iter().copied().collect();
+        let leaving: Vec<UserId> =
+            self.policy().members(group).filter(|user| !wanted.contains(user)).collect();
+        let joining_count = wanted.iter().filter(|user| !self.policy().is_member(group, **user)).count();
+        let differences = leaving.len() + joining_count;
+        self.count_following_changes("members", differences)?;
+        for user in leaving {
+            self.count_grants_of_group(group)?;
+            self.send_for("members", RemoveMember { group, user })?;
+        }
+        for (index, &user) in members.iter().enumerate() {
+            if !self.policy().is_member(group, user) {
+                self.count_grants_of_group(group)?;
+                self.send_for(&format!("members[{index}]"), AddMember { group, user })?;
+            }
+        }
+        Ok(differences > 0)
+    }
+
+    /// An integration holds all that its own groups can be granted, so the guards don't look at those grants.
+    fn count_grants_of_group(&mut self, group: GroupId) -> Result<(), Refusal> {
+        if self.policy().holds_folder_of_group(self.ctx.caller, group) {
+            return Ok(());
+        }
+        self.count_checked_grants(self.policy().grant_count_of(Subject::Group(group)))
+    }
+
+    fn ensure_named_group(&mut self, slug: &Slug, name: Option<&DisplayName>) -> Result<ItemResult, Refusal> {
         let group = self.own_group_id(slug);
         let exists = self.policy().group(group).is_some();
         let new_name = name.cloned().map_or_else(|| parse_constant(slug.as_str()), Ok)?;
@@ -48,7 +93,7 @@ impl StagedChanges<'_, '_> {
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
         if !was_member {
-            self.count_checked_grants(self.policy().grant_count_of(Subject::Group(group)))?;
+            self.count_grants_of_group(group)?;
         }
         self.send(AddMember { group, user })?;
         Ok(if was_member { ItemResult::updated(None, Vec::new()) } else { ItemResult::created(None) })
@@ -59,7 +104,7 @@ impl StagedChanges<'_, '_> {
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
         if was_member {
-            self.count_checked_grants(self.policy().grant_count_of(Subject::Group(group)))?;
+            self.count_grants_of_group(group)?;
         }
         let is_missing = self.policy().group(group).is_none() || self.policy().user(user).is_none();
         match self.send(RemoveMember { group, user }) {

@@ -4,7 +4,8 @@
 //! commands, with all their guards, so there is no second set of rules. What is already so writes no event.
 //!
 //! Refusals: those of the commands, with the place of the item; `empty`; `limit_exceeded` for more than
-//! [`CHANGES_MAX`] items, and for items with so many grants to check that they would delay other requests.
+//! [`CHANGES_MAX`] items, and for items with so many grants to check, members to change or objects to hand over that
+//! they would delay other requests.
 
 mod goals;
 mod grants;
@@ -14,7 +15,10 @@ mod staged;
 mod users;
 
 pub use crate::item_result::{ItemOutcome, ItemResult};
-pub use goals::{Goal, GrantGoal, Membership, ObjectGoal, ObjectName, SubjectName, UserGoal};
+pub use goals::{
+    AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, SubjectName, UserGoal,
+    UserRemoval,
+};
 
 use crate::{
     CommandEvents, Context,
@@ -26,6 +30,8 @@ use staged::StagedChanges;
 
 /// The most items of one request.
 pub const CHANGES_MAX: usize = 1_000;
+/// The most memberships and owned objects that the items of one request change beyond what they name themselves.
+pub const FOLLOWING_CHANGES_MAX: usize = 10_000;
 
 /// Makes every goal hold, in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,11 +67,12 @@ fn reach(staged: &mut StagedChanges<'_, '_>, goal: &Goal) -> Result<ItemResult, 
         Goal::NoObject(name) => staged.remove_object(name),
         Goal::Grant(goal) => staged.ensure_grant(goal),
         Goal::NoGrant(goal) => staged.remove_grant(goal),
-        Goal::Group { slug, name } => staged.ensure_group(slug, name.as_ref()),
+        Goal::Access(goal) => staged.ensure_access(goal),
+        Goal::Group { slug, name, members } => staged.ensure_group(slug, name.as_ref(), members.as_deref()),
         Goal::NoGroup(slug) => staged.remove_group(slug),
         Goal::Member(membership) => staged.ensure_member(membership),
         Goal::NoMember(membership) => staged.remove_member(membership),
-        Goal::User(goal) => staged.ensure_user(goal),
-        Goal::NoUser(deletion) => staged.remove_user(deletion),
+        Goal::User { names, active } => staged.ensure_user(names, *active),
+        Goal::NoUser(removal) => staged.remove_user(removal),
     }
 }

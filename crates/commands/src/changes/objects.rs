@@ -5,13 +5,14 @@ use super::{
     staged::StagedChanges,
 };
 use crate::{
-    CreateObject, DeleteObject, MoveObject, RenameObject, SetInheritance, TransferObject,
+    CreateObject, DeleteObject, MoveObject, ReactivateUser, RenameObject, SetInheritance, SuspendUser,
+    TransferObject,
     authorize::{can_see, has_permission, require_unchanged, type_definition},
     item_result::ItemResult,
     refusal::{Code, Refusal},
 };
-use charter_events::{DisplayName, EndedBy, Event, GrantId, ObjectCreated, ObjectId, Scope};
-use charter_policy::ObjectView;
+use charter_events::{DisplayName, EndedBy, Event, GrantId, ObjectCreated, ObjectId, Scope, UserId};
+use charter_policy::{ObjectView, UserStatus};
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_object(&mut self, goal: &ObjectGoal) -> Result<ItemResult, Refusal> {
@@ -51,12 +52,24 @@ impl StagedChanges<'_, '_> {
             self.send_for("inherits", SetInheritance { object, inherits: false })?;
         }
         if let Some(owner) = goal.owner.filter(|owner| Some(*owner) != self.ctx.caller.user()) {
-            self.send_for("owner", TransferObject { object, owner })?;
+            self.give_new_object(object, owner)?;
         }
         let steps = self.staged.events.split_off(first_event);
         let merged = as_one_creation(steps, &self.existing(object)?);
         self.staged.events.extend(merged);
         Ok(ItemResult::created(created))
+    }
+
+    /// An application also mirrors the objects of its suspended users. It may reactivate and suspend those users, so
+    /// the guards judge these steps, and the log gets none of them.
+    fn give_new_object(&mut self, object: ObjectId, owner: UserId) -> Result<(), Refusal> {
+        let is_suspended = self.policy().user(owner).is_some_and(|user| user.status == UserStatus::Suspended);
+        if !(is_suspended && self.is_own_user(owner)) {
+            return self.send_for("owner", TransferObject { object, owner });
+        }
+        self.send_for("owner", ReactivateUser { user: owner })?;
+        self.send_for("owner", TransferObject { object, owner })?;
+        self.send_for("owner", SuspendUser { user: owner })
     }
 
     /// Returns the members that differed. Inheritance goes off before a move and on after it, so that the object never
@@ -133,11 +146,15 @@ fn as_one_creation(steps: Vec<Event>, object: &ObjectView<'_>) -> Vec<Event> {
         Event::GrantEnded(e) if e.by == EndedBy::Transfer(object.id) => Some(e.grant),
         _ => None,
     });
+    let suspended_owner =
+        object.owner.filter(|_| steps.iter().any(|event| matches!(event, Event::UserSuspended(_))));
     let merged = steps.into_iter().filter_map(|event| match event {
         Event::ObjectCreated(e) => {
             Some(ObjectCreated { owner: object.owner, inherits: object.inherits, ..e }.into())
         }
         Event::ObjectInheritanceChanged(_) | Event::ObjectTransferred(_) => None,
+        Event::UserReactivated(_) | Event::UserSuspended(_) => None,
+        Event::CredentialSessionsEnded(e) if suspended_owner == Some(e.user) => None,
         Event::GrantIssued(e) if Some(e.grant) == first_owner_grant => None,
         Event::GrantEnded(e) if Some(e.grant) == first_owner_grant => None,
         other => Some(other),

@@ -1,6 +1,6 @@
 //! The state after the items so far, and the look-ups in it.
 
-use super::goals::ObjectName;
+use super::{FOLLOWING_CHANGES_MAX, goals::ObjectName};
 use crate::{
     Command, Context,
     authorize::has_permission,
@@ -18,11 +18,12 @@ pub(super) struct StagedChanges<'a, 'c> {
     pub(super) staged: StagedPolicy,
     pub(super) ctx: &'a mut Context<'c>,
     checked_grants: usize,
+    following_changes: usize,
 }
 
 impl<'a, 'c> StagedChanges<'a, 'c> {
     pub(super) fn new(policy: &Policy, ctx: &'a mut Context<'c>) -> Self {
-        Self { staged: StagedPolicy::new(policy), ctx, checked_grants: 0 }
+        Self { staged: StagedPolicy::new(policy), ctx, checked_grants: 0, following_changes: 0 }
     }
 
     pub(super) fn into_events(self) -> Vec<Event> {
@@ -51,6 +52,16 @@ impl<'a, 'c> StagedChanges<'a, 'c> {
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
         self.checked_grants = self.checked_grants.saturating_add(grants);
+        Ok(())
+    }
+
+    /// Counts the changes that follow from one member of an item, before they are made.
+    pub(super) fn count_following_changes(&mut self, member: &str, changes: usize) -> Result<(), Refusal> {
+        self.following_changes = self.following_changes.saturating_add(changes);
+        if self.following_changes > FOLLOWING_CHANGES_MAX {
+            let what = "memberships and owned objects that one request changes";
+            return Err(Refusal::limit(member, what, FOLLOWING_CHANGES_MAX));
+        }
         Ok(())
     }
 

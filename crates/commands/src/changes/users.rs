@@ -1,40 +1,64 @@
 //! Brings a user to their goal.
 
-use super::{goals::UserGoal, staged::StagedChanges};
+use super::{
+    goals::{OwnedObjects, UserGoal, UserRemoval},
+    staged::StagedChanges,
+};
 use crate::{
-    EditUser, ScheduleDeletion,
+    CancelDeletion, DeleteObject, EditUser, ReactivateUser, ScheduleDeletion, SuspendUser, TransferObject,
     authorize::require_global,
     item_result::ItemResult,
     refusal::{Code, Refusal},
-    users::{find_existing_user, invalid_state},
+    users::{find_existing_user, has_released_names, invalid_state, with_released_names},
 };
-use charter_events::{ProfileField, Sealed, UserId};
+use charter_events::{ObjectId, ProfileField, Sealed, UserId};
 use charter_policy::UserStatus;
+use std::cmp::Reverse;
 
 impl StagedChanges<'_, '_> {
-    pub(super) fn ensure_user(&mut self, goal: &UserGoal) -> Result<ItemResult, Refusal> {
+    pub(super) fn ensure_user(
+        &mut self,
+        goal: &UserGoal,
+        active: Option<bool>,
+    ) -> Result<ItemResult, Refusal> {
         match goal {
-            UserGoal::New(register) => self.send(register.clone()).map(ItemResult::created),
-            UserGoal::Existing { user, compared, edit } => self.update_user(*user, compared, edit.as_ref()),
+            UserGoal::New(register) => {
+                let created = self.send(register.clone())?;
+                self.set_active(register.user, active)?;
+                Ok(ItemResult::created(created))
+            }
+            UserGoal::Existing { user, compared, edit } => {
+                self.require_as_compared(*user, compared, active)?;
+                let mut changed = self.edit_names(edit.as_ref())?;
+                if self.set_active(*user, active)? {
+                    changed.push("active");
+                }
+                Ok(ItemResult::updated(Some(user.as_uuid()), changed))
+            }
         }
     }
 
-    /// A suspended user stays suspended, and a deleted one is not restored: another user decided that.
-    fn update_user(
-        &mut self,
+    /// Only an item that says `active` restores a deleted user, because another user may have decided the deletion.
+    fn require_as_compared(
+        &self,
         user: UserId,
         compared: &Sealed,
-        edit: Option<&EditUser>,
-    ) -> Result<ItemResult, Refusal> {
+        active: Option<bool>,
+    ) -> Result<(), Refusal> {
         require_global(self.policy(), self.ctx, "core.user.create")?;
         let account = find_existing_user(self.policy(), user)?;
-        if account.status == UserStatus::AwaitingDeletion {
+        if account.status == UserStatus::AwaitingDeletion && active.is_none() {
             return Err(invalid_state(&account));
         }
         if account.profile.is_none_or(|profile| profile.sealed != *compared) {
             return Err(Refusal::new(Code::Stale, "the user was changed in the meantime: try again"));
         }
-        let Some(edit) = edit else { return Ok(ItemResult::updated(Some(user.as_uuid()), Vec::new())) };
+        Ok(())
+    }
+
+    /// Returns the members that differed.
+    fn edit_names(&mut self, edit: Option<&EditUser>) -> Result<Vec<&'static str>, Refusal> {
+        let Some(edit) = edit else { return Ok(Vec::new()) };
         self.send(edit.clone())?;
         let member = |field: &ProfileField| match field {
             ProfileField::Username => "username",
@@ -44,16 +68,94 @@ impl StagedChanges<'_, '_> {
             ProfileField::ExternalId => "external_id",
             ProfileField::Identity => "identity",
         };
-        Ok(ItemResult::updated(Some(user.as_uuid()), edit.changed.iter().map(member).collect()))
+        Ok(edit.changed.iter().map(member).collect())
     }
 
-    pub(super) fn remove_user(&mut self, deletion: &ScheduleDeletion) -> Result<ItemResult, Refusal> {
-        let status = self.policy().user(deletion.user).map(|account| account.status);
-        if matches!(status, None | Some(UserStatus::AwaitingDeletion | UserStatus::Erased)) {
-            require_global(self.policy(), self.ctx, "core.user.delete")?;
+    /// Returns whether the status differed.
+    fn set_active(&mut self, user: UserId, active: Option<bool>) -> Result<bool, Refusal> {
+        let Some(active) = active else { return Ok(false) };
+        let wanted = if active { UserStatus::Active } else { UserStatus::Suspended };
+        require_global(self.policy(), self.ctx, "core.user.suspend")?;
+        if self.status_of(user) == Some(wanted) {
+            return Ok(false);
+        }
+        if self.policy().integration_served_by(self.ctx.caller).is_some() && !self.is_own_user(user) {
+            let detail =
+                "this person has an account of the installation, which no integration suspends or restores";
+            return Err(Refusal::for_field(Code::IntegrationBoundary, "active", detail));
+        }
+        if self.status_of(user) == Some(UserStatus::AwaitingDeletion) {
+            self.send_for("active", CancelDeletion { user })?;
+        }
+        if active {
+            self.send_for("active", ReactivateUser { user })?;
+        } else {
+            self.send_for("active", SuspendUser { user })?;
+        }
+        Ok(true)
+    }
+
+    pub(super) fn remove_user(&mut self, removal: &UserRemoval) -> Result<ItemResult, Refusal> {
+        let user = removal.deletion.user;
+        require_global(self.policy(), self.ctx, "core.user.delete")?;
+        let Some(account) = self.policy().user(user) else { return Ok(ItemResult::gone(false)) };
+        let awaits_deletion = account.status == UserStatus::AwaitingDeletion;
+        let is_erased = account.status == UserStatus::Erased || has_released_names(&account);
+        if is_erased || (awaits_deletion && !removal.erase) {
             return Ok(ItemResult::gone(false));
         }
-        self.send(deletion.clone())?;
+        if (removal.objects.is_some() || removal.erase) && !self.is_own_user(user) {
+            let detail = "`objects` and `erase` are for an integration that deletes its own user: offboard other users";
+            return Err(Refusal::for_field(Code::IntegrationBoundary, "user", detail));
+        }
+        if let Some(objects) = removal.objects {
+            self.hand_over_objects(user, objects)?;
+        }
+        if removal.erase {
+            self.erase(user)?;
+        } else {
+            self.send(removal.deletion.clone())?;
+        }
         Ok(ItemResult::gone(true))
+    }
+
+    /// A folder that still holds an object of another user is not deleted, and the whole request is refused.
+    fn hand_over_objects(&mut self, user: UserId, objects: OwnedObjects) -> Result<(), Refusal> {
+        let mut owned: Vec<ObjectId> = self.policy().owned_objects(user).collect();
+        self.count_following_changes("objects", owned.len())?;
+        owned.sort_by_cached_key(|object| Reverse(self.policy().ancestors(*object).count()));
+        for object in owned {
+            match objects {
+                OwnedObjects::Delete => self.send_for("objects", DeleteObject { object })?,
+                OwnedObjects::TransferTo(owner) => {
+                    self.send_for("objects", TransferObject { object, owner })?
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The server erases the account in its next round. The names are released now, so that the same key can sign up
+    /// again before that.
+    fn erase(&mut self, user: UserId) -> Result<(), Refusal> {
+        if self.status_of(user) == Some(UserStatus::AwaitingDeletion) {
+            self.send(CancelDeletion { user })?;
+        }
+        self.send(ScheduleDeletion { user, erase_at: self.ctx.now.saturating_add_micros(1) })?;
+        let account = find_existing_user(self.policy(), user)?;
+        let profile = account.profile.map(|profile| with_released_names(user, profile));
+        self.send(EditUser { user, kind: None, profile, changed: Vec::new() }).map(drop)
+    }
+
+    /// Whether the caller is the integration that a user belongs to.
+    pub(super) fn is_own_user(&self, user: UserId) -> bool {
+        let sender = self.policy().integration_served_by(self.ctx.caller);
+        sender
+            .zip(self.policy().integration_of_user(user))
+            .is_some_and(|(sender, owner)| sender.service == owner.service)
+    }
+
+    fn status_of(&self, user: UserId) -> Option<UserStatus> {
+        self.policy().user(user).map(|account| account.status)
     }
 }

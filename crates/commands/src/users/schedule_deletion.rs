@@ -1,9 +1,9 @@
 //! Deactivates an account and schedules its erasure. It can be restored until then.
 //!
 //! Refusals: `forbidden` without `core.user.delete`; `not_found`; `invalid_time` for a time that has passed; `not_held`
-//! or `outlives_holder` for a time before the minimum period ends, unless the caller is a permanent administrator;
-//! `invalid_state`; `owns_objects`, with the objects that the caller may see; `not_held` for a present or future
-//! administrator, unless the caller is one; `last_administrator`.
+//! or `outlives_holder` for a time before the minimum period ends, unless the caller is a permanent administrator or
+//! the user's integration; `invalid_state`; `owns_objects`, with the objects that the caller may see; `not_held` for a
+//! present or future administrator, unless the caller is one; `last_administrator`.
 
 use super::{find_user, invalid_state, require_may_change};
 use crate::{
@@ -38,8 +38,10 @@ impl Decide for ScheduleDeletion {
         if self.erase_at <= ctx.now {
             return Err(Refusal::for_field(Code::InvalidTime, "erase_at", "this time has already passed"));
         }
-        // The minimum period allows errors to be reverted. Without it a deletion is permanent.
-        if self.erase_at < ctx.now.saturating_add_micros(ctx.limits.deletion_grace_micros_min) {
+        // The minimum period allows errors to be reverted. Without it a deletion is permanent. An integration
+        // reaches only its own users here, whose accounts are copies of the application's.
+        let is_early = self.erase_at < ctx.now.saturating_add_micros(ctx.limits.deletion_grace_micros_min);
+        if is_early && policy.integration_served_by(ctx.caller).is_none() {
             ctx.guard(Guard::DeletionGracePeriod, || {
                 require_administrator(policy, ctx, RequiredDuration::Until(None))
             })?;

@@ -52,7 +52,7 @@ fn mirror() -> ApplyChanges {
     changes([
         Goal::Object(object("folder:acme")),
         Goal::Object(ObjectGoal { owner: Some(user("b")), ..inside("folder:acme", "server:s1") }),
-        Goal::Group { slug: parsed("team"), name: None },
+        Goal::Group { slug: parsed("team"), name: None, members: None },
         Goal::Member(Membership { group: "team".to_owned(), user: user("c") }),
         Goal::Grant(reader(SubjectName::Group("team".to_owned()), "folder:acme")),
     ])
@@ -86,7 +86,11 @@ fn same_removals_again_write_no_event() {
         Goal::NoGroup(parsed("team")),
         Goal::NoObject(named("server:s1")),
         Goal::NoObject(named("folder:acme")),
-        Goal::NoUser(schedule("c", "2026-04-01T00:00:00Z")),
+        Goal::NoUser(changes::UserRemoval {
+            deletion: schedule("c", "2026-04-01T00:00:00Z"),
+            objects: None,
+            erase: false,
+        }),
     ]);
     assert_eq!(outcomes(&w.ok("root", removals.clone())), [Removed; 6]);
     let again = w.ok("root", removals);

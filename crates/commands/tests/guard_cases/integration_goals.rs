@@ -22,7 +22,7 @@ fn mirror() -> ApplyChanges {
     changes([
         Goal::Object(ObjectGoal { inherits: Some(false), ..inside("folder:docs", "folder:other") }),
         Goal::Object(ObjectGoal { owner: Some(user("bob")), ..inside("folder:other", "doc:1") }),
-        Goal::Group { slug: parsed("staff"), name: None },
+        Goal::Group { slug: parsed("staff"), name: None, members: None },
         Goal::Member(Membership { group: "staff".to_owned(), user: user("alice") }),
         Goal::Grant(reads(SubjectName::Group("staff".to_owned()), "folder:other")),
     ])

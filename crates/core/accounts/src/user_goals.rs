@@ -3,6 +3,7 @@
 use crate::{
     accounts::Accounts,
     error::IdentityError,
+    integrations::looks_like_another_key,
     slugs::unique_slug,
     users::{PreparedUser, ProfilePatch},
 };
@@ -19,7 +20,15 @@ pub struct WantedUser {
     pub external_id: ExternalId,
     /// A new user without one gets a generated username.
     pub username: Option<Slug>,
-    pub display_name: Option<DisplayName>,
+    /// `Some(None)` removes the display name.
+    pub display_name: Option<Option<DisplayName>>,
+}
+
+impl WantedUser {
+    /// Returns the username, if the application can name the user by it.
+    pub fn username_to_look_up(&self) -> Option<&Slug> {
+        self.username.as_ref().filter(|username| !looks_like_another_key(username, &self.external_id))
+    }
 }
 
 /// The item of a command for a user, and what is stored with it.
@@ -47,7 +56,7 @@ impl Accounts {
             let person = self.plan_person(policy, caller, &wanted.external_id);
             return person.map_or_else(|| self.plan_new_user(caller, wanted), Ok);
         };
-        let display_name = wanted.display_name.map(Some);
+        let display_name = wanted.display_name;
         let patch = ProfilePatch { username: wanted.username, display_name, ..ProfilePatch::default() };
         let (edit, read) = self.edit(user, patch, None).await?;
         let compared = match read {
@@ -72,7 +81,7 @@ impl Accounts {
         let username = wanted.username.map_or_else(|| unique_slug("user", "user"), Ok)?;
         let names = Profile {
             username,
-            display_name: wanted.display_name,
+            display_name: wanted.display_name.flatten(),
             email: None,
             login_name: None,
             external_id: Some(wanted.external_id),

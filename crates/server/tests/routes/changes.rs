@@ -69,7 +69,7 @@ async fn bad_item_is_named_with_its_member_and_nothing_is_applied() {
         (server("parent", "acme"), 422, "invalid_reference", ".object.parent"),
         (server("parent", "server:s1"), 422, "not_a_folder", ".object.parent"),
         (server("owner", "ghost"), 404, "not_found", ".object.owner"),
-        (server("name", " x"), 422, "invalid_value", ".object.name"),
+        (server("name", "x\ny"), 422, "invalid_value", ".object.name"),
         (json!({"object": {"type": "boat", "external_id": "x"}}), 422, "unknown_object_type", ".object.type"),
         (json!({"grant": grant}), 422, "unknown_permission", ".grant.permissions"),
         (json!({"member": {"group": "typo", "user": "u-2"}}), 404, "not_found", ".member.group"),

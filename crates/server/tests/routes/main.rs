@@ -51,6 +51,8 @@ mod grants;
 mod groups;
 mod integration_convergence;
 mod integration_deploys;
+mod integration_everyday;
+mod integration_keys;
 mod integration_mirror;
 mod integrations;
 mod invitations;

@@ -5,8 +5,8 @@ use super::{AuthenticatedRequest, core_key};
 use crate::problem::Problem;
 use axum::http::StatusCode;
 use charter_commands::Code;
-use charter_events::{GroupId, ObjectId, RoleId, Scope, UserId};
-use charter_policy::{Integration, ObjectView};
+use charter_events::{GroupId, ObjectId, ObjectType, RoleId, Scope, UserId};
+use charter_policy::{Integration, ObjectTypeView, ObjectView};
 
 impl AuthenticatedRequest {
     /// Returns the integration that sent the request, as itself or for a user.
@@ -69,6 +69,24 @@ impl AuthenticatedRequest {
     pub fn find_user_to_remove(&self, name: &str) -> Option<UserId> {
         let of_installation = || self.app.control.accounts().resolve_user(&self.policy, name);
         self.find_user(name).or_else(|| self.integration().and_then(|_| of_installation()))
+    }
+
+    /// Finds an object type by its name as the caller writes it.
+    pub fn object_type(&self, name: &str) -> Option<ObjectTypeView<'_>> {
+        self.policy.object_type_for(&self.caller, name)
+    }
+
+    /// Returns the name under which a type that the caller names is stored. An unknown name stays as it is.
+    pub fn stored_type(&self, name: &ObjectType) -> ObjectType {
+        self.object_type(name.as_str()).map_or(name, |known| &known.definition.name).clone()
+    }
+
+    /// Returns the name of a stored type as the caller writes it.
+    pub fn type_name(&self, stored: &ObjectType) -> ObjectType {
+        match self.policy.type_name_for(&self.caller, stored.as_str()) {
+            name if name == stored.as_str() => stored.clone(),
+            short_name => short_name.parse().unwrap_or_else(|_| stored.clone()),
+        }
     }
 
     /// Finds an object of a type by id or external id, whether or not the caller may see it.

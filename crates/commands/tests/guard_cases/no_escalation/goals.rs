@@ -2,12 +2,16 @@
 
 use crate::random_commands::CommandGenerator;
 use charter_commands::{
-    ApplyChanges,
-    changes::{Goal, GrantGoal, Membership, ObjectGoal, ObjectName, SubjectName},
+    ApplyChanges, ScheduleDeletion,
+    changes::{
+        AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, SubjectName,
+        UserRemoval,
+    },
 };
-use charter_events::{Content, ObjectId, Reach, Scope, Subject};
+use charter_events::{Content, ObjectId, Reach, Scope, Subject, UserId};
 use charter_policy::ContentView;
 use charter_testkit::history::parsed;
+use std::collections::BTreeSet;
 
 impl CommandGenerator {
     /// Generates one goal that may change access, sometimes after one that can't. The oracles compare the states
@@ -15,20 +19,52 @@ impl CommandGenerator {
     pub(super) fn goals(&mut self) -> ApplyChanges {
         let mut items = Vec::new();
         if self.rng.percent(20) {
-            items.push(Goal::Group { slug: parsed(&self.name()), name: None });
+            items.push(Goal::Group { slug: parsed(&self.name()), name: None, members: None });
         }
         let membership = Membership { group: self.any_group().to_string(), user: self.person() };
         let object = self.object();
-        items.push(match self.rng.below(10) {
+        items.push(match self.rng.below(14) {
             0..=2 => Goal::Object(self.new_object_goal()),
             3 | 4 => Goal::Object(self.changed_object_goal(object)),
             5 => Goal::Grant(self.grant_goal()),
             6 => Goal::NoGrant(self.grant_goal()),
             7 => Goal::Member(membership),
             8 => Goal::NoMember(membership),
-            _ => Goal::NoObject(self.name_of(object)),
+            9 => Goal::NoObject(self.name_of(object)),
+            10 | 11 => Goal::Access(self.access_goal(object)),
+            12 => self.members_goal(&membership),
+            _ => Goal::NoUser(self.removal_of(membership.user)),
         });
         ApplyChanges { items }
+    }
+
+    fn access_goal(&mut self, object: ObjectId) -> AccessGoal {
+        let grant = self.grant_goal();
+        let role = match grant.content {
+            Content::Role(role) => Some(role),
+            Content::Keys(_) => None,
+        };
+        let object = grant.scope.unwrap_or_else(|| self.name_of(object));
+        AccessGoal { subject: grant.subject, object, role, expires_at: grant.expires_at }
+    }
+
+    /// States a group's members, with the user joining or leaving. A caller who does both at once could use what the
+    /// first step gives them.
+    pub(super) fn members_goal(&self, membership: &Membership) -> Goal {
+        let policy = &self.world.policy;
+        let group = membership.group.parse().ok().and_then(|id| policy.group(id));
+        let mut members: BTreeSet<UserId> = group.iter().flat_map(|group| policy.members(group.id)).collect();
+        if !members.remove(&membership.user) {
+            members.insert(membership.user);
+        }
+        let slug = group.map_or(parsed("new"), |group| group.slug.clone());
+        Goal::Group { slug, name: None, members: Some(members.into_iter().collect()) }
+    }
+
+    pub(super) fn removal_of(&mut self, user: UserId) -> UserRemoval {
+        let objects = [None, Some(OwnedObjects::Delete), Some(OwnedObjects::TransferTo(self.person()))];
+        let deletion = ScheduleDeletion { user, erase_at: self.world.now.plus_seconds(30 * 86_400) };
+        UserRemoval { deletion, objects: *self.rng.pick(&objects), erase: self.rng.percent(50) }
     }
 
     pub(super) fn name_of(&self, object: ObjectId) -> ObjectName {

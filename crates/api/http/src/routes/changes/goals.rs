@@ -1,7 +1,10 @@
 //! Converts the items of a request to goals. Users and roles are looked up here. The command looks up objects and
 //! groups, because it knows those that earlier items create.
 
-use super::problems::kinds_of;
+use super::{
+    items::{AccessItem, ChangeItem, GroupItem, ObjectItem, UserItem},
+    problems::kinds_of,
+};
 use crate::{
     routes::{grants::content, groups::named_member},
     views::filters::invalid_subject,
@@ -9,10 +12,13 @@ use crate::{
 use charter_api_types as dto;
 use charter_commands::{
     ApplyChanges, ScheduleDeletion,
-    changes::{Goal, GrantGoal, Membership, ObjectGoal, ObjectName, SubjectName},
+    changes::{
+        AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, SubjectName,
+        UserRemoval,
+    },
 };
 use charter_control::{Request, RequestMeta, WantedUser};
-use charter_events::{Reach, UserId};
+use charter_events::{Reach, RoleId, UserId};
 use charter_http_core::{
     config::DELETION_GRACE_MICROSECONDS,
     feature,
@@ -27,15 +33,22 @@ use std::collections::HashMap;
 pub(super) struct Goals<'a> {
     request: &'a AuthenticatedRequest,
     items: Vec<Goal>,
-    /// The users of earlier items, by the names that those give them.
-    users: HashMap<String, UserId>,
+    /// The users of earlier items.
+    users_by_key: HashMap<String, UserId>,
+    users_by_username: HashMap<String, UserId>,
     /// The encryption keys of new users.
     keys: Vec<SecretWrite>,
 }
 
 impl<'a> Goals<'a> {
     pub(super) fn new(request: &'a AuthenticatedRequest) -> Self {
-        Self { request, items: Vec::new(), users: HashMap::new(), keys: Vec::new() }
+        Self {
+            request,
+            items: Vec::new(),
+            users_by_key: HashMap::new(),
+            users_by_username: HashMap::new(),
+            keys: Vec::new(),
+        }
     }
 
     pub(super) fn into_request(self, meta: RequestMeta) -> Request {
@@ -43,9 +56,9 @@ impl<'a> Goals<'a> {
         Request { secrets: self.keys, ..Request::new(self.request.caller.clone(), command.into(), meta) }
     }
 
-    pub(super) async fn add(&mut self, item: &dto::ChangeItem) -> Result<(), Problem> {
+    pub(super) async fn add(&mut self, item: &ChangeItem) -> Result<(), Problem> {
         let not_one = || {
-            let detail = "must have exactly one of `user`, `group`, `member`, `object` and `grant`";
+            let detail = "must have exactly one of `user`, `group`, `member`, `object`, `grant` and `access`";
             Problem::invalid_member("invalid_value", "", detail)
         };
         if kinds_of(item).len() > 1 {
@@ -57,30 +70,30 @@ impl<'a> Goals<'a> {
             return Err(AuthenticatedRequest::boundary_problem(detail));
         }
         let goal = match item {
-            dto::ChangeItem { user: Some(user), remove: false, .. } => self.user(user).await?,
-            dto::ChangeItem { user: Some(user), .. } => self.no_user(user),
-            dto::ChangeItem { group: Some(group), remove: false, .. } => {
-                Goal::Group { slug: group.slug.clone(), name: group.name.clone() }
-            }
-            dto::ChangeItem { group: Some(group), .. } => Goal::NoGroup(group.slug.clone()),
-            dto::ChangeItem { member: Some(member), remove: false, .. } => Goal::Member(self.member(member)?),
-            dto::ChangeItem { member: Some(member), .. } => self.no_member(member)?,
-            dto::ChangeItem { object: Some(object), remove: false, .. } => Goal::Object(self.object(object)?),
-            dto::ChangeItem { object: Some(object), .. } => self.no_object(object).await?,
-            dto::ChangeItem { grant: Some(grant), remove: false, .. } => Goal::Grant(self.grant(grant)?),
-            dto::ChangeItem { grant: Some(grant), .. } => self.no_grant(grant)?,
+            ChangeItem { user: Some(user), remove: false, .. } => self.user(user).await?,
+            ChangeItem { user: Some(user), .. } => self.no_user(user)?,
+            ChangeItem { group: Some(group), remove: false, .. } => self.group(group)?,
+            ChangeItem { group: Some(group), .. } => Goal::NoGroup(group.slug.clone()),
+            ChangeItem { member: Some(member), remove: false, .. } => Goal::Member(self.member(member)?),
+            ChangeItem { member: Some(member), .. } => self.no_member(member)?,
+            ChangeItem { object: Some(object), remove: false, .. } => Goal::Object(self.object(object)?),
+            ChangeItem { object: Some(object), .. } => self.no_object(object).await?,
+            ChangeItem { grant: Some(grant), remove: false, .. } => Goal::Grant(self.grant(grant)?),
+            ChangeItem { grant: Some(grant), .. } => self.no_grant(grant)?,
+            ChangeItem { access: Some(access), remove, .. } => self.access(access, *remove)?,
             _ => return Err(not_one()),
         };
         self.items.push(goal);
         Ok(())
     }
 
-    pub(super) fn object(&self, item: &dto::ObjectItem) -> Result<ObjectGoal, Problem> {
-        let folder =
-            |parent: &Option<String>| parent.as_deref().map(|text| object_name(text, "parent")).transpose();
+    pub(super) fn object(&self, item: &ObjectItem) -> Result<ObjectGoal, Problem> {
+        let folder = |parent: &Option<String>| {
+            parent.as_deref().map(|text| self.object_name(text, "parent")).transpose()
+        };
         Ok(ObjectGoal {
-            object: ObjectName { object_type: item.object_type.clone(), key: item.external_id.clone() },
-            name: item.name.clone(),
+            object: self.name_of(item),
+            name: item.name.clone().and_then(|typed| typed.0),
             parent: item.parent.as_ref().map(folder).transpose()?,
             owner: item.owner.as_deref().map(|owner| self.user_id(owner)),
             inherits: item.inherits,
@@ -88,7 +101,7 @@ impl<'a> Goals<'a> {
     }
 
     /// A module that keeps files is asked about its objects, as for a single deletion.
-    async fn no_object(&self, item: &dto::ObjectItem) -> Result<Goal, Problem> {
+    async fn no_object(&self, item: &ObjectItem) -> Result<Goal, Problem> {
         let request = self.request;
         let found =
             request.object(item.object_type.as_str(), item.external_id.as_str(), &RequiredPermission::Manage);
@@ -99,48 +112,83 @@ impl<'a> Goals<'a> {
                 require_may_delete(request, object).await?;
             }
         }
-        Ok(Goal::NoObject(ObjectName {
-            object_type: item.object_type.clone(),
-            key: item.external_id.clone(),
-        }))
+        Ok(Goal::NoObject(self.name_of(item)))
     }
 
-    async fn user(&mut self, item: &dto::UserItem) -> Result<Goal, Problem> {
+    async fn user(&mut self, item: &UserItem) -> Result<Goal, Problem> {
         // Names are read and compared next, which a caller without the permission must not cause.
         self.request.require_for_directory("core.user.create")?;
-        let dto::UserItem { external_id, username, display_name } = item.clone();
-        if self.users.contains_key(external_id.as_str()) {
+        if item.objects.is_some() || item.erase {
+            let member = if item.erase { "erase" } else { "objects" };
+            return Err(Problem::invalid_member(
+                "invalid_value",
+                member,
+                "is only for an item with `remove`",
+            ));
+        }
+        if self.users_by_key.contains_key(item.external_id.as_str()) {
             return Err(Problem::invalid_member("duplicate", "external_id", "an earlier item has this user"));
         }
-        let names: Vec<String> =
-            username.iter().map(ToString::to_string).chain([external_id.to_string()]).collect();
-        let wanted = WantedUser { external_id, username, display_name };
+        let wanted = WantedUser {
+            external_id: item.external_id.clone(),
+            username: item.username.clone(),
+            display_name: item.display_name.clone().map(|typed| typed.0),
+        };
+        let username = wanted.username_to_look_up().map(ToString::to_string);
         let request = self.request;
         let planned =
             request.app.control.accounts().plan_user(&request.policy, &request.caller, wanted).await?;
-        self.users.extend(names.into_iter().map(|name| (name, planned.user)));
+        self.users_by_key.insert(item.external_id.to_string(), planned.user);
+        self.users_by_username.extend(username.map(|username| (username, planned.user)));
         self.keys.extend(planned.key);
-        Ok(Goal::User(planned.goal))
+        Ok(Goal::User { names: planned.goal, active: item.active })
     }
 
-    fn no_user(&self, item: &dto::UserItem) -> Goal {
+    fn no_user(&self, item: &UserItem) -> Result<Goal, Problem> {
         let request = self.request;
         let key = item.external_id.as_str();
         let existing =
             request.app.control.accounts().user_by_external_id_for(&request.policy, &request.caller, key);
-        let user = existing.or_else(|| self.users.get(key).copied()).unwrap_or(UserId::UNKNOWN);
-        Goal::NoUser(ScheduleDeletion {
-            user,
-            erase_at: request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS),
+        let user = existing.or_else(|| self.users_by_key.get(key).copied()).unwrap_or(UserId::UNKNOWN);
+        let erase_at = request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS);
+        Ok(Goal::NoUser(UserRemoval {
+            deletion: ScheduleDeletion { user, erase_at },
+            objects: item.objects.as_deref().map(|text| self.owned_objects(text)).transpose()?,
+            erase: item.erase,
+        }))
+    }
+
+    fn owned_objects(&self, text: &str) -> Result<OwnedObjects, Problem> {
+        match text.strip_prefix("user:") {
+            Some(heir) => Ok(OwnedObjects::TransferTo(self.user_id(heir))),
+            None if text == "delete" => Ok(OwnedObjects::Delete),
+            None => {
+                let detail = "must be `delete`, or the new owner as `user:<name>`";
+                Err(Problem::invalid_member("invalid_value", "objects", detail))
+            }
+        }
+    }
+
+    fn group(&self, item: &GroupItem) -> Result<Goal, Problem> {
+        let find_member =
+            |(index, name): (usize, &String)| self.member_id(name, &format!("members[{index}]"));
+        let find_all = |names: &Vec<String>| names.iter().enumerate().map(find_member).collect();
+        Ok(Goal::Group {
+            slug: item.slug.clone(),
+            name: item.name.clone().and_then(|typed| typed.0),
+            members: item.members.as_ref().map(find_all).transpose()?,
         })
     }
 
     fn member(&self, item: &dto::MemberItem) -> Result<Membership, Problem> {
-        let user = match self.users.get(&item.user) {
-            Some(user) => *user,
-            None => named_member(self.request, &item.user, "user")?.unwrap_or(UserId::UNKNOWN),
-        };
-        Ok(Membership { group: item.group.clone(), user })
+        Ok(Membership { group: item.group.clone(), user: self.member_id(&item.user, "user")? })
+    }
+
+    fn member_id(&self, name: &str, field: &str) -> Result<UserId, Problem> {
+        match self.user_of_earlier_item(name) {
+            Some(user) => Ok(user),
+            None => Ok(named_member(self.request, name, field)?.unwrap_or(UserId::UNKNOWN)),
+        }
     }
 
     fn no_member(&self, item: &dto::MemberItem) -> Result<Goal, Problem> {
@@ -149,27 +197,48 @@ impl<'a> Goals<'a> {
     }
 
     fn no_grant(&self, item: &dto::GrantCreate) -> Result<Goal, Problem> {
-        let mut goal = self.grant(item)?;
-        if let Some(name) = item.subject.strip_prefix("user:") {
-            goal.subject = SubjectName::User(self.user_to_remove(name));
+        Ok(Goal::NoGrant(GrantGoal { subject: self.subject_to_remove(&item.subject)?, ..self.grant(item)? }))
+    }
+
+    fn access(&self, item: &AccessItem, remove: bool) -> Result<Goal, Problem> {
+        let object = self.object_name(&item.scope, "scope")?;
+        if remove {
+            let subject = self.subject_to_remove(&item.subject)?;
+            return Ok(Goal::Access(AccessGoal { subject, object, role: None, expires_at: None }));
         }
-        Ok(Goal::NoGrant(goal))
+        let missing =
+            || Problem::invalid_member("missing_member", "role", "is required, except with `remove`");
+        let role =
+            self.request.resolve_role(item.role.as_deref().ok_or_else(missing)?).unwrap_or(RoleId::UNKNOWN);
+        let subject = self.subject(&item.subject)?;
+        Ok(Goal::Access(AccessGoal { subject, object, role: Some(role), expires_at: item.expires_at }))
+    }
+
+    fn subject(&self, text: &str) -> Result<SubjectName, Problem> {
+        match text.split_once(':') {
+            Some(("user", name)) => Ok(SubjectName::User(self.user_id(name))),
+            Some(("group", name)) => Ok(SubjectName::Group(name.to_owned())),
+            _ => Err(invalid_subject()),
+        }
+    }
+
+    fn subject_to_remove(&self, text: &str) -> Result<SubjectName, Problem> {
+        match text.strip_prefix("user:") {
+            Some(name) => Ok(SubjectName::User(self.user_to_remove(name))),
+            None => self.subject(text),
+        }
     }
 
     fn user_to_remove(&self, name: &str) -> UserId {
-        let of_earlier_item = self.users.get(name).copied();
+        let of_earlier_item = self.user_of_earlier_item(name);
         of_earlier_item.or_else(|| self.request.find_user_to_remove(name)).unwrap_or(UserId::UNKNOWN)
     }
 
     fn grant(&self, item: &dto::GrantCreate) -> Result<GrantGoal, Problem> {
         Ok(GrantGoal {
-            subject: match item.subject.split_once(':') {
-                Some(("user", name)) => SubjectName::User(self.user_id(name)),
-                Some(("group", name)) => SubjectName::Group(name.to_owned()),
-                _ => return Err(invalid_subject()),
-            },
+            subject: self.subject(&item.subject)?,
             content: content(self.request, item)?,
-            scope: (item.scope != "global").then(|| object_name(&item.scope, "scope")).transpose()?,
+            scope: (item.scope != "global").then(|| self.object_name(&item.scope, "scope")).transpose()?,
             effect: item.effect.unwrap_or_default(),
             reach: Reach {
                 affects: item.affects.unwrap_or_default(),
@@ -182,14 +251,29 @@ impl<'a> Goals<'a> {
 
     /// The command first checks what the caller may do, and only then reports an unknown user.
     fn user_id(&self, name: &str) -> UserId {
-        self.users.get(name).copied().or_else(|| self.request.find_user(name)).unwrap_or(UserId::UNKNOWN)
+        self.user_of_earlier_item(name).or_else(|| self.request.find_user(name)).unwrap_or(UserId::UNKNOWN)
     }
-}
 
-fn object_name(text: &str, field: &str) -> Result<ObjectName, Problem> {
-    let parsed = text.split_once(':').and_then(|(object_type, key)| {
-        Some(ObjectName { object_type: object_type.parse().ok()?, key: key.parse().ok()? })
-    });
-    let detail = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
-    parsed.ok_or_else(|| Problem::invalid_member("invalid_reference", field, detail))
+    /// A username of an earlier item does not count if it is the key of any user.
+    fn user_of_earlier_item(&self, name: &str) -> Option<UserId> {
+        let request = self.request;
+        let is_no_key =
+            |_: &&UserId| !request.app.control.accounts().is_key(&request.policy, &request.caller, name);
+        self.users_by_key.get(name).or_else(|| self.users_by_username.get(name).filter(is_no_key)).copied()
+    }
+
+    fn name_of(&self, item: &ObjectItem) -> ObjectName {
+        ObjectName { object_type: self.request.stored_type(&item.object_type), key: item.external_id.clone() }
+    }
+
+    fn object_name(&self, text: &str, field: &str) -> Result<ObjectName, Problem> {
+        let parsed = text.split_once(':').and_then(|(object_type, key)| {
+            Some(ObjectName {
+                object_type: self.request.stored_type(&object_type.parse().ok()?),
+                key: key.parse().ok()?,
+            })
+        });
+        let detail = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
+        parsed.ok_or_else(|| Problem::invalid_member("invalid_reference", field, detail))
+    }
 }

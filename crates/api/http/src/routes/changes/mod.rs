@@ -1,6 +1,7 @@
 //! The routes that state a goal: many changes at once, and one object.
 
 mod goals;
+mod items;
 mod problems;
 
 use super::objects::object_after;
@@ -18,6 +19,7 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult},
 };
 use goals::Goals;
+use items::{ChangeItem, ChangesRequest, ObjectItem, TypedName};
 use problems::{in_item, named_in};
 use std::sync::{Arc, OnceLock};
 
@@ -27,15 +29,15 @@ use std::sync::{Arc, OnceLock};
 /// comes to. An item that is already so writes no event, so the same request can be sent again. A refusal names the
 /// item and its member in `field`, such as `changes[3].object.parent`.
 #[utoipa::path(post, path = "/api/v1/changes", operation_id = "apply_changes", tag = "objects",
-    request_body(content = dto::ChangesRequest, example = json!({"changes": [
+    request_body(content = ChangesRequest, example = json!({"changes": [
         {"user": {"external_id": "u-17"}},
         {"object": {"type": "folder", "external_id": "acme", "owner": "u-17"}}]})),
     responses((status = 200, description = "What became of each item", body = dto::ChangesResponse)))]
 pub(crate) async fn apply(
     request: AuthenticatedRequest,
-    body: Body<dto::ChangesRequest>,
+    body: Body<ChangesRequest>,
 ) -> ApiResult<dto::ChangesResponse> {
-    let dto::ChangesRequest { changes, dry_run } = &body.value;
+    let ChangesRequest { changes, dry_run } = &body.value;
     if changes.len() > CHANGES_MAX {
         let detail = format!("must have at most {CHANGES_MAX} items");
         return Err(Problem::invalid_member("limit_exceeded", "changes", detail));
@@ -80,13 +82,14 @@ pub(crate) async fn put_object(
     // No object can have such a path.
     let object_type = request.path_param("type").parse().map_err(|_| Problem::not_found())?;
     let external_id = request.path_param("id").parse().map_err(|_| Problem::not_found())?;
-    let item = dto::ObjectItem { object_type, external_id, name, parent, owner, inherits };
+    let name = name.map(|name| TypedName(Some(name)));
+    let item = ObjectItem { object_type, external_id, name, parent, owner, inherits };
     let command = ApplyChanges { items: vec![Goal::Object(Goals::new(&request).object(&item)?)] };
     let results = Arc::new(OnceLock::new());
     let meta = RequestMeta { item_results: Some(Arc::clone(&results)), ..request.meta(body.hash).await? };
     let submitted =
         request.app.control.submit(Request::new(request.caller.clone(), command.into(), meta)).await;
-    let described = dto::ChangeItem { object: Some(item.clone()), ..dto::ChangeItem::default() };
+    let described = ChangeItem { object: Some(item.clone()), ..ChangeItem::default() };
     let receipt = submitted.map_err(|error| named_in(error.into(), &described))?;
     let id = match receipt.created.or_else(|| results.get()?.first()?.id) {
         Some(id) => ObjectId::new(id),
@@ -106,7 +109,7 @@ pub(crate) async fn put_object(
     Ok(response.etag(changed_at))
 }
 
-fn to_problem(error: CommandError, changes: &[dto::ChangeItem]) -> Problem {
+fn to_problem(error: CommandError, changes: &[ChangeItem]) -> Problem {
     let index = match &error {
         CommandError::Refused(refusal) => refusal.item,
         _ => None,

@@ -1,22 +1,23 @@
 //! Says in a problem which item it is about, and which of its members.
 
-use charter_api_types as dto;
+use super::items::ChangeItem;
 use charter_http_core::problem::Problem;
 
 /// Returns the kinds that an item has. It should have one.
-pub(super) fn kinds_of(item: &dto::ChangeItem) -> Vec<&'static str> {
+pub(super) fn kinds_of(item: &ChangeItem) -> Vec<&'static str> {
     let kinds = [
         ("user", item.user.is_some()),
         ("group", item.group.is_some()),
         ("member", item.member.is_some()),
         ("object", item.object.is_some()),
         ("grant", item.grant.is_some()),
+        ("access", item.access.is_some()),
     ];
     kinds.into_iter().filter(|(_, is_present)| *is_present).map(|(kind, _)| kind).collect()
 }
 
 /// Puts the place of an item before the field of a problem: `parent` becomes `changes[3].object.parent`.
-pub(super) fn in_item(problem: Problem, index: usize, item: &dto::ChangeItem) -> Problem {
+pub(super) fn in_item(problem: Problem, index: usize, item: &ChangeItem) -> Problem {
     let field = match (kinds_of(item).as_slice(), problem.field()) {
         ([kind], Some(member)) if member != *kind => format!("changes[{index}].{kind}.{member}"),
         ([kind], _) => format!("changes[{index}].{kind}"),
@@ -26,7 +27,7 @@ pub(super) fn in_item(problem: Problem, index: usize, item: &dto::ChangeItem) ->
 }
 
 /// Repeats the name by which an item refers to something that is missing.
-pub(super) fn named_in(mut problem: Problem, item: &dto::ChangeItem) -> Problem {
+pub(super) fn named_in(mut problem: Problem, item: &ChangeItem) -> Problem {
     if let Some(object) = &item.object {
         let parent = object.parent.as_ref().and_then(Option::as_deref).unwrap_or_default();
         problem = problem
@@ -37,13 +38,23 @@ pub(super) fn named_in(mut problem: Problem, item: &dto::ChangeItem) -> Problem 
     if let Some(member) = &item.member {
         problem = problem.naming("group", "group", &member.group).naming("user", "user", &member.user);
     }
+    if let Some(heir) = item.user.as_ref().and_then(|user| user.objects.as_ref()?.strip_prefix("user:")) {
+        problem = problem.naming("objects", "user", heir);
+    }
+    for (index, name) in item.group.iter().flat_map(|group| &group.members).flatten().enumerate() {
+        problem = problem.naming(&format!("members[{index}]"), "user", name);
+    }
     if let Some(grant) = &item.grant {
-        let (kind, name) = grant.subject.split_once(':').unwrap_or(("subject", &grant.subject));
-        problem = problem.naming("subject", kind, name).naming("scope", "object", &grant.scope).naming(
-            "role",
-            "role",
-            grant.role.as_deref().unwrap_or_default(),
-        );
+        problem = named_in_grant(problem, &grant.subject, &grant.scope, grant.role.as_deref());
+    }
+    if let Some(access) = &item.access {
+        problem = named_in_grant(problem, &access.subject, &access.scope, access.role.as_deref());
     }
     problem
+}
+
+fn named_in_grant(problem: Problem, subject: &str, scope: &str, role: Option<&str>) -> Problem {
+    let (kind, name) = subject.split_once(':').unwrap_or(("subject", subject));
+    let problem = problem.naming("subject", kind, name).naming("scope", "object", scope);
+    problem.naming("role", "role", role.unwrap_or_default())
 }

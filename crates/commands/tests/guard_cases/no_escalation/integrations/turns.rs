@@ -11,7 +11,7 @@ use crate::{
     undo::LoggedCommand,
 };
 use charter_commands::{
-    changes::{Goal, GrantGoal, Membership, ObjectGoal, SubjectName},
+    changes::{AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, SubjectName},
     *,
 };
 use charter_events::{Content, Effect, GroupId, ObjectId, RoleScope, Scope, Subject, UserId};
@@ -149,6 +149,13 @@ impl CommandGenerator {
                 };
                 Goal::Grant(GrantGoal { subject, scope: Some(inside), ..it })
             }
+            Goal::Access(it) => {
+                let roles: Vec<_> = self.world.policy.roles_of_integration(service()).collect();
+                let role = self.rng.any(&roles).filter(|_| self.rng.percent(60));
+                Goal::Access(AccessGoal { subject: SubjectName::User(user), object: inside, role, ..it })
+            }
+            Goal::Group { members: Some(_), .. } => self.members_goal(&membership),
+            Goal::NoUser(_) => Goal::NoUser(self.removal_of(user)),
             Goal::Member(_) => Goal::Member(membership),
             Goal::NoMember(_) => Goal::NoMember(membership),
             other => other,

@@ -1,0 +1,146 @@
+//! The body of `POST /changes` as the server reads it.
+//!
+//! `charter_api_types` has structs of the same names with fewer members. Programs build those with struct literals, so
+//! they can't gain a member.
+
+use charter_api_types::{self as dto, required};
+use charter_events::{DisplayName, ExternalId, ObjectType, Slug, Timestamp};
+use serde::{Deserialize, Deserializer, de::Error};
+use utoipa::ToSchema;
+
+/// Changes that are all made, or none.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ChangesRequest {
+    /// The items, 1 to 1,000. Each may name what an earlier one creates.
+    #[schema(min_items = 1, max_items = 1000)]
+    pub(super) changes: Vec<ChangeItem>,
+    /// Whether to say only what each item would do.
+    #[serde(default)]
+    pub(super) dry_run: bool,
+}
+
+/// One thing that should exist as described, or with `remove` should not exist. It has exactly one of `user`, `group`,
+/// `member`, `object`, `grant` and `access`.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ChangeItem {
+    /// A person, known by their external id.
+    pub(super) user: Option<UserItem>,
+    /// A group, known by its slug.
+    pub(super) group: Option<GroupItem>,
+    /// A user in a group.
+    pub(super) member: Option<dto::MemberItem>,
+    /// An object, known by its type and external id.
+    pub(super) object: Option<ObjectItem>,
+    /// A grant, known by all of its members but its times.
+    pub(super) grant: Option<dto::GrantCreate>,
+    /// The only role of a user or group on an object.
+    pub(super) access: Option<AccessItem>,
+    /// Whether it should not exist.
+    #[serde(default)]
+    pub(super) remove: bool,
+}
+
+/// A person among the changes of a request. An absent member stays as it is.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct UserItem {
+    /// The key of the user in your application.
+    #[schema(value_type = String, max_length = 256, example = "u-17")]
+    pub(super) external_id: ExternalId,
+    /// The username. A new user without one gets a generated one.
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub(super) username: Option<Slug>,
+    /// The display name. Spaces at its ends are dropped, and an empty text removes the name.
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub(super) display_name: Option<TypedName>,
+    /// `false` suspends the user, and `true` reactivates them. Both restore a user who awaits deletion.
+    pub(super) active: Option<bool>,
+    /// With `remove`, for an integration: what becomes of the objects that the user owns. It is `delete`, or their new
+    /// owner as `user:<name>`. Without it, the user must own nothing.
+    pub(super) objects: Option<String>,
+    /// With `remove`, for an integration: whether the user is erased now, and not in 30 days. They can't be restored,
+    /// and their key is free at once.
+    #[serde(default)]
+    pub(super) erase: bool,
+}
+
+/// A group among the changes of a request.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct GroupItem {
+    /// The unique name of the group.
+    #[schema(value_type = String, max_length = 128, example = "editors")]
+    pub(super) slug: Slug,
+    /// The display name. The default is the slug. Spaces at its ends are dropped, and an empty text counts as absent.
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub(super) name: Option<TypedName>,
+    /// All members, each by id, username or external id. Any other member is removed. Without the list, the members
+    /// stay.
+    #[serde(default, deserialize_with = "required")]
+    #[schema(nullable = false)]
+    pub(super) members: Option<Vec<String>>,
+}
+
+/// An object among the changes of a request. An absent member stays as it is, or gets its default in a new object.
+#[derive(Debug, Clone, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct ObjectItem {
+    /// The type of the object.
+    #[serde(rename = "type")]
+    #[schema(value_type = String, example = "server")]
+    pub(super) object_type: ObjectType,
+    /// The key of the object in your application.
+    #[schema(value_type = String, max_length = 256, example = "s1")]
+    pub(super) external_id: ExternalId,
+    /// The display name. The default is the external id. Spaces at its ends are dropped, and an empty text counts as
+    /// absent.
+    #[serde(default, deserialize_with = "required")]
+    #[schema(value_type = Option<String>, nullable = false, max_length = 128)]
+    pub(super) name: Option<TypedName>,
+    /// The folder, as `folder:<id or external id>`, or null for the top level, which is the default.
+    #[serde(default, deserialize_with = "required")]
+    #[schema(value_type = Option<String>, example = "folder:eu")]
+    pub(super) parent: Option<Option<String>>,
+    /// The id, username or external id of the owner. The default is the caller.
+    #[serde(default, deserialize_with = "required")]
+    #[schema(nullable = false, example = "alice")]
+    pub(super) owner: Option<String>,
+    /// Whether the object takes the grants of the folders above it. The default is true.
+    #[serde(default, deserialize_with = "required")]
+    #[schema(nullable = false)]
+    pub(super) inherits: Option<bool>,
+}
+
+/// The only role of a user or group on an object. Their other allows on the object itself are revoked, and with
+/// `remove` all of them. Ownership, denies and escalations stay.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct AccessItem {
+    /// The user or group, as `user:<name>` or `group:<name>`.
+    #[schema(example = "user:u-17")]
+    pub(super) subject: String,
+    /// The object, as `<type>:<id or external id>`.
+    #[schema(example = "folder:eu")]
+    pub(super) scope: String,
+    /// The id or slug of the role. It is required, except with `remove`.
+    pub(super) role: Option<String>,
+    /// When the role ends. Without it, the role has no end.
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub(super) expires_at: Option<Timestamp>,
+}
+
+/// A display name as a person has typed it into an application. It is `None` if it is empty. A stray space must not
+/// fail a request whose other items may take access away.
+#[derive(Debug, Clone)]
+pub(super) struct TypedName(pub(super) Option<DisplayName>);
+
+impl<'de> Deserialize<'de> for TypedName {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        match String::deserialize(deserializer)?.trim() {
+            "" => Ok(Self(None)),
+            name => name.parse().map(|name| Self(Some(name))).map_err(D::Error::custom),
+        }
+    }
+}
