@@ -27,9 +27,10 @@ impl Integration {
 }
 
 impl Policy {
-    /// Finds an object of a type by its id, or else by its external id as the caller writes it. The callers of an
-    /// integration find only what lies in its folder.
+    /// Finds an object of a type by its id, or else by its external id, each as the caller writes it. The callers of
+    /// an integration find only what lies in its folder.
     pub fn object_by_key(&self, caller: &Caller, object_type: &str, key: &str) -> Option<ObjectId> {
+        let object_type = self.object_type_for(caller, object_type)?.definition.name.as_str();
         let has_type = |id: &ObjectId| self.type_of_object(*id).is_some_and(|it| it.as_str() == object_type);
         let by_id = parse_id::<ObjectId>(key).filter(has_type);
         let Some(integration) = self.integration_of_caller(caller) else {

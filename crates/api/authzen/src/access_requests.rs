@@ -59,7 +59,7 @@ fn denied_access(
 ) -> Option<Access> {
     let access = Access {
         user: request.user,
-        key: names::permission(&request.policy, &resource.kind, &action.name)?,
+        key: names::permission(request, &resource.kind, &action.name)?,
         object: request.app.control.resolve_object_of(&request.policy, &resource.kind, &resource.id)?,
     };
     let token: Hash = denial.binding_token.as_ref()?.parse().ok()?;

@@ -60,7 +60,7 @@ fn evaluate_question(
     if !names::is_user(&request.app.config, &subject.kind) {
         return Err(Problem::no_such("subject type", &subject.kind).with_field("subject"));
     }
-    let key = names::permission(&request.policy, &resource.kind, &action.name).ok_or_else(unknown_action)?;
+    let key = names::permission(request, &resource.kind, &action.name).ok_or_else(unknown_action)?;
     views::require_in_catalog(request, &key, "action")?;
     let found = request.resolve_object_of(&resource.kind, &resource.id);
     let name = || format!("{}:{}", resource.kind, resource.id);

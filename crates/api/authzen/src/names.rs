@@ -1,8 +1,8 @@
 //! Maps AuthZEN names to Charter: subject types, short action names, and the ids that search results contain.
 
 use charter_events::{AliasDefinition, ObjectTypeDefinition, PermissionKey, UserId, names::ANY_TYPE};
-use charter_http_core::{config::HttpConfig, views::UserNames};
-use charter_policy::{ObjectTypeView, PermissionView, Policy};
+use charter_http_core::{config::HttpConfig, request_context::AuthenticatedRequest, views::UserNames};
+use charter_policy::{ObjectTypeView, PermissionView};
 
 /// The subject type that always exists.
 const USER: &str = "user";
@@ -14,11 +14,15 @@ pub(crate) fn is_user(config: &HttpConfig, subject_type: &str) -> bool {
 
 /// Returns the permission key of an action on resources of a type. A name in the form of a permission key is always
 /// that key and never an alias. Otherwise the module that registers a type could redefine the keys of other modules.
-pub(crate) fn permission(policy: &Policy, resource_type: &str, action: &str) -> Option<PermissionKey> {
+pub(crate) fn permission(
+    request: &AuthenticatedRequest,
+    resource_type: &str,
+    action: &str,
+) -> Option<PermissionKey> {
     if let Ok(key) = action.parse() {
         return Some(key);
     }
-    let object_type = policy.object_type(resource_type)?;
+    let object_type = request.object_type(resource_type)?;
     object_type
         .definition
         .aliases

@@ -104,7 +104,7 @@ fn who_can(
     let object = request.object(&resource.kind, &resource.id, &RequiredPermission::None)?;
     let scope = Scope::Object(object.id);
     request.require("core.decision.read", scope)?;
-    let key = names::permission(&request.policy, &resource.kind, &action.name);
+    let key = names::permission(request, &resource.kind, &action.name);
     let key =
         key.filter(|_| names::is_user(&request.app.config, &subject.kind)).ok_or_else(Problem::not_found)?;
     views::require_in_catalog(request, &key, "action")?;
@@ -138,12 +138,13 @@ fn allowed_resources(
 ) -> Result<SearchResults<FoundEntity>, Problem> {
     let ResourceSearch { subject, action, resource, .. } = search;
     let question_subject = views::question_subject(request, Some(&subject.id), request.widest_scope())?;
-    let key = names::permission(&request.policy, &resource.kind, &action.name);
+    let key = names::permission(request, &resource.kind, &action.name);
     let key =
         key.filter(|_| names::is_user(&request.app.config, &subject.kind)).ok_or_else(Problem::not_found)?;
     views::require_in_catalog(request, &key, "action")?;
-    request.policy.object_type(&resource.kind).ok_or_else(Problem::not_found)?;
-    let found = views::allowed_objects(request, &question_subject, &key, &resource.kind, &search_page.page);
+    let object_type = &request.object_type(&resource.kind).ok_or_else(Problem::not_found)?.definition.name;
+    let found =
+        views::allowed_objects(request, &question_subject, &key, object_type.as_str(), &search_page.page);
     let entity =
         |view: &ObjectView<'_>| FoundEntity { kind: resource.kind.clone(), id: request.external_id(view) };
     let context = (!found.complete).then_some(SearchContext { complete: false });
@@ -176,7 +177,7 @@ fn allowed_actions(
     let ActionSearch { subject, resource, .. } = search;
     let found = request.resolve_object_of(&resource.kind, &resource.id);
     let scope = Scope::Object(found.ok_or_else(Problem::not_found)?);
-    let object_type = request.policy.object_type(&resource.kind).ok_or_else(Problem::not_found)?;
+    let object_type = request.object_type(&resource.kind).ok_or_else(Problem::not_found)?;
     let (about, entries) = views::effective(request, Some(&subject.id), scope)?;
     if !names::is_user(&request.app.config, &subject.kind) {
         return Ok(no_results());

@@ -27,7 +27,11 @@ impl Decide for ApplyCatalog {
             RequiredDuration::Until(None),
         )?;
         require_no_module(policy, ctx, &self.namespace)?;
-        self.events(policy, ctx).map(CommandEvents::new)
+        let events = match policy.integration(self.namespace.as_str()) {
+            Some(_) => self.with_stored_types(policy).events(policy, ctx)?,
+            None => self.events(policy, ctx)?,
+        };
+        Ok(CommandEvents::new(events))
     }
 }
 

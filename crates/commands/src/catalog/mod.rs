@@ -4,6 +4,7 @@
 mod apply;
 mod chunks;
 mod document;
+mod integration_types;
 mod remove;
 mod remove_namespace;
 

@@ -102,7 +102,7 @@ impl Sender<'_> {
     /// Checks a command on the integration's catalog, roles, groups, users or token; `None` for any other.
     fn management(&self, command: &Command) -> Option<Result<(), Refusal>> {
         Some(match command {
-            Command::ApplyCatalog(it) => self.catalog(it),
+            Command::ApplyCatalog(it) => self.catalog(&it.with_stored_types(self.policy)),
             Command::StateRevision(_) => Ok(()),
             Command::CreateRole(it) => self.create_role(it),
             Command::ChangeRole(it) => {

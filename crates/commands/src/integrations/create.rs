@@ -47,7 +47,7 @@ impl Decide for CreateIntegration {
             profile: self.profile.clone(),
             has_password: false,
         };
-        let mut events = self.catalog.decide(policy, ctx)?.events;
+        let mut events = self.catalog.with_stored_types(policy).decide(policy, ctx)?.events;
         events.extend(register.decide(policy, ctx)?.events);
         let mut staged = policy.clone();
         apply_events(&mut staged, &events, ctx)?;

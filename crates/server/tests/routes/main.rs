@@ -54,6 +54,7 @@ mod integration_deploys;
 mod integration_everyday;
 mod integration_keys;
 mod integration_mirror;
+mod integration_types;
 mod integrations;
 mod invitations;
 mod map;

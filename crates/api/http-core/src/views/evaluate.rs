@@ -78,14 +78,9 @@ pub fn require_in_catalog(
 pub fn question_type(request: &AuthenticatedRequest, text: &str) -> Result<ObjectType, Problem> {
     let invalid = |error: InvalidName| Problem::invalid_member("invalid_value", "type", error.to_string());
     let object_type: ObjectType = text.parse().map_err(invalid)?;
-    if request.policy.object_type(object_type.as_str()).is_none() {
-        return Err(Problem::invalid_member(
-            "unknown_object_type",
-            "type",
-            "the catalog has no such object type",
-        ));
-    }
-    Ok(object_type)
+    let unknown =
+        || Problem::invalid_member("unknown_object_type", "type", "the catalog has no such object type");
+    Ok(request.object_type(object_type.as_str()).ok_or_else(unknown)?.definition.name.clone())
 }
 
 /// Resolves the object that a question names, whether or not the caller may know it.

@@ -189,7 +189,7 @@ pub fn object_ref(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> dto:
 fn object_ref_without_path(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> dto::ObjectRef {
     dto::ObjectRef {
         id: view.id,
-        object_type: view.object_type.clone(),
+        object_type: request.type_name(view.object_type),
         external_id: request.external_id(view),
         name: view.name.as_str().to_owned(),
         path: Vec::new(),
@@ -222,7 +222,7 @@ pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &Use
         |key: &str| request.policy.permission(key).is_some_and(|p| p.applies_to_type(view.object_type));
     dto::ObjectRow {
         id: view.id,
-        object_type: view.object_type.clone(),
+        object_type: request.type_name(view.object_type),
         external_id: request.external_id(view),
         name: view.name.to_string(),
         parent: parent.as_ref().map(|parent| object_ref(request, parent)),

@@ -278,7 +278,7 @@ fn require_route_permission(request: &AuthenticatedRequest) -> Result<(), Proble
         // It has no grant, and only the routes of `integration_routes`.
         Gate::Key(_) if request.policy.integration_served_by(&request.caller).is_some() => Ok(()),
         Gate::Key(key) => request.require_anywhere(&core_key(key)?),
-        Gate::TypeKey(which) => match request.policy.object_type(request.path_param("type")) {
+        Gate::TypeKey(which) => match request.object_type(request.path_param("type")) {
             Some(object_type) if request.require_anywhere(type_key(&object_type, which)).is_ok() => Ok(()),
             // A caller who may see the object may also learn which key they lack: the use case reports it.
             _ => request.path_object(&RequiredPermission::None).map(drop),

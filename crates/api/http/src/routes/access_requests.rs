@@ -86,8 +86,7 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Acc
         require_in_catalog(&request, key, "permission")?;
     }
     let type_name = request.path_param("type");
-    let known =
-        request.policy.object_type(type_name).ok_or_else(|| Problem::no_such("object type", type_name))?;
+    let known = request.object_type(type_name).ok_or_else(|| Problem::no_such("object type", type_name))?;
     let object = request.resolve_object_of(type_name, request.path_param("id"));
     let wanted = views::Wanted {
         object_type: &known.definition.name,
@@ -116,7 +115,7 @@ pub(crate) async fn create(
         .ok_or_else(|| Problem::invalid_member("invalid_reference", "object", REFERENCE_FORM))?;
     let command = OpenAccessRequest {
         object: request.resolve_object_of(object_type.as_str(), name.as_str()),
-        object_type,
+        object_type: request.stored_type(&object_type),
         name,
         content: content_of(&request, role.as_deref(), permissions.as_deref())?,
         seconds,

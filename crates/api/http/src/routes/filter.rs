@@ -27,9 +27,10 @@ pub(crate) async fn filter(
     request: AuthenticatedRequest,
     body: Body<dto::FilterRequest>,
 ) -> ApiResult<dto::FilterResponse> {
-    let question = body.value;
+    let mut question = body.value;
     views::require_in_catalog(&request, &question.permission, "permission")?;
     let object_type = views::question_type(&request, &question.object_type)?;
+    question.object_type = object_type.to_string();
     let find_folder = |text| request.object_ref(text, "within", &RequiredPermission::None);
     let within = question.within.as_deref().map(find_folder).transpose()?;
     let scope = within.map_or(request.widest_scope(), Scope::Object);

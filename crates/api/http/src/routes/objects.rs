@@ -58,15 +58,16 @@ pub(crate) async fn create(
     body: Body<dto::ObjectCreate>,
 ) -> ApiResult<dto::ObjectRow> {
     let Body { value: new, hash } = body;
-    if let Some(of) = request.policy.object_type(new.object_type.as_str()) {
+    let object_type = request.stored_type(&new.object_type);
+    if let Some(of) = request.policy.object_type(object_type.as_str()) {
         request.require_anywhere(&of.definition.create)?;
     }
-    let parent = parent_folder(&request, new.parent.as_deref(), new.object_type.as_str())?;
+    let parent = parent_folder(&request, new.parent.as_deref(), object_type.as_str())?;
     let location = format!("/api/v1/objects/{}", new.object_type);
     let name = new
         .name
         .unwrap_or_else(|| DisplayName::of_unnamed_object(&new.object_type, new.external_id.as_ref()));
-    let command = CreateObject { object_type: new.object_type, external_id: new.external_id, name, parent };
+    let command = CreateObject { object_type, external_id: new.external_id, name, parent };
     let receipt = request.submit(command, hash).await?;
     let id = ObjectId::new(receipt.created.ok_or_else(Problem::internal)?);
     let object = object_after(&request, &receipt, id).await?;

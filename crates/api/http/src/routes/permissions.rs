@@ -157,7 +157,7 @@ pub(super) fn object_types(request: &AuthenticatedRequest) -> Vec<dto::ObjectTyp
                 .is_none_or(|it| view.definition.name.is_folder() || *view.namespace == it.name)
         })
         .map(|view| dto::ObjectTypeInfo {
-            name: view.definition.name.clone(),
+            name: request.type_name(&view.definition.name),
             namespace: view.namespace.clone(),
             read: view.definition.read.clone(),
             create: view.definition.create.clone(),

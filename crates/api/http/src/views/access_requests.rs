@@ -56,12 +56,12 @@ fn convert(request: &AuthenticatedRequest, it: &AccessRequest, names: &UserNames
     dto::AccessRequest {
         id: it.id().as_uuid(),
         user: names.user(asked.user),
-        reference: asked.reference.clone(),
+        reference: request.policy.type_name_for(&request.caller, &asked.reference).to_owned(),
         object: object.as_ref().map(|object| object_ref(request, object)),
         owner: object.and_then(|object| object.owner).map(|owner| names.user(owner)),
         hidden: asked.is_hidden,
         role: role.as_ref().map(role_ref),
-        permissions: given.map(|known| permission(&known)).collect(),
+        permissions: given.map(|known| permission_for_caller(request, &known)).collect(),
         seconds: asked.seconds,
         reason: asked.reason.clone(),
         state: match state {
@@ -80,6 +80,12 @@ fn convert(request: &AuthenticatedRequest, it: &AccessRequest, names: &UserNames
         answer: known_answer(request, it).map(|known| answer(request, known, names)),
         can_answer: can_answer(request, it),
     }
+}
+
+/// Converts a permission, with its types named as the caller writes them.
+fn permission_for_caller(request: &AuthenticatedRequest, known: &PermissionView<'_>) -> dto::Permission {
+    let object_types = known.object_types.iter().map(|stored| request.type_name(stored)).collect();
+    dto::Permission { object_types, ..permission(known) }
 }
 
 fn answer(
@@ -173,7 +179,7 @@ pub(crate) async fn options(
         owner: owner.map(|owner| names.user(owner)),
         more: roles.len() > ROLES_MAX,
         roles: roles.into_iter().take(ROLES_MAX).map(|(_, shown)| shown).collect(),
-        permissions: applicable.map(|known| permission(&known)).collect(),
+        permissions: applicable.map(|known| permission_for_caller(request, &known)).collect(),
         read_permission: wanted.read.clone(),
     }
 }

@@ -87,8 +87,8 @@ pub(crate) fn object_type(
     parameter: &str,
 ) -> Result<Option<ObjectType>, Problem> {
     let Some(name) = request.params.get::<ObjectType>(parameter)? else { return Ok(None) };
-    if request.policy.object_type(name.as_str()).is_some() {
-        return Ok(Some(name));
+    if let Some(known) = request.object_type(name.as_str()) {
+        return Ok(Some(known.definition.name.clone()));
     }
     Err(Problem::no_such("object type", name.as_str()).with_field(parameter))
 }

@@ -138,7 +138,8 @@ pub(crate) async fn objects<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
 ) -> Result<(Vec<ObjectView<'a>>, Option<String>), Problem> {
-    let type_name = request.params.text("type");
+    let object_type = filters::object_type(request, "type")?;
+    let type_name = object_type.as_ref().map(|name| name.as_str());
     let mut filters = Vec::new();
     if let Some(type_name) = type_name {
         filters.push(Filter::Is("object_type", Value::text(type_name)));

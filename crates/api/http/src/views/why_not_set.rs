@@ -29,7 +29,9 @@ fn inheritance_off(
 ) -> Option<String> {
     let object = first_not_inheriting(request, scope)?;
     let name = |object: &ObjectView<'_>| {
-        request.can_see(object).then(|| format!("`{}:{}`", object.object_type, request.external_id(object)))
+        request
+            .can_see(object)
+            .then(|| format!("`{}:{}`", request.type_name(object.object_type), request.external_id(object)))
     };
     let text = format!(
         "{} does not inherit",
