@@ -4,8 +4,8 @@ use crate::{
     access_requests::{Asking, Granting, describe, request_ids},
     failure::{Failure, access_of},
 };
-use charter_client::application::{Access, Charter, Error, Filter, Timestamp};
-use serde::Deserialize;
+use charter_client::application::{Access, Charter, Error, Filter, List, Timestamp};
+use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 #[derive(Deserialize)]
@@ -21,7 +21,16 @@ pub(crate) enum Call {
     Share(Sharing),
     Unshare(Sharing),
     Apply { changes: Vec<Value>, dry_run: Option<bool> },
-    PutRole { slug: String, permissions: Vec<String> },
+    SetRole { object: String, subject: String, role: String, expires_at: Option<Timestamp> },
+    RemoveAccess { object: String, subject: String },
+    PutRole { slug: String, permissions: Vec<String>, revision: Option<u32> },
+    SuspendUser { user: String },
+    RestoreUser { user: String },
+    DeleteUser { external_id: String, heir: Option<String> },
+    Users,
+    Groups,
+    Roles,
+    Members { group: String },
     Grants { object: String },
     RequestAccess(Asking),
     AccessRequest { id: String },
@@ -105,7 +114,27 @@ impl Call {
                 };
                 results.iter().map(|result| json!(result.outcome)).collect()
             }
-            Self::PutRole { slug, permissions } => client.put_role(&slug, &permissions).await?.into(),
+            Self::SetRole { object, subject, role, expires_at } => {
+                client.set_role(&object, &subject, &role, expires_at).await?.into()
+            }
+            Self::RemoveAccess { object, subject } => client.remove_access(&object, &subject).await?.into(),
+            Self::PutRole { slug, permissions, revision: None } => {
+                client.put_role(&slug, &permissions).await?.into()
+            }
+            Self::PutRole { slug, permissions, revision: Some(revision) } => {
+                client.put_role_at(revision, &slug, &permissions).await?.into()
+            }
+            Self::SuspendUser { user } => client.suspend_user(&user).await?.into(),
+            Self::RestoreUser { user } => client.restore_user(&user).await?.into(),
+            Self::DeleteUser { external_id, heir } => {
+                client.delete_user(&external_id, heir.as_deref()).await?.into()
+            }
+            Self::Users => names_in(client.users(), |user| user.external_id.into()).await?,
+            Self::Groups => names_in(client.groups(), |group| group.slug.into()).await?,
+            Self::Roles => names_in(client.roles(), |role| role.slug.into()).await?,
+            Self::Members { group } => {
+                names_in(client.members(&group)?, |user| user.external_id.into()).await?
+            }
             Self::Grants { object } => grant_ids(client, &object).await?.into(),
             Self::RequestAccess(call) => call.make(client).await?,
             Self::AccessRequest { id } => describe(&client.access_request(id).await?),
@@ -129,6 +158,17 @@ fn applied_to(filter: &Filter, rows: &[Row]) -> Value {
         "all": all, "top": top, "parents": parents, "allow": allow, "deny": deny, "complete": complete,
         "selected": selected,
     })
+}
+
+async fn names_in<Row: DeserializeOwned>(
+    mut list: List<Row>,
+    name_of: fn(Row) -> Value,
+) -> Result<Value, Error> {
+    let mut names = Vec::new();
+    while let Some(row) = list.try_next().await? {
+        names.push(name_of(row));
+    }
+    Ok(names.into())
 }
 
 async fn grant_ids(client: &Charter, object: &str) -> Result<Vec<String>, Error> {

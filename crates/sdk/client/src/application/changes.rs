@@ -55,7 +55,7 @@ struct Results {
     results: Vec<ItemResult>,
 }
 
-/// An object or a role in a response.
+/// An object, a role or a user in a response.
 #[derive(Deserialize)]
 struct Resource {
     id: String,
@@ -103,6 +103,25 @@ impl Charter {
         self.apply_one(json!({"grant": grant, "remove": true})).await
     }
 
+    /// Makes a role the only thing that is allowed to a subject on the object itself. An owner stays the owner.
+    pub async fn set_role(
+        &self,
+        object: &str,
+        subject: &str,
+        role: &str,
+        expires_at: Option<Timestamp>,
+    ) -> Result<(), Error> {
+        ObjectName::parse(object)?;
+        let access = json!({"subject": subject, "scope": object, "role": role, "expires_at": expires_at});
+        self.apply_one(json!({"access": access})).await
+    }
+
+    /// Revokes all that is allowed to a subject on the object itself. A user who is acted for leaves a share this way.
+    pub async fn remove_access(&self, object: &str, subject: &str) -> Result<(), Error> {
+        ObjectName::parse(object)?;
+        self.apply_one(json!({"access": {"subject": subject, "scope": object}, "remove": true})).await
+    }
+
     /// States 1 to 1,000 items, all or none, and returns what became of each. An item is a
     /// [`ChangeItem`](crate::types::ChangeItem), or anything with the same JSON.
     pub async fn apply(&self, changes: &[impl Serialize]) -> Result<Vec<ItemResult>, Error> {
@@ -116,25 +135,48 @@ impl Charter {
 
     /// Makes a role for objects have these permissions, whether or not it exists.
     pub async fn put_role(&self, slug: &str, permissions: &[impl AsRef<str>]) -> Result<(), Error> {
+        self.create_or_edit_role(slug, permissions, &[]).await
+    }
+
+    /// Like [`Self::put_role`], but does nothing once the application has stated a higher revision. So a process of an
+    /// earlier release that starts late takes no permission away.
+    pub async fn put_role_at(
+        &self,
+        revision: u32,
+        slug: &str,
+        permissions: &[impl AsRef<str>],
+    ) -> Result<(), Error> {
+        match self.create_or_edit_role(slug, permissions, &[("revision", revision.to_string())]).await {
+            Err(error) if error.code() == "stale" && error.field() == Some("revision") => Ok(()),
+            stated => stated,
+        }
+    }
+
+    async fn create_or_edit_role(
+        &self,
+        slug: &str,
+        permissions: &[impl AsRef<str>],
+        query: &[(&str, String)],
+    ) -> Result<(), Error> {
         let path = path(&["roles", slug])?;
         let permissions: Vec<&str> = permissions.iter().map(AsRef::as_ref).collect();
         let role = json!({"slug": slug, "scope": "object", "permissions": permissions});
-        match self.change(post("/roles", &role)?).await {
+        match self.change(post("/roles", &role)?.query(query)).await {
             Err(error) if error.code() == "name_taken" => {
-                let patch =
-                    Request::new(Method::PATCH, &path).header(CONTENT_TYPE, "application/merge-patch+json");
+                let patch = Request::new(Method::PATCH, &path).query(query);
+                let patch = patch.header(CONTENT_TYPE, "application/merge-patch+json");
                 self.change(patch.body(json!({"permissions": permissions}).to_string()).if_match("*")).await
             }
             created => created,
         }
     }
 
-    async fn change(&self, request: Request) -> Result<(), Error> {
+    pub(super) async fn change(&self, request: Request) -> Result<(), Error> {
         let fits = |resource: &Resource| !resource.id.is_empty();
         self.transport.send(request, self.acts_for.as_deref(), fits).await.map(drop)
     }
 
-    async fn apply_one(&self, item: Value) -> Result<(), Error> {
+    pub(super) async fn apply_one(&self, item: Value) -> Result<(), Error> {
         self.apply(&[item]).await.map(drop)
     }
 

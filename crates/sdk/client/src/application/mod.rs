@@ -27,9 +27,11 @@ mod changes;
 mod charter;
 mod error;
 mod grants;
+mod lists;
 mod pages;
 mod questions;
 mod transport;
+mod users;
 
 pub use access_requests::{AccessRequests, RequestView};
 pub use changes::Access;
@@ -37,4 +39,5 @@ pub use charter::{Charter, CharterBuilder};
 pub use charter_events::Timestamp;
 pub use error::{Error, ErrorKind};
 pub use grants::Grants;
+pub use lists::List;
 pub use questions::Filter;

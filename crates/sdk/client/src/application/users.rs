@@ -1,0 +1,30 @@
+//! Suspending, restoring and deleting the users of an application.
+
+use super::{
+    arguments::{path, require_user},
+    charter::Charter,
+    error::Error,
+};
+use crate::request::Request;
+use reqwest::Method;
+use serde_json::json;
+
+impl Charter {
+    /// Denies a user everything, until they are restored. They keep their objects, shares and groups.
+    pub async fn suspend_user(&self, user: &str) -> Result<(), Error> {
+        self.change(Request::new(Method::POST, &path(&["users", user, "suspend"])?)).await
+    }
+
+    /// Ends the suspension of a user.
+    pub async fn restore_user(&self, user: &str) -> Result<(), Error> {
+        self.change(Request::new(Method::POST, &path(&["users", user, "reactivate"])?)).await
+    }
+
+    /// Erases the user with this external id for good. Their objects go to the heir or, without one, are deleted.
+    pub async fn delete_user(&self, external_id: &str, heir: Option<&str>) -> Result<(), Error> {
+        require_user(external_id)?;
+        let objects = heir.map_or_else(|| "delete".to_owned(), |heir| format!("user:{heir}"));
+        let user = json!({"external_id": external_id, "objects": objects, "erase": true});
+        self.apply_one(json!({"user": user, "remove": true})).await
+    }
+}
