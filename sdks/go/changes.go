@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"time"
@@ -83,6 +84,31 @@ func (c *Client) Unshare(ctx context.Context, object, subject string, access Acc
 	return err
 }
 
+// SetRole makes access.Role the only thing that is allowed to a subject on the object itself. An owner stays the owner.
+func (c *Client) SetRole(ctx context.Context, object, subject string, access Access) error {
+	if len(access.Permissions) > 0 {
+		return invalidArgument("access", "must have Role, and no Permissions")
+	}
+	if err := checkObject("object", object); err != nil {
+		return err
+	}
+	item := &AccessItem{Subject: subject, Scope: object, Role: access.Role}
+	if !access.ExpiresAt.IsZero() {
+		item.ExpiresAt = &access.ExpiresAt
+	}
+	_, err := c.Apply(ctx, Change{Access: item})
+	return err
+}
+
+// RemoveAccess revokes all that is allowed to a subject on the object itself. This is also how a user leaves a share.
+func (c *Client) RemoveAccess(ctx context.Context, object, subject string) error {
+	if err := checkObject("object", object); err != nil {
+		return err
+	}
+	_, err := c.Apply(ctx, Change{Access: &AccessItem{Subject: subject, Scope: object}, Remove: true})
+	return err
+}
+
 // Apply states 1 to 1,000 things that should hold. All of them are made so, or none.
 func (c *Client) Apply(ctx context.Context, changes ...Change) ([]Result, error) {
 	return c.apply(ctx, changes, members{})
@@ -95,17 +121,32 @@ func (c *Client) DryRun(ctx context.Context, changes ...Change) ([]Result, error
 
 // PutRole makes a role for objects have exactly these permissions, and creates it if need be.
 func (c *Client) PutRole(ctx context.Context, slug string, permissions ...string) error {
+	return c.createOrEditRole(ctx, slug, permissions, "")
+}
+
+// PutRoleAt is like PutRole, but does nothing once the application has stated a higher revision. So a process of an
+// earlier release that starts late takes no permission away.
+func (c *Client) PutRoleAt(ctx context.Context, revision uint32, slug string, permissions ...string) error {
+	err := c.createOrEditRole(ctx, slug, permissions, fmt.Sprintf("?revision=%d", revision))
+	var refusal *Error
+	if errors.As(err, &refusal) && refusal.Code == "stale" && refusal.Field == "revision" {
+		return nil
+	}
+	return err
+}
+
+func (c *Client) createOrEditRole(ctx context.Context, slug string, permissions []string, query string) error {
 	if err := checkPathSegment("slug", slug); err != nil {
 		return err
 	}
 	neverNull := append([]string{}, permissions...)
 	body := members{"slug": slug, "scope": "object", "permissions": neverNull}
-	err := c.change(ctx, call{method: http.MethodPost, path: "roles", body: body, read: hasID})
+	err := c.change(ctx, call{method: http.MethodPost, path: "roles" + query, body: body, read: hasID})
 	var refusal *Error
 	if !errors.As(err, &refusal) || refusal.Code != "name_taken" {
 		return err
 	}
-	path := "roles/" + url.PathEscape(slug)
+	path := "roles/" + url.PathEscape(slug) + query
 	patch := members{"permissions": neverNull}
 	return c.change(ctx, call{method: http.MethodPatch, path: path, body: patch, overwrites: true, read: hasID})
 }

@@ -13,6 +13,7 @@ type Change struct {
 	Object *ObjectItem `json:"object,omitempty"`
 	Grant  *GrantItem  `json:"grant,omitempty"`
 	Remove bool        `json:"remove,omitempty"`
+	Access *AccessItem `json:"access,omitempty"`
 }
 
 // UserItem is a user as they should be, known by ExternalID. An empty name stays as it is.
@@ -20,12 +21,29 @@ type UserItem struct {
 	ExternalID  string `json:"external_id"`
 	Username    string `json:"username,omitempty"`
 	DisplayName string `json:"display_name,omitempty"`
+	// Active suspends or restores the user. With nil, their status stays.
+	Active *bool `json:"active,omitempty"`
+	// Objects says with Remove what becomes of the objects that the user owns: "delete", or their heir as "user:bob".
+	Objects string `json:"objects,omitempty"`
+	// Erase says with Remove that the user is erased now, and not in 30 days.
+	Erase bool `json:"erase,omitempty"`
 }
 
 // GroupItem is a group as it should be, known by Slug. An empty Name stays as it is.
 type GroupItem struct {
 	Slug string `json:"slug"`
 	Name string `json:"name,omitempty"`
+	// Members points to all members, which may be none. With nil, the members stay.
+	Members *[]string `json:"members,omitempty"`
+}
+
+// MarshalJSON writes a nil slice of members as an empty list.
+func (g GroupItem) MarshalJSON() ([]byte, error) {
+	type withoutMethods GroupItem
+	if g.Members != nil && *g.Members == nil {
+		g.Members = &[]string{}
+	}
+	return json.Marshal(withoutMethods(g))
 }
 
 // MemberItem is a user in a group.
@@ -66,6 +84,22 @@ func (g GrantItem) MarshalJSON() ([]byte, error) {
 	g.NotBefore = inMicroseconds(g.NotBefore)
 	g.ExpiresAt = inMicroseconds(g.ExpiresAt)
 	return json.Marshal(withoutMethods(g))
+}
+
+// AccessItem is the only role of a subject on an object. With Remove it needs no Role, and all their allows there end.
+type AccessItem struct {
+	Subject string `json:"subject"`
+	// Scope is an object, such as "doc:42".
+	Scope     string     `json:"scope"`
+	Role      string     `json:"role,omitempty"`
+	ExpiresAt *time.Time `json:"expires_at,omitempty"`
+}
+
+// MarshalJSON rounds the time down to microseconds, because Charter refuses a finer one.
+func (a AccessItem) MarshalJSON() ([]byte, error) {
+	type withoutMethods AccessItem
+	a.ExpiresAt = inMicroseconds(a.ExpiresAt)
+	return json.Marshal(withoutMethods(a))
 }
 
 func inMicroseconds(exact *time.Time) *time.Time {

@@ -20,6 +20,9 @@ type call struct {
 	User, Permission, Object    string
 	Type, Parent, Name, Subject string
 	Role, Slug, ID, Reason      string
+	Group                       string
+	Heir                        *string
+	Revision                    *uint32
 	View                        charter.RequestView
 	Seconds                     *float64
 	Within                      *string
@@ -35,6 +38,7 @@ type call struct {
 	AllowStale bool          `json:"allow_stale"`
 	ActingFor  *string       `json:"acting_for"`
 	ExpiresAt  time.Time     `json:"expires_at"`
+	ExternalID string        `json:"external_id"`
 	DryRun     bool          `json:"dry_run"`
 }
 
@@ -128,7 +132,31 @@ func perform(client *charter.Client, c call) (any, error) {
 		return nil, client.Unshare(ctx, c.Object, c.Subject, access)
 	case "apply":
 		return apply(ctx, client, c)
+	case "set_role":
+		return nil, client.SetRole(ctx, c.Object, c.Subject, access)
+	case "remove_access":
+		return nil, client.RemoveAccess(ctx, c.Object, c.Subject)
+	case "suspend_user":
+		return nil, client.SuspendUser(ctx, c.User)
+	case "restore_user":
+		return nil, client.RestoreUser(ctx, c.User)
+	case "delete_user":
+		if c.Heir != nil {
+			return nil, client.DeleteUserWithHeir(ctx, c.ExternalID, *c.Heir)
+		}
+		return nil, client.DeleteUser(ctx, c.ExternalID)
+	case "users":
+		return names[charter.User](client.Users(ctx), func(user charter.User) string { return user.ExternalID })
+	case "groups":
+		return names[charter.NamedRef](client.Groups(ctx), func(group charter.NamedRef) string { return group.Slug })
+	case "roles":
+		return names[charter.Role](client.Roles(ctx), func(role charter.Role) string { return role.Slug })
+	case "members":
+		return names[charter.UserRef](client.Members(ctx, c.Group), func(user charter.UserRef) string { return user.ExternalID })
 	case "put_role":
+		if c.Revision != nil {
+			return nil, client.PutRoleAt(ctx, *c.Revision, c.Slug, c.Permissions...)
+		}
 		return nil, client.PutRole(ctx, c.Slug, c.Permissions...)
 	case "grants":
 		return grantIDs(client.Grants(ctx, c.Object))
@@ -185,6 +213,20 @@ func apply(ctx context.Context, client *charter.Client, c call) ([]charter.Outco
 		outcomes = append(outcomes, result.Outcome)
 	}
 	return outcomes, err
+}
+
+type list[Row any] interface {
+	Next() bool
+	Row() Row
+	Err() error
+}
+
+func names[Row any](rows list[Row], nameOf func(Row) string) ([]string, error) {
+	found := []string{}
+	for rows.Next() {
+		found = append(found, nameOf(rows.Row()))
+	}
+	return found, rows.Err()
 }
 
 func grantIDs(grants *charter.Grants) ([]string, error) {
