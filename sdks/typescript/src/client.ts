@@ -18,6 +18,7 @@ import {
   readFilter,
   readGrants,
   readId,
+  readResources,
   readResults,
 } from "./responses.js";
 import { type Call, Transport } from "./transport.js";
@@ -31,14 +32,19 @@ import type {
   FolderKey,
   Grant,
   Grantable,
+  Group,
+  Member,
   ObjectKey,
   RequestTerms,
   RequestView,
+  Role,
   Subject,
+  User,
 } from "./types.js";
 
 const BATCH_CHECKS_MAX = 1000;
 const PAGE_ROWS = 500;
+const REVISION_MAX = 2 ** 32 - 1;
 const REQUEST_VIEWS: readonly RequestView[] = ["own", "to_answer"];
 
 /** What `actingFor` passes to the constructor in place of options. */
@@ -153,6 +159,22 @@ export class Charter<Permission extends string = string, Type extends string = s
     await this.#apply([{ grant: grantOf(object, subject, access), remove: true }]);
   }
 
+  /** Makes a role the only thing that is allowed to a subject on the object itself. An owner stays the owner. */
+  async setRole(
+    object: ObjectKey<Type | "folder">,
+    subject: Subject,
+    role: string,
+    options: { expiresAt?: Date | undefined } = {},
+  ): Promise<void> {
+    const expiresAt = options.expiresAt === undefined ? undefined : timestamp("expiresAt", options.expiresAt);
+    await this.#apply([{ access: { subject, scope: objectKey("object", object), role, expires_at: expiresAt } }]);
+  }
+
+  /** Revokes all that is allowed to a subject on the object itself. This is also how a user leaves a share. */
+  async removeAccess(object: ObjectKey<Type | "folder">, subject: Subject): Promise<void> {
+    await this.#apply([{ access: { subject, scope: objectKey("object", object) }, remove: true }]);
+  }
+
   /** States 1 to 1,000 things that should hold. All of them are made so, or none. */
   async apply(
     changes: readonly Change<Permission, Type>[],
@@ -161,15 +183,60 @@ export class Charter<Permission extends string = string, Type extends string = s
     return await this.#apply(changes, options.dryRun);
   }
 
-  /** Makes a role for objects have exactly these permissions, and creates it if need be. */
-  async putRole(slug: string, permissions: readonly (Grantable<Permission> | `${string}.*`)[]): Promise<void> {
-    const path = `roles/${pathSegment("slug", slug)}`;
+  /**
+   * Makes a role for objects have exactly these permissions, and creates it if need be. With a `revision`, it does
+   * nothing once the application has stated a higher revision.
+   */
+  async putRole(
+    slug: string,
+    permissions: readonly (Grantable<Permission> | `${string}.*`)[],
+    options: { revision?: number | undefined } = {},
+  ): Promise<void> {
+    const { revision } = options;
+    const query = revision === undefined ? "" : `?revision=${wholeNumber("revision", revision, 0, REVISION_MAX)}`;
     try {
-      await this.#change({ method: "POST", path: "roles", body: { slug, scope: "object", permissions }, read: readId });
+      await this.#createOrEditRole(slug, permissions, query);
     } catch (error) {
-      if (!(error instanceof ConflictError && error.code === "name_taken")) throw error;
-      await this.#change({ method: "PATCH", path, body: { permissions }, overwrites: true, read: readId });
+      if (!(error instanceof ConflictError && error.code === "stale" && error.field === "revision")) throw error;
     }
+  }
+
+  /** Denies a user everything, until they are restored. They keep their objects, shares and groups. */
+  async suspendUser(user: string): Promise<void> {
+    await this.#change({ method: "POST", path: `users/${pathSegment("user", user)}/suspend`, read: readId });
+  }
+
+  /** Ends the suspension of a user. */
+  async restoreUser(user: string): Promise<void> {
+    await this.#change({ method: "POST", path: `users/${pathSegment("user", user)}/reactivate`, read: readId });
+  }
+
+  /** Erases a user for good. Their objects go to the heir or, without one, are deleted. */
+  async deleteUser(externalId: string, options: { heir?: string } = {}): Promise<void> {
+    // An heir that is `undefined` by mistake must not delete the objects.
+    const objects = "heir" in options ? `user:${nonEmpty("heir", options.heir)}` : "delete";
+    const user = { external_id: nonEmpty("externalId", externalId), objects, erase: true };
+    await this.#apply([{ user, remove: true }]);
+  }
+
+  /** Iterates over the users that the integration has created, with `for await`. */
+  async *users(): AsyncGenerator<User, void> {
+    yield* this.#rows("users", {}, readResources<User>);
+  }
+
+  /** Iterates over the groups that the integration has created, with `for await`. */
+  async *groups(): AsyncGenerator<Group, void> {
+    yield* this.#rows("groups", {}, readResources<Group>);
+  }
+
+  /** Iterates over the roles that the integration has created, with `for await`. */
+  async *roles(): AsyncGenerator<Role, void> {
+    yield* this.#rows("roles", {}, readResources<Role>);
+  }
+
+  /** Iterates over the members of a group, with `for await`. */
+  async *members(group: string): AsyncGenerator<Member, void> {
+    yield* this.#rows(`groups/${pathSegment("group", group)}/members`, {}, readResources<Member>);
   }
 
   /** Iterates over the grants on an object, with `for await`. */
@@ -210,6 +277,17 @@ export class Charter<Permission extends string = string, Type extends string = s
   /** Withdraws a pending request of the user who is acted for. */
   async withdrawRequest(id: string): Promise<AccessRequest> {
     return await this.#endRequest(id, "withdraw", {});
+  }
+
+  async #createOrEditRole(slug: string, permissions: readonly string[], query: string): Promise<void> {
+    const path = `roles/${pathSegment("slug", slug)}${query}`;
+    try {
+      const body = { slug, scope: "object", permissions };
+      await this.#change({ method: "POST", path: `roles${query}`, body, read: readId });
+    } catch (error) {
+      if (!(error instanceof ConflictError && error.code === "name_taken")) throw error;
+      await this.#change({ method: "PATCH", path, body: { permissions }, overwrites: true, read: readId });
+    }
   }
 
   #endRequest(id: string, action: "grant" | "decline" | "withdraw", body: RequestTerms): Promise<AccessRequest> {

@@ -83,6 +83,12 @@ export function readGrants(body: unknown): Page<Grant> {
   return { items: member(body, "items", listOf(isGrant)), next: optional(body, "next", isString) };
 }
 
+/** Reads a page of users, groups or roles, which are passed on as the API spells them. */
+export function readResources<Row extends { id: string }>(body: unknown): Page<Row> {
+  const isRow = (value: unknown): value is Row => isObject(value) && isString(value.id);
+  return { items: member(body, "items", listOf(isRow)), next: optional(body, "next", isString) };
+}
+
 function readUser(body: unknown): UserRef {
   return {
     id: member(body, "id", isString),
@@ -141,7 +147,7 @@ export function readAccessRequests(body: unknown): Page<AccessRequest> {
   return { items, next: optional(body, "next", isString) };
 }
 
-/** Reads the id of the object or role that a change returns. */
+/** Reads the id of the object, role or user that a change returns. */
 export function readId(body: unknown): string {
   return member(body, "id", isString);
 }

@@ -66,11 +66,23 @@ export type GrantItem<Permission extends string = string, Type extends string = 
 
 /** Something that should exist or, with `remove`, should not. Its members are spelled as in the API. */
 export type Change<Permission extends string = string, Type extends string = string> = { remove?: boolean } & (
-  | { user: { external_id: string; username?: string; display_name?: string } }
-  | { group: { slug: string; name?: string } }
+  | {
+      user: {
+        external_id: string;
+        username?: string;
+        display_name?: string;
+        active?: boolean;
+        /** With `remove`: what becomes of the objects that the user owns. */
+        objects?: "delete" | `user:${string}`;
+        /** With `remove`: whether the user is erased now, and not in 30 days. */
+        erase?: boolean;
+      };
+    }
+  | { group: { slug: string; name?: string; members?: readonly string[] } }
   | { member: { group: string; user: string } }
   | { object: ObjectItem<Type> }
   | { grant: GrantItem<Permission, Type> }
+  | { access: { subject: Subject; scope: ObjectKey<Type | "folder">; role?: string; expires_at?: Date | string } }
 );
 
 /** What became of a change. */
@@ -99,6 +111,36 @@ export interface Grant {
   live: boolean;
   /** Whether it is the owner's, which can't be revoked. */
   owner_grant: boolean;
+}
+
+/** A member of a group, spelled as in the API. */
+export interface Member {
+  id: string;
+  external_id?: string;
+  username?: string;
+  display_name?: string;
+}
+
+/** A user of the integration, spelled as in the API. */
+export interface User extends Member {
+  status: "active" | "suspended" | "awaiting_deletion" | "erased";
+}
+
+/** A group of the integration. Its slug has the integration's name in front. */
+export interface Group {
+  id: string;
+  slug: string;
+  name: string;
+  /** The number of its members. */
+  members: number;
+}
+
+/** A role of the integration. Its slug has the integration's name in front. */
+export interface Role {
+  id: string;
+  slug: string;
+  name: string;
+  permissions: string[];
 }
 
 /** How long requested access lasts, and why it is asked for or granted. */

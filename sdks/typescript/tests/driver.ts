@@ -30,6 +30,10 @@ interface Call {
   changes: Change[];
   dry_run?: boolean;
   slug: string;
+  revision?: number;
+  external_id: string;
+  heir?: string;
+  group: string;
   id: string;
   seconds?: number;
   reason: string;
@@ -38,6 +42,14 @@ interface Call {
 }
 
 const accessOf = ({ role, permissions }: Call) => ({ role, permissions }) as Access;
+
+const endOf = (call: Call) => (call.expires_at === undefined ? undefined : new Date(call.expires_at));
+
+async function column<Row>(rows: AsyncIterable<Row>, member: keyof Row): Promise<unknown[]> {
+  const values = [];
+  for await (const row of rows) values.push(row[member]);
+  return values;
+}
 
 const unixSeconds = (time: Date): number => Math.floor(time.getTime() / 1000);
 
@@ -86,31 +98,29 @@ const CALLS: Record<string, (charter: Charter, call: Call) => unknown> = {
   create: (charter, call) => charter.create(call.object, call),
   move: (charter, call) => charter.move(call.object, call.parent),
   delete: (charter, call) => charter.delete(call.object),
-  share(charter, call) {
-    const expiresAt = call.expires_at === undefined ? undefined : new Date(call.expires_at);
-    return charter.share(call.object, call.subject, { ...accessOf(call), expiresAt });
-  },
+  share: (charter, call) => charter.share(call.object, call.subject, { ...accessOf(call), expiresAt: endOf(call) }),
   unshare: (charter, call) => charter.unshare(call.object, call.subject, accessOf(call)),
   async apply(charter, call) {
     const results = await charter.apply(call.changes, { dryRun: call.dry_run ?? false });
     return results.map((result) => result.outcome);
   },
-  put_role: (charter, call) => charter.putRole(call.slug, call.permissions),
-  async grants(charter, call) {
-    const ids = [];
-    for await (const grant of charter.grants(call.object)) ids.push(grant.id);
-    return ids;
-  },
+  set_role: (charter, call) => charter.setRole(call.object, call.subject, call.role ?? "", { expiresAt: endOf(call) }),
+  remove_access: (charter, call) => charter.removeAccess(call.object, call.subject),
+  put_role: (charter, call) => charter.putRole(call.slug, call.permissions, call),
+  suspend_user: (charter, call) => charter.suspendUser(call.user),
+  restore_user: (charter, call) => charter.restoreUser(call.user),
+  delete_user: (charter, call) => charter.deleteUser(call.external_id, call),
+  users: (charter) => column(charter.users(), "external_id"),
+  groups: (charter) => column(charter.groups(), "slug"),
+  roles: (charter) => column(charter.roles(), "slug"),
+  members: (charter, call) => column(charter.members(call.group), "external_id"),
+  grants: (charter, call) => column(charter.grants(call.object), "id"),
   request_access(charter, call) {
     const access = { ...accessOf(call), seconds: call.seconds, reason: call.reason };
     return charter.requestAccess(call.object, access).then(describeRequest);
   },
   access_request: (charter, call) => charter.accessRequest(call.id).then(describeRequest),
-  async access_requests(charter, call) {
-    const ids = [];
-    for await (const request of charter.accessRequests(call.view)) ids.push(request.id);
-    return ids;
-  },
+  access_requests: (charter, call) => column(charter.accessRequests(call.view), "id"),
   grant_request: (charter, call) => charter.grantRequest(call.id, call).then(describeRequest),
   decline_request: (charter, call) => charter.declineRequest(call.id, call.reason).then(describeRequest),
   withdraw_request: (charter, call) => charter.withdrawRequest(call.id).then(describeRequest),
