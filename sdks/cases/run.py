@@ -23,7 +23,7 @@ Json = dict[str, Any]
 CALL_SECONDS_MAX = 300
 CLIENT = {"timeout_ms": 30_000, "retries": 3, "max_wait_ms": 5000, "allow_stale": False}
 RATE_LIMIT = ["--credential-rate", "5"]
-EXPECTATIONS = {"faults", "ok", "error", "mentions", "count", "requests", "keys", "sent", "save"}
+EXPECTATIONS = {"faults", "ok", "error", "mentions", "count", "includes", "requests", "keys", "sent", "save"}
 
 
 class Failure(Exception):
@@ -115,6 +115,8 @@ def check_reply(step: Json, reply: Json) -> None:
         for name, expected in step["error"].items():
             found = reply["error"].get(name)
             expect(f"`{name}` of {json.dumps(reply)}", int(found) if isinstance(found, float) else found, expected)
+    elif "includes" in step:
+        expect(f"the number of `{step['includes']}` in the result", reply["ok"].count(step["includes"]), 1)
     elif "count" in step:
         expect("the number of different results", len(set(reply["ok"])), step["count"])
     elif isinstance(step.get("ok"), dict):
@@ -124,7 +126,9 @@ def check_reply(step: Json, reply: Json) -> None:
 
 
 def check_requests(step: Json, requests: list[Request]) -> None:
-    expect("the number of requests", len(requests), step.get("requests", max(1, len(step.get("faults", [])))))
+    # The length of such a list depends on the cases before it.
+    if "includes" not in step:
+        expect("the number of requests", len(requests), step.get("requests", max(1, len(step.get("faults", [])))))
     if "keys" in step:
         keys = {request.headers.get("idempotency-key") for request in requests}
         expect("the number of idempotency keys", 0 if None in keys else len(keys), step["keys"])

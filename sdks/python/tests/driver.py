@@ -75,6 +75,10 @@ async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
         return [row.outcome for row in result]
     if name == "grants":
         return [row["id"] for row in result]
+    if name in ("users", "members"):
+        return [row["external_id"] for row in result]
+    if name in ("groups", "roles"):
+        return [row["slug"] for row in result]
     if name == "access_requests":
         return [request.id for request in result]
     if isinstance(result, AccessRequest):

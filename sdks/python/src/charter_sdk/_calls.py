@@ -10,9 +10,9 @@ from uuid import uuid4
 
 from . import _replies
 from .access_requests import AccessRequest, RequestView
-from .errors import Denied, invalid_argument
+from .errors import Conflict, Denied, invalid_argument
 from .filter import Filter
-from .items import Change, ChangeResult, GrantItem, ObjectItem
+from .items import AccessItem, Change, ChangeResult, GrantItem, ObjectItem, UserItem
 
 T = TypeVar("T")
 
@@ -152,20 +152,55 @@ def grant_item(
     if permissions is not None:
         grant["permissions"] = key_list(permissions)
     if expires_at is not None:
-        if expires_at.utcoffset() is None:
-            raise invalid_argument("expires_at", "must have a time zone")
-        grant["expires_at"] = expires_at.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+        grant["expires_at"] = end_time(expires_at)
     return grant
 
 
-def create_role(slug: str, permissions: Sequence[str]) -> Call[None]:
+def end_time(expires_at: datetime) -> str:
+    if expires_at.utcoffset() is None:
+        raise invalid_argument("expires_at", "must have a time zone")
+    return expires_at.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+def set_role(reference: str, subject: str, role: str, expires_at: datetime | None) -> Call[list[ChangeResult]]:
+    access: AccessItem = {"subject": subject, "scope": named_object(reference), "role": role}
+    if expires_at is not None:
+        access["expires_at"] = end_time(expires_at)
+    return apply([{"access": access}])
+
+
+def remove_access(reference: str, subject: str) -> Call[list[ChangeResult]]:
+    return apply([{"access": {"subject": subject, "scope": named_object(reference)}, "remove": True}])
+
+
+def change_status(user: str, action: Literal["suspend", "reactivate"]) -> Call[None]:
+    return Call("POST", f"users/{path_segment('user', user)}/{action}", None, _replies.resource, change_headers())
+
+
+def delete_user(external_id: str, heir: str | None) -> Call[list[ChangeResult]]:
+    objects = "delete" if heir is None else f"user:{heir}"
+    user: UserItem = {"external_id": named_user(external_id), "objects": objects, "erase": True}
+    return apply([{"user": user, "remove": True}])
+
+
+def revision_query(revision: int | None) -> str:
+    return "" if revision is None else f"?{urlencode({'revision': revision})}"
+
+
+def is_superseded(error: Conflict) -> bool:
+    """Says whether a later release of the application has stated its roles already."""
+    return error.code == "stale" and error.field == "revision"
+
+
+def create_role(slug: str, permissions: Sequence[str], revision: int | None) -> Call[None]:
     body = {"slug": slug, "scope": "object", "permissions": key_list(permissions)}
-    return Call("POST", "roles", body, _replies.resource, change_headers())
+    return Call("POST", f"roles{revision_query(revision)}", body, _replies.resource, change_headers())
 
 
-def edit_role(slug: str, permissions: Sequence[str]) -> Call[None]:
+def edit_role(slug: str, permissions: Sequence[str], revision: int | None) -> Call[None]:
+    path = f"roles/{path_segment('slug', slug)}{revision_query(revision)}"
     body = {"permissions": key_list(permissions)}
-    return Call("PATCH", f"roles/{path_segment('slug', slug)}", body, _replies.resource, change_headers() | ANY_VERSION)
+    return Call("PATCH", path, body, _replies.resource, change_headers() | ANY_VERSION)
 
 
 def delete_role(slug: str) -> Call[None]:

@@ -97,20 +97,42 @@ class Charter(BaseClient[Permission]):
         """Revokes what `share` gave with the same arguments, if it exists."""
         self.apply([{"grant": _calls.grant_item(object, subject, role, permissions), "remove": True}])
 
+    def set_role(self, object: str, subject: str, role: str, *, expires_at: datetime | None = None) -> None:
+        """Makes a role the only thing that is allowed to a subject on the object itself. An owner stays the owner."""
+        self._send(_calls.set_role(object, subject, role, expires_at))
+
+    def remove_access(self, object: str, subject: str) -> None:
+        """Revokes all that is allowed to a subject on the object itself. This is also how a user leaves a share."""
+        self._send(_calls.remove_access(object, subject))
+
     def apply(
         self, changes: Iterable[Change], *, dry_run: bool = False, idempotency_key: str | None = None
     ) -> list[ChangeResult]:
         """Makes 1 to 1,000 items hold, all or none."""
         return self._send(_calls.apply(changes, dry_run, idempotency_key))
 
-    def put_role(self, slug: str, permissions: Sequence[str]) -> None:
-        """Makes a role for objects have these permissions, which may include wildcards and keys of `core`."""
+    def put_role(self, slug: str, permissions: Sequence[str], *, revision: int | None = None) -> None:
+        """Makes a role for objects have these permissions, which may include wildcards and keys of `core`.
+
+        With a `revision`, it does nothing once the application has stated a higher revision.
+        """
         try:
-            self._send(_calls.create_role(slug, permissions))
+            self._create_or_edit_role(slug, permissions, revision)
         except Conflict as error:
-            if error.code != "name_taken":
+            if not _calls.is_superseded(error):
                 raise
-            self._send(_calls.edit_role(slug, permissions))
+
+    def suspend_user(self, user: str) -> None:
+        """Denies a user everything, until they are restored. They keep their objects, shares and groups."""
+        self._send(_calls.change_status(user, "suspend"))
+
+    def restore_user(self, user: str) -> None:
+        """Ends the suspension of a user."""
+        self._send(_calls.change_status(user, "reactivate"))
+
+    def delete_user(self, external_id: str, *, heir: str | None = None) -> None:
+        """Erases a user for good. Their objects go to the heir or, without one, are deleted."""
+        self._send(_calls.delete_user(external_id, heir))
 
     def grants(self, object: str) -> Iterator[dict[str, Any]]:
         """Iterates over the grants on an object, as the API describes them."""
@@ -167,6 +189,14 @@ class Charter(BaseClient[Permission]):
     def withdraw_request(self, id: str) -> AccessRequest:
         """Withdraws a pending request of the user who is acted for."""
         return self._send(_calls.withdraw_request(id))
+
+    def _create_or_edit_role(self, slug: str, permissions: Sequence[str], revision: int | None) -> None:
+        try:
+            self._send(_calls.create_role(slug, permissions, revision))
+        except Conflict as error:
+            if error.code != "name_taken":
+                raise
+            self._send(_calls.edit_role(slug, permissions, revision))
 
     def _rows(self, listing: _calls.Listing[T]) -> Iterator[T]:
         cursor = None

@@ -8,11 +8,15 @@ class UserItem(TypedDict, total=False):
     external_id: Required[str]
     username: str
     display_name: str
+    active: bool
+    objects: str
+    erase: bool
 
 
 class GroupItem(TypedDict, total=False):
     slug: Required[str]
     name: str
+    members: list[str]
 
 
 class MemberItem(TypedDict):
@@ -41,6 +45,13 @@ class GrantItem(TypedDict, total=False):
     expires_at: str
 
 
+class AccessItem(TypedDict, total=False):
+    subject: Required[str]
+    scope: Required[str]
+    role: str
+    expires_at: str
+
+
 class Change(TypedDict, total=False):
     """One thing that should exist as described, or with `remove` should not exist."""
 
@@ -49,6 +60,7 @@ class Change(TypedDict, total=False):
     member: MemberItem
     object: ObjectItem
     grant: GrantItem
+    access: AccessItem
     remove: bool
 
 
