@@ -78,3 +78,16 @@ def test_refusals_in_a_route_become_responses(shared, closed_url):
         calls[status]()
 
     assert [TestClient(app).post(f"/{status}").status_code for status in calls] == list(calls)
+
+
+def test_guard_can_answer_404_for_a_denied_and_a_missing_object_alike(shared):
+    app = FastAPI()
+    guard = Guard(shared, user=lambda: "bob")
+
+    @app.get("/doc/{id}", dependencies=[guard.require("docs.doc.read", "doc:{id}", status=404)])
+    def show(id: str): ...
+
+    denied, missing = (TestClient(app).get(f"/doc/{name}") for name in ["plan", "missing"])
+    assert (
+        (denied.status_code, denied.json()) == (missing.status_code, missing.json()) == (404, {"detail": "Not Found"})
+    )

@@ -3,7 +3,8 @@
 import inspect
 import logging
 from collections.abc import Awaitable, Callable
-from typing import Annotated, Generic
+from http import HTTPStatus
+from typing import Annotated, Generic, Literal
 
 from fastapi import Depends, FastAPI, HTTPException, Request, Response, params
 from fastapi.concurrency import run_in_threadpool
@@ -44,11 +45,13 @@ class Guard(Generic[Permission]):
         self._client = charter if callable(charter) else given_client
         self._user = user
 
-    def require(self, permission: Permission, object: str) -> params.Depends:
+    def require(self, permission: Permission, object: str, *, status: Literal[403, 404] = 403) -> params.Depends:
         """Returns a dependency that lets only a user with the permission pass.
 
-        `object` names parameters of the route's path, as in `doc:{id}`.
+        `object` names parameters of the route's path, as in `doc:{id}`. A denial and a missing object look alike:
+        both get `status`.
         """
+        denial = {"code": "denied", "missing": [permission]} if status == HTTPStatus.FORBIDDEN.value else None
 
         async def check(
             request: Request,
@@ -65,8 +68,10 @@ class Guard(Generic[Permission]):
                     await run_in_threadpool(charter.require, user, permission, reference)
             except NotFound as error:
                 # A user whom Charter doesn't know has no permission.
-                raise HTTPException(403, {"code": "denied", "missing": [permission]}) from error
-            except (Denied, Unavailable) as error:
+                raise HTTPException(status, denial) from error
+            except Denied as error:
+                raise (HTTPException(status, denial) if error.code == "denied" else _response_to(error)) from error
+            except Unavailable as error:
                 raise _response_to(error) from error
             except Invalid as error:
                 if error.code == "invalid_argument":
