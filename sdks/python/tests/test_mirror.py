@@ -76,3 +76,25 @@ def test_other_name_for_a_user_group_or_role_is_no_difference(charter, charter_s
     mirror.repair(mirror.preview())
     assert list(charter.members("team")) == []
     assert not any(charter.can(user, "docs.doc.read", "folder:docs") for user in ["alice", "from-directory"])
+
+
+def test_whole_memberships_and_only_roles_are_compared_and_fill_an_empty_server(charter):
+    """An empty server is also what the restore of an old backup leaves of the newer shares."""
+    items = [
+        *({"user": {"external_id": name}} for name in ["ada", "ben"]),
+        {"group": {"slug": "team", "members": ["ada"]}},
+        {"object": {"type": "doc", "external_id": "plan", "parent": "folder:docs"}},
+        {"access": {"subject": "group:team", "scope": "doc:plan", "role": "viewer"}},
+    ]
+    mirror = Mirror(
+        charter, lambda: items, ["doc"], ["user", "group", "member", "grant"], {"viewer": ["docs.doc.read"]}
+    )
+    mirror.repair(mirror.preview())
+    assert charter.can("ada", "docs.doc.read", "doc:plan")
+    assert mirror.preview() == []
+
+    charter.apply([{"member": {"group": "team", "user": "ben"}}])
+    assert [(it.outcome, it.change) for it in mirror.preview()] == [("changed", items[2])]
+
+    mirror.repair(mirror.preview())
+    assert not charter.can("ben", "docs.doc.read", "doc:plan")

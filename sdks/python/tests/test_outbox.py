@@ -195,3 +195,43 @@ def test_several_senders_keep_the_order(engine, outbox, shared, key):
 def test_entry_that_no_request_can_carry_is_refused(count):
     with pytest.raises(Invalid):
         Outbox(sa.MetaData()).add([doc("plan")] * count)
+
+
+def test_unknown_member_does_not_hold_back_the_removal_of_another(engine, outbox, shared, key, plan):
+    shared.apply([{"group": {"slug": key, "members": ["carol"]}}])
+    shared.share(plan, f"group:{key}", role="viewer")
+    store(engine, outbox, {"group": {"slug": key, "name": "x" * 200, "members": ["nobody", "alice", "no one"]}})
+
+    assert outbox.send(engine, shared) == 0
+
+    assert [user["external_id"] for user in shared.members(key)] == ["alice"]
+    members = [it.change["member"]["user"] for it in outbox.set_aside(engine) if "member" in it.change]
+    assert members == ["nobody", "no one"]
+
+
+def test_refused_username_does_not_hold_back_a_suspension(engine, outbox, shared, key, plan):
+    shared.apply([{"user": {"external_id": key}}])
+    shared.share(plan, f"user:{key}", role="viewer")
+    store(engine, outbox, {"user": {"external_id": key, "username": "No Username", "active": False}})
+
+    outbox.send(engine, shared)
+
+    assert not shared.can(key, "docs.doc.read", plan)
+    assert len(outbox.set_aside(engine)) == 1
+
+
+def test_pending_role_is_not_given_after_it_was_revoked(engine, outbox, shared, key, plan):
+    access = {"subject": "user:bob", "scope": plan, "role": key}
+    store(engine, outbox, {"access": access}, {"access": access | {"subject": "user:carol"}})
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+    assert [it.change["access"]["subject"] for it in outbox.set_aside(engine)] == ["user:carol"]
+
+    # The application revokes the role while an item that would give it is still refused, here for its end.
+    shared.put_role(key, ["docs.doc.read"])
+    store(engine, outbox, {"access": access | {"expires_at": "soon"}}, {"grant": access, "remove": True})
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+    outbox.send(engine, shared)
+
+    assert not shared.can("bob", "docs.doc.read", plan)

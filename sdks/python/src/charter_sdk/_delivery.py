@@ -1,6 +1,7 @@
 """Sends the items of an entry of the outbox, so that an item which Charter refuses holds back no other item."""
 
 import json
+import re
 from dataclasses import dataclass, field
 from hashlib import sha256
 from http import HTTPStatus
@@ -44,6 +45,18 @@ class Delivery:
                 self.set_aside.append(Refusal(change, error))
 
     def _send_part(self, changes: list[Change], idempotency_key: str) -> None:
+        error = self._try(changes, idempotency_key)
+        if error is None:
+            return
+        if len(changes) == 1:
+            self._take_refusal(Refusal(changes[0], error))
+            return
+        middle = len(changes) // 2
+        for number, half in enumerate([changes[:middle], changes[middle:]]):
+            self._send_part(half, _key_of_part(f"{idempotency_key}/{number}", half))
+
+    def _try(self, changes: list[Change], idempotency_key: str) -> CharterError | None:
+        """Sends one request, and returns its refusal, if there is one."""
         sender = self.charter if self.user is None else self.charter.acting_for(self.user)
         try:
             # With a key that stays the same, an attempt that arrives late can't undo a later entry.
@@ -51,22 +64,29 @@ class Delivery:
         except CharterError as error:
             if _is_temporary(error):
                 raise
-            refusal = error
-        else:
-            self.accepted += changes
-            self.pending = [Refusal(rest, it.error) for it in self.pending for rest in without([it.change], changes)]
-            return
-        if len(changes) == 1:
-            refusals = self.pending if self._may_take_access_away(changes[0]) else self.set_aside
-            refusals.append(Refusal(changes[0], refusal))
-            return
-        middle = len(changes) // 2
-        for number, half in enumerate([changes[:middle], changes[middle:]]):
-            self._send_part(half, _key_of_part(f"{idempotency_key}/{number}", half))
+            return error
+        self.accepted += changes
+        self.pending = [Refusal(rest, it.error) for it in self.pending for rest in without([it.change], changes)]
+        return None
+
+    def _take_refusal(self, refusal: Refusal) -> None:
+        """A name that Charter refuses must not hold back a suspension, or the removal of other members."""
+        while (parts := _split(refusal)) is not None:
+            self.set_aside.append(Refusal(parts.refused, refusal.error))
+            error = self._try([parts.rest], _key_of_part(self.idempotency_key, [parts.rest]))
+            if error is None:
+                return
+            refusal = Refusal(parts.rest, error)
+        refusals = self.pending if self._may_take_access_away(refusal.change) else self.set_aside
+        refusals.append(refusal)
 
     def _may_take_access_away(self, change: Change) -> bool:
-        if change.get("remove"):
+        if change.get("remove") or "members" in change.get("group", {}):
             return True
+        if "user" in change:
+            return change["user"].get("active") is False
+        if "access" in change:
+            return self._exists(change)
         if "grant" in change:
             grant = change["grant"]
             has_times = "expires_at" in grant or "not_before" in grant
@@ -85,6 +105,31 @@ class Delivery:
             # This is a folder that is not empty, or an item so damaged that a person has to look at it.
             return True
         return result.outcome != "unchanged"
+
+
+@dataclass(frozen=True)
+class _Parts:
+    refused: Change
+    rest: Change
+
+
+def _split(refusal: Refusal) -> _Parts | None:
+    """Takes the member that was refused out of an item whose rest may take access away."""
+    change = refusal.change
+    if change.get("remove"):
+        return None
+    if "user" in change and change["user"].get("active") is False:
+        suspension: Change = {"user": {"external_id": change["user"]["external_id"], "active": False}}
+        return None if change["user"] == suspension["user"] else _Parts(change, suspension)
+    if "group" not in change or "members" not in change["group"]:
+        return None
+    group = change["group"]
+    members = list(group["members"])
+    place = re.fullmatch(r"changes\[0]\.group\.members\[(\d+)]", refusal.error.field or "")
+    if place is not None:
+        refused: Change = {"member": {"group": group["slug"], "user": members.pop(int(place[1]))}}
+        return _Parts(refused, {"group": {**group, "members": members}})
+    return _Parts(change, {"group": {"slug": group["slug"], "members": members}}) if "name" in group else None
 
 
 def _is_temporary(error: CharterError) -> bool:

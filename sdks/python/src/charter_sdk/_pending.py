@@ -12,6 +12,7 @@ _KEYS = {
     "member": ["group", "user"],
     "object": ["type", "external_id"],
     "grant": ["subject", "scope", "role", "permissions", "effect", "affects", "child_types"],
+    "access": ["subject", "scope"],
 }
 _DEFAULTS = {"effect": "allow", "affects": "all", "child_types": "all"}
 
@@ -28,18 +29,47 @@ def _remainder(pending: Change, later: Change) -> Change | None:
     """Returns the part of a pending item that the later item leaves open. Sending more would undo the later item."""
     kind = next((kind for kind in _KEYS if kind in pending and kind in later), None)
     if kind is None:
-        return pending
+        return _after_item_of_other_kind(pending, later)
     pending_members = cast(Mapping[str, Any], pending)[kind]
     later_members = cast(Mapping[str, Any], later)[kind]
     if _identity(kind, pending_members) != _identity(kind, later_members):
         return pending
-    if pending.get("remove") or later.get("remove") or kind == "grant":
+    if pending.get("remove") or later.get("remove") or kind in ("grant", "access"):
         return None
     still_open = {name: value for name, value in pending_members.items() if name not in later_members}
     if not still_open:
         return None
     key = {name: pending_members[name] for name in _KEYS[kind]}
     return cast(Change, {kind: key | still_open})
+
+
+def _after_item_of_other_kind(pending: Change, later: Change) -> Change | None:
+    """An item about all members of a group, or about all access of a subject, overlaps the items about single ones."""
+    if "member" in pending and "members" in later.get("group", {}):
+        return None if pending["member"]["group"] == later["group"]["slug"] else pending
+    if "group" in pending and "member" in later:
+        return _with_member(pending, later)
+    if "grant" in pending and "access" in later:
+        is_allow = pending["grant"].get("effect", "allow") == "allow"
+        return None if is_allow and _is_same_access(pending["grant"], later["access"]) else pending
+    if "access" in pending and "grant" in later and later.get("remove"):
+        access = pending["access"]
+        if _is_same_access(access, later["grant"]) and access.get("role") == later["grant"].get("role"):
+            return {"access": {"subject": access["subject"], "scope": access["scope"]}, "remove": True}
+    return pending
+
+
+def _with_member(pending: Change, later: Change) -> Change:
+    group = pending["group"]
+    member = later["member"]
+    if "members" not in group or group["slug"] != member["group"]:
+        return pending
+    others = [user for user in group["members"] if user != member["user"]]
+    return {**pending, "group": {**group, "members": others if later.get("remove") else [*others, member["user"]]}}
+
+
+def _is_same_access(one: Mapping[str, object], other: Mapping[str, object]) -> bool:
+    return _identity("access", one) == _identity("access", other)
 
 
 def _identity(kind: str, members: Mapping[str, Any]) -> list[object]:

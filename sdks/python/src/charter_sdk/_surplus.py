@@ -4,7 +4,7 @@ An item may name a user, group or role in several ways. So each name is looked u
 """
 
 import logging
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any, Literal
@@ -64,12 +64,17 @@ class Surplus:
             self._stated.add(self._ids.get(f"user:{change['user']['external_id']}"))
         if "group" in change and "group" in self._kinds:
             self._stated.add(self._id_of(f"group:{change['group']['slug']}"))
+        if "group" in change and "members" in change["group"]:
+            # The comparison of this item finds the other members.
+            self._members.pop(self._id_of(f"group:{change['group']['slug']}") or "", None)
         if "member" in change and self._members:
             member = change["member"]
             group = self._id_of(f"group:{member['group']}")
             self._stated.add(_Membership(group, self._id_of(f"user:{member['user']}")))
         if "grant" in change and self._grants:
             self._stated.add(self._terms_of(change["grant"]))
+        if "access" in change and self._grants:
+            self._stated.add(self._terms_of(change["access"]))
 
     def removals(self) -> list[Change]:
         # A user who awaits deletion has no access, and keeps their grants and groups until they are erased.
@@ -112,7 +117,7 @@ class Surplus:
                 _logger.warning("The user %s has no external id, so the comparison leaves them out", user["id"])
         return removals
 
-    def _terms_of(self, grant: GrantItem) -> _Terms:
+    def _terms_of(self, grant: Mapping[str, Any]) -> _Terms:
         return _Terms(
             subject=self._id_of(grant["subject"]),
             scope=grant["scope"],

@@ -145,14 +145,21 @@ class _Comparison(Generic[Permission]):
         self._batch.clear()
 
     def _judge(self, change: Change) -> str:
-        item = change.get("object")
-        exists = item is not None and item["external_id"] in self.objects(item["type"])
+        exists = self._exists(change)
         if change.get("remove"):
             return "removed" if exists else "unchanged"
         if exists:
             return "changed"
         self._missing.update(_names_of(change))
         return "created"
+
+    def _exists(self, change: Change) -> bool:
+        if "object" in change:
+            return change["object"]["external_id"] in self.objects(change["object"]["type"])
+        if "group" in change:
+            (result,) = self._charter.apply([{"group": {"slug": change["group"]["slug"]}}], dry_run=True)
+            return result.outcome != "created"
+        return False
 
 
 def _names_of(change: Change) -> list[str]:
@@ -171,9 +178,10 @@ def _references_of(change: Change) -> list[str]:
         return [change["object"].get("parent") or "", f"user:{change['object'].get('owner', '')}"]
     if "member" in change:
         return [f"group:{change['member']['group']}", f"user:{change['member']['user']}"]
-    if "grant" in change:
-        return [change["grant"]["subject"], change["grant"]["scope"], f"role:{change['grant'].get('role', '')}"]
-    return []
+    if "group" in change:
+        return [f"user:{name}" for name in change["group"].get("members", [])]
+    share = change.get("grant") or change.get("access")
+    return [] if share is None else [share["subject"], share["scope"], f"role:{share.get('role', '')}"]
 
 
 def _removals(rows: list[dict[str, Any]]) -> list[Difference]:

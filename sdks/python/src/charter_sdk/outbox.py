@@ -119,7 +119,7 @@ class Outbox:
                     break
                 delivery = self._deliver(connection, charter, entry)
             new_entries += entry.state == "new"
-            accepted += len(delivery.accepted) == len(entry.changes)
+            accepted += delivery.accepted == entry.changes
             if delivery.pending:
                 refused[entry.id] = delivery.pending[0].error
         self._raise_if_still_pending(engine, refused)
