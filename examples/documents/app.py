@@ -28,8 +28,8 @@ guard = Guard(charter, user=current_user)
 @asynccontextmanager
 async def lifespan(_: FastAPI) -> AsyncIterator[None]:
     Base.metadata.create_all(engine)
-    charter.put_role("viewer", ["docs.doc.read"])
-    charter.put_role("editor", ["docs.doc.read", "docs.doc.edit", "docs.doc.create", "core.grant.manage"])
+    charter.put_role("viewer", ["docs.doc.read"], revision=1)
+    charter.put_role("editor", ["docs.doc.read", "docs.doc.edit", "docs.doc.create", "core.grant.manage"], revision=1)
     charter.apply({"user": {"external_id": name}} for name in USERS)
     yield
     engine.dispose()
@@ -112,7 +112,7 @@ def show_folder(request: Request, id: UUID, db: Database) -> Response:
 
 @app.post("/{type}/{id}/share")
 def share(type: Literal["doc", "folder"], id: UUID, name: Username, role: Role, user: User) -> Response:
-    charter.acting_for(user).share(f"{type}:{id}", f"user:{name}", role=role)
+    charter.acting_for(user).set_role(f"{type}:{id}", f"user:{name}", role)
     return redirect(f"/{type}/{id}")
 
 
