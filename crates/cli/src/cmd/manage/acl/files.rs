@@ -154,6 +154,8 @@ fn replace(file: &Path, text: &str) -> std::io::Result<()> {
     let mut temporary = tempfile::NamedTempFile::new_in(file.parent().unwrap_or(&file))?;
     temporary.write_all(text.as_bytes())?;
     temporary.as_file().set_permissions(file.metadata()?.permissions())?;
+    // Without this, a crash after the rename could leave an empty file in place of the user's.
+    temporary.as_file().sync_all()?;
     temporary.persist(&file)?;
     Ok(())
 }
