@@ -6,7 +6,7 @@ use crate::{
     filter::{Field, Filter, ListAttribute},
     filter_eval::{AttributeValue, Filterable, matches},
     json_object::{self, JsonObject},
-    response, user,
+    location, response,
     user_update::{self, PatchOp},
 };
 use charter_control::{GroupChange, MemberChange, NewGroup, is_in_directory};
@@ -27,10 +27,6 @@ const READ_ONLY: [&str; 2] = ["id", "meta"];
 pub(crate) struct GroupResource<'a> {
     pub(crate) view: GroupView<'a>,
     pub(crate) policy: &'a Policy,
-}
-
-pub(crate) fn location(id: impl std::fmt::Display) -> String {
-    format!("{}/Groups/{id}", super::ROOT)
 }
 
 impl<'a> GroupResource<'a> {
@@ -59,14 +55,15 @@ impl<'a> GroupResource<'a> {
         if attributes.includes("members") {
             let member = |user: UserId| {
                 let user = user.to_string();
-                json!({"value": user, "$ref": user::location(&user), "type": USER})
+                json!({"value": user, "$ref": location::of_user(&user), "type": USER})
             };
             let members: Vec<Value> = self.visible_members().map(member).collect();
             if !members.is_empty() {
                 group.insert("members".to_owned(), members.into());
             }
         }
-        let meta = json!({"resourceType": "Group", "location": location(&id), "version": self.etag()});
+        let meta =
+            json!({"resourceType": "Group", "location": location::of_group(&id), "version": self.etag()});
         group.insert("meta".to_owned(), meta);
         attributes.apply(Value::Object(group))
     }

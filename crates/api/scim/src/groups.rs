@@ -4,11 +4,11 @@ use crate::{
     attribute_selection::AttributeSelection,
     error::{ErrorType, bad_request},
     filter::ResourceType,
-    group::{self, GroupResource, GroupUpdate, exact_id},
+    group::{GroupResource, GroupUpdate, exact_id},
     json_object::JsonObject,
     list,
     list_request::ListRequest,
-    patch,
+    location, patch,
     response::{ScimResponse, ScimResult},
     users::acknowledge_unchanged,
 };
@@ -67,7 +67,7 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     let receipt = request.app.control.accounts().provision_group(request.caller.clone(), new, meta).await?;
     let id = GroupId::new(receipt.created.ok_or_else(Problem::internal)?);
     let response = group_response(&request.after_version(receipt.last).await?, id, &attributes)?;
-    Ok(response.created(group::location(id)))
+    Ok(response.created(location::of_group(id)))
 }
 
 /// Returns a group.

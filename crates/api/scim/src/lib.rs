@@ -17,6 +17,7 @@ pub mod groups;
 mod json_object;
 pub mod list;
 mod list_request;
+mod location;
 mod patch;
 mod response;
 mod user;

@@ -7,7 +7,7 @@ use crate::{
     attribute_selection::AttributeSelection,
     filter::{Field, Filter, ListAttribute},
     filter_eval::{AttributeValue, Filterable, matches},
-    response,
+    location, response,
 };
 use charter_events::{GroupId, Profile, Scope};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
@@ -37,10 +37,6 @@ pub(crate) fn is_active(view: &UserView<'_>) -> bool {
     view.status != UserStatus::Suspended
 }
 
-pub(crate) fn location(id: impl std::fmt::Display) -> String {
-    format!("{}/Users/{id}", super::ROOT)
-}
-
 impl<'a> UserResource<'a> {
     pub(crate) fn new(
         policy: &'a Policy,
@@ -61,7 +57,7 @@ impl<'a> UserResource<'a> {
         let group = |group: &GroupView<'_>| {
             json!({
                 "value": group.id.to_string(),
-                "$ref": super::group::location(group.id),
+                "$ref": location::of_group(group.id),
                 "display": group.name.to_string(),
                 "type": "direct",
             })
@@ -104,7 +100,7 @@ impl<'a> UserResource<'a> {
         let meta = json!({
             "resourceType": "User",
             "created": self.view.created_at,
-            "location": location(&id),
+            "location": location::of_user(&id),
             "version": self.etag(),
         });
         user.insert("meta".to_owned(), meta);

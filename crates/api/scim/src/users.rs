@@ -8,7 +8,7 @@ use crate::{
     json_object::JsonObject,
     list,
     list_request::ListRequest,
-    patch,
+    location, patch,
     response::{ScimResponse, ScimResult},
     user::{self, UserResource},
     user_update::UserUpdate,
@@ -75,7 +75,7 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     let restored = || accounts.user_by_login_name(&after.policy, &login_name);
     let id = receipt.created.map(UserId::new).or_else(restored).ok_or_else(Problem::not_found)?;
     let response = user_response(&after, id, &attributes).await?;
-    Ok(response.created(user::location(id)))
+    Ok(response.created(location::of_user(id)))
 }
 
 /// Returns a user.

@@ -4,6 +4,7 @@
 
 use crate::tree::Tree;
 use anyhow::Context;
+use proc_macro2::{TokenStream, TokenTree};
 use std::collections::{BTreeMap, BTreeSet};
 use syn::{
     UseTree,
@@ -95,6 +96,33 @@ impl Imports {
             UseTree::Group(group) => group.items.iter().for_each(|item| self.add_tree(before.clone(), item)),
         }
     }
+
+    /// The arguments of a macro need not be Rust, so paths are found among their tokens.
+    fn add_paths_in(&mut self, tokens: TokenStream) {
+        let mut path: Option<Path> = None;
+        let mut colons = 0;
+        for token in tokens {
+            match token {
+                TokenTree::Punct(mark) if mark.as_char() == ':' => {
+                    colons += 1;
+                    continue;
+                }
+                TokenTree::Ident(name) if colons == 2 => path = path.map(|before| step(before, &name)),
+                other => {
+                    self.paths.extend(path.take());
+                    match other {
+                        TokenTree::Ident(name) if name == "crate" || name == "super" => {
+                            path = Some(step(self.module.clone(), &name));
+                        }
+                        TokenTree::Group(group) => self.add_paths_in(group.stream()),
+                        _ => {}
+                    }
+                }
+            }
+            colons = 0;
+        }
+        self.paths.extend(path);
+    }
 }
 
 fn step(mut path: Path, segment: &syn::Ident) -> Path {
@@ -120,6 +148,11 @@ impl<'ast> Visit<'ast> for Imports {
         visit::visit_path(self, path);
     }
 
+    fn visit_macro(&mut self, call: &'ast syn::Macro) {
+        self.add_paths_in(call.tokens.clone());
+        visit::visit_macro(self, call);
+    }
+
     /// The only inline modules are unit tests, which may use anything.
     fn visit_item_mod(&mut self, _: &'ast syn::ItemMod) {}
 }
@@ -142,6 +175,12 @@ mod tests {
             ("d", ""),
         ];
         assert_eq!(found(&files), ["a, b, c"]);
+    }
+
+    #[test]
+    fn cycle_through_the_arguments_of_a_macro_is_found() {
+        let in_json = r#"fn f() { json!({"path": [super::b::path(1)], "text": "crate::c"}) }"#;
+        assert_eq!(found(&[("a", in_json), ("b", "use crate::a;"), ("c", "use crate::a;")]), ["a, b"]);
     }
 
     #[test]
