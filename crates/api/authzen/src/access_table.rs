@@ -8,11 +8,14 @@ use charter_http_core::{
 
 pub const ROUTES: &[Route] = charter_http_core::routes! {
     read   GET    "/.well-known/authzen-configuration", Public, [], routes::configuration;
-    check  POST   "/access/v1/evaluation", Key("core.decision.read"), [], routes::evaluation;
-    check  POST   "/access/v1/evaluations", Key("core.decision.read"), [], routes::evaluations;
-    read   POST   "/access/v1/search/subject", Key("core.decision.read"), [], routes::search_subject;
-    read   POST   "/access/v1/search/resource", Key("core.decision.read"), [], routes::search_resource;
-    read   POST   "/access/v1/search/action", Key("core.decision.read"), [], routes::search_action;
+    check  POST   "/access/v1/evaluation", Key("core.decision.read"), [],
+           routes::evaluation + ForIntegrations + RecordsCaller + DeniesOnError;
+    check  POST   "/access/v1/evaluations", Key("core.decision.read"), [],
+           routes::evaluations + ForIntegrations + RecordsCaller + DeniesOnError;
+    read   POST   "/access/v1/search/subject", Key("core.decision.read"), [], routes::search_subject + ForIntegrations;
+    read   POST   "/access/v1/search/resource", Key("core.decision.read"), [],
+           routes::search_resource + ForIntegrations;
+    read   POST   "/access/v1/search/action", Key("core.decision.read"), [], routes::search_action + ForIntegrations;
     write  POST   "/access/v1/requests", SignedIn, [], routes::request_access;
     read   GET    "/access/v1/requests/{id}", SignedIn, [], routes::access_request;
 };

@@ -3,7 +3,7 @@
 //! list as the result.
 
 use crate::{
-    EVALUATION, EVALUATIONS,
+    EVALUATION,
     body::AuthzenBody,
     dto::{Decision, EvaluationRequest, EvaluationsRequest},
     evaluate::{self, wants_explanation},
@@ -13,11 +13,6 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use charter_http_core::{app::App, problem::Problem, response::ApiResponse, rule::RouteRule};
-
-/// Returns whether a route evaluates permissions. Such a route can respond with `false` when it can't decide.
-pub fn is_evaluation_route(row: &RouteRule) -> bool {
-    [EVALUATION, EVALUATIONS].contains(&row.path)
-}
 
 /// Responds to an evaluation request with `false`. The caller is not authenticated: the response contains no data.
 ///

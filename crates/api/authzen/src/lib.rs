@@ -20,7 +20,7 @@ pub mod routes;
 mod search;
 
 pub use access_table::ROUTES;
-pub use fail_closed::{deny_all, is_evaluation_route};
+pub use fail_closed::deny_all;
 
 /// The path for a single evaluation.
 const EVALUATION: &str = "/access/v1/evaluation";

@@ -8,9 +8,8 @@
 use crate::{
     body,
     config::HttpConfig,
-    oidc,
     problem::Problem,
-    rule::{Gate, RouteRule},
+    rule::{Gate, Mark, RouteRule},
 };
 use axum::extract::Request;
 use charter_control::{ClientKey, PermitPool, Permits};
@@ -90,7 +89,7 @@ impl ConcurrencyLimits {
         let mut memory = self.memory.try_acquire(share, HEAD_BYTES).ok_or_else(overloaded)?;
         let waited =
             !route.is_upload && body::buffer_body(request, |bytes| memory.try_acquire_more(bytes)).await?;
-        let at_provider = oidc::PROVIDER_ROUTES.contains(&route.path);
+        let at_provider = route.has(Mark::AtProvider);
         let at_provider =
             at_provider.then(|| self.at_provider.try_acquire(share, 1).ok_or_else(overloaded)).transpose()?;
         let answered = self.pool_for(route).try_acquire(share, 1).ok_or_else(overloaded)?;

@@ -50,7 +50,7 @@ impl Declaration {
 }
 
 /// Declares an access table, as a `&[Route]`. A row has a kind, the method, the path, the gate, the query parameters
-/// and the handler.
+/// and the handler. Each [`Mark`](crate::rule::Mark) of the route follows after a `+`.
 ///
 /// | kind | the request |
 /// |---|---|
@@ -66,7 +66,8 @@ impl Declaration {
 #[macro_export]
 macro_rules! routes {
     ($(
-        $kind:ident $method:ident $path:literal, $gate:expr, [$($query:literal),*], $area:ident :: $handler:ident;
+        $kind:ident $method:ident $path:literal, $gate:expr, [$($query:literal),*],
+        $area:ident :: $handler:ident $(+ $mark:ident $(($detail:literal))?)*;
     )+) => {
         &[$($crate::route::Route {
             rule: $crate::routes!(@$kind $crate::rule::RouteRule {
@@ -79,6 +80,7 @@ macro_rules! routes {
                 is_decision: false,
                 is_slow: false,
                 is_upload: false,
+                marks: &[$($crate::rule::Mark::$mark $(($detail))?),*],
             }),
             method: $crate::route::MethodFilter::$method,
             handler: |request| $crate::route::Handler::call($area::$handler, request, ()),

@@ -1,8 +1,5 @@
 //! What a route requires of its callers. The rules themselves are in access tables.
 
-/// The routes of health checks.
-pub const PROBE_PATHS: [&str; 2] = ["/healthz", "/readyz"];
-
 /// The permission to read the log, and so every historical state.
 pub const READ_HISTORY: &str = "core.audit.read";
 
@@ -30,6 +27,36 @@ pub enum TypeKey {
     Manage,
 }
 
+/// Something that the middleware does differently for a route.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Mark {
+    /// An integration may call it, as itself or for a user. A route with neither this mark nor the next is closed to
+    /// integrations, because its handler may show users what is their own, also outside the integration's folder.
+    ForUsers,
+    /// An integration may call it, but only as itself.
+    ForIntegrations,
+    /// A user needs it before they have the second factor that the operator requires.
+    BeforeFactor,
+    /// It is a health check. It has no rate limit and waits for no place, because a busy server is healthy.
+    Probe,
+    /// Monitoring requests it all the time, so it is logged at level `info` only when it fails.
+    Monitored,
+    /// It needs a sign-in, and is still served when the policy is too old for decisions.
+    ServedWhenStale,
+    /// Every follower requests it regularly, also one that reads its events from NATS.
+    Followed,
+    /// It is public, and contacts the identity provider with every request. The provider limits the polls about one
+    /// device, but a client can have many devices.
+    AtProvider,
+    /// The decision log names the caller in the rows of its checks, so the request needs no row of its own.
+    RecordsCaller,
+    /// It is an evaluation of AuthZEN, which responds with a denial when the server can't decide.
+    DeniesOnError,
+    /// The first variable segment of its path names a resource of this kind, and a 404 repeats that name. Objects need
+    /// no mark, because their look-up names them.
+    Names(&'static str),
+}
+
 /// The access rule of one route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RouteRule {
@@ -52,4 +79,21 @@ pub struct RouteRule {
     pub is_slow: bool,
     /// Whether its body may be large. Its handler reads it, once it has checked the permission.
     pub is_upload: bool,
+    /// What else is particular about the route.
+    pub marks: &'static [Mark],
+}
+
+impl RouteRule {
+    /// Whether the route has a mark.
+    pub fn has(&self, mark: Mark) -> bool {
+        self.marks.contains(&mark)
+    }
+
+    /// Returns the kind of resource that the path names.
+    pub fn named_resource(&self) -> Option<&'static str> {
+        self.marks.iter().find_map(|mark| match mark {
+            Mark::Names(kind) => Some(*kind),
+            _ => None,
+        })
+    }
 }

@@ -4,14 +4,14 @@
 mod generators;
 mod query_parameters;
 
-use crate::middleware::{ACTING_FOR, can_be_sent_for_user};
+use crate::middleware::ACTING_FOR;
 use charter_api_types::{ProblemBody, ScimError, UndoBlocker};
 use charter_events::envelope::REASON_BYTES_MAX;
 use charter_http_core::{
     query_params::OTHER_PARAMETERS,
     renamed,
     request_context::IDEMPOTENCY_KEY_BYTES_MAX,
-    rule::{Gate, PROBE_PATHS, RouteRule, TypeKey},
+    rule::{Gate, Mark, RouteRule, TypeKey},
 };
 use charter_scim as scim;
 use query_parameters::query_parameter;
@@ -135,7 +135,7 @@ fn table_parameters(route: &RouteRule) -> Vec<RefOr<Parameter>> {
                            responds with 503 `version_not_reached`";
         parameters.push(header("Policy-Version-Min", description, number(0, None), false));
     }
-    if can_be_sent_for_user(route) {
+    if route.has(Mark::ForUsers) {
         let description = "For integrations: the id, username or external id of the user to act for. The request is \
                            then decided as that user's, within the integration's folder";
         parameters.push(header(ACTING_FOR, description, text_within(256), false));
@@ -182,7 +182,7 @@ fn complete_operation(operation: &mut Operation, route: &RouteRule) {
             rename_schemas(response);
             add_header_refs(response, &[POLICY_VERSION, POLICY_STALE]);
             // Probes have no rate limit.
-            if !PROBE_PATHS.contains(&route.path) {
+            if !route.has(Mark::Probe) {
                 add_header_refs(response, &[RATE_LIMIT, RATE_LIMIT_POLICY]);
             }
             if route.query.contains(&"as_of") {

@@ -99,7 +99,8 @@ fn rule_text(row: &RouteRule) -> String {
         (row.is_upload, " upload"),
     ];
     let flags: String = flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, text)| text).collect();
-    format!("{gate}{flags} {}", row.query.join(",")).trim_end().to_owned()
+    let marks: String = row.marks.iter().map(|mark| format!(" +{mark:?}")).collect();
+    format!("{gate}{flags}{marks} {}", row.query.join(",")).trim_end().to_owned()
 }
 
 /// `BLESS=1` rewrites the committed copy; the rules above still apply.

@@ -21,11 +21,6 @@ use std::sync::Arc;
 /// The path that browsers return to, below the installation's public address.
 pub const CALLBACK_PATH: &str = "/api/v1/session/oidc/callback";
 
-/// The public routes that contact the provider with every request. Polls about a device are also limited by the
-/// interval that the provider sets, but for each handle alone, and a client can have many.
-pub const PROVIDER_ROUTES: [&str; 3] =
-    [CALLBACK_PATH, "/api/v1/session/device", "/api/v1/session/device/token"];
-
 /// The identity provider that users may sign in at.
 #[derive(Clone)]
 pub struct IdentityProvider {

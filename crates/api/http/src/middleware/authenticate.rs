@@ -4,10 +4,10 @@ use axum::http::{HeaderMap, Method, StatusCode, header};
 use charter_control::{Authenticated, ClientKey, SESSION_PREFIX};
 use charter_http_core::{
     app::App,
-    cookies, oidc,
+    cookies,
     problem::Problem,
     rate_limit::RateLimitStatus,
-    rule::{Gate, PROBE_PATHS, RouteRule},
+    rule::{Gate, Mark, RouteRule},
 };
 use std::net::IpAddr;
 
@@ -21,13 +21,12 @@ pub(super) async fn authenticate_and_limit(
     is_preview: bool,
 ) -> Result<(Option<Authenticated>, RateLimitStatus), Problem> {
     if route.gate == Gate::Public {
-        // Probes have no rate limit: a busy server is healthy.
-        let rate_limits = match route.path {
-            path if PROBE_PATHS.contains(&path) => RateLimitStatus::default(),
-            path if oidc::PROVIDER_ROUTES.contains(&path) => {
-                app.rate_limiters.check_provider_request(client_ip)?
-            }
-            _ => app.rate_limiters.check_address(client_ip)?,
+        let rate_limits = if route.has(Mark::Probe) {
+            RateLimitStatus::default()
+        } else if route.has(Mark::AtProvider) {
+            app.rate_limiters.check_provider_request(client_ip)?
+        } else {
+            app.rate_limiters.check_address(client_ip)?
         };
         return Ok((None, rate_limits));
     }
@@ -65,24 +64,10 @@ async fn authenticate(
         None => cookie_secret(app, method, headers)?,
     };
     let accounts = app.control.accounts();
-    if accounts.factor_requirement().is_some() && leads_to_factor(route) {
+    if accounts.factor_requirement().is_some() && route.has(Mark::BeforeFactor) {
         return Ok(Box::pin(accounts.authenticate_without_factor(secret)).await?);
     }
     Ok(accounts.authenticate(secret).await?)
-}
-
-/// Whether a user needs a route before they have the factor that the operator requires.
-fn leads_to_factor(route: &RouteRule) -> bool {
-    const PATHS: [&str; 7] = [
-        "/api/v1/session",
-        "/api/v1/session/step-up",
-        "/api/v1/session/step-up/challenge",
-        "/api/v1/user/me",
-        "/api/v1/user/me/password",
-        "/api/v1/user/me/factors",
-        "/api/v1/user/me/factors/enrolments",
-    ];
-    PATHS.contains(&route.path)
 }
 
 fn bearer_secret(headers: &HeaderMap) -> Result<Option<&str>, Problem> {

@@ -1,9 +1,7 @@
 //! The gate of a route: it determines the caller, the policy version and the parameters, and checks whether the caller
 //! holds the rule's key at any scope. It fails closed. Handlers get these results only from here.
 
-use super::{
-    authenticate::authenticate_and_limit, integration_routes, repeated_deletion, request::Client, visits,
-};
+use super::{authenticate::authenticate_and_limit, integrations, repeated_deletion, request::Client, visits};
 use axum::{
     RequestExt,
     extract::{RawPathParams, Request},
@@ -21,7 +19,7 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, RequestContext, RequiredPermission, core_key, single_header},
     response::POLICY_VERSION,
     route::HandlerFn,
-    rule::{Gate, PROBE_PATHS, READ_HISTORY, RouteRule, TypeKey},
+    rule::{Gate, Mark, READ_HISTORY, RouteRule, TypeKey},
 };
 use charter_policy::{AccessControl, Policy};
 use charter_scim as scim;
@@ -50,7 +48,7 @@ pub(super) async fn authorize(
     if preview.is_some() && !route.writes {
         return Err(Problem::not_a_command());
     }
-    let denies_on_error = authzen::is_evaluation_route(route);
+    let denies_on_error = route.has(Mark::DeniesOnError);
     if !denies_on_error {
         require_recent_policy(app, route)?;
     }
@@ -63,7 +61,7 @@ pub(super) async fn authorize(
         Err(problem) if !(denies_on_error && problem.is_unavailable()) => return Err(problem),
         identified => (ClientKey::address(client.ip), identified),
     };
-    let takes_places = preview.is_none() && !PROBE_PATHS.contains(&route.path);
+    let takes_places = preview.is_none() && !route.has(Mark::Probe);
     let admission = if takes_places {
         Some(app.concurrency.admit(route, share, &mut request).await?)
     } else {
@@ -148,7 +146,7 @@ async fn run_handler(
     mut request: Request,
     handler: HandlerFn,
 ) -> Result<Response, Problem> {
-    let current = integration_routes::admit(AuthenticatedRequest::new(Arc::clone(context), caller))?;
+    let current = integrations::admit(AuthenticatedRequest::new(Arc::clone(context), caller))?;
     visits::record(&current);
     if repeated_deletion::may_be_repeated(context)
         && let Some(first) = Box::pin(repeated_deletion::first_response(&current, &mut request)).await?
@@ -167,30 +165,12 @@ async fn run_handler(
     Ok(response)
 }
 
-/// What a path names with its first variable segment. Objects are not here: their look-up names them.
-const NAMED_BY_PATH: [(&str, &str); 9] = [
-    ("/api/v1/integrations/{name}", "integration"),
-    ("/api/v1/users/{id}", "user"),
-    ("/api/v1/groups/{id}", "group"),
-    ("/api/v1/roles/{id}", "role"),
-    ("/api/v1/grants/{id}", "grant"),
-    ("/api/v1/invitations/{id}", "invited user"),
-    ("/api/v1/operations/{id}", "operation"),
-    ("/scim/v2/Users/{id}", "user"),
-    ("/scim/v2/Groups/{id}", "group"),
-];
-
 /// Repeats in a 404 response the name that the path has for the resource. It depends only on the request, so the text
 /// is the same for a resource that does not exist and one that the caller may not see.
 fn name_missing_resource(response: Response, params: &[(String, String)], route: &RouteRule) -> Response {
     let is_unnamed = response.extensions().get::<Problem>().is_some_and(Problem::is_unnamed_not_found);
-    // The path of a token also names its user, and either may be missing.
-    if !is_unnamed || route.path.ends_with("{token}") {
-        return response;
-    }
-    let named = NAMED_BY_PATH.iter().find(|(path, _)| route.path.starts_with(path));
-    match (named, params.first()) {
-        (Some((_, kind)), Some((_, name))) => Problem::no_such(kind, name).into_response(),
+    match (route.named_resource(), params.first()) {
+        (Some(kind), Some((_, name))) if is_unnamed => Problem::no_such(kind, name).into_response(),
         _ => response,
     }
 }
@@ -203,7 +183,7 @@ fn with_rate_limit_headers(mut response: Response, rate_limits: &RateLimitStatus
 /// Refuses a request when the policy is too old: later revocations are not known here. Public routes and metrics are
 /// served all the same.
 fn require_recent_policy(app: &App, route: &RouteRule) -> Result<(), Problem> {
-    let accepts_stale_policy = route.gate == Gate::Public || route.path == "/metrics";
+    let accepts_stale_policy = route.gate == Gate::Public || route.has(Mark::ServedWhenStale);
     match app.control.freshness() {
         Freshness::TooStale { .. } if !accepts_stale_policy => Err(Problem::unavailable()),
         _ => Ok(()),
@@ -275,7 +255,7 @@ fn add_credentials_ended_header(response: &mut Response, credentials_ended: &Ato
 fn require_route_permission(request: &AuthenticatedRequest) -> Result<(), Problem> {
     match request.route.gate {
         Gate::Public | Gate::SignedIn => Ok(()),
-        // It has no grant, and only the routes of `integration_routes`.
+        // It has no grant, and only the routes that are marked for integrations.
         Gate::Key(_) if request.policy.integration_served_by(&request.caller).is_some() => Ok(()),
         Gate::Key(key) => request.require_anywhere(&core_key(key)?),
         Gate::TypeKey(which) => match request.object_type(request.path_param("type")) {

@@ -2,7 +2,7 @@
 
 mod authenticate;
 mod authorize;
-mod integration_routes;
+mod integrations;
 mod repeated_deletion;
 mod request;
 mod request_metrics;
@@ -10,7 +10,7 @@ mod route;
 mod trace;
 mod visits;
 
-pub(crate) use integration_routes::{ACTING_FOR, can_be_sent_for_user};
+pub(crate) use integrations::ACTING_FOR;
 pub(crate) use request::Revalidated;
 pub(crate) use route::{
     previewed, serve_directly_if_possible, served, with_previewed_fallbacks, with_served_fallbacks,

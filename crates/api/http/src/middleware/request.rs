@@ -14,7 +14,7 @@ use charter_http_core::{
     app::App,
     problem::{Problem, ProblemCode},
     response::POLICY_VERSION,
-    rule::RouteRule,
+    rule::{Mark, RouteRule},
 };
 use charter_http_server::{Peer, client_ip};
 use charter_scim as scim;
@@ -95,7 +95,7 @@ pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     }
     trace::record_response(&span, &response);
     let seconds = began.elapsed().as_secs_f64();
-    entry.log(&response, seconds, rule.is_some_and(|rule| rule.is_decision));
+    entry.log(&response, seconds, rule.is_some_and(|rule| rule.is_decision || rule.has(Mark::Monitored)));
     metrics.record(entry.method, route, response.status(), seconds);
     response
 }
@@ -217,14 +217,10 @@ fn ensure_problem(response: &mut Response) {
 struct AccessLogEntry<'a> {
     method: &'static str,
     path: Cow<'a, str>,
-    route: &'a str,
     client: &'a Client,
     trace: Option<String>,
     id: HeaderValue,
 }
-
-/// Routes that monitoring requests all the time. Like decisions, they are logged at level `info` only when they fail.
-const MONITORED_ROUTES: [&str; 4] = ["/healthz", "/readyz", "/metrics", "/api/v1/log"];
 
 /// Returns the method as logs and metrics name it. Clients can invent any number of methods, so all unknown ones have
 /// one name.
@@ -266,14 +262,13 @@ impl<'a> AccessLogEntry<'a> {
         Self {
             method: method_label(request.method()),
             path: loggable_path(route, request.uri().path()),
-            route,
             client,
             trace: sent.or_else(|| trace::trace_id(request.headers())),
             id,
         }
     }
 
-    fn log(&self, response: &Response, seconds: f64, is_decision: bool) {
+    fn log(&self, response: &Response, seconds: f64, is_frequent: bool) {
         let extensions = response.extensions();
         // The values are computed only if the line is written.
         macro_rules! log_at {
@@ -293,7 +288,7 @@ impl<'a> AccessLogEntry<'a> {
                 )
             };
         }
-        if response.status().is_success() && (is_decision || MONITORED_ROUTES.contains(&self.route)) {
+        if response.status().is_success() && is_frequent {
             log_at!(debug);
         } else {
             log_at!(info);

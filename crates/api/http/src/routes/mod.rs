@@ -66,9 +66,9 @@ const CREATES: Gate = Gate::TypeKey(TypeKey::Create);
 const MANAGES: Gate = Gate::TypeKey(TypeKey::Manage);
 
 pub(crate) const ROUTES: &[Route] = routes! {
-    read   GET    "/healthz", Public, [], health::healthz;
-    read   GET    "/readyz", Public, [], health::readyz;
-    read   GET    "/metrics", Key("core.projection.read"), [], health::metrics;
+    read   GET    "/healthz", Public, [], health::healthz + Probe + Monitored;
+    read   GET    "/readyz", Public, [], health::readyz + Probe + Monitored;
+    read   GET    "/metrics", Key("core.projection.read"), [], health::metrics + Monitored + ServedWhenStale;
     read   GET    "/api/openapi.json", Public, [], health::openapi_json;
 
     read   GET    "/", Public, ["*"], pages::dashboard;
@@ -82,131 +82,156 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/setup", Public, [], setup::first_administrator;
     read   GET    "/api/v1/sign-in", Public, [], session::sign_in_methods;
     read   POST   "/api/v1/session", Public, [], session::sign_in;
-    write  DELETE "/api/v1/session", SignedIn, [], session::sign_out;
+    write  DELETE "/api/v1/session", SignedIn, [], session::sign_out + BeforeFactor;
     read   POST   "/api/v1/session/challenge", Public, [], proofs::sign_in_options;
-    read   POST   "/api/v1/session/step-up/challenge", SignedIn, [], proofs::step_up_options;
-    read   POST   "/api/v1/session/step-up", SignedIn, [], proofs::step_up;
+    read   POST   "/api/v1/session/step-up/challenge", SignedIn, [], proofs::step_up_options + BeforeFactor;
+    read   POST   "/api/v1/session/step-up", SignedIn, [], proofs::step_up + BeforeFactor;
     read   GET    "/api/v1/sign-in/protection", Key("core.user.read"), [], factors::protection;
     read   GET    "/api/v1/session/oidc", Public, ["return_to", "fresh"], oidc::begin;
-    read   GET    "/api/v1/session/oidc/callback", Public, ["code", "state", "iss", "error", "*"], oidc::callback;
+    read   GET    "/api/v1/session/oidc/callback", Public,
+           ["code", "state", "iss", "error", "*"], oidc::callback + AtProvider;
     read   POST   "/api/v1/session/oidc/sign-out", Public, [], provider_sign_out::sign_out;
-    read   POST   "/api/v1/session/device", Public, ["fresh"], oidc::begin_device;
-    read   POST   "/api/v1/session/device/token", Public, [], oidc::finish_device;
-    read   GET    "/api/v1/user/me", SignedIn, [], me::me;
+    read   POST   "/api/v1/session/device", Public, ["fresh"], oidc::begin_device + AtProvider;
+    read   POST   "/api/v1/session/device/token", Public, [], oidc::finish_device + AtProvider;
+    read   GET    "/api/v1/user/me", SignedIn, [], me::me + ForIntegrations + BeforeFactor;
     read   GET    "/api/v1/user/me/access", SignedIn, ["limit", "cursor"], me::access;
-    write  PUT    "/api/v1/user/me/password", SignedIn, [], me::change_password;
+    write  PUT    "/api/v1/user/me/password", SignedIn, [], me::change_password + BeforeFactor;
     read   GET    "/api/v1/user/me/sessions", SignedIn, [], running_sessions::list_own;
     write  DELETE "/api/v1/user/me/sessions", SignedIn, [], running_sessions::end_all_own;
     write  DELETE "/api/v1/user/me/sessions/{id}", SignedIn, [], running_sessions::end_own;
     read   GET    "/api/v1/user/me/sign-ins", SignedIn, ["limit", "cursor", "outcome", "from"], sign_ins::list_own;
     read   GET    "/api/v1/user/me/tokens", SignedIn, [], tokens::list_own;
     write  POST   "/api/v1/user/me/tokens", SignedIn, [], tokens::issue_own;
-    write  POST   "/api/v1/user/me/tokens/renew", SignedIn, [], tokens::renew;
+    write  POST   "/api/v1/user/me/tokens/renew", SignedIn, [], tokens::renew + ForIntegrations;
     write  DELETE "/api/v1/user/me/tokens/{id}", SignedIn, [], tokens::revoke_own;
     write  POST   "/api/v1/user/me/identity/confirm", SignedIn, [], me::confirm_identity;
-    read   GET    "/api/v1/user/me/factors", SignedIn, [], factors::list_own;
-    read   POST   "/api/v1/user/me/factors/enrolments", SignedIn, [], factors::begin_enrolment;
-    write  POST   "/api/v1/user/me/factors", SignedIn, [], factors::add;
+    read   GET    "/api/v1/user/me/factors", SignedIn, [], factors::list_own + BeforeFactor;
+    read   POST   "/api/v1/user/me/factors/enrolments", SignedIn, [], factors::begin_enrolment + BeforeFactor;
+    write  POST   "/api/v1/user/me/factors", SignedIn, [], factors::add + BeforeFactor;
     write  POST   "/api/v1/user/me/factors/recovery-codes", SignedIn, [], factors::replace_recovery_codes;
     write  DELETE "/api/v1/user/me/factors/{id}", SignedIn, [], factors::remove_own;
 
     read   GET    "/api/v1/users", Key("core.user.read"),
-           ["limit", "cursor", "q", "sort", "kind", "status", "group", "administrator", "as_of"], users::list;
-    write  POST   "/api/v1/users", Key("core.user.create"), [], users::create;
-    read   GET    "/api/v1/users/{id}", Key("core.user.read"), ["as_of"], users::get;
-    write  PATCH  "/api/v1/users/{id}", Key("core.user.edit"), [], users::patch;
-    write  POST   "/api/v1/users/{id}/suspend", Key("core.user.suspend"), [], users::suspend;
-    write  POST   "/api/v1/users/{id}/reactivate", Key("core.user.suspend"), [], users::reactivate;
-    write  POST   "/api/v1/users/{id}/schedule-deletion", Key("core.user.delete"), [], users::schedule_deletion;
-    write  POST   "/api/v1/users/{id}/restore", Key("core.user.delete"), [], users::restore;
-    read   GET    "/api/v1/users/{id}/belongings", Key("core.user.read"), [], offboarding::belongings;
-    write  POST   "/api/v1/users/{id}/offboard", Key("core.user.read"), [], offboarding::offboard;
-    write  POST   "/api/v1/users/{id}/copy-access", Key("core.user.read"), [], offboarding::copy_access;
-    write  POST   "/api/v1/users/{id}/credential-reset", Key("core.user.edit"), [], users::credential_reset;
-    write  PUT    "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::link_identity;
-    write  DELETE "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::unlink_identity;
-    write  POST   "/api/v1/users/{id}/identity/confirm", Key("core.user.edit"), [], users::confirm_identity;
-    write  POST   "/api/v1/users/{id}/reset-link", Key("core.user.edit"), [], users::send_reset_link;
-    read   GET    "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::list_for_user;
-    write  POST   "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::issue_for_user;
+           ["limit", "cursor", "q", "sort", "kind", "status", "group", "administrator", "as_of"],
+           users::list + ForIntegrations;
+    write  POST   "/api/v1/users", Key("core.user.create"), [], users::create + ForIntegrations;
+    read   GET    "/api/v1/users/{id}", Key("core.user.read"), ["as_of"], users::get + ForIntegrations + Names("user");
+    write  PATCH  "/api/v1/users/{id}", Key("core.user.edit"), [], users::patch + ForIntegrations + Names("user");
+    write  POST   "/api/v1/users/{id}/suspend", Key("core.user.suspend"), [],
+           users::suspend + ForIntegrations + Names("user");
+    write  POST   "/api/v1/users/{id}/reactivate", Key("core.user.suspend"), [],
+           users::reactivate + ForIntegrations + Names("user");
+    write  POST   "/api/v1/users/{id}/schedule-deletion", Key("core.user.delete"), [],
+           users::schedule_deletion + ForIntegrations + Names("user");
+    write  POST   "/api/v1/users/{id}/restore", Key("core.user.delete"), [],
+           users::restore + ForIntegrations + Names("user");
+    read   GET    "/api/v1/users/{id}/belongings", Key("core.user.read"), [], offboarding::belongings + Names("user");
+    write  POST   "/api/v1/users/{id}/offboard", Key("core.user.read"), [], offboarding::offboard + Names("user");
+    write  POST   "/api/v1/users/{id}/copy-access", Key("core.user.read"), [], offboarding::copy_access + Names("user");
+    write  POST   "/api/v1/users/{id}/credential-reset", Key("core.user.edit"), [],
+           users::credential_reset + Names("user");
+    write  PUT    "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::link_identity + Names("user");
+    write  DELETE "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::unlink_identity + Names("user");
+    write  POST   "/api/v1/users/{id}/identity/confirm", Key("core.user.edit"), [],
+           users::confirm_identity + Names("user");
+    write  POST   "/api/v1/users/{id}/reset-link", Key("core.user.edit"), [], users::send_reset_link + Names("user");
+    read   GET    "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::list_for_user + Names("user");
+    write  POST   "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::issue_for_user + Names("user");
+    // It has no `Names`, because the user or the token may be missing.
     write  DELETE "/api/v1/users/{id}/tokens/{token}", Key("core.user.edit"), [], tokens::revoke_for_user;
-    read   GET    "/api/v1/users/{id}/sessions", Key("core.user.edit"), [], running_sessions::list_for_user;
-    write  DELETE "/api/v1/users/{id}/sessions", Key("core.user.edit"), [], running_sessions::end_all_for_user;
-    write  DELETE "/api/v1/users/{id}/sessions/{session}", Key("core.user.edit"), [], running_sessions::end_for_user;
-    read   GET    "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::list_for_user;
-    write  DELETE "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::remove_all_for_user;
+    read   GET    "/api/v1/users/{id}/sessions", Key("core.user.edit"), [],
+           running_sessions::list_for_user + Names("user");
+    write  DELETE "/api/v1/users/{id}/sessions", Key("core.user.edit"), [],
+           running_sessions::end_all_for_user + Names("user");
+    write  DELETE "/api/v1/users/{id}/sessions/{session}", Key("core.user.edit"), [],
+           running_sessions::end_for_user + Names("user");
+    read   GET    "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::list_for_user + Names("user");
+    write  DELETE "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::remove_all_for_user + Names("user");
     write  DELETE "/api/v1/sessions", Key("core.user.edit"), [], running_sessions::end_for_everyone;
 
     read   GET    "/api/v1/invitations", Key("core.user.read"), ["limit", "cursor"], invitations::list;
     write  POST   "/api/v1/invitations", Key("core.user.create"), [], invitations::invite;
     read   POST   "/api/v1/invitations/accept", Public, [], invitations::accept;
     read   POST   "/api/v1/invitations/oidc", Public, [], oidc::begin_invitation;
-    write  POST   "/api/v1/invitations/{id}/resend", Key("core.user.create"), [], invitations::resend;
-    write  DELETE "/api/v1/invitations/{id}", Key("core.user.delete"), [], invitations::withdraw;
+    write  POST   "/api/v1/invitations/{id}/resend", Key("core.user.create"), [],
+           invitations::resend + Names("invited user");
+    write  DELETE "/api/v1/invitations/{id}", Key("core.user.delete"), [],
+           invitations::withdraw + Names("invited user");
     read   POST   "/api/v1/password/forgotten", Public, [], invitations::forgot_password;
     read   POST   "/api/v1/password/reset", Public, [], invitations::reset_password;
 
     read   GET    "/api/v1/permissions", Key("core.permission.read"),
            ["limit", "cursor", "shape", "namespace", "object_type", "scope", "as_of"], permissions::list;
-    write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"), ["revision"], permissions::apply;
-    write DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
+    write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"),
+           ["revision"], permissions::apply + ForIntegrations;
+    write  DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
     read   GET    "/api/v1/demo/company", Key("core.module.install"), [], demo::company;
 
     read   GET    "/api/v1/integrations", Key("core.module.read"), [], integrations::list;
     write  POST   "/api/v1/integrations", Key("core.module.install"), [], integrations::create;
-    read   GET    "/api/v1/integrations/{name}", Key("core.module.read"), [], integrations::get;
-    write  PATCH  "/api/v1/integrations/{name}", Key("core.module.install"), [], integrations::patch;
-    write  POST   "/api/v1/integrations/{name}/remove", Key("core.module.uninstall"), [], integrations::remove;
+    read   GET    "/api/v1/integrations/{name}", Key("core.module.read"), [], integrations::get + Names("integration");
+    write  PATCH  "/api/v1/integrations/{name}", Key("core.module.install"), [],
+           integrations::patch + Names("integration");
+    write  POST   "/api/v1/integrations/{name}/remove", Key("core.module.uninstall"), [],
+           integrations::remove + Names("integration");
 
     read   GET    "/api/v1/roles", Key("core.role.read"),
-           ["limit", "cursor", "q", "sort", "scope", "as_of"], roles::list;
-    write  POST   "/api/v1/roles", Key("core.role.create"), ["revision"], roles::create;
-    read   GET    "/api/v1/roles/{id}", Key("core.role.read"), ["as_of"], roles::get;
-    change PATCH  "/api/v1/roles/{id}", Key("core.role.edit"), ["revision"], roles::patch;
-    change DELETE "/api/v1/roles/{id}", Key("core.role.delete"), [], roles::delete;
+           ["limit", "cursor", "q", "sort", "scope", "as_of"], roles::list + ForIntegrations;
+    write  POST   "/api/v1/roles", Key("core.role.create"), ["revision"], roles::create + ForIntegrations;
+    read   GET    "/api/v1/roles/{id}", Key("core.role.read"), ["as_of"], roles::get + ForIntegrations + Names("role");
+    change PATCH  "/api/v1/roles/{id}", Key("core.role.edit"),
+           ["revision"], roles::patch + ForIntegrations + Names("role");
+    change DELETE "/api/v1/roles/{id}", Key("core.role.delete"), [], roles::delete + ForIntegrations + Names("role");
 
     read   GET    "/api/v1/groups", Key("core.group.read"),
-           ["limit", "cursor", "q", "sort", "as_of"], groups::list;
-    write  POST   "/api/v1/groups", Key("core.group.create"), [], groups::create;
-    read   GET    "/api/v1/groups/{id}", Key("core.group.read"), ["as_of"], groups::get;
-    change PATCH  "/api/v1/groups/{id}", Key("core.group.edit"), [], groups::patch;
-    change DELETE "/api/v1/groups/{id}", Key("core.group.delete"), [], groups::delete;
+           ["limit", "cursor", "q", "sort", "as_of"], groups::list + ForIntegrations;
+    write  POST   "/api/v1/groups", Key("core.group.create"), [], groups::create + ForIntegrations;
+    read   GET    "/api/v1/groups/{id}", Key("core.group.read"),
+           ["as_of"], groups::get + ForIntegrations + Names("group");
+    change PATCH  "/api/v1/groups/{id}", Key("core.group.edit"), [], groups::patch + ForIntegrations + Names("group");
+    change DELETE "/api/v1/groups/{id}", Key("core.group.delete"), [],
+           groups::delete + ForIntegrations + Names("group");
     read   GET    "/api/v1/groups/{id}/members", Key("core.group.read"),
-           ["limit", "cursor", "as_of"], groups::members;
-    write  POST   "/api/v1/groups/{id}/members", Key("core.group.manage"), [], groups::change_members;
-    write  PUT    "/api/v1/groups/{id}/members/{user}", Key("core.group.manage"), [], groups::add_member;
-    write  DELETE "/api/v1/groups/{id}/members/{user}", SignedIn, [], groups::remove_member;
+           ["limit", "cursor", "as_of"], groups::members + ForIntegrations + Names("group");
+    write  POST   "/api/v1/groups/{id}/members", Key("core.group.manage"), [],
+           groups::change_members + ForIntegrations + Names("group");
+    write  PUT    "/api/v1/groups/{id}/members/{user}", Key("core.group.manage"), [],
+           groups::add_member + ForIntegrations + Names("group");
+    write  DELETE "/api/v1/groups/{id}/members/{user}", SignedIn, [],
+           groups::remove_member + ForIntegrations + Names("group");
 
     read   GET    "/api/v1/objects", SignedIn,
-           ["limit", "cursor", "q", "sort", "type", "parent", "owner", "words", "as_of"], objects::list;
-    write  POST   "/api/v1/objects", SignedIn, [], objects::create;
-    read   GET    "/api/v1/objects/{type}/{id}", READS, ["as_of"], objects::get;
-    write  PUT    "/api/v1/objects/{type}/{id}", CREATES, [], changes::put_object;
-    change PATCH  "/api/v1/objects/{type}/{id}", MANAGES, [], objects::patch;
-    change DELETE "/api/v1/objects/{type}/{id}", MANAGES, [], objects::delete;
-    write  POST   "/api/v1/objects/{type}/{id}/transfer", Key("core.object.transfer"), [], objects::transfer;
-    write  POST   "/api/v1/objects/{type}/{id}/move", Key("core.object.move"), [], objects::move_to_folder;
-    write  POST   "/api/v1/objects/{type}/{id}/inheritance", Key("core.grant.manage"), [], objects::set_inheritance;
+           ["limit", "cursor", "q", "sort", "type", "parent", "owner", "words", "as_of"], objects::list + ForUsers;
+    write  POST   "/api/v1/objects", SignedIn, [], objects::create + ForUsers;
+    read   GET    "/api/v1/objects/{type}/{id}", READS, ["as_of"], objects::get + ForUsers;
+    write  PUT    "/api/v1/objects/{type}/{id}", CREATES, [], changes::put_object + ForUsers;
+    change PATCH  "/api/v1/objects/{type}/{id}", MANAGES, [], objects::patch + ForUsers;
+    change DELETE "/api/v1/objects/{type}/{id}", MANAGES, [], objects::delete + ForUsers;
+    write  POST   "/api/v1/objects/{type}/{id}/transfer", Key("core.object.transfer"), [], objects::transfer + ForUsers;
+    write  POST   "/api/v1/objects/{type}/{id}/move", Key("core.object.move"), [], objects::move_to_folder + ForUsers;
+    write  POST   "/api/v1/objects/{type}/{id}/inheritance", Key("core.grant.manage"), [],
+           objects::set_inheritance + ForUsers;
     read   GET    "/api/v1/objects/{type}/{id}/access", Key("core.grant.read"),
-           ["limit", "cursor", "subject", "as_of"], object_access::get;
+           ["limit", "cursor", "subject", "as_of"], object_access::get + ForUsers;
     read   GET    "/api/v1/objects/{type}/{id}/sharing", Key("core.grant.manage"), ["q"], sharing::options;
 
     read   GET    "/api/v1/grants", SignedIn,
-           ["limit", "cursor", "subject", "scope", "role", "expires_before", "as_of"], grants::list;
-    write  POST   "/api/v1/grants", Key("core.grant.manage"), [], grants::issue;
-    write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch;
-    read   GET    "/api/v1/grants/{id}", SignedIn, ["as_of"], grants::get;
-    write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke;
+           ["limit", "cursor", "subject", "scope", "role", "expires_before", "as_of"], grants::list + ForUsers;
+    write  POST   "/api/v1/grants", Key("core.grant.manage"), [], grants::issue + ForUsers;
+    write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch + ForUsers;
+    read   GET    "/api/v1/grants/{id}", SignedIn, ["as_of"], grants::get + ForUsers + Names("grant");
+    write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke + ForUsers + Names("grant");
 
     // Asking needs no permission, and the grant of a yes is checked like any other.
-    read   GET    "/api/v1/objects/{type}/{id}/request-options", SignedIn, ["permission"], access_requests::options;
+    read   GET    "/api/v1/objects/{type}/{id}/request-options", SignedIn,
+           ["permission"], access_requests::options + ForUsers;
     read   GET    "/api/v1/access-requests", SignedIn,
-           ["limit", "cursor", "state", "view"], access_requests::list;
-    write  POST   "/api/v1/access-requests", SignedIn, [], access_requests::create;
-    read   GET    "/api/v1/access-requests/{id}", SignedIn, [], access_requests::get;
-    write  POST   "/api/v1/access-requests/{id}/grant", SignedIn, [], access_requests::grant;
-    write  POST   "/api/v1/access-requests/{id}/decline", SignedIn, [], access_requests::decline;
-    write  POST   "/api/v1/access-requests/{id}/withdraw", SignedIn, [], access_requests::withdraw;
+           ["limit", "cursor", "state", "view"], access_requests::list + ForUsers;
+    write  POST   "/api/v1/access-requests", SignedIn, [], access_requests::create + ForUsers;
+    read   GET    "/api/v1/access-requests/{id}", SignedIn, [], access_requests::get + ForUsers;
+    write  POST   "/api/v1/access-requests/{id}/grant", SignedIn, [], access_requests::grant + ForUsers;
+    write  POST   "/api/v1/access-requests/{id}/decline", SignedIn, [], access_requests::decline + ForUsers;
+    write  POST   "/api/v1/access-requests/{id}/withdraw", SignedIn, [], access_requests::withdraw + ForUsers;
 
     // Starting and closing also take an administrator. An answer takes what revoking its item takes.
     read   GET    "/api/v1/access-reviews", SignedIn, ["limit", "cursor", "state"], access_reviews::list;
@@ -218,16 +243,16 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/access-reviews/{id}/close", Key("core.audit.read"), [], access_reviews::close;
     read   GET    "/api/v1/access-reviews/{id}/evidence", Key("core.audit.read"), [], access_reviews::evidence;
 
-    write  POST   "/api/v1/changes", SignedIn, [], changes::apply;
+    write  POST   "/api/v1/changes", SignedIn, [], changes::apply + ForUsers;
 
-    check  POST   "/api/v1/check", SignedIn, ["as_of"], decisions::check;
-    check  POST   "/api/v1/check/batch", SignedIn, ["as_of"], check_batches::decisions;
-    check  POST   "/api/v1/check/batch/short", SignedIn, ["as_of"], check_batches::short;
-    read   POST   "/api/v1/explain", SignedIn, ["details", "as_of"], decisions::explain;
-    read   POST   "/api/v1/effective", SignedIn, ["details", "as_of"], decisions::effective;
-    read   POST   "/api/v1/allowed-objects", SignedIn, ["as_of"], decisions::allowed_objects;
-    read   POST   "/api/v1/filter", SignedIn, ["as_of"], filter::filter;
-    read   POST   "/api/v1/who-can", Key("core.decision.read"), ["details", "as_of"], decisions::who_can;
+    check  POST   "/api/v1/check", SignedIn, ["as_of"], decisions::check + ForUsers + RecordsCaller;
+    check  POST   "/api/v1/check/batch", SignedIn, ["as_of"], check_batches::decisions + ForUsers + RecordsCaller;
+    check  POST   "/api/v1/check/batch/short", SignedIn, ["as_of"], check_batches::short + ForUsers + RecordsCaller;
+    read   POST   "/api/v1/explain", SignedIn, ["details", "as_of"], decisions::explain + ForUsers;
+    read   POST   "/api/v1/effective", SignedIn, ["details", "as_of"], decisions::effective + ForUsers;
+    read   POST   "/api/v1/allowed-objects", SignedIn, ["as_of"], decisions::allowed_objects + ForUsers;
+    read   POST   "/api/v1/filter", SignedIn, ["as_of"], filter::filter + ForUsers;
+    read   POST   "/api/v1/who-can", Key("core.decision.read"), ["details", "as_of"], decisions::who_can + ForUsers;
     read   POST   "/api/v1/map", Key("core.decision.read"), ["as_of"], map::map;
 
     read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview;
@@ -246,9 +271,9 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/decisions/{id}", Key("core.audit.read"), [], recorded_decisions::explain;
     read   GET    "/api/v1/findings", Key("core.audit.read"),
            ["limit", "cursor", "days", "kind", "id", "approvers"], findings::list;
-    read   GET    "/api/v1/events", Key("core.audit.read"), ["after", "limit"], history::events;
+    read   GET    "/api/v1/events", Key("core.audit.read"), ["after", "limit"], history::events + Followed;
     write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
-    read   GET    "/api/v1/log", Key("core.audit.read"), ["digest"], history::log;
+    read   GET    "/api/v1/log", Key("core.audit.read"), ["digest"], history::log + Monitored + Followed;
     read   GET    "/api/v1/log/checkpoint", Key("core.audit.read"), [], transparency_log::checkpoint;
     read   GET    "/api/v1/log/proof", Key("core.audit.read"), ["offset"], transparency_log::proof;
     read   GET    "/api/v1/log/tile/{*tile}", Key("core.audit.read"), [], transparency_log::tile;
@@ -265,7 +290,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/projections/{name}/skip", Key("core.projection.rebuild"), [], projections::skip;
     read   POST   "/api/v1/backups", Key("core.backup.create"), [], backups::create;
     read   GET    "/api/v1/operations", SignedIn, [], operations::list;
-    read   GET    "/api/v1/operations/{id}", SignedIn, [], operations::get;
-    read   POST   "/api/v1/operations/{id}/cancel", SignedIn, [], operations::cancel;
-    read   POST   "/api/v1/operations/{id}/resume", SignedIn, [], operations::resume;
+    read   GET    "/api/v1/operations/{id}", SignedIn, [], operations::get + Names("operation");
+    read   POST   "/api/v1/operations/{id}/cancel", SignedIn, [], operations::cancel + Names("operation");
+    read   POST   "/api/v1/operations/{id}/resume", SignedIn, [], operations::resume + Names("operation");
 };

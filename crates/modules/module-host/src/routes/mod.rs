@@ -21,22 +21,22 @@ use charter_http_core::{
 pub const FEATURE: Feature = Feature { require_may_delete: Some(ask_module), ..Feature::with_routes(ROUTES) };
 
 const ROUTES: &[Route] = routes! {
-    read GET "/api/v1/modules", Key("core.module.read"), [], modules::list;
-    write POST "/api/v1/modules", Key("core.module.install"), [], modules::install;
-    read GET "/api/v1/modules/{name}", Key("core.module.read"), [], modules::get;
-    write POST "/api/v1/modules/{name}/upgrade", Key("core.module.install"), [], modules::upgrade;
-    read GET "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::preview_uninstall;
-    write POST "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::uninstall;
-    write DELETE "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::abandon_uninstall;
-    read GET "/api/v1/shipped-modules", Key("core.module.install"), [], modules::list_shipped;
+    read   GET    "/api/v1/modules", Key("core.module.read"), [], modules::list;
+    write  POST   "/api/v1/modules", Key("core.module.install"), [], modules::install;
+    read   GET    "/api/v1/modules/{name}", Key("core.module.read"), [], modules::get;
+    write  POST   "/api/v1/modules/{name}/upgrade", Key("core.module.install"), [], modules::upgrade;
+    read   GET    "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::preview_uninstall;
+    write  POST   "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::uninstall;
+    write  DELETE "/api/v1/modules/{name}/uninstall", Key("core.module.uninstall"), [], modules::abandon_uninstall;
+    read   GET    "/api/v1/shipped-modules", Key("core.module.install"), [], modules::list_shipped;
     // It leaves out the modules of which the caller has no permission.
-    read GET "/api/v1/module-screens", SignedIn, [], screens::list;
+    read   GET    "/api/v1/module-screens", SignedIn, [], screens::list;
     // These are no commands, so they have no preview. The use case requires one of the module's permissions.
-    read GET "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::get;
-    read POST "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::post;
-    read PUT "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::put;
-    read PATCH "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::patch;
-    read DELETE "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::delete;
+    read   GET    "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::get;
+    read   POST   "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::post;
+    read   PUT    "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::put;
+    read   PATCH  "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::patch;
+    read   DELETE "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::delete;
 
     read   GET    "/api/v1/agents", Key("core.agent.read"), [], agents::list;
     write  POST   "/api/v1/agents", Key("core.agent.enroll"), [], agents::enroll;
