@@ -11,6 +11,7 @@ use charter_control::Credential;
 use charter_events::Scope;
 use charter_http_core::{
     body::Body,
+    parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -19,6 +20,11 @@ use std::sync::Arc;
 
 const READ_DECISIONS: &str = "core.decision.read";
 
+pub(crate) const REQUEST: Parameter = Parameter::text(
+    "request",
+    "A method, and a path or URL, such as `GET /servers/survival`. The default is `GET /`",
+);
+
 /// Returns what a request to an application behind a gateway needs.
 ///
 /// The answer comes from the routes of this server. `/api/v1/explain` says whether a user has the permission. A
@@ -26,9 +32,12 @@ const READ_DECISIONS: &str = "core.decision.read";
 #[utoipa::path(get, path = "/api/v1/gateway/route", operation_id = "find_gateway_route", tag = "questions",
     responses((status = 200, description = "The route, or why there is none", body = dto::GatewayRoute)))]
 pub(crate) async fn route(request: AuthenticatedRequest) -> ApiResult<dto::GatewayRoute> {
-    let text = request.params.text("request").unwrap_or("GET /");
+    let text = request.params.text(REQUEST).unwrap_or("GET /");
     let (method, host, target) = split_request(text).ok_or_else(|| {
-        Problem::invalid_parameter("request", "must be a method and a path or URL, such as `GET /servers/s1`")
+        Problem::invalid_parameter(
+            REQUEST.name,
+            "must be a method and a path or URL, such as `GET /servers/s1`",
+        )
     })?;
     let found = match request.app.feature_state::<Arc<Routes>>() {
         Some(routes) => routes.find(method, host, target).map_err(|refusal| refusal.to_string()),

@@ -13,6 +13,7 @@ pub mod decision_json;
 pub mod digest;
 pub mod feature;
 pub mod oidc;
+pub mod parameter;
 pub mod problem;
 pub mod public_url;
 pub mod query_params;

@@ -1,7 +1,10 @@
 //! Query parameters. Each is decoded once and may be sent only once, and only those that the route's rule in the access
 //! table names are accepted.
 
-use crate::problem::{Problem, SECRET_PREFIXES};
+use crate::{
+    parameter::{CURSOR, LIMIT, OTHERS, Parameter, Values},
+    problem::{Problem, SECRET_PREFIXES},
+};
 use percent_encoding::percent_decode_str;
 use std::{fmt::Display, str::FromStr};
 
@@ -9,9 +12,6 @@ use std::{fmt::Display, str::FromStr};
 const PARAMETERS_MAX: usize = 16;
 /// The names of parameters that would hold secrets.
 const SECRET_NAMES: [&str; 6] = ["token", "access_token", "password", "secret", "api_key", "authorization"];
-
-/// A route that accepts this one ignores unknown parameters.
-pub const OTHER_PARAMETERS: &str = "*";
 
 /// The decoded query parameters of a request.
 #[derive(Debug, Clone, Default)]
@@ -22,7 +22,8 @@ impl Params {
     ///
     /// # Errors
     /// 400, for a secret, for a parameter that the route does not accept, and for one that is sent twice.
-    pub fn parse(query: Option<&str>, accepted: &[&str]) -> Result<Self, Problem> {
+    pub fn parse(query: Option<&str>, accepted: &[Parameter]) -> Result<Self, Problem> {
+        let named = || accepted.iter().filter(|known| **known != OTHERS);
         let mut params = Vec::new();
         for pair in query.unwrap_or_default().split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
@@ -31,11 +32,9 @@ impl Params {
             if is_secret(&name, &value) {
                 return Err(Problem::credential_in_query(&escaped(&name)));
             }
-            if !accepted.contains(&name.as_str()) || name == OTHER_PARAMETERS {
+            if !named().any(|known| known.name == name) {
                 // A known name in another case is a mistake: ignoring `Filter` would return everything.
-                if accepted.contains(&OTHER_PARAMETERS)
-                    && (name == OTHER_PARAMETERS
-                        || !accepted.iter().any(|known| known.eq_ignore_ascii_case(&name)))
+                if accepted.contains(&OTHERS) && !named().any(|known| known.name.eq_ignore_ascii_case(&name))
                 {
                     continue;
                 }
@@ -53,22 +52,23 @@ impl Params {
     }
 
     /// Returns the text of a parameter.
-    pub fn text(&self, name: &str) -> Option<&str> {
-        self.0.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+    pub fn text(&self, parameter: Parameter) -> Option<&str> {
+        self.0.iter().find(|(known, _)| known == parameter.name).map(|(_, value)| value.as_str())
     }
 
     /// Returns a parsed parameter.
     ///
     /// # Errors
     /// 400 with the parameter's name, if it is invalid.
-    pub fn get<T>(&self, name: &str) -> Result<Option<T>, Problem>
+    pub fn get<T>(&self, parameter: Parameter) -> Result<Option<T>, Problem>
     where
         T: FromStr,
         T::Err: Display,
     {
-        self.text(name)
+        self.text(parameter)
             .map(|text| {
-                text.parse().map_err(|error: T::Err| Problem::invalid_parameter(name, error.to_string()))
+                text.parse()
+                    .map_err(|error: T::Err| Problem::invalid_parameter(parameter.name, error.to_string()))
             })
             .transpose()
     }
@@ -77,11 +77,11 @@ impl Params {
     ///
     /// # Errors
     /// 400 with the parameter's name, if it is no such number or too large.
-    pub fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, Problem> {
-        let Some(text) = self.text(name) else { return Ok(None) };
+    pub fn number<T: FromStr>(&self, parameter: Parameter) -> Result<Option<T>, Problem> {
+        let Some(text) = self.text(parameter) else { return Ok(None) };
         match parse_whole_number(text) {
             Some(number) => Ok(Some(number)),
-            None => Err(Problem::invalid_parameter(name, "must be a whole number, 0 or more")),
+            None => Err(Problem::invalid_parameter(parameter.name, "must be a whole number, 0 or more")),
         }
     }
 
@@ -89,20 +89,33 @@ impl Params {
     ///
     /// # Errors
     /// 400 with the parameter's name, if it has another value.
-    pub fn one_of(&self, name: &str, values: &[&'static str]) -> Result<Option<&'static str>, Problem> {
-        let Some(text) = self.text(name) else { return Ok(None) };
+    pub fn one_of(&self, parameter: Parameter) -> Result<Option<&'static str>, Problem> {
+        let Values::OneOf(values) = parameter.values else {
+            tracing::error!(parameter.name, "a parameter is read as a choice, and is not declared as one");
+            return Err(Problem::internal());
+        };
+        let Some(text) = self.text(parameter) else { return Ok(None) };
         match values.iter().find(|value| **value == text) {
             Some(value) => Ok(Some(value)),
-            None => {
-                Err(Problem::invalid_parameter(name, format!("must be one of `{}`", values.join("`, `"))))
-            }
+            None => Err(Problem::invalid_parameter(
+                parameter.name,
+                format!("must be one of `{}`", values.join("`, `")),
+            )),
         }
+    }
+
+    /// Returns whether a flag is `true`.
+    ///
+    /// # Errors
+    /// As [`Self::one_of`].
+    pub fn is_true(&self, flag: Parameter) -> Result<bool, Problem> {
+        Ok(self.one_of(flag)? == Some("true"))
     }
 
     /// Returns all parameters but `limit` and `cursor`, in a fixed order. A cursor is bound to this text.
     pub fn filter(&self) -> String {
         let mut rest: Vec<_> =
-            self.0.iter().filter(|(name, _)| name != "cursor" && name != "limit").collect();
+            self.0.iter().filter(|(name, _)| name != CURSOR.name && name != LIMIT.name).collect();
         rest.sort();
         rest.iter().map(|(name, value)| format!("{}:{name}={}:{value};", name.len(), value.len())).collect()
     }
@@ -134,10 +147,21 @@ fn escaped(text: &str) -> String {
 mod tests {
     use super::*;
 
+    fn named(name: &str) -> Parameter {
+        Parameter::text(name.to_owned().leak(), "")
+    }
+
+    fn parse(query: Option<&str>, accepted: &[&str]) -> Result<Params, Problem> {
+        Params::parse(query, &accepted.iter().map(|name| named(name)).collect::<Vec<_>>())
+    }
+
     #[test]
     fn only_named_parameters_are_accepted_once() {
-        let params = Params::parse(Some("limit=5&type=a%2Fb+c"), &["limit", "type"]).unwrap();
-        assert_eq!((params.text("type"), params.number::<u16>("limit").unwrap()), (Some("a/b c"), Some(5)));
+        let params = parse(Some("limit=5&type=a%2Fb+c"), &["limit", "type"]).unwrap();
+        assert_eq!(
+            (params.text(named("type")), params.number::<u16>(named("limit")).unwrap()),
+            (Some("a/b c"), Some(5))
+        );
         for (query, code) in [
             ("as_of=5", "unsupported_parameter"),
             ("limit=1&limit=2", "invalid_parameter"),
@@ -145,37 +169,37 @@ mod tests {
             ("limit=cht_abc", "credential_in_query"),
             ("type=%ff", "malformed"),
         ] {
-            assert_eq!(Params::parse(Some(query), &["limit", "type"]).unwrap_err().code(), code, "{query}");
+            assert_eq!(parse(Some(query), &["limit", "type"]).unwrap_err().code(), code, "{query}");
         }
     }
 
     #[test]
     fn unknown_parameters_are_ignored_where_allowed() {
         let accepted = ["code", "state", "*"];
-        let params = Params::parse(Some("code=a&session_state=b&*=c&state=d&code2=e"), &accepted).unwrap();
+        let params = parse(Some("code=a&session_state=b&*=c&state=d&code2=e"), &accepted).unwrap();
         assert_eq!(
-            (params.text("code"), params.text("state"), params.text("*")),
+            (params.text(named("code")), params.text(named("state")), params.text(named("*"))),
             (Some("a"), Some("d"), None)
         );
-        assert_eq!(params.text("session_state"), None);
+        assert_eq!(params.text(named("session_state")), None);
         for (query, code) in [("code=a&code=b", "invalid_parameter"), ("token=x", "credential_in_query")] {
-            assert_eq!(Params::parse(Some(query), &accepted).unwrap_err().code(), code, "{query}");
+            assert_eq!(parse(Some(query), &accepted).unwrap_err().code(), code, "{query}");
         }
-        assert_eq!(Params::parse(Some("*=1"), &["code"]).unwrap_err().code(), "unsupported_parameter");
+        assert_eq!(parse(Some("*=1"), &["code"]).unwrap_err().code(), "unsupported_parameter");
     }
 
     #[test]
     fn invalid_number_has_an_error_of_the_api() {
         for text in ["abc", "-1", "+1", "1.5", "", "99999"] {
-            let params = Params::parse(Some(&format!("after={text}")), &["after"]).unwrap();
-            let message = format!("{:?}", params.number::<u16>("after").unwrap_err());
+            let params = parse(Some(&format!("after={text}")), &["after"]).unwrap();
+            let message = format!("{:?}", params.number::<u16>(named("after")).unwrap_err());
             assert!(message.contains("whole number"), "{message}");
         }
     }
 
     #[test]
     fn filter_depends_on_values_but_not_order() {
-        let filter = |q: &str| Params::parse(Some(q), &["a", "b", "limit", "cursor"]).unwrap().filter();
+        let filter = |q: &str| parse(Some(q), &["a", "b", "limit", "cursor"]).unwrap().filter();
         assert_eq!(filter("a=1&b=2&limit=5"), filter("b=2&a=1&cursor=x"));
         assert_ne!(filter("a=1&b=2"), filter("a=2&b=1"));
         assert_ne!(filter("a=1%3B1%3Ab%3D1%3A2"), filter("a=1&b=2"));
@@ -188,11 +212,11 @@ mod tests {
             let many: Vec<String> = (0..size).map(|number| format!("q{number}=x")).collect();
             let names: Vec<String> = (0..size).map(|number| format!("q{number}")).collect();
             let accepted: Vec<&str> = names.iter().map(String::as_str).collect();
-            let read = Params::parse(Some(&many.join("&")), &accepted);
+            let read = parse(Some(&many.join("&")), &accepted);
             assert_eq!(read.is_ok(), size <= PARAMETERS_MAX, "{size}");
             for (unit, is_valid) in [("a", true), ("+", true), ("%41", true), ("%C3", false), ("&", true)] {
                 let query = format!("q={}", unit.repeat(size));
-                assert_eq!(Params::parse(Some(&query), &["q"]).is_ok(), is_valid, "{unit} {size} times");
+                assert_eq!(parse(Some(&query), &["q"]).is_ok(), is_valid, "{unit} {size} times");
             }
         }
         assert!(began.elapsed() < std::time::Duration::from_secs(5), "{:?}", began.elapsed());

@@ -27,7 +27,7 @@ mod integration;
 mod pagination;
 mod recording;
 
-pub use pagination::PAGE_ROWS_MAX;
+pub use crate::parameter::PAGE_ROWS_MAX;
 pub use pagination::PageRequest;
 
 /// The longest idempotency key, in bytes.

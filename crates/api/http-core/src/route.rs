@@ -66,7 +66,7 @@ impl Declaration {
 #[macro_export]
 macro_rules! routes {
     ($(
-        $kind:ident $method:ident $path:literal, $gate:expr, [$($query:literal),*],
+        $kind:ident $method:ident $path:literal, $gate:expr, [$($query:path),*],
         $area:ident :: $handler:ident $(+ $mark:ident $(($detail:literal))?)*;
     )+) => {
         &[$($crate::route::Route {

@@ -1,5 +1,7 @@
 //! What a route requires of its callers. The rules themselves are in access tables.
 
+use crate::parameter::Parameter;
+
 /// The permission to read the log, and so every historical state.
 pub const READ_HISTORY: &str = "core.audit.read";
 
@@ -66,9 +68,9 @@ pub struct RouteRule {
     pub path: &'static str,
     /// What the route requires of the caller.
     pub gate: Gate,
-    /// The query parameters that the route accepts. Others are refused or, with `*`, ignored where a standard requires
-    /// it.
-    pub query: &'static [&'static str],
+    /// The query parameters that the route accepts. Others are refused, unless the list has
+    /// [`OTHERS`](crate::parameter::OTHERS).
+    pub query: &'static [Parameter],
     /// Whether the request must name the version that it changes, with `If-Match`.
     pub if_match: bool,
     /// Whether it is a command, which accepts `Idempotency-Key` and `X-Reason`.
@@ -84,6 +86,11 @@ pub struct RouteRule {
 }
 
 impl RouteRule {
+    /// Whether the route lists a query parameter of this name.
+    pub fn accepts(&self, name: &str) -> bool {
+        self.query.iter().any(|parameter| parameter.name == name)
+    }
+
     /// Whether the route has a mark.
     pub fn has(&self, mark: Mark) -> bool {
         self.marks.contains(&mark)

@@ -2,19 +2,17 @@
 //! problems come from the access table. So the document matches what the server does.
 
 mod generators;
-mod query_parameters;
 
 use crate::middleware::ACTING_FOR;
 use charter_api_types::{ProblemBody, ScimError, UndoBlocker};
 use charter_events::envelope::REASON_BYTES_MAX;
 use charter_http_core::{
-    query_params::OTHER_PARAMETERS,
+    parameter::{AS_OF, OTHERS, Parameter as DeclaredParameter, Values},
     renamed,
     request_context::IDEMPOTENCY_KEY_BYTES_MAX,
     rule::{Gate, Mark, RouteRule, TypeKey},
 };
 use charter_scim as scim;
-use query_parameters::query_parameter;
 use std::collections::BTreeSet;
 use utoipa::{
     OpenApi, PartialSchema, ToSchema,
@@ -127,8 +125,8 @@ fn openapi_path(path: &str) -> String {
 
 /// Returns the parameters that the access table defines.
 fn table_parameters(route: &RouteRule) -> Vec<RefOr<Parameter>> {
-    let named = route.query.iter().filter(|name| **name != OTHER_PARAMETERS);
-    let mut parameters: Vec<_> = named.map(|name| query_parameter(name, route.path)).collect();
+    let named = route.query.iter().filter(|parameter| **parameter != OTHERS);
+    let mut parameters: Vec<_> = named.map(query_parameter).collect();
     // Only signed-in callers may wait for a version.
     if route.gate != Gate::Public {
         let description = "The minimum policy version of the response. If the server does not reach it in time, it \
@@ -185,7 +183,7 @@ fn complete_operation(operation: &mut Operation, route: &RouteRule) {
             if !route.has(Mark::Probe) {
                 add_header_refs(response, &[RATE_LIMIT, RATE_LIMIT_POLICY]);
             }
-            if route.query.contains(&"as_of") {
+            if route.query.contains(&AS_OF) {
                 add_as_of_headers(response);
             }
             if route.writes && route.gate != Gate::Public {
@@ -267,6 +265,23 @@ fn add_as_of_headers(response: &mut Response) {
 
 fn signed_in() -> Vec<SecurityRequirement> {
     [BEARER, COOKIE].map(|scheme| SecurityRequirement::new(scheme, Vec::<String>::new())).into()
+}
+
+fn query_parameter(declared: &DeclaredParameter) -> RefOr<Parameter> {
+    let schema = match declared.values {
+        Values::Text => text(),
+        Values::Integer => integer(),
+        Values::Number { minimum, maximum } => number(minimum, maximum),
+        Values::OneOf(values) => one_of(values),
+    };
+    ParameterBuilder::new()
+        .name(declared.name)
+        .parameter_in(ParameterIn::Query)
+        .required(if declared.is_required { Required::True } else { Required::False })
+        .description(Some(declared.description))
+        .schema(Some(schema))
+        .build()
+        .into()
 }
 
 fn header(name: &str, description: &str, schema: Schema, required: bool) -> RefOr<Parameter> {

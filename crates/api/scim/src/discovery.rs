@@ -3,6 +3,7 @@
 
 use crate::{
     ROOT, group,
+    list_request::FILTER,
     response::{ScimResponse, ScimResult},
     user,
 };
@@ -79,7 +80,7 @@ pub async fn schema(request: AuthenticatedRequest) -> ScimResult {
 }
 
 fn list_response(request: &AuthenticatedRequest, of: Vec<Value>) -> ScimResult {
-    if request.params.text("filter").is_some() {
+    if request.params.text(FILTER).is_some() {
         // RFC 7644, 4: the discovery routes refuse filters.
         let detail = "this list can't be filtered";
         return Err(Problem::new(StatusCode::FORBIDDEN, "not_filtered", detail));

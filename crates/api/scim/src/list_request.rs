@@ -7,6 +7,7 @@ use crate::{
     json_object::{self, JsonObject, require_schema},
 };
 use charter_http_core::{
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX},
 };
@@ -16,6 +17,24 @@ use serde_json::Value;
 const SCHEMA: &str = "urn:ietf:params:scim:api:messages:2.0:SearchRequest";
 /// The page size of a request without `count`.
 const PAGE_ROWS_DEFAULT: usize = 100;
+
+pub(crate) const FILTER: Parameter =
+    Parameter::text("filter", "The filter that the resources must match (RFC 7644, 3.4.2.2)");
+pub(crate) const SORT_BY: Parameter =
+    Parameter::text("sortBy", "The attribute to sort by. Without it, the oldest resource comes first");
+pub(crate) const SORT_ORDER: Parameter = Parameter::one_of(
+    "sortOrder",
+    &["ascending", "descending"],
+    "The sort direction. The default is `ascending`",
+);
+pub(crate) const START_INDEX: Parameter =
+    Parameter::integer("startIndex", "The index of the first resource to return, from 1");
+pub(crate) const COUNT: Parameter =
+    Parameter::integer("count", "The most resources on a page, up to 500. The default is 100");
+pub(crate) const ATTRIBUTES: Parameter =
+    Parameter::text("attributes", "The attributes to return, separated by commas");
+pub(crate) const EXCLUDED_ATTRIBUTES: Parameter =
+    Parameter::text("excludedAttributes", "The attributes to leave out, separated by commas");
 
 /// The parameters of a list request.
 #[derive(Debug)]
@@ -36,21 +55,21 @@ impl ListRequest {
     /// # Errors
     /// `invalidValue`.
     pub(crate) fn from_query(request: &AuthenticatedRequest) -> Result<Self, Problem> {
-        let text = |name| request.params.text(name).map(str::to_owned);
-        let number = |name| match request.params.text(name).map(str::parse::<i64>) {
+        let text = |parameter| request.params.text(parameter).map(str::to_owned);
+        let number = |parameter: Parameter| match request.params.text(parameter).map(str::parse::<i64>) {
             None => Ok(None),
             Some(Ok(number)) => Ok(Some(number)),
-            Some(Err(_)) => Err(not_a_number(name)),
+            Some(Err(_)) => Err(not_a_number(parameter.name)),
         };
         Ok(Self {
-            filter: text("filter"),
-            sort_by: text("sortBy"),
-            descending: descending(request.params.text("sortOrder"))?,
-            start: start_index(number("startIndex")?),
-            count: page_size(number("count")?),
+            filter: text(FILTER),
+            sort_by: text(SORT_BY),
+            descending: descending(request.params.text(SORT_ORDER))?,
+            start: start_index(number(START_INDEX)?),
+            count: page_size(number(COUNT)?),
             attributes: AttributeSelection::new(
-                request.params.text("attributes"),
-                request.params.text("excludedAttributes"),
+                request.params.text(ATTRIBUTES),
+                request.params.text(EXCLUDED_ATTRIBUTES),
             )?,
         })
     }
@@ -87,8 +106,8 @@ impl ListRequest {
             filter,
             sort_by,
             descending: descending(sort_order.as_deref())?,
-            start: start_index(number("startIndex", start)?),
-            count: page_size(number("count", count)?),
+            start: start_index(number(START_INDEX.name, start)?),
+            count: page_size(number(COUNT.name, count)?),
             attributes: AttributeSelection::new(included.as_deref(), excluded.as_deref())?,
         })
     }

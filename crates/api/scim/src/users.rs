@@ -7,7 +7,7 @@ use crate::{
     group::exact_id,
     json_object::JsonObject,
     list,
-    list_request::ListRequest,
+    list_request::{ATTRIBUTES, EXCLUDED_ATTRIBUTES, ListRequest},
     location, patch,
     response::{ScimResponse, ScimResult},
     user::{self, UserResource},
@@ -149,7 +149,7 @@ pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {
 }
 
 fn attributes(request: &AuthenticatedRequest) -> Result<AttributeSelection, Problem> {
-    AttributeSelection::new(request.params.text("attributes"), request.params.text("excludedAttributes"))
+    AttributeSelection::new(request.params.text(ATTRIBUTES), request.params.text(EXCLUDED_ATTRIBUTES))
 }
 
 /// Returns the user of the path. Without the permission the result is 403, whether or not the user exists.

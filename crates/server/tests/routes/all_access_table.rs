@@ -1,6 +1,6 @@
 //! Calls every row of the access table with and without the required credential.
 
-use crate::support::{Api, Reply, access_table};
+use crate::support::{Api, Reply, access_table, parameter_names};
 use charter_http::{Gate, RouteRule, TypeKey};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -211,7 +211,7 @@ fn openapi_document_and_access_table_agree() {
             matching.map(|p| p["name"].as_str().unwrap()).collect()
         };
         // `*` means any other parameter; those are ignored and have no name.
-        let named = row.query.iter().copied().filter(|name| *name != "*");
+        let named = parameter_names(row).into_iter().filter(|name| *name != "*");
         assert_eq!(names_in("query"), named.collect(), "{row:?}");
         assert_eq!(names_in("header").contains("If-Match"), row.if_match, "{row:?}");
         let segments: BTreeSet<&str> =

@@ -1,6 +1,6 @@
 //! Filters of lists. A filter with a name that does not exist is an error: an empty list would read as an answer.
 
-use crate::support::{Api, access_table};
+use crate::support::{Api, access_table, parameter_names};
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
@@ -107,7 +107,9 @@ async fn misspelt_name_in_filter_is_an_error() {
 fn every_filter_is_tested() {
     for row in access_table().iter().filter(|row| row.method == "GET") {
         let Some(path) = row.path.strip_prefix("/api/v1") else { continue };
-        for parameter in row.query.iter().filter(|name| **name != "*" && !OTHER_PARAMETERS.contains(name)) {
+        for parameter in
+            parameter_names(row).iter().filter(|name| **name != "*" && !OTHER_PARAMETERS.contains(name))
+        {
             let is_tested = MISSPELT.iter().any(|(known, name, ..)| *known == path && name == parameter);
             // The sign-in with an identity provider has parameters, but no list.
             assert!(is_tested || path.starts_with("/session/"), "{path}?{parameter}=…");

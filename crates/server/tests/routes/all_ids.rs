@@ -3,7 +3,7 @@
 
 use crate::{
     route_fixture::{ADMIN, MISSING_ID, PreparedRequest, RouteFixture, UNPRIVILEGED},
-    support::{Api, Reply, access_table, catalog},
+    support::{Api, Reply, access_table, catalog, parameter_names},
 };
 use charter_http::{Gate, RouteRule};
 use serde_json::{Value, json};
@@ -257,7 +257,7 @@ async fn existing_and_missing_id_in_query_get_the_same_response() {
     let mut tried = 0;
     for row in access_table() {
         let prepared = fixture.prepare(row, ADMIN).await;
-        for parameter in row.query {
+        for parameter in &parameter_names(row) {
             let named = NAMING_PARAMETERS.iter().find(|(name, ..)| name == parameter);
             assert!(
                 named.is_some() != OTHER_PARAMETERS.contains(parameter),

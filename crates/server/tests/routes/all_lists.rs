@@ -16,7 +16,7 @@ fn pairs() -> Vec<(&'static str, &'static str, bool)> {
     reads()
         .flat_map(|list| {
             let ones = reads().filter(move |one| is_row_route(list.path, one.path));
-            ones.map(|one| (list.path, one.path, list.query.contains(&"sort")))
+            ones.map(|one| (list.path, one.path, list.accepts("sort")))
         })
         .collect()
 }

@@ -32,7 +32,7 @@ async fn search_text_is_matched_literally() {
     let all = get_routes(&mut fixture).await;
     let head = fixture.api.head();
     let mut tried = 0;
-    for (row, path) in all.iter().filter(|(row, _)| row.query.contains(&"q")) {
+    for (row, path) in all.iter().filter(|(row, _)| row.accepts("q")) {
         let list = if row.path.ends_with("/sharing") { "users" } else { "items" };
         for text in SPECIAL_TEXTS {
             let path = with_parameter(path, &format!("q={}", percent_encode(text)));
@@ -64,7 +64,7 @@ async fn unknown_parameter_or_sort_key_is_refused() {
             ["password_hash", "token_hash", "hash", "secret_hash", "..", "%00", "limit%5B%5D", "LIMIT"]
         {
             // A route with `*` ignores unknown parameters, as the standard of identity providers requires.
-            if row.query.contains(&"*") {
+            if row.accepts("*") {
                 continue;
             }
             let reply =
@@ -72,7 +72,7 @@ async fn unknown_parameter_or_sort_key_is_refused() {
             assert_eq!(reply.status, 400, "{row:?} {name}: {}", reply.text);
         }
         for sort_key in ["password_hash", "token_hash", "..", "name;drop", "name,id", "", "-"] {
-            for parameter in ["sort", "sortBy"].iter().filter(|name| row.query.contains(name)) {
+            for parameter in ["sort", "sortBy"].iter().filter(|name| row.accepts(name)) {
                 let path = with_parameter(path, &format!("{parameter}={}", percent_encode(sort_key)));
                 let reply = fixture.api.call("GET", &path).by(&admin).send().await;
                 let is_ignored = row.path.starts_with("/scim/") && sort_key.is_empty();
@@ -81,14 +81,14 @@ async fn unknown_parameter_or_sort_key_is_refused() {
             }
         }
         for number in ["0", "-1", "2147483648", "9223372036854775808", "1.5", "1e2", "NaN", "+1", ""] {
-            if row.query.contains(&"limit") {
+            if row.accepts("limit") {
                 let path = with_parameter(path, &format!("limit={}", percent_encode(number)));
                 let reply = fixture.api.call("GET", &path).by(&admin).send().await;
                 assert_eq!(reply.status, 400, "{row:?} limit={number}: {}", reply.text);
                 tried += 1;
             }
         }
-        if row.query.contains(&"cursor") {
+        if row.accepts("cursor") {
             for cursor in ["", "A", "%", "../..", &"A".repeat(20_000), "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"] {
                 let path = with_parameter(path, &format!("cursor={}", percent_encode(cursor)));
                 let reply = fixture.api.call("GET", &path).by(&admin).send().await;

@@ -4,7 +4,7 @@
 
 use crate::{
     route_fixture::{ADMIN, COLUMNS, RouteFixture, UNPRIVILEGED},
-    support::{Reply, access_table},
+    support::{Reply, access_table, parameter_names},
 };
 use charter_http::{Gate, RouteRule};
 use serde_json::json;
@@ -100,7 +100,7 @@ fn rule_text(row: &RouteRule) -> String {
     ];
     let flags: String = flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, text)| text).collect();
     let marks: String = row.marks.iter().map(|mark| format!(" +{mark:?}")).collect();
-    format!("{gate}{flags}{marks} {}", row.query.join(",")).trim_end().to_owned()
+    format!("{gate}{flags}{marks} {}", parameter_names(row).join(",")).trim_end().to_owned()
 }
 
 /// `BLESS=1` rewrites the committed copy; the rules above still apply.

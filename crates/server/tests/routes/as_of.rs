@@ -135,7 +135,7 @@ async fn read_as_of_version_needs_current_permission_to_read_log() {
     let bob = api.user("bart").await;
     api.grant("user:bart", &["core.decision.read", "core.grant.read", "core.role.read"], "global").await;
     let limited = api.token(api.id_of("ada"), Some(&["core.decision.read"])).await;
-    let rows = access_table().iter().filter(|row| row.query.contains(&"as_of"));
+    let rows = access_table().iter().filter(|row| row.accepts("as_of"));
     for row in rows.clone() {
         assert!(!row.writes, "{row:?} writes");
         let path = row.path.replace("{type}", "server");

@@ -313,3 +313,8 @@ pub(crate) fn catalog() -> Value {
         }]
     })
 }
+
+/// Returns the names of the query parameters of a route.
+pub(crate) fn parameter_names(row: &RouteRule) -> Vec<&'static str> {
+    row.query.iter().map(|parameter| parameter.name).collect()
+}

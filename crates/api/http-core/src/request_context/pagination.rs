@@ -3,26 +3,25 @@
 use super::AuthenticatedRequest;
 use crate::{
     cursor::{Cursor, CursorBinding},
+    parameter::{CURSOR, LIMIT, PAGE_ROWS_MAX},
     problem::Problem,
     query_params::parse_whole_number,
 };
 use charter_policy::{Page, Position};
 
-/// The most rows of a page.
-pub const PAGE_ROWS_MAX: usize = 500;
 /// The number of rows of a page when the request has no `limit`.
 const PAGE_ROWS_DEFAULT: usize = 100;
 
 impl AuthenticatedRequest {
     /// Reads `limit` and `cursor` from the query.
     pub fn page_from_query(&self) -> Result<PageRequest, Problem> {
-        let limit = match self.params.text("limit") {
+        let limit = match self.params.text(LIMIT) {
             None => PAGE_ROWS_DEFAULT,
             Some(text) => checked_limit(parse_whole_number(text)).ok_or_else(|| {
-                Problem::invalid_parameter("limit", format!("must be 1 to {PAGE_ROWS_MAX}"))
+                Problem::invalid_parameter(LIMIT.name, format!("must be 1 to {PAGE_ROWS_MAX}"))
             })?,
         };
-        self.page_request(&[&self.params.filter()], limit, self.params.text("cursor"))
+        self.page_request(&[&self.params.filter()], limit, self.params.text(CURSOR))
     }
 
     /// Takes `limit` and `cursor` from a body. `filter` is what else the body selects rows by, which the cursor is

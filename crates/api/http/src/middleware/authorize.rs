@@ -13,6 +13,7 @@ use charter_control::{Authenticated, ClientKey, Freshness, PreviewSlot};
 use charter_events::{Head, Offset, PermissionKey, Scope, Timestamp};
 use charter_http_core::{
     app::App,
+    parameter::AS_OF,
     problem::Problem,
     query_params::Params,
     rate_limit::RateLimitStatus,
@@ -29,8 +30,6 @@ use std::sync::{
     atomic::{AtomicUsize, Ordering},
 };
 
-/// The query parameter that selects a historical state.
-const AS_OF: &str = "as_of";
 const AS_OF_TIME: HeaderName = HeaderName::from_static("as-of-time");
 const AS_OF_HASH: HeaderName = HeaderName::from_static("as-of-hash");
 const CREDENTIALS_ENDED: HeaderName = HeaderName::from_static("credentials-ended");
@@ -213,8 +212,9 @@ async fn policy_at_version(
 /// user's profile needs a current permission (`users::get`). Loading the state may take long, so the caller is checked
 /// again afterwards.
 async fn resolve_as_of(request: &AuthenticatedRequest, text: &str) -> Result<AuthenticatedRequest, Problem> {
-    let as_of: AsOf =
-        text.parse().map_err(|error: InvalidAsOf| Problem::invalid_parameter(AS_OF, error.to_string()))?;
+    let as_of: AsOf = text
+        .parse()
+        .map_err(|error: InvalidAsOf| Problem::invalid_parameter(AS_OF.name, error.to_string()))?;
     let control = &request.app.control;
     let check_access = |policy: &Policy| {
         policy.at(control.now()).require(&request.caller, &core_key(READ_HISTORY)?, Scope::Global)?;

@@ -9,6 +9,7 @@ use charter_commands::{
 use charter_events::{AccessRequestId, ExternalId, Hash, ObjectType, PermissionKey};
 use charter_http_core::{
     body::{Body, NoBody},
+    parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -17,8 +18,20 @@ use charter_http_core::{
 use charter_policy::AccessRequest;
 use uuid::Uuid;
 
-const STATES: &[&str] = &["pending", "granted", "declined", "withdrawn", "lapsed"];
 const REFERENCE_FORM: &str = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
+
+pub(super) const PERMISSION: Parameter =
+    Parameter::text("permission", "Only roles that give this permission");
+pub(super) const STATE: Parameter = Parameter::one_of(
+    "state",
+    &["pending", "granted", "declined", "withdrawn", "lapsed"],
+    "Only those in this state, as the caller knows it",
+);
+pub(super) const VIEW: Parameter = Parameter::one_of(
+    "view",
+    &["own", "to_answer"],
+    "Only the caller's own, or only those that wait for an answer that the caller can give",
+);
 
 /// Lists access requests, newest first.
 ///
@@ -29,8 +42,8 @@ const REFERENCE_FORM: &str = "must have the form `<type>:<id or external id>`, s
     responses((status = 200, description = "One page", body = dto::List<dto::AccessRequest>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AccessRequest>> {
     let page = request.page_from_query()?;
-    let state = request.params.one_of("state", STATES)?;
-    let view = request.params.one_of("view", &["own", "to_answer"])?;
+    let state = request.params.one_of(STATE)?;
+    let view = request.params.one_of(VIEW)?;
     let before: AccessRequestId = page.start.key.parse().unwrap_or(Uuid::max().into());
     let (rows, next) = {
         let policy = &request.policy;
@@ -81,7 +94,7 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Acc
     if request.integration().is_none() {
         request.require_unlimited_token()?;
     }
-    let permission: Option<PermissionKey> = request.params.get("permission")?;
+    let permission: Option<PermissionKey> = request.params.get(PERMISSION)?;
     if let Some(key) = &permission {
         require_in_catalog(&request, key, "permission")?;
     }

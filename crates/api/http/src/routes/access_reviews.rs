@@ -6,6 +6,8 @@ use charter_commands::{AnswerAccessReview, CloseAccessReview, Code, Command, Ref
 use charter_events::{AccessReviewId, Hash, Scope};
 use charter_http_core::{
     body::{Body, NoBody},
+    names_of,
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -13,12 +15,12 @@ use charter_http_core::{
 };
 use uuid::Uuid;
 
-const VIEWS: &[(&str, ItemView)] = &[
+const VIEWS: [(&str, ItemView); 3] = [
     ("mine", ItemView::Mine),
     ("answerable", ItemView::Answerable),
     ("without_reviewer", ItemView::WithoutReviewer),
 ];
-const STATES: &[(&str, ReviewItemState)] = &[
+const STATES: [(&str, ReviewItemState); 6] = [
     ("open", ReviewItemState::Open),
     ("kept", ReviewItemState::Kept),
     ("revoked", ReviewItemState::Revoked),
@@ -26,11 +28,23 @@ const STATES: &[(&str, ReviewItemState)] = &[
     ("unanswered", ReviewItemState::Unanswered),
     ("revoked_unanswered", ReviewItemState::RevokedUnanswered),
 ];
-const KINDS: &[(&str, ReviewItemKind)] = &[
+const KINDS: [(&str, ReviewItemKind); 3] = [
     ("grant", ReviewItemKind::Grant),
     ("membership", ReviewItemKind::Membership),
     ("eligibility", ReviewItemKind::Eligibility),
 ];
+
+pub(super) const STATE: Parameter =
+    Parameter::one_of("state", &["open", "closed"], "Only those that are closed, or only the others");
+pub(super) const ITEM_VIEW: Parameter = Parameter::one_of(
+    "view",
+    names_of!(VIEWS, |(name, _)| name),
+    "Only those that wait for the caller or have their answer, that they can answer, or that have no reviewer",
+);
+pub(super) const ITEM_STATE: Parameter =
+    Parameter::one_of("state", names_of!(STATES, |(name, _)| name), "Only items in this state");
+pub(super) const ITEM_KIND: Parameter =
+    Parameter::one_of("kind", names_of!(KINDS, |(name, _)| name), "Only items of this kind");
 
 /// Lists access reviews, newest first.
 ///
@@ -39,7 +53,7 @@ const KINDS: &[(&str, ReviewItemKind)] = &[
     responses((status = 200, description = "One page", body = dto::List<dto::AccessReview>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AccessReview>> {
     let page = request.page_from_query()?;
-    let wants_closed = choice(&request, "state", &[("open", false), ("closed", true)])?;
+    let wants_closed = request.params.one_of(STATE)?.map(|state| state == "closed");
     let before: AccessReviewId = page.start.key.parse().unwrap_or(Uuid::max().into());
     let find = move |request: &AuthenticatedRequest| {
         let found = request.policy.access_reviews().rev().filter(|it| {
@@ -72,9 +86,9 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AccessR
     responses((status = 200, description = "One page", body = dto::ReviewItemList)))]
 pub(crate) async fn items(request: AuthenticatedRequest) -> ApiResult<dto::ReviewItemList> {
     let filter = ItemFilter {
-        view: choice(&request, "view", VIEWS)?,
-        state: choice(&request, "state", STATES)?,
-        kind: choice(&request, "kind", KINDS)?,
+        view: choice(&request, ITEM_VIEW, &VIEWS)?,
+        state: choice(&request, ITEM_STATE, &STATES)?,
+        kind: choice(&request, ITEM_KIND, &KINDS)?,
     };
     Ok(ApiResponse::ok(request.policy.version(), views::items(&request, path_id(&request)?, filter).await?))
 }
@@ -177,10 +191,9 @@ async fn visible_id(request: &AuthenticatedRequest) -> Result<AccessReviewId, Pr
 /// Reads a query parameter that names one of some values.
 fn choice<T: Copy>(
     request: &AuthenticatedRequest,
-    parameter: &str,
+    parameter: Parameter,
     values: &[(&'static str, T)],
 ) -> Result<Option<T>, Problem> {
-    let names: Vec<&str> = values.iter().map(|(name, _)| *name).collect();
-    let chosen = request.params.one_of(parameter, &names)?;
+    let chosen = request.params.one_of(parameter)?;
     Ok(values.iter().find(|(name, _)| Some(*name) == chosen).map(|(_, value)| *value))
 }

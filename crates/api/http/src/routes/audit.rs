@@ -5,12 +5,14 @@ use crate::views::{
     audit_rows::{Selection, area_filters, int},
     filters,
     inherited_history::InheritedHistory,
+    search::TEXT,
     undo_offers,
 };
 use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};
 use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Profile, Scope, UserId, unicode::search_key};
 use charter_http_core::{
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -33,6 +35,28 @@ const SEARCH_CHARS_MAX: usize = 200;
 /// An id that nothing has. A filter by an unknown name uses it if the caller may not know which users exist: the result
 /// is empty and not an error.
 const UNKNOWN_ID: Uuid = Uuid::nil();
+
+pub(super) const ACTOR: Parameter = Parameter::text(
+    "actor",
+    "Only changes by this user (id, username or external id), by `module:<name>` or by `system`",
+);
+pub(super) const SUBJECT: Parameter = Parameter::text(
+    "subject",
+    "Only changes that concern this subject: `user:<id, username or external id>` or `group:<id or slug>`",
+);
+pub(super) const OBJECT: Parameter =
+    Parameter::text("object", "Only changes that concern this object, as `<type>:<id or external id>`");
+pub(super) const TYPE: Parameter = Parameter::text(
+    "type",
+    "Only events of this type, such as `grant.issued`, or of this area, such as `grant`",
+);
+pub(super) const FROM: Parameter =
+    Parameter::text("from", "Only changes from this offset or RFC 3339 time on");
+pub(super) const TO: Parameter = Parameter::text("to", "Only changes up to this offset or RFC 3339 time");
+pub(super) const INHERITED: Parameter = Parameter::flag(
+    "inherited",
+    "With `object`: whether to add the changes on its folders, groups and roles",
+);
 
 /// Lists the changes in the log, newest first.
 ///
@@ -129,11 +153,11 @@ async fn inherited_history(
     request: &AuthenticatedRequest,
     object: Option<Uuid>,
 ) -> Result<Option<InheritedHistory>, Problem> {
-    if request.params.one_of("inherited", &["true", "false"])? != Some("true") {
+    if !request.params.is_true(INHERITED)? {
         return Ok(None);
     }
     request.require(READ_HISTORY, Scope::Global).map_err(|problem| problem.with_field("inherited"))?;
-    let object = object.ok_or_else(|| Problem::invalid_parameter("inherited", "needs `object`"))?;
+    let object = object.ok_or_else(|| Problem::invalid_parameter(INHERITED.name, "needs `object`"))?;
     InheritedHistory::of(request, object).await.map(Some)
 }
 
@@ -143,7 +167,7 @@ async fn inherited_history(
 /// Callers who may read all entries can also name a deleted object by its id.
 fn object_filter(request: &AuthenticatedRequest) -> Result<(Option<Uuid>, bool), Problem> {
     let may_read_all = request.has_core_permission(READ_HISTORY, Scope::Global);
-    let Some(text) = request.params.text("object") else {
+    let Some(text) = request.params.text(OBJECT) else {
         request.require(READ_HISTORY, Scope::Global)?;
         return Ok((None, may_read_all));
     };
@@ -162,12 +186,12 @@ fn object_filter(request: &AuthenticatedRequest) -> Result<(Option<Uuid>, bool),
 
 /// Returns the alternatives for the actor.
 fn actor_filters(request: &AuthenticatedRequest) -> Result<Vec<Vec<Filter>>, Problem> {
-    let Some(text) = request.params.text("actor") else { return Ok(vec![Vec::new()]) };
+    let Some(text) = request.params.text(ACTOR) else { return Ok(vec![Vec::new()]) };
     match text.split_once(':') {
         None if text == "system" => Ok(vec![vec![Filter::Is("actor_kind", Value::text("system"))]]),
         Some(("module", name)) => {
             let named: Result<Namespace, _> = name.parse();
-            let name = named.map_err(|error| Problem::invalid_parameter("actor", error.to_string()))?;
+            let name = named.map_err(|error| Problem::invalid_parameter(ACTOR.name, error.to_string()))?;
             filters::require_namespace(request, "actor", &name)?;
             Ok(vec![vec![Filter::Is("actor_module", Value::text(name.as_str()))]])
         }
@@ -178,7 +202,7 @@ fn actor_filters(request: &AuthenticatedRequest) -> Result<Vec<Vec<Filter>>, Pro
 
 /// Returns the alternatives for what a user did. The service of an integration also did what it sent for its users.
 fn acting_user_filters(request: &AuthenticatedRequest, name: &str) -> Result<Vec<Vec<Filter>>, Problem> {
-    let user = filters::user(request, "actor", name)?;
+    let user = filters::user(request, ACTOR.name, name)?;
     let mut alternatives = vec![vec![Filter::Is("asked_by_id", id_value(user.map(UserId::as_uuid)))]];
     if let Some(integration) = user.and_then(|user| request.policy.integration_of_service(user)) {
         // No name of a resource can contain this, because JSON escapes its quotes.
@@ -194,11 +218,11 @@ fn id_value(found: Option<Uuid>) -> Value {
 
 /// Returns the filter for the affected user or group. A deleted group is named by its id.
 fn subject_filter(request: &AuthenticatedRequest) -> Result<Option<Filter>, Problem> {
-    let Some(text) = request.params.text("subject") else { return Ok(None) };
+    let Some(text) = request.params.text(SUBJECT) else { return Ok(None) };
     match text.split_once(':') {
         Some(("user", name)) => Ok(Some(Filter::Is(
             "user_id",
-            id_value(filters::user(request, "subject", name)?.map(UserId::as_uuid)),
+            id_value(filters::user(request, SUBJECT.name, name)?.map(UserId::as_uuid)),
         ))),
         Some(("group", name)) => {
             let deleted = || name.parse::<Uuid>().ok();
@@ -210,14 +234,14 @@ fn subject_filter(request: &AuthenticatedRequest) -> Result<Option<Filter>, Prob
         }
         _ => {
             let rule = "must be `user:<id, username or external id>` or `group:<id or slug>`";
-            Err(Problem::invalid_parameter("subject", rule))
+            Err(Problem::invalid_parameter(SUBJECT.name, rule))
         }
     }
 }
 
 /// Returns the filters for one event type, or for all types of an area.
 fn type_filter(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Problem> {
-    let Some(text) = request.params.text("type") else { return Ok(Vec::new()) };
+    let Some(text) = request.params.text(TYPE) else { return Ok(Vec::new()) };
     if EVENT_TYPES.iter().any(|kind| kind.name == text) {
         return Ok(vec![Filter::Is("event_type", Value::text(text))]);
     }
@@ -233,8 +257,8 @@ fn type_filter(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Problem> {
 
 /// Returns the filters for the requested range. Both ends are included.
 async fn range_filters(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Problem> {
-    let from = parse_bound(request, "from")?;
-    let to = parse_bound(request, "to")?;
+    let from = parse_bound(request, FROM)?;
+    let to = parse_bound(request, TO)?;
     let is_reversed = match (from, to) {
         (Some(AsOf::Offset(from)), Some(AsOf::Offset(to))) => from > to,
         (Some(AsOf::Time(from)), Some(AsOf::Time(to))) => from > to,
@@ -260,9 +284,10 @@ async fn range_filters(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Pr
     Ok(filters)
 }
 
-fn parse_bound(request: &AuthenticatedRequest, name: &str) -> Result<Option<AsOf>, Problem> {
-    let Some(text) = request.params.text(name) else { return Ok(None) };
-    let read = text.parse().map_err(|error: InvalidAsOf| Problem::invalid_parameter(name, error.to_string()));
+fn parse_bound(request: &AuthenticatedRequest, bound: Parameter) -> Result<Option<AsOf>, Problem> {
+    let Some(text) = request.params.text(bound) else { return Ok(None) };
+    let read =
+        text.parse().map_err(|error: InvalidAsOf| Problem::invalid_parameter(bound.name, error.to_string()));
     read.map(Some)
 }
 
@@ -287,12 +312,15 @@ async fn text_filters(
     request: &AuthenticatedRequest,
     may_read_all: bool,
 ) -> Result<Vec<Vec<Filter>>, Problem> {
-    let Some(text) = request.params.text("q") else { return Ok(vec![Vec::new()]) };
+    let Some(text) = request.params.text(TEXT) else { return Ok(vec![Vec::new()]) };
     if !may_read_all {
         request.require(READ_HISTORY, Scope::Global).map_err(|problem| problem.with_field("q"))?;
     }
     if !(1..=SEARCH_CHARS_MAX).contains(&text.chars().count()) {
-        return Err(Problem::invalid_parameter("q", format!("must have 1 to {SEARCH_CHARS_MAX} characters")));
+        return Err(Problem::invalid_parameter(
+            TEXT.name,
+            format!("must have 1 to {SEARCH_CHARS_MAX} characters"),
+        ));
     }
     let mut alternatives = vec![vec![Filter::Contains(vec!["search"], search_key(text))]];
     let users = users_named(request, text).await?;

@@ -1,12 +1,13 @@
 //! Compares the access of users at two versions of the policy.
 
 use crate::views::{
-    BeforeAndAfter, SummaryPage, SummaryRequest, UserNames, access_summary, require_in_catalog,
+    self, BeforeAndAfter, SummaryPage, SummaryRequest, UserNames, access_summary, require_in_catalog,
 };
 use charter_api_types as dto;
 use charter_control::HistoricalPolicy;
 use charter_events::{PermissionKey, Scope};
 use charter_http_core::{
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission, core_key},
     response::{ApiResponse, ApiResult},
@@ -20,6 +21,46 @@ use std::sync::Arc;
 pub(crate) const DIFF_ROWS_MAX: usize = 10_000;
 /// The most rows of a comparison if the request does not set a limit.
 const DIFF_ROWS_DEFAULT: usize = 1_000;
+
+pub(super) const FROM: Parameter =
+    Parameter::text("from", "The earlier version, as an offset or RFC 3339 time. It is required").required();
+pub(super) const TO: Parameter = Parameter::text(
+    "to",
+    "The later version, as an offset or RFC 3339 time. The default is the current version",
+);
+pub(super) const USER: Parameter =
+    Parameter::text("user", "Only permissions of this user: id, username or external id");
+pub(super) const OBJECT: Parameter = Parameter::text(
+    "object",
+    "Only permissions on this object, as `<type>:<id or external id>`, or `global` for platform-wide ones",
+);
+pub(super) const PERMISSION: Parameter = Parameter::text("permission", "Only this permission");
+pub(super) const EVERY_PLACE: Parameter =
+    Parameter::flag("every_place", "Whether a change that applies everywhere is listed once for each scope");
+pub(super) const ROWS: Parameter = Parameter::number(
+    "rows",
+    0,
+    Some(DIFF_ROWS_MAX as i64),
+    "The most `changes`; with more, the request is refused. The default is 1,000. With 0, there is only the summary",
+);
+pub(super) const LINES: Parameter = Parameter::number(
+    "lines",
+    0,
+    Some(views::LINES_MAX as i64),
+    "The most lines of the summary. The default is 50",
+);
+pub(super) const LINES_FROM: Parameter = Parameter::number(
+    "lines_from",
+    0,
+    Some(views::FIRST_LINE_MAX as i64),
+    "The value of the summary's `next` from the previous page",
+);
+pub(super) const NAMES: Parameter = Parameter::number(
+    "names",
+    1,
+    Some(views::NAMES_MAX as i64),
+    "The most items of each list in a line. The default is 20. `lines` times `names` is at most 10,000",
+);
 
 /// Compares the access of users at two versions.
 ///
@@ -36,17 +77,17 @@ const DIFF_ROWS_DEFAULT: usize = 1_000;
     responses((status = 200, description = "All changes", body = dto::DiffResponse)))]
 pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffResponse> {
     request.require(READ_HISTORY, Scope::Global)?;
-    let rows_max = request.params.number::<usize>("rows")?.unwrap_or(DIFF_ROWS_DEFAULT);
+    let rows_max = request.params.number::<usize>(ROWS)?.unwrap_or(DIFF_ROWS_DEFAULT);
     if rows_max > DIFF_ROWS_MAX {
-        return Err(Problem::invalid_parameter("rows", format!("must be 0 to {DIFF_ROWS_MAX}")));
+        return Err(Problem::invalid_parameter(ROWS.name, format!("must be 0 to {DIFF_ROWS_MAX}")));
     }
-    let number = |name: &str| request.params.number::<u32>(name);
-    let page = SummaryPage::new(number("lines_from")?, number("lines")?, number("names")?)
+    let number = |parameter| request.params.number::<u32>(parameter);
+    let page = SummaryPage::new(number(LINES_FROM)?, number(LINES)?, number(NAMES)?)
         .map_err(|invalid| Problem::invalid_parameter(invalid.name, invalid.detail))?;
-    let from = historical_policy(&request, "from").await?;
-    let to = historical_policy(&request, "to").await?;
+    let from = historical_policy(&request, FROM).await?;
+    let to = historical_policy(&request, TO).await?;
     let from =
-        from.ok_or_else(|| Problem::invalid_parameter("from", "must be an offset or an RFC 3339 time"))?;
+        from.ok_or_else(|| Problem::invalid_parameter(FROM.name, "must be an offset or an RFC 3339 time"))?;
     // Policy and head are read together, because other requests append events while the earlier policy is replayed.
     let to = to.unwrap_or_else(|| request.app.control.current());
     let versions = [&from, &to].map(|version| dto::DiffVersion {
@@ -92,9 +133,10 @@ async fn require_still_allowed(request: &AuthenticatedRequest) -> Result<(), Pro
 /// Returns the policy at the version or time that a parameter names.
 async fn historical_policy(
     request: &AuthenticatedRequest,
-    name: &str,
+    parameter: Parameter,
 ) -> Result<Option<HistoricalPolicy>, Problem> {
-    let Some(text) = request.params.text(name) else { return Ok(None) };
+    let name = parameter.name;
+    let Some(text) = request.params.text(parameter) else { return Ok(None) };
     let as_of: AsOf =
         text.parse().map_err(|error: InvalidAsOf| Problem::invalid_parameter(name, error.to_string()))?;
     Ok(Some(
@@ -110,18 +152,18 @@ async fn historical_policy(
 /// Returns the filters of the request. Names are resolved in the later version, else in the earlier.
 fn filter(sides: &BeforeAndAfter, request: &AuthenticatedRequest) -> Result<DiffFilter, Problem> {
     let either = [&sides.after, &sides.before];
-    let user = request.params.text("user").map(|text| {
+    let user = request.params.text(USER).map(|text| {
         either
             .iter()
             .find_map(|side| side.find_user(text))
             .ok_or_else(|| Problem::no_such("user", text).with_field("user"))
     });
-    let scope = request.params.text("object").map(|text| {
+    let scope = request.params.text(OBJECT).map(|text| {
         let found = either.map(|side| side.scope_ref(text, "object", &RequiredPermission::None));
         let [after, before] = found;
         after.or(before)
     });
-    let key = request.params.get::<PermissionKey>("permission")?;
+    let key = request.params.get::<PermissionKey>(PERMISSION)?;
     if let Some(key) = &key {
         require_in_catalog(&sides.after, key, "permission")
             .or_else(|_| require_in_catalog(&sides.before, key, "permission"))?;
@@ -130,12 +172,13 @@ fn filter(sides: &BeforeAndAfter, request: &AuthenticatedRequest) -> Result<Diff
         user: user.transpose()?,
         scope: scope.transpose()?,
         key,
-        every_place: request.params.one_of("every_place", &["true", "false"])? == Some("true"),
+        every_place: request.params.is_true(EVERY_PLACE)?,
     })
 }
 
 fn too_large(request: &AuthenticatedRequest, bound: DiffBound, rows_max: usize) -> Problem {
-    let unused = ["user", "object", "permission"].map(|name| (name, request.params.text(name).is_none()));
+    let unused =
+        [USER, OBJECT, PERMISSION].map(|filter| (filter.name, request.params.text(filter).is_none()));
     let narrower: Vec<String> =
         unused.iter().filter(|(_, unused)| *unused).map(|(name, _)| format!("`{name}`")).collect();
     let narrow = match narrower.as_slice() {

@@ -9,6 +9,8 @@ use charter_api_types::{self as dto, FindingKind};
 use charter_control::decision_log::{Finding, FindingsReport, Report, Usage};
 use charter_events::Scope;
 use charter_http_core::{
+    names_of,
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
@@ -20,6 +22,18 @@ const DAYS_DEFAULT: u16 = 30;
 const DAYS_MAX: u16 = 3_650;
 const LOG_READERS_LISTED_MAX: usize = 20;
 
+pub(super) const DAYS: Parameter = Parameter::number(
+    "days",
+    1,
+    Some(DAYS_MAX as i64),
+    "The number of days whose use is examined. The default is 30",
+);
+pub(super) const KIND: Parameter =
+    Parameter::one_of("kind", names_of!(FindingKind::ALL), "Only findings of this kind");
+pub(super) const ID: Parameter = Parameter::text("id", "Only the finding with this id");
+pub(super) const APPROVERS: Parameter =
+    Parameter::text("approvers", "The group that approves, for the fixes that need one: its id or slug");
+
 /// Lists access that is probably not needed as it is, with the requests that would fix it.
 ///
 /// `core.audit.read` is needed platform-wide. Nothing is called unused unless the decision log has all decisions of the
@@ -29,16 +43,19 @@ const LOG_READERS_LISTED_MAX: usize = 20;
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::FindingList> {
     request.require(READ_HISTORY, Scope::Global)?;
     let page = request.page_from_query()?;
-    let days = request.params.number("days")?.unwrap_or(DAYS_DEFAULT);
+    let days = request.params.number(DAYS)?.unwrap_or(DAYS_DEFAULT);
     if !(1..=DAYS_MAX).contains(&days) {
-        return Err(Problem::invalid_parameter("days", format!("must be 1 to {DAYS_MAX}")));
+        return Err(Problem::invalid_parameter(DAYS.name, format!("must be 1 to {DAYS_MAX}")));
     }
-    let kind = request.params.one_of("kind", &FindingKind::ALL.map(FindingKind::as_str))?;
-    let id = request.params.text("id");
+    let kind = request.params.one_of(KIND)?;
+    let id = request.params.text(ID);
     if id.is_some_and(|id| !is_id(id)) {
-        return Err(Problem::invalid_parameter("id", "must be a kind and an id, with a colon between them"));
+        return Err(Problem::invalid_parameter(
+            ID.name,
+            "must be a kind and an id, with a colon between them",
+        ));
     }
-    let approvers = request.params.text("approvers");
+    let approvers = request.params.text(APPROVERS);
     if let Some(name) = approvers {
         filters::group(&request, "approvers", name)?;
     }

@@ -9,6 +9,7 @@ use charter_control::{CommandError, Precondition, Request};
 use charter_events::{Content, GrantId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission, core_key},
     response::{ApiResponse, ApiResult},
@@ -26,6 +27,18 @@ const BATCH_UNCHANGED_MAX: usize = 1_000;
 
 /// The permission to see the grants of other users.
 const READ_GRANTS: &str = "core.grant.read";
+
+pub(super) const SUBJECT: Parameter = Parameter::text(
+    "subject",
+    "Only grants for this subject: `user:<id, username or external id>` or `group:<id or slug>`",
+);
+pub(super) const SCOPE: Parameter = Parameter::text(
+    "scope",
+    "Only grants on this scope: `global`, or an object as `<type>:<id or external id>`",
+);
+pub(super) const ROLE: Parameter = Parameter::text("role", "Only grants of this role: its id or slug");
+pub(super) const EXPIRES_BEFORE: Parameter =
+    Parameter::text("expires_before", "Only grants that expire before this RFC 3339 time");
 
 /// One page of a list. Each page shows the newest policy version, which the header `Policy-Version` contains.
 #[derive(Serialize, ToSchema)]
@@ -53,7 +66,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GrantPage> 
     require_token_reads_grants(&request)?;
     let page = request.page_from_query()?;
     let find_scope = |text| request.scope_ref(text, "scope", &RequiredPermission::Core(READ_GRANTS));
-    let scope = request.params.text("scope").map(find_scope).transpose()?;
+    let scope = request.params.text(SCOPE).map(find_scope).transpose()?;
     let filter = filter(&request, scope)?;
     let (views, next) = match &filter {
         Some(filter) => views::list_grants(&request, filter, &page),
@@ -288,13 +301,13 @@ fn reads_all_grants(request: &AuthenticatedRequest, scope: Option<Scope>) -> boo
 
 /// Returns the filters of the list. `None` means that the list is empty.
 fn filter(request: &AuthenticatedRequest, scope: Option<Scope>) -> Result<Option<GrantFilter>, Problem> {
-    let expires_before = request.params.get("expires_before")?;
+    let expires_before = request.params.get(EXPIRES_BEFORE)?;
     let mut filter = GrantFilter { scope, expires_before, ..GrantFilter::default() };
-    if let Some(text) = request.params.text("subject") {
+    if let Some(text) = request.params.text(SUBJECT) {
         let Some(subject) = filters::subject(request, text)? else { return Ok(None) };
         filter.subject = Some(subject);
     }
-    if let Some(text) = request.params.text("role") {
+    if let Some(text) = request.params.text(ROLE) {
         let Some(role) = filters::role(request, "role", text)? else { return Ok(None) };
         filter.role = Some(role);
     }

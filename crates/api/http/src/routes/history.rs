@@ -8,6 +8,7 @@ use axum::{
 use charter_api_types as dto;
 use charter_events::{EventJson, Hash, Offset, Scope, StoredEvent};
 use charter_http_core::{
+    parameter::{LIMIT, Parameter},
     problem::Problem,
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, accepts},
     response::{ApiResponse, ApiResult, POLICY_VERSION},
@@ -20,6 +21,14 @@ use std::sync::Arc;
 const EVENTS_DEFAULT: usize = 100;
 /// The size at which no further event is added to a response, in bytes.
 const RESPONSE_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+pub(super) const AFTER: Parameter = Parameter::number(
+    "after",
+    0,
+    None,
+    "The offset after which the events begin. Without it, they begin with the first one",
+);
+pub(super) const DIGEST: Parameter = Parameter::flag("digest", "Whether to return a digest of the policy");
 
 /// Returns events of the log, as a page or as a stream.
 ///
@@ -41,20 +50,20 @@ pub(crate) async fn events(
     shutdown: ShutdownSignal,
 ) -> Result<Response, Problem> {
     request.require(READ_HISTORY, Scope::Global)?;
-    let after = request.params.number::<u64>("after")?.unwrap_or(0);
-    let after =
-        Offset::new(after).ok_or_else(|| Problem::invalid_parameter("after", "the offset is too large"))?;
-    let limit = request.params.number::<usize>("limit")?;
+    let after = request.params.number::<u64>(AFTER)?.unwrap_or(0);
+    let after = Offset::new(after)
+        .ok_or_else(|| Problem::invalid_parameter(AFTER.name, "the offset is too large"))?;
+    let limit = request.params.number::<usize>(LIMIT)?;
     let last_event_id = last_event_id(&request.headers)?;
     if accepts(&request.headers, "text/event-stream") {
         if limit.is_some() {
-            return Err(Problem::invalid_parameter("limit", "a stream has no limit: leave it out"));
+            return Err(Problem::invalid_parameter(LIMIT.name, "a stream has no limit: leave it out"));
         }
         return event_stream::respond(&request, last_event_id.unwrap_or(after), shutdown);
     }
     let limit = limit.unwrap_or(EVENTS_DEFAULT);
     if !(1..=PAGE_ROWS_MAX).contains(&limit) {
-        return Err(Problem::invalid_parameter("limit", format!("must be 1 to {PAGE_ROWS_MAX}")));
+        return Err(Problem::invalid_parameter(LIMIT.name, format!("must be 1 to {PAGE_ROWS_MAX}")));
     }
     let text = to_ndjson(&request.app.control.events(after, limit).await?)?;
     let headers = [
@@ -104,7 +113,7 @@ pub(crate) async fn log(request: AuthenticatedRequest) -> ApiResult<dto::LogInfo
     let head = request.app.control.head();
     let mut version = head.offset;
     let mut state_digest = None;
-    if request.params.one_of("digest", &["true", "false"])? == Some("true") {
+    if request.params.is_true(DIGEST)? {
         version = request.policy.version();
         state_digest = Some(digest(&request).await?);
     }

@@ -51,8 +51,12 @@ mod users;
 
 pub(crate) use preview::PREVIEW_PATH;
 
-use crate::pages;
+use crate::{
+    pages,
+    views::{object_words, question_details, search},
+};
 use charter_http_core::{
+    parameter::{AS_OF, CURSOR, LIMIT, OTHERS},
     route::Route,
     routes,
     rule::{
@@ -60,6 +64,7 @@ use charter_http_core::{
         TypeKey,
     },
 };
+use revision::REVISION;
 
 const READS: Gate = Gate::TypeKey(TypeKey::Read);
 const CREATES: Gate = Gate::TypeKey(TypeKey::Create);
@@ -71,7 +76,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/metrics", Key("core.projection.read"), [], health::metrics + Monitored + ServedWhenStale;
     read   GET    "/api/openapi.json", Public, [], health::openapi_json;
 
-    read   GET    "/", Public, ["*"], pages::dashboard;
+    read   GET    "/", Public, [OTHERS], pages::dashboard;
     read   GET    "/invitation", Public, [], pages::invitation;
     read   GET    "/reset-password", Public, [], pages::reset_password;
     read   GET    "/assets/{file}", Public, [], pages::asset;
@@ -87,19 +92,20 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/session/step-up/challenge", SignedIn, [], proofs::step_up_options + BeforeFactor;
     read   POST   "/api/v1/session/step-up", SignedIn, [], proofs::step_up + BeforeFactor;
     read   GET    "/api/v1/sign-in/protection", Key("core.user.read"), [], factors::protection;
-    read   GET    "/api/v1/session/oidc", Public, ["return_to", "fresh"], oidc::begin;
+    read   GET    "/api/v1/session/oidc", Public, [oidc::RETURN_TO, oidc::FRESH], oidc::begin;
     read   GET    "/api/v1/session/oidc/callback", Public,
-           ["code", "state", "iss", "error", "*"], oidc::callback + AtProvider;
+           [oidc::CODE, oidc::STATE, oidc::ISS, oidc::ERROR, OTHERS], oidc::callback + AtProvider;
     read   POST   "/api/v1/session/oidc/sign-out", Public, [], provider_sign_out::sign_out;
-    read   POST   "/api/v1/session/device", Public, ["fresh"], oidc::begin_device + AtProvider;
+    read   POST   "/api/v1/session/device", Public, [oidc::FRESH], oidc::begin_device + AtProvider;
     read   POST   "/api/v1/session/device/token", Public, [], oidc::finish_device + AtProvider;
     read   GET    "/api/v1/user/me", SignedIn, [], me::me + ForIntegrations + BeforeFactor;
-    read   GET    "/api/v1/user/me/access", SignedIn, ["limit", "cursor"], me::access;
+    read   GET    "/api/v1/user/me/access", SignedIn, [LIMIT, CURSOR], me::access;
     write  PUT    "/api/v1/user/me/password", SignedIn, [], me::change_password + BeforeFactor;
     read   GET    "/api/v1/user/me/sessions", SignedIn, [], running_sessions::list_own;
     write  DELETE "/api/v1/user/me/sessions", SignedIn, [], running_sessions::end_all_own;
     write  DELETE "/api/v1/user/me/sessions/{id}", SignedIn, [], running_sessions::end_own;
-    read   GET    "/api/v1/user/me/sign-ins", SignedIn, ["limit", "cursor", "outcome", "from"], sign_ins::list_own;
+    read   GET    "/api/v1/user/me/sign-ins", SignedIn,
+           [LIMIT, CURSOR, sign_ins::OUTCOME, sign_ins::FROM], sign_ins::list_own;
     read   GET    "/api/v1/user/me/tokens", SignedIn, [], tokens::list_own;
     write  POST   "/api/v1/user/me/tokens", SignedIn, [], tokens::issue_own;
     write  POST   "/api/v1/user/me/tokens/renew", SignedIn, [], tokens::renew + ForIntegrations;
@@ -112,10 +118,11 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  DELETE "/api/v1/user/me/factors/{id}", SignedIn, [], factors::remove_own;
 
     read   GET    "/api/v1/users", Key("core.user.read"),
-           ["limit", "cursor", "q", "sort", "kind", "status", "group", "administrator", "as_of"],
+           [LIMIT, CURSOR, search::TEXT, search::SORT_USERS, search::KIND, search::STATUS, search::GROUP,
+            search::ADMINISTRATOR, AS_OF],
            users::list + ForIntegrations;
     write  POST   "/api/v1/users", Key("core.user.create"), [], users::create + ForIntegrations;
-    read   GET    "/api/v1/users/{id}", Key("core.user.read"), ["as_of"], users::get + ForIntegrations + Names("user");
+    read   GET    "/api/v1/users/{id}", Key("core.user.read"), [AS_OF], users::get + ForIntegrations + Names("user");
     write  PATCH  "/api/v1/users/{id}", Key("core.user.edit"), [], users::patch + ForIntegrations + Names("user");
     write  POST   "/api/v1/users/{id}/suspend", Key("core.user.suspend"), [],
            users::suspend + ForIntegrations + Names("user");
@@ -149,7 +156,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  DELETE "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::remove_all_for_user + Names("user");
     write  DELETE "/api/v1/sessions", Key("core.user.edit"), [], running_sessions::end_for_everyone;
 
-    read   GET    "/api/v1/invitations", Key("core.user.read"), ["limit", "cursor"], invitations::list;
+    read   GET    "/api/v1/invitations", Key("core.user.read"), [LIMIT, CURSOR], invitations::list;
     write  POST   "/api/v1/invitations", Key("core.user.create"), [], invitations::invite;
     read   POST   "/api/v1/invitations/accept", Public, [], invitations::accept;
     read   POST   "/api/v1/invitations/oidc", Public, [], oidc::begin_invitation;
@@ -161,9 +168,11 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/password/reset", Public, [], invitations::reset_password;
 
     read   GET    "/api/v1/permissions", Key("core.permission.read"),
-           ["limit", "cursor", "shape", "namespace", "object_type", "scope", "as_of"], permissions::list;
+           [LIMIT, CURSOR, permissions::SHAPE, permissions::NAMESPACE, permissions::OBJECT_TYPE, permissions::SCOPE,
+            AS_OF],
+           permissions::list;
     write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"),
-           ["revision"], permissions::apply + ForIntegrations;
+           [REVISION], permissions::apply + ForIntegrations;
     write  DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
     read   GET    "/api/v1/demo/company", Key("core.module.install"), [], demo::company;
 
@@ -176,23 +185,23 @@ pub(crate) const ROUTES: &[Route] = routes! {
            integrations::remove + Names("integration");
 
     read   GET    "/api/v1/roles", Key("core.role.read"),
-           ["limit", "cursor", "q", "sort", "scope", "as_of"], roles::list + ForIntegrations;
-    write  POST   "/api/v1/roles", Key("core.role.create"), ["revision"], roles::create + ForIntegrations;
-    read   GET    "/api/v1/roles/{id}", Key("core.role.read"), ["as_of"], roles::get + ForIntegrations + Names("role");
+           [LIMIT, CURSOR, search::TEXT, search::SORT, search::ROLE_SCOPE, AS_OF], roles::list + ForIntegrations;
+    write  POST   "/api/v1/roles", Key("core.role.create"), [REVISION], roles::create + ForIntegrations;
+    read   GET    "/api/v1/roles/{id}", Key("core.role.read"), [AS_OF], roles::get + ForIntegrations + Names("role");
     change PATCH  "/api/v1/roles/{id}", Key("core.role.edit"),
-           ["revision"], roles::patch + ForIntegrations + Names("role");
+           [REVISION], roles::patch + ForIntegrations + Names("role");
     change DELETE "/api/v1/roles/{id}", Key("core.role.delete"), [], roles::delete + ForIntegrations + Names("role");
 
     read   GET    "/api/v1/groups", Key("core.group.read"),
-           ["limit", "cursor", "q", "sort", "as_of"], groups::list + ForIntegrations;
+           [LIMIT, CURSOR, search::TEXT, search::SORT, AS_OF], groups::list + ForIntegrations;
     write  POST   "/api/v1/groups", Key("core.group.create"), [], groups::create + ForIntegrations;
     read   GET    "/api/v1/groups/{id}", Key("core.group.read"),
-           ["as_of"], groups::get + ForIntegrations + Names("group");
+           [AS_OF], groups::get + ForIntegrations + Names("group");
     change PATCH  "/api/v1/groups/{id}", Key("core.group.edit"), [], groups::patch + ForIntegrations + Names("group");
     change DELETE "/api/v1/groups/{id}", Key("core.group.delete"), [],
            groups::delete + ForIntegrations + Names("group");
     read   GET    "/api/v1/groups/{id}/members", Key("core.group.read"),
-           ["limit", "cursor", "as_of"], groups::members + ForIntegrations + Names("group");
+           [LIMIT, CURSOR, AS_OF], groups::members + ForIntegrations + Names("group");
     write  POST   "/api/v1/groups/{id}/members", Key("core.group.manage"), [],
            groups::change_members + ForIntegrations + Names("group");
     write  PUT    "/api/v1/groups/{id}/members/{user}", Key("core.group.manage"), [],
@@ -201,9 +210,11 @@ pub(crate) const ROUTES: &[Route] = routes! {
            groups::remove_member + ForIntegrations + Names("group");
 
     read   GET    "/api/v1/objects", SignedIn,
-           ["limit", "cursor", "q", "sort", "type", "parent", "owner", "words", "as_of"], objects::list + ForUsers;
+           [LIMIT, CURSOR, search::TEXT, search::SORT_OBJECTS, search::TYPE, search::PARENT, search::OWNER,
+            object_words::WORDS, AS_OF],
+           objects::list + ForUsers;
     write  POST   "/api/v1/objects", SignedIn, [], objects::create + ForUsers;
-    read   GET    "/api/v1/objects/{type}/{id}", READS, ["as_of"], objects::get + ForUsers;
+    read   GET    "/api/v1/objects/{type}/{id}", READS, [AS_OF], objects::get + ForUsers;
     write  PUT    "/api/v1/objects/{type}/{id}", CREATES, [], changes::put_object + ForUsers;
     change PATCH  "/api/v1/objects/{type}/{id}", MANAGES, [], objects::patch + ForUsers;
     change DELETE "/api/v1/objects/{type}/{id}", MANAGES, [], objects::delete + ForUsers;
@@ -212,21 +223,22 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/objects/{type}/{id}/inheritance", Key("core.grant.manage"), [],
            objects::set_inheritance + ForUsers;
     read   GET    "/api/v1/objects/{type}/{id}/access", Key("core.grant.read"),
-           ["limit", "cursor", "subject", "as_of"], object_access::get + ForUsers;
-    read   GET    "/api/v1/objects/{type}/{id}/sharing", Key("core.grant.manage"), ["q"], sharing::options;
+           [LIMIT, CURSOR, object_access::SUBJECT, AS_OF], object_access::get + ForUsers;
+    read   GET    "/api/v1/objects/{type}/{id}/sharing", Key("core.grant.manage"), [sharing::TEXT], sharing::options;
 
     read   GET    "/api/v1/grants", SignedIn,
-           ["limit", "cursor", "subject", "scope", "role", "expires_before", "as_of"], grants::list + ForUsers;
+           [LIMIT, CURSOR, grants::SUBJECT, grants::SCOPE, grants::ROLE, grants::EXPIRES_BEFORE, AS_OF],
+           grants::list + ForUsers;
     write  POST   "/api/v1/grants", Key("core.grant.manage"), [], grants::issue + ForUsers;
     write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch + ForUsers;
-    read   GET    "/api/v1/grants/{id}", SignedIn, ["as_of"], grants::get + ForUsers + Names("grant");
+    read   GET    "/api/v1/grants/{id}", SignedIn, [AS_OF], grants::get + ForUsers + Names("grant");
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke + ForUsers + Names("grant");
 
     // Asking needs no permission, and the grant of a yes is checked like any other.
     read   GET    "/api/v1/objects/{type}/{id}/request-options", SignedIn,
-           ["permission"], access_requests::options + ForUsers;
+           [access_requests::PERMISSION], access_requests::options + ForUsers;
     read   GET    "/api/v1/access-requests", SignedIn,
-           ["limit", "cursor", "state", "view"], access_requests::list + ForUsers;
+           [LIMIT, CURSOR, access_requests::STATE, access_requests::VIEW], access_requests::list + ForUsers;
     write  POST   "/api/v1/access-requests", SignedIn, [], access_requests::create + ForUsers;
     read   GET    "/api/v1/access-requests/{id}", SignedIn, [], access_requests::get + ForUsers;
     write  POST   "/api/v1/access-requests/{id}/grant", SignedIn, [], access_requests::grant + ForUsers;
@@ -234,48 +246,55 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/access-requests/{id}/withdraw", SignedIn, [], access_requests::withdraw + ForUsers;
 
     // Starting and closing also take an administrator. An answer takes what revoking its item takes.
-    read   GET    "/api/v1/access-reviews", SignedIn, ["limit", "cursor", "state"], access_reviews::list;
+    read   GET    "/api/v1/access-reviews", SignedIn, [LIMIT, CURSOR, access_reviews::STATE], access_reviews::list;
     write  POST   "/api/v1/access-reviews", Key("core.audit.read"), [], access_reviews::start;
     read   GET    "/api/v1/access-reviews/{id}", SignedIn, [], access_reviews::get;
     read   GET    "/api/v1/access-reviews/{id}/items", SignedIn,
-           ["limit", "cursor", "view", "state", "kind"], access_reviews::items;
+           [LIMIT, CURSOR, access_reviews::ITEM_VIEW, access_reviews::ITEM_STATE, access_reviews::ITEM_KIND],
+           access_reviews::items;
     write  POST   "/api/v1/access-reviews/{id}/answers", SignedIn, [], access_reviews::answer;
     write  POST   "/api/v1/access-reviews/{id}/close", Key("core.audit.read"), [], access_reviews::close;
     read   GET    "/api/v1/access-reviews/{id}/evidence", Key("core.audit.read"), [], access_reviews::evidence;
 
     write  POST   "/api/v1/changes", SignedIn, [], changes::apply + ForUsers;
 
-    check  POST   "/api/v1/check", SignedIn, ["as_of"], decisions::check + ForUsers + RecordsCaller;
-    check  POST   "/api/v1/check/batch", SignedIn, ["as_of"], check_batches::decisions + ForUsers + RecordsCaller;
-    check  POST   "/api/v1/check/batch/short", SignedIn, ["as_of"], check_batches::short + ForUsers + RecordsCaller;
-    read   POST   "/api/v1/explain", SignedIn, ["details", "as_of"], decisions::explain + ForUsers;
-    read   POST   "/api/v1/effective", SignedIn, ["details", "as_of"], decisions::effective + ForUsers;
-    read   POST   "/api/v1/allowed-objects", SignedIn, ["as_of"], decisions::allowed_objects + ForUsers;
-    read   POST   "/api/v1/filter", SignedIn, ["as_of"], filter::filter + ForUsers;
-    read   POST   "/api/v1/who-can", Key("core.decision.read"), ["details", "as_of"], decisions::who_can + ForUsers;
-    read   POST   "/api/v1/map", Key("core.decision.read"), ["as_of"], map::map;
+    check  POST   "/api/v1/check", SignedIn, [AS_OF], decisions::check + ForUsers + RecordsCaller;
+    check  POST   "/api/v1/check/batch", SignedIn, [AS_OF], check_batches::decisions + ForUsers + RecordsCaller;
+    check  POST   "/api/v1/check/batch/short", SignedIn, [AS_OF], check_batches::short + ForUsers + RecordsCaller;
+    read   POST   "/api/v1/explain", SignedIn, [question_details::DETAILS, AS_OF], decisions::explain + ForUsers;
+    read   POST   "/api/v1/effective", SignedIn, [question_details::DETAILS, AS_OF], decisions::effective + ForUsers;
+    read   POST   "/api/v1/allowed-objects", SignedIn, [AS_OF], decisions::allowed_objects + ForUsers;
+    read   POST   "/api/v1/filter", SignedIn, [AS_OF], filter::filter + ForUsers;
+    read   POST   "/api/v1/who-can", Key("core.decision.read"),
+           [question_details::DETAILS, AS_OF], decisions::who_can + ForUsers;
+    read   POST   "/api/v1/map", Key("core.decision.read"), [AS_OF], map::map;
 
     read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview;
     read   GET    "/api/v1/history/diff", Key("core.audit.read"),
-           ["from", "to", "user", "object", "permission", "every_place", "rows", "lines", "lines_from", "names"],
+           [diff::FROM, diff::TO, diff::USER, diff::OBJECT, diff::PERMISSION, diff::EVERY_PLACE, diff::ROWS,
+            diff::LINES, diff::LINES_FROM, diff::NAMES],
            diff::diff;
     read   GET    "/api/v1/history/activity", Key("core.audit.read"), [], map::activity;
 
     read   GET    "/api/v1/audit", Key("core.audit.read"),
-           ["limit", "cursor", "actor", "subject", "object", "type", "from", "to", "q", "inherited"], audit::list;
+           [LIMIT, CURSOR, audit::ACTOR, audit::SUBJECT, audit::OBJECT, audit::TYPE, audit::FROM, audit::TO,
+            search::TEXT, audit::INHERITED],
+           audit::list;
     read   GET    "/api/v1/sign-ins", Key("core.audit.read"),
-           ["limit", "cursor", "user", "outcome", "from"], sign_ins::list;
+           [LIMIT, CURSOR, sign_ins::USER, sign_ins::OUTCOME, sign_ins::FROM], sign_ins::list;
     read   GET    "/api/v1/decisions", Key("core.audit.read"),
-           ["limit", "cursor", "user", "caller", "object", "permission", "grant", "verdict", "from", "to"],
+           [LIMIT, CURSOR, recorded_decisions::USER, recorded_decisions::CALLER, recorded_decisions::OBJECT,
+            recorded_decisions::PERMISSION, recorded_decisions::GRANT, recorded_decisions::VERDICT,
+            recorded_decisions::FROM, recorded_decisions::TO],
            recorded_decisions::list;
     read   GET    "/api/v1/decisions/{id}", Key("core.audit.read"), [], recorded_decisions::explain;
     read   GET    "/api/v1/findings", Key("core.audit.read"),
-           ["limit", "cursor", "days", "kind", "id", "approvers"], findings::list;
-    read   GET    "/api/v1/events", Key("core.audit.read"), ["after", "limit"], history::events + Followed;
+           [LIMIT, CURSOR, findings::DAYS, findings::KIND, findings::ID, findings::APPROVERS], findings::list;
+    read   GET    "/api/v1/events", Key("core.audit.read"), [history::AFTER, LIMIT], history::events + Followed;
     write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
-    read   GET    "/api/v1/log", Key("core.audit.read"), ["digest"], history::log + Monitored + Followed;
+    read   GET    "/api/v1/log", Key("core.audit.read"), [history::DIGEST], history::log + Monitored + Followed;
     read   GET    "/api/v1/log/checkpoint", Key("core.audit.read"), [], transparency_log::checkpoint;
-    read   GET    "/api/v1/log/proof", Key("core.audit.read"), ["offset"], transparency_log::proof;
+    read   GET    "/api/v1/log/proof", Key("core.audit.read"), [transparency_log::OFFSET], transparency_log::proof;
     read   GET    "/api/v1/log/tile/{*tile}", Key("core.audit.read"), [], transparency_log::tile;
     read   GET    "/api/v1/servers", Key("core.projection.read"), [], health::servers;
     read   GET    "/api/v1/clock", Key("core.projection.read"), [], clock::get;

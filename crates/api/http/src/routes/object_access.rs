@@ -4,9 +4,15 @@ use crate::views::{self, filters};
 use charter_api_types as dto;
 use charter_events::{Scope, Subject, UserId};
 use charter_http_core::{
+    parameter::Parameter,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
+
+pub(super) const SUBJECT: Parameter = Parameter::text(
+    "subject",
+    "Only grants for this subject: `user:<id, username or external id>` or `group:<id or slug>`",
+);
 
 /// Lists who has access to an object.
 ///
@@ -26,7 +32,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ObjectA
     request.require("core.grant.read", Scope::Object(object.id))?;
     let page = request.page_from_query()?;
     // A name that the caller may not know to be unknown is treated as a user without grants.
-    let only = match request.params.text("subject") {
+    let only = match request.params.text(SUBJECT) {
         Some(text) => Some(filters::subject(&request, text)?.unwrap_or(Subject::User(UserId::UNKNOWN))),
         None => None,
     };

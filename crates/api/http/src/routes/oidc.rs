@@ -18,6 +18,7 @@ use charter_http_core::{
         BrowserFlow, DeviceFlow, InvitationFlow, OidcState, PollPermission, ReturnTo, to_identity,
         unix_seconds,
     },
+    parameter::Parameter,
     problem::Problem,
     public_url::PublicUrl,
     request_context::PublicRequest,
@@ -27,6 +28,22 @@ use charter_oidc::{AuthorizationResponse, DevicePoll, Flow, OidcError, ProviderF
 
 /// The time a user has to complete the sign-in at the identity provider, in seconds.
 const FLOW_SECONDS_MAX: i64 = 600;
+
+pub(super) const RETURN_TO: Parameter = Parameter::text(
+    "return_to",
+    "The path of this installation to open after the sign-in. The default is `/`",
+);
+pub(super) const FRESH: Parameter = Parameter::flag(
+    "fresh",
+    "Whether the user has to sign in again at the identity provider, for a fresh proof",
+);
+pub(super) const CODE: Parameter =
+    Parameter::text("code", "The authorization code from the identity provider");
+pub(super) const STATE: Parameter =
+    Parameter::text("state", "The `state` that was sent to the identity provider");
+pub(super) const ISS: Parameter = Parameter::text("iss", "The issuer URL of the identity provider");
+pub(super) const ERROR: Parameter =
+    Parameter::text("error", "The error code of the identity provider, if the sign-in failed");
 
 /// Sends a browser to the identity provider to sign in.
 ///
@@ -58,7 +75,7 @@ fn show_failure(request: &PublicRequest, problem: Problem) -> ApiResult<()> {
 async fn redirect_to_provider(request: &PublicRequest) -> ApiResult<()> {
     let oidc = request.app.require_oidc()?;
     cookies::require_own_site(&request.app.config, &Method::GET, &request.headers)?;
-    let return_to = request.params.get("return_to")?.unwrap_or_default();
+    let return_to = request.params.get(RETURN_TO)?.unwrap_or_default();
     let (location, flow_cookie) =
         start_flow(oidc, return_to, None, wanted_age(request)?, request.now).await?;
     let cookie = cookies::set_flow(&request.app.config, &flow_cookie, FLOW_SECONDS_MAX);
@@ -96,7 +113,7 @@ pub(crate) async fn begin_invitation(
 }
 
 fn wanted_age(request: &PublicRequest) -> Result<SignInAge, Problem> {
-    Ok(if request.params.get("fresh")? == Some(true) { SignInAge::Fresh } else { SignInAge::Any })
+    Ok(if request.params.get(FRESH)? == Some(true) { SignInAge::Fresh } else { SignInAge::Any })
 }
 
 /// The proof of a session is as old as the sign-in at the provider, whatever was asked for.
@@ -150,13 +167,13 @@ async fn handle_callback(request: &PublicRequest, attempt: &mut Attempt<'_>) -> 
     let browser_flow: Option<BrowserFlow> = cookie.and_then(|text| oidc.cipher.decrypt(text, request.now));
     let browser_flow = browser_flow.ok_or_else(Problem::not_this_sign_in)?;
     let flow = browser_flow.flow();
-    let state_matches = request.params.text("state").is_some_and(|state| flow.is_state(state));
+    let state_matches = request.params.text(STATE).is_some_and(|state| flow.is_state(state));
     let id = digest(&[b"browser", flow.state.expose().as_bytes()]);
     if !state_matches || !oidc.returned_flows.mark_returned(id, browser_flow.expires_at(), request.now) {
         return Err(Problem::not_this_sign_in());
     }
-    let text = |name| request.params.text(name);
-    let answer = AuthorizationResponse { code: text("code"), error: text("error"), issuer: text("iss") };
+    let text = |parameter| request.params.text(parameter);
+    let answer = AuthorizationResponse { code: text(CODE), error: text(ERROR), issuer: text(ISS) };
     let subject = oidc.relying_party.handle_callback(answer, &flow, unix_seconds(request.now)).await?;
     let identity = to_identity(&subject)?;
     attempt.claim = Claim::Identity(identity.clone());

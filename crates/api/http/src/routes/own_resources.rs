@@ -1,9 +1,13 @@
 //! The lists of users, groups and roles as an integration gets them: only what it has created. With them, an
 //! application finds what Charter still has and the application no longer does.
 
-use crate::views::{self, UserNames};
+use crate::views::{
+    self, UserNames,
+    search::{ADMINISTRATOR, GROUP, KIND, ROLE_SCOPE, SORT, STATUS, TEXT},
+};
 use charter_api_types as dto;
 use charter_http_core::{
+    parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -11,7 +15,7 @@ use charter_http_core::{
 use charter_policy::Integration;
 
 /// Searches and filters look at the whole installation, so their results would show what lies outside the integration.
-const SEARCH_PARAMETERS: [&str; 7] = ["q", "sort", "kind", "status", "group", "administrator", "scope"];
+const SEARCH_PARAMETERS: [Parameter; 7] = [TEXT, SORT, KIND, STATUS, GROUP, ADMINISTRATOR, ROLE_SCOPE];
 
 pub(super) async fn users(request: &AuthenticatedRequest) -> ApiResult<dto::UserList> {
     require_plain_list(request, "core.user.read")?;
@@ -50,8 +54,8 @@ pub(super) fn roles(request: &AuthenticatedRequest) -> ApiResult<dto::List<dto::
 
 fn require_plain_list(request: &AuthenticatedRequest, permission: &str) -> Result<(), Problem> {
     request.require_for_directory(permission)?;
-    match SEARCH_PARAMETERS.into_iter().find(|name| request.params.text(name).is_some()) {
-        Some(name) => {
+    match SEARCH_PARAMETERS.into_iter().find(|parameter| request.params.text(*parameter).is_some()) {
+        Some(Parameter { name, .. }) => {
             let detail = format!("an integration can't search or filter this list: leave out `{name}`");
             Err(AuthenticatedRequest::boundary_problem(detail))
         }

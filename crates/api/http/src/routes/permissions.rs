@@ -10,11 +10,26 @@ use charter_events::{
 };
 use charter_http_core::{
     body::{Body, NoBody},
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::PermissionView;
+
+pub(super) const SHAPE: Parameter = Parameter::one_of(
+    "shape",
+    &["flat", "tree"],
+    "Whether to return a list or a tree. The default is `flat`, a list",
+);
+pub(super) const NAMESPACE: Parameter = Parameter::text("namespace", "Only permissions of this namespace");
+pub(super) const OBJECT_TYPE: Parameter =
+    Parameter::text("object_type", "Only permissions that can be granted on objects of this type");
+pub(super) const SCOPE: Parameter = Parameter::one_of(
+    "scope",
+    &["global", "object"],
+    "With `object`, only permissions that can be granted on objects",
+);
 
 /// Lists the permissions of the catalog.
 ///
@@ -24,7 +39,7 @@ use charter_policy::PermissionView;
     responses((status = 200, description = "One page of permissions, or the whole tree", body = dto::Permissions)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Permissions> {
     request.require("core.permission.read", Scope::Global)?;
-    let shape = request.params.one_of("shape", &["flat", "tree"])?;
+    let shape = request.params.one_of(SHAPE)?;
     let page = request.page_from_query()?;
     let found = matching(&request)?;
     let mut response =
@@ -104,13 +119,13 @@ fn object_type(new: dto::CatalogObjectType) -> ObjectTypeDefinition {
 }
 
 fn matching(request: &AuthenticatedRequest) -> Result<Vec<PermissionView<'_>>, Problem> {
-    let namespace = request.params.get::<Namespace>("namespace")?;
+    let namespace = request.params.get::<Namespace>(NAMESPACE)?;
     // `any` is no type of the catalog, but permissions can name it.
-    let of_type = match request.params.text("object_type") {
-        Some(ANY_TYPE) => request.params.get::<ObjectType>("object_type")?,
-        _ => filters::object_type(request, "object_type")?,
+    let of_type = match request.params.text(OBJECT_TYPE) {
+        Some(ANY_TYPE) => request.params.get::<ObjectType>(OBJECT_TYPE)?,
+        _ => filters::object_type(request, OBJECT_TYPE)?,
     };
-    let on_objects = request.params.one_of("scope", &["global", "object"])? == Some("object");
+    let on_objects = request.params.one_of(SCOPE)? == Some("object");
     let matches = |view: &PermissionView<'_>| {
         namespace.as_ref().is_none_or(|ns| view.key.is_in(ns))
             && of_type.as_ref().is_none_or(|of| view.applies_to_type(of))

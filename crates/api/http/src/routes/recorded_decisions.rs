@@ -14,6 +14,7 @@ use charter_control::{
 };
 use charter_events::{ObjectId, PermissionKey, Scope, UserId};
 use charter_http_core::{
+    parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -23,6 +24,22 @@ use charter_policy::{Decision, DecisionReason, GrantView, Policy, Verdict};
 use charter_store::AsOf;
 
 const GRANTS_LISTED_MAX: usize = 100;
+
+pub(super) const USER: Parameter =
+    Parameter::text("user", "Only those about this user: id, username or external id");
+pub(super) const CALLER: Parameter =
+    Parameter::text("caller", "Only those that this user asked for: id, username or external id");
+pub(super) const OBJECT: Parameter =
+    Parameter::text("object", "Only those on this object, as `<type>:<id or external id>`");
+pub(super) const PERMISSION: Parameter = Parameter::text("permission", "Only this permission");
+pub(super) const GRANT: Parameter =
+    Parameter::text("grant", "Only those that the grant with this id decided");
+pub(super) const VERDICT: Parameter =
+    Parameter::one_of("verdict", &["allow", "deny"], "Only checks with this verdict");
+pub(super) const FROM: Parameter =
+    Parameter::text("from", "Only those that were asked at this RFC 3339 time or later");
+pub(super) const TO: Parameter =
+    Parameter::text("to", "Only those that were asked at this RFC 3339 time or earlier");
 
 /// Lists recorded decisions, the newest period first.
 ///
@@ -40,7 +57,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Record
     let search = control.decision_log().search(request.share, row_filter(&request)?, before, page.limit);
     let Report { found, coverage: covered } = search.await?;
     // A permission that has left the catalog is still found. One that finds nothing is probably misspelt.
-    if let Some(key) = request.params.get("permission")?
+    if let Some(key) = request.params.get(PERMISSION)?
         && before.is_none()
         && found.rows.is_empty()
         && found.continues_before.is_none()
@@ -60,19 +77,19 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Record
 
 fn row_filter(request: &AuthenticatedRequest) -> Result<RowFilter, Problem> {
     let params = &request.params;
-    let user = |parameter| -> Result<Option<UserId>, Problem> {
+    let user = |parameter: Parameter| -> Result<Option<UserId>, Problem> {
         let Some(name) = params.text(parameter) else { return Ok(None) };
-        Ok(Some(filters::user(request, parameter, name)?.unwrap_or(UserId::UNKNOWN)))
+        Ok(Some(filters::user(request, parameter.name, name)?.unwrap_or(UserId::UNKNOWN)))
     };
     Ok(RowFilter {
-        user: user("user")?,
-        caller: user("caller")?,
-        object: params.text("object").map(|text| object_filter(request, text)).transpose()?,
-        permission: params.get("permission")?,
-        grant: params.get("grant")?,
-        allowed: params.one_of("verdict", &["allow", "deny"])?.map(|verdict| verdict == "allow"),
-        from: params.get("from")?,
-        to: params.get("to")?,
+        user: user(USER)?,
+        caller: user(CALLER)?,
+        object: params.text(OBJECT).map(|text| object_filter(request, text)).transpose()?,
+        permission: params.get(PERMISSION)?,
+        grant: params.get(GRANT)?,
+        allowed: params.one_of(VERDICT)?.map(|verdict| verdict == "allow"),
+        from: params.get(FROM)?,
+        to: params.get(TO)?,
     })
 }
 

@@ -1,14 +1,22 @@
 //! The parameter `revision`, with which an application keeps its earlier releases from changing its catalog and roles.
 
 use charter_commands::{Command, CommandBatch, StateRevision};
-use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
+use charter_http_core::{parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest};
+
+pub(super) const REVISION: Parameter = Parameter::number(
+    "revision",
+    0,
+    Some(u32::MAX as i64),
+    "For an integration: the revision of its application. After a request with a higher revision, this request is \
+     refused with `stale`",
+);
 
 /// Returns a command that is refused if the request has a lower revision than an earlier request had.
 pub(super) fn with_revision(
     request: &AuthenticatedRequest,
     command: impl Into<Command>,
 ) -> Result<Command, Problem> {
-    let Some(revision) = request.params.number("revision")? else { return Ok(command.into()) };
+    let Some(revision) = request.params.number(REVISION)? else { return Ok(command.into()) };
     // A batch would ignore the version.
     if request.if_match.is_some() {
         return Err(Problem::invalid_header("If-Match", "must be `*` in a request with a `revision`"));

@@ -1,7 +1,7 @@
 //! The routes for roles.
 
 use super::revision::with_revision;
-use crate::views;
+use crate::views::{self, search::ROLE_SCOPE};
 use charter_api_types as dto;
 use charter_commands::{ChangeRole, CreateRole, DeleteRole};
 use charter_control::Receipt;
@@ -26,14 +26,14 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     }
     request.require("core.role.read", Scope::Global)?;
     let page = request.page_from_query()?;
-    let fits = match request.params.one_of("scope", &["global", "object"])? {
+    let fits = match request.params.one_of(ROLE_SCOPE)? {
         None => |_: RoleScope| true,
         Some("global") => |scope: RoleScope| scope != RoleScope::Object,
         Some(_) => |scope: RoleScope| scope != RoleScope::Global,
     };
     if views::search::is_requested(&request, &[]) {
         let fitting = request.policy.roles().filter(|role| fits(role.scope)).map(|role| role.id.as_uuid());
-        let among = request.params.text("scope").map(|_| fitting.collect());
+        let among = request.params.text(ROLE_SCOPE).map(|_| fitting.collect());
         let (ids, next) = views::search::roles(&request, &page, among).await?;
         let views = ids.into_iter().filter_map(|id| request.policy.role(RoleId::new(id)));
         let items = views.map(|view| views::role(&view)).collect();

@@ -4,6 +4,7 @@ use crate::views::{self, UserNames};
 use charter_api_types as dto;
 use charter_events::{GroupId, Pattern, Reach, Scope, SeededRole, UserId, unicode::search_key};
 use charter_http_core::{
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -14,6 +15,9 @@ use charter_policy::{GroupView, Integration, RequiredDuration, RoleView};
 const SUBJECTS_MAX: usize = 20;
 /// The length of a search, in characters.
 const SEARCH_CHARS: std::ops::RangeInclusive<usize> = 1..=128;
+
+pub(super) const TEXT: Parameter =
+    Parameter::text("q", "A part of the name of a user or group: at least 2 characters");
 
 /// Lists what the caller can grant on an object, and finds users and groups by name.
 #[utoipa::path(get, path = "/api/v1/objects/{type}/{id}/sharing", operation_id = "sharing_options", tag = "objects",
@@ -60,11 +64,11 @@ async fn subjects(
     request: &AuthenticatedRequest,
     scope: Scope,
 ) -> Result<(Vec<UserId>, Vec<dto::GroupRef>), Problem> {
-    let Some(text) = request.params.text("q").map(|text| search_key(text.trim())) else {
+    let Some(text) = request.params.text(TEXT).map(|text| search_key(text.trim())) else {
         return Ok((Vec::new(), Vec::new()));
     };
     if !SEARCH_CHARS.contains(&text.chars().count()) {
-        return Err(Problem::invalid_parameter("q", "must have 1 to 128 characters"));
+        return Err(Problem::invalid_parameter(TEXT.name, "must have 1 to 128 characters"));
     }
     let users =
         request.app.control.accounts().suggest_users(&request.policy, &text, SUBJECTS_MAX + 1).await?;

@@ -8,11 +8,19 @@ use charter_api_types as dto;
 use charter_control::{SignInEntry, SignInOutcome, SignInQuery};
 use charter_events::{Scope, UserId};
 use charter_http_core::{
+    names_of,
+    parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
     rule::READ_HISTORY,
 };
+
+pub(super) const OUTCOME: Parameter =
+    Parameter::one_of("outcome", names_of!(SignInOutcome::ALL), "Only sign-ins that ended like this");
+pub(super) const FROM: Parameter = Parameter::text("from", "Only those from this RFC 3339 time on");
+pub(super) const USER: Parameter =
+    Parameter::text("user", "Only those to the account of this user: id, username or external id");
 
 /// Lists sign-ins and failures, newest first.
 ///
@@ -21,7 +29,7 @@ use charter_http_core::{
     responses((status = 200, description = "One page of sign-ins", body = dto::SignInList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::SignInList> {
     request.require(READ_HISTORY, Scope::Global)?;
-    let user = match request.params.text("user") {
+    let user = match request.params.text(USER) {
         None => None,
         // A caller who may not know which users exist gets an empty list.
         Some(name) => Some(filters::user(&request, "user", name)?.unwrap_or(UserId::UNKNOWN)),
@@ -41,7 +49,7 @@ pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::Si
 
 async fn page_of(request: &AuthenticatedRequest, user: Option<UserId>) -> Result<dto::SignInList, Problem> {
     let page = request.page_from_query()?;
-    let outcome = request.params.one_of("outcome", &SignInOutcome::ALL.map(SignInOutcome::as_str))?;
+    let outcome = request.params.one_of(OUTCOME)?;
     let before = match page.start.key.as_str() {
         "" => None,
         id => Some(id.parse().map_err(|_| Problem::internal())?),
@@ -49,7 +57,7 @@ async fn page_of(request: &AuthenticatedRequest, user: Option<UserId>) -> Result
     let query = SignInQuery {
         user,
         outcome: SignInOutcome::ALL.into_iter().find(|known| outcome == Some(known.as_str())),
-        from: request.params.get("from")?,
+        from: request.params.get(FROM)?,
         before,
         limit: page.limit,
     };

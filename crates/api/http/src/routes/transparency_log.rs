@@ -8,11 +8,14 @@ use axum::{
 use charter_control::TreeError;
 use charter_events::{Offset, Scope};
 use charter_http_core::{
-    problem::Problem, request_context::AuthenticatedRequest, response::POLICY_VERSION, rule::READ_HISTORY,
+    parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest, response::POLICY_VERSION,
+    rule::READ_HISTORY,
 };
 use charter_transparency::TileId;
 
 const TEXT: &str = "text/plain; charset=utf-8";
+
+pub(super) const OFFSET: Parameter = Parameter::number("offset", 1, None, "The offset of the event");
 
 fn respond(request: &AuthenticatedRequest, kind: &'static str, body: impl IntoResponse) -> Response {
     let headers =
@@ -61,9 +64,9 @@ pub(crate) async fn tile(request: AuthenticatedRequest) -> Result<Response, Prob
 pub(crate) async fn proof(request: AuthenticatedRequest) -> Result<Response, Problem> {
     request.require(READ_HISTORY, Scope::Global)?;
     let offset =
-        request.params.number::<u64>("offset")?.and_then(Offset::new).filter(|offset| *offset > Offset::ZERO);
+        request.params.number::<u64>(OFFSET)?.and_then(Offset::new).filter(|offset| *offset > Offset::ZERO);
     let offset =
-        offset.ok_or_else(|| Problem::invalid_parameter("offset", "must be the offset of an event"))?;
+        offset.ok_or_else(|| Problem::invalid_parameter(OFFSET.name, "must be the offset of an event"))?;
     let proof = request
         .app
         .control

@@ -1,6 +1,9 @@
 //! The routes for users.
 
-use crate::views::{self, UserNames};
+use crate::views::{
+    self, UserNames,
+    search::{ADMINISTRATOR, GROUP, KIND, STATUS},
+};
 use charter_api_types as dto;
 use charter_commands::{
     CancelDeletion, Command, ConfirmIdentity, ReactivateUser, ScheduleDeletion, SuspendUser,
@@ -27,7 +30,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserLi
     }
     request.require("core.user.read", Scope::Global)?;
     let page = request.page_from_query()?;
-    let filters = ["kind", "status", "group", "administrator"];
+    let filters = [KIND, STATUS, GROUP, ADMINISTRATOR];
     let mut total = None;
     let (views, next) = if views::search::is_requested(&request, &filters) {
         let found = views::search::users(&request, &page).await?;

@@ -6,6 +6,7 @@
 
 use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, core_key},
     rule::READ_HISTORY,
@@ -84,13 +85,13 @@ pub(crate) fn role(
 /// Returns the object type that a parameter names. Every caller may know the types of the catalog.
 pub(crate) fn object_type(
     request: &AuthenticatedRequest,
-    parameter: &str,
+    parameter: Parameter,
 ) -> Result<Option<ObjectType>, Problem> {
     let Some(name) = request.params.get::<ObjectType>(parameter)? else { return Ok(None) };
     if let Some(known) = request.object_type(name.as_str()) {
         return Ok(Some(known.definition.name.clone()));
     }
-    Err(Problem::no_such("object type", name.as_str()).with_field(parameter))
+    Err(Problem::no_such("object type", name.as_str()).with_field(parameter.name))
 }
 
 /// Refuses a namespace that has registered nothing. Every caller may know the namespaces of the catalog.

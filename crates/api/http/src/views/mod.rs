@@ -34,7 +34,9 @@ mod why_not_set;
 
 pub(crate) use access_changes::BeforeAndAfter;
 pub use access_summary::summary_of_change;
-pub(crate) use access_summary::{SummaryPage, SummaryRequest, access_summary};
+pub(crate) use access_summary::{
+    FIRST_LINE_MAX, LINES_MAX, NAMES_MAX, SummaryPage, SummaryRequest, access_summary,
+};
 pub(crate) use audit::entries as audit_entries;
 pub(crate) use charter_http_core::views::*;
 pub(crate) use later_gains::later_gains;

@@ -8,7 +8,10 @@ use super::{
 };
 use charter_api_types as dto;
 use charter_events::{Scope, Subject};
-use charter_http_core::request_context::{AuthenticatedRequest, PageRequest};
+use charter_http_core::{
+    parameter::CURSOR,
+    request_context::{AuthenticatedRequest, PageRequest},
+};
 use charter_policy::{GrantView, ObjectView};
 
 /// Returns one page of the grants that apply to an object. The nearest scope comes first, and within a scope the oldest
@@ -27,7 +30,7 @@ pub(crate) async fn object_access(
         subject: subject_ref(request, subject, &names),
         permissions: subject_access::permissions(request, object, subject, explained),
     };
-    let eligibilities = match request.params.text("cursor") {
+    let eligibilities = match request.params.text(CURSOR) {
         None => {
             let wanted = wanted_subjects(request, object, only);
             eligible_access::on_scope(request, Scope::Object(object.id), None, wanted.as_deref()).await

@@ -3,13 +3,16 @@
 use super::{QuestionSubject, inactive_grants::inactive_grants, scope_ref, why_not_set};
 use charter_api_types as dto;
 use charter_events::{PermissionKey, Scope};
-use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
+use charter_http_core::{parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest};
 use charter_policy::{Decision, DecisionReason};
 use uuid::Uuid;
 
+pub(crate) const DETAILS: Parameter =
+    Parameter::flag("details", "Whether to return the members that take more work than the decision");
+
 /// Whether the request asks for details.
 pub(crate) fn are_wanted(request: &AuthenticatedRequest) -> Result<bool, Problem> {
-    Ok(request.params.one_of("details", &["true", "false"])? == Some("true"))
+    request.params.is_true(DETAILS)
 }
 
 /// Returns what comes close to deciding a check.

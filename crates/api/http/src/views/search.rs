@@ -5,6 +5,7 @@ use super::filters;
 use charter_control::{UserOrder, UserQuery};
 use charter_events::{ObjectId, Scope, UserId, UserKind, unicode::search_key};
 use charter_http_core::{
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
 };
@@ -20,6 +21,40 @@ const OBJECTS_MAX: usize = 1_000_000;
 /// The most candidates for a text that the table looks up by id. With more, it reads its rows in order.
 const CANDIDATES_MAX: usize = 5_000;
 
+pub(crate) const TEXT: Parameter =
+    Parameter::text("q", "Only entries that contain this text, in any case, with or without accents");
+pub(crate) const SORT_USERS: Parameter =
+    SORT.described("The order: `name`, `created` or `changed`. A `-` before it reverses the order");
+pub(crate) const KIND: Parameter =
+    Parameter::one_of("kind", &["person", "service"], "Only accounts of this kind");
+pub(crate) const STATUS: Parameter = Parameter::one_of(
+    "status",
+    &["active", "invited", "suspended", "awaiting_deletion", "erased"],
+    "Only accounts with this status",
+);
+pub(crate) const GROUP: Parameter = Parameter::text("group", "Only members of this group: its id or slug");
+pub(crate) const ADMINISTRATOR: Parameter =
+    Parameter::flag("administrator", "Only administrators, or only other users");
+pub(crate) const SORT: Parameter = Parameter::text(
+    "sort",
+    "The order: `name`, `slug`, `created` or `changed`. A `-` before it reverses the order",
+);
+pub(crate) const SORT_OBJECTS: Parameter = SORT.described("The order: `name`, `type`, `created` or `changed`. A `-` before it reverses the order. `folders_first` sorts \
+     folders and then other objects by name, and also works with `as_of`");
+pub(crate) const TYPE: Parameter = Parameter::text("type", "Only objects of this type");
+pub(crate) const PARENT: Parameter = Parameter::text(
+    "parent",
+    "Only objects directly in this folder, as `folder:<id or external id>`, or `none` for the top level",
+);
+pub(crate) const OWNER: Parameter =
+    Parameter::text("owner", "Only objects of this owner: the user's id, username or external id");
+
+pub(crate) const ROLE_SCOPE: Parameter = Parameter::one_of(
+    "scope",
+    &["global", "object"],
+    "Only roles that can be granted platform-wide (`global`) or on objects (`object`)",
+);
+
 /// The sort orders of a list, each with its column.
 type Orders = &'static [(&'static str, &'static str)];
 
@@ -31,15 +66,15 @@ struct Search {
 }
 
 /// Returns whether the request searches, sorts or uses one of the given filters. Other lists are in order of creation.
-pub(crate) fn is_requested(request: &AuthenticatedRequest, filters: &[&str]) -> bool {
-    ["q", "sort"].iter().chain(filters).any(|name| request.params.text(name).is_some())
+pub(crate) fn is_requested(request: &AuthenticatedRequest, filters: &[Parameter]) -> bool {
+    [TEXT, SORT].iter().chain(filters).any(|parameter| request.params.text(*parameter).is_some())
 }
 
 fn text(request: &AuthenticatedRequest) -> Result<Option<String>, Problem> {
-    let Some(text) = request.params.text("q").map(str::trim) else { return Ok(None) };
+    let Some(text) = request.params.text(TEXT).map(str::trim) else { return Ok(None) };
     if text.is_empty() || text.chars().count() > SEARCH_CHARS_MAX {
         let detail = format!("must have 1 to {SEARCH_CHARS_MAX} characters");
-        return Err(Problem::invalid_parameter("q", detail));
+        return Err(Problem::invalid_parameter(TEXT.name, detail));
     }
     Ok(Some(search_key(text)))
 }
@@ -49,14 +84,14 @@ fn sort(
     request: &AuthenticatedRequest,
     names: &[&'static str],
 ) -> Result<Option<(&'static str, bool)>, Problem> {
-    let Some(text) = request.params.text("sort") else { return Ok(None) };
+    let Some(text) = request.params.text(SORT) else { return Ok(None) };
     let (descending, requested) = text.strip_prefix('-').map_or((false, text), |name| (true, name));
     match names.iter().find(|name| **name == requested) {
         Some(name) => Ok(Some((name, descending))),
         None => {
             let names = names.join("`, `");
             let detail = format!("must be one of `{names}`, with a `-` before it for the reverse order");
-            Err(Problem::invalid_parameter("sort", detail))
+            Err(Problem::invalid_parameter(SORT.name, detail))
         }
     }
 }
@@ -138,13 +173,13 @@ pub(crate) async fn objects<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
 ) -> Result<(Vec<ObjectView<'a>>, Option<String>), Problem> {
-    let object_type = filters::object_type(request, "type")?;
+    let object_type = filters::object_type(request, TYPE)?;
     let type_name = object_type.as_ref().map(|name| name.as_str());
     let mut filters = Vec::new();
     if let Some(type_name) = type_name {
         filters.push(Filter::Is("object_type", Value::text(type_name)));
     }
-    match request.params.text("parent") {
+    match request.params.text(PARENT) {
         None => {}
         Some("none") => filters.push(Filter::Is("parent_id", Value::Null)),
         Some(folder) => {
@@ -152,7 +187,7 @@ pub(crate) async fn objects<'a>(
             filters.push(Filter::Is("parent_id", Value::Uuid(folder.as_uuid())));
         }
     }
-    if let Some(owner) = request.params.text("owner") {
+    if let Some(owner) = request.params.text(OWNER) {
         let Some(owner) = filters::user(request, "owner", owner)? else { return Ok((Vec::new(), None)) };
         filters.push(Filter::Is("owner_id", Value::Uuid(owner.as_uuid())));
     }
@@ -318,7 +353,7 @@ pub(crate) async fn users<'a>(
         "changed" => UserOrder::Changed,
         _ => UserOrder::Created,
     };
-    let kind = request.params.one_of("kind", &["person", "service"])?.map(|name| match name {
+    let kind = request.params.one_of(KIND)?.map(|name| match name {
         "service" => UserKind::Service,
         _ => UserKind::Person,
     });
@@ -340,12 +375,12 @@ fn keep_members_and_administrators(
     request: &AuthenticatedRequest,
     users: &mut Vec<UserId>,
 ) -> Result<(), Problem> {
-    if let Some(name) = request.params.text("group") {
+    if let Some(name) = request.params.text(GROUP) {
         request.require("core.group.read", Scope::Global)?;
         let group = filters::group(request, "group", name)?;
         users.retain(|user| group.is_some_and(|group| request.policy.is_member(group, *user)));
     }
-    if let Some(wanted) = request.params.one_of("administrator", &["true", "false"])? {
+    if let Some(wanted) = request.params.one_of(ADMINISTRATOR)? {
         users.retain(|user| request.policy.is_administrator(*user, request.now) == (wanted == "true"));
     }
     Ok(())
@@ -356,8 +391,7 @@ fn views<'a>(policy: &'a Policy, users: &[UserId]) -> Vec<UserView<'a>> {
 }
 
 fn status(request: &AuthenticatedRequest) -> Result<Option<UserStatus>, Problem> {
-    let names = ["active", "invited", "suspended", "awaiting_deletion", "erased"];
-    Ok(request.params.one_of("status", &names)?.map(|name| match name {
+    Ok(request.params.one_of(STATUS)?.map(|name| match name {
         "active" => UserStatus::Active,
         "invited" => UserStatus::Invited,
         "suspended" => UserStatus::Suspended,

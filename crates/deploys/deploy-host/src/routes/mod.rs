@@ -7,16 +7,17 @@ mod views;
 
 use charter_http_core::{
     feature::Feature,
+    parameter::{CURSOR, LIMIT},
     routes,
     rule::Gate::{Key, SignedIn},
 };
 
 /// Its state is [`Apps`](crate::Apps), if the server has a bucket.
 pub const FEATURE: Feature = Feature::with_routes(routes! {
-    read   GET    "/api/v1/apps", Key("core.app.read"), ["limit", "cursor"], apps::list;
+    read   GET    "/api/v1/apps", Key("core.app.read"), [LIMIT, CURSOR], apps::list;
     check  POST   "/api/v1/apps/check", SignedIn, [], apps::check;
     read   GET    "/api/v1/apps/{tenant}/{app}", Key("core.app.read"), [], apps::get;
-    read   GET    "/api/v1/apps/{tenant}/{app}/history", Key("core.app.read"), ["limit", "cursor"], apps::history;
+    read   GET    "/api/v1/apps/{tenant}/{app}/history", Key("core.app.read"), [LIMIT, CURSOR], apps::history;
     read   GET    "/api/v1/apps/{tenant}/{app}/versions/{version}", Key("core.app.read"), [], apps::version;
     read   GET    "/api/v1/apps/{tenant}/{app}/diff/{from}/{to}", Key("core.app.read"), [], apps::diff;
     // The first deploy needs `core.app.create`, and every later one `core.app.deploy`.

@@ -10,6 +10,7 @@ use charter_http::views::{
 };
 use charter_http_core::{
     body::{Body, NoBody},
+    parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -17,6 +18,8 @@ use charter_http_core::{
 
 const CONFIGURE: &str = "core.escalation.configure";
 const HOUR_SECONDS: u32 = 3_600;
+
+pub(super) const USER: Parameter = Parameter::text("user", "Only those that this user can escalate by");
 
 /// Lists eligibilities.
 ///
@@ -28,7 +31,7 @@ const HOUR_SECONDS: u32 = 3_600;
     tag = "escalations",
     responses((status = 200, description = "One page", body = dto::List<dto::Eligibility>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Eligibility>> {
-    let Some(name) = request.params.text("user") else {
+    let Some(name) = request.params.text(USER) else {
         let visible = |it: &Eligibility| can_see(&request, it).then(|| it.clone());
         return page(&request, request.policy.eligibilities().collect(), visible).await;
     };

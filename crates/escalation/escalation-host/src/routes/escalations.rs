@@ -10,12 +10,19 @@ use charter_events::{EscalationId, ObjectId, Offset, RoleId, Scope};
 use charter_http::views::{eligibilities::rules, filters};
 use charter_http_core::{
     body::Body,
+    parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::{Escalation, EscalationState};
 use uuid::Uuid;
+
+pub(super) const STATE: Parameter = Parameter::text(
+    "state",
+    "Only those in this state, `unreviewed` or `unconfirmed` ones, or `open` ones: those two, and all not ended",
+);
+pub(super) const USER: Parameter = Parameter::text("user", "Only those that this user requested");
 
 /// Lists escalations, newest first.
 ///
@@ -25,15 +32,15 @@ use uuid::Uuid;
     responses((status = 200, description = "One page", body = dto::List<dto::Escalation>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Escalation>> {
     let page = request.page_from_query()?;
-    let state = request.params.text("state");
+    let state = request.params.text(STATE);
     let states =
         [&["open", "unreviewed", "unconfirmed"][..], &EscalationState::ALL.map(EscalationState::as_str)]
             .concat();
     if state.is_some_and(|state| !states.contains(&state)) {
-        return Err(Problem::invalid_parameter("state", format!("must be one of {}", states.join(", "))));
+        return Err(Problem::invalid_parameter(STATE.name, format!("must be one of {}", states.join(", "))));
     }
     // An unknown name is an error only for a caller who may know which names exist.
-    let user = match request.params.text("user") {
+    let user = match request.params.text(USER) {
         Some(name) if request.has_core_permission_now("core.user.read") => {
             Some(filters::user(&request, "user", name)?)
         }

@@ -11,6 +11,7 @@ mod views;
 use charter_api_types::REPORT_PERMISSION;
 use charter_http_core::{
     feature::Feature,
+    parameter::{AS_OF, CURSOR, LIMIT},
     route::Route,
     routes,
     rule::Gate::{Key, SignedIn},
@@ -21,15 +22,16 @@ pub const FEATURE: Feature =
     Feature { metrics: Some(|request| Box::pin(metrics::render(request))), ..Feature::with_routes(ROUTES) };
 
 const ROUTES: &[Route] = routes! {
-    read   GET    "/api/v1/eligibilities", SignedIn, ["limit", "cursor", "user", "as_of"], eligibilities::list;
+    read   GET    "/api/v1/eligibilities", SignedIn, [LIMIT, CURSOR, eligibilities::USER, AS_OF], eligibilities::list;
     write  POST   "/api/v1/eligibilities", Key("core.escalation.configure"), [], eligibilities::give;
     write  DELETE "/api/v1/eligibilities/{id}", Key("core.escalation.configure"), [], eligibilities::withdraw;
-    read   GET    "/api/v1/user/me/eligibilities", SignedIn, ["limit", "cursor"], eligibilities::own;
+    read   GET    "/api/v1/user/me/eligibilities", SignedIn, [LIMIT, CURSOR], eligibilities::own;
     // An eligibility, not a permission, lets a user request and approve.
-    read   GET    "/api/v1/escalations", SignedIn, ["limit", "cursor", "state", "user", "as_of"], escalations::list;
+    read   GET    "/api/v1/escalations", SignedIn,
+           [LIMIT, CURSOR, escalations::STATE, escalations::USER, AS_OF], escalations::list;
     write  POST   "/api/v1/escalations", SignedIn, [], escalations::create;
     read   POST   "/api/v1/escalation-dry-run", SignedIn, [], escalations::dry_run;
-    read   GET    "/api/v1/escalations/{id}", SignedIn, ["as_of"], escalations::get;
+    read   GET    "/api/v1/escalations/{id}", SignedIn, [AS_OF], escalations::get;
     write  POST   "/api/v1/escalations/{id}/approve", SignedIn, [], escalations::approve;
     write  POST   "/api/v1/escalations/{id}/deny", SignedIn, [], escalations::deny;
     write  POST   "/api/v1/escalations/{id}/activate", SignedIn, [], escalations::activate;

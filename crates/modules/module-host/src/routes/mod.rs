@@ -10,6 +10,7 @@ use crate::modules::Modules;
 use charter_events::ObjectId;
 use charter_http_core::{
     feature::{Answer, Feature},
+    parameter::OTHERS,
     problem::Problem,
     request_context::AuthenticatedRequest,
     route::Route,
@@ -32,11 +33,11 @@ const ROUTES: &[Route] = routes! {
     // It leaves out the modules of which the caller has no permission.
     read   GET    "/api/v1/module-screens", SignedIn, [], screens::list;
     // These are no commands, so they have no preview. The use case requires one of the module's permissions.
-    read   GET    "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::get;
-    read   POST   "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::post;
-    read   PUT    "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::put;
-    read   PATCH  "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::patch;
-    read   DELETE "/api/v1/modules/{name}/api/{*path}", SignedIn, ["*"], module_api::delete;
+    read   GET    "/api/v1/modules/{name}/api/{*path}", SignedIn, [OTHERS], module_api::get;
+    read   POST   "/api/v1/modules/{name}/api/{*path}", SignedIn, [OTHERS], module_api::post;
+    read   PUT    "/api/v1/modules/{name}/api/{*path}", SignedIn, [OTHERS], module_api::put;
+    read   PATCH  "/api/v1/modules/{name}/api/{*path}", SignedIn, [OTHERS], module_api::patch;
+    read   DELETE "/api/v1/modules/{name}/api/{*path}", SignedIn, [OTHERS], module_api::delete;
 
     read   GET    "/api/v1/agents", Key("core.agent.read"), [], agents::list;
     write  POST   "/api/v1/agents", Key("core.agent.enroll"), [], agents::enroll;

@@ -5,7 +5,7 @@ mod describe;
 mod page;
 mod select;
 
-pub(crate) use page::SummaryPage;
+pub(crate) use page::{FIRST_LINE_MAX, LINES_MAX, NAMES_MAX, SummaryPage};
 
 use super::BeforeAndAfter;
 use charter_api_types as dto;

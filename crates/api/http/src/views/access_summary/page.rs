@@ -1,10 +1,10 @@
 //! Which lines of a summary a request asks for, and how long their lists may be.
 
 const LINES_DEFAULT: u32 = 50;
-const LINES_MAX: u32 = 500;
-const FIRST_LINE_MAX: u32 = 100_000_000;
+pub(crate) const LINES_MAX: u32 = 500;
+pub(crate) const FIRST_LINE_MAX: u32 = 100_000_000;
 const NAMES_DEFAULT: u32 = 20;
-const NAMES_MAX: u32 = 1_000;
+pub(crate) const NAMES_MAX: u32 = 1_000;
 /// Limits the size of a response.
 const NAMES_OF_PAGE_MAX: u32 = 10_000;
 
