@@ -13,6 +13,7 @@ use crate::{
 use axum::http::Uri;
 use charter_http_core::{
     body::Body,
+    describe,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
 };
@@ -20,7 +21,7 @@ use charter_http_core::{
 /// Evaluates whether a subject may perform an action on a resource.
 ///
 /// The decision for a subject, action or resource that does not exist is `false`.
-#[utoipa::path(post, path = "/access/v1/evaluation", operation_id = "authzen_evaluation", tag = "authzen",
+#[describe(operation_id = "authzen_evaluation", tag = "authzen",
     request_body = dto::EvaluationRequest,
     responses((status = 200, description = "The decision", body = dto::Decision)))]
 pub async fn evaluation(
@@ -31,7 +32,7 @@ pub async fn evaluation(
 }
 
 /// Evaluates several requests at the same policy version.
-#[utoipa::path(post, path = "/access/v1/evaluations", operation_id = "authzen_evaluations", tag = "authzen",
+#[describe(operation_id = "authzen_evaluations", tag = "authzen",
     request_body = dto::EvaluationsRequest,
     responses((status = 200, description = "The decisions, in the order of the evaluations", body = dto::Evaluations)))]
 pub async fn evaluations(
@@ -42,7 +43,7 @@ pub async fn evaluations(
 }
 
 /// Searches for the subjects that may perform an action on a resource.
-#[utoipa::path(post, path = "/access/v1/search/subject", operation_id = "authzen_search_subject", tag = "authzen",
+#[describe(operation_id = "authzen_search_subject", tag = "authzen",
     request_body = dto::SubjectSearch,
     responses((status = 200, description = "One page of subjects", body = dto::SearchResults<dto::FoundEntity>)))]
 pub async fn search_subject(
@@ -53,7 +54,7 @@ pub async fn search_subject(
 }
 
 /// Searches for the resources of a type on which a subject may perform an action.
-#[utoipa::path(post, path = "/access/v1/search/resource", operation_id = "authzen_search_resource", tag = "authzen",
+#[describe(operation_id = "authzen_search_resource", tag = "authzen",
     request_body = dto::ResourceSearch,
     responses((status = 200, description = "One page of resources", body = dto::SearchResults<dto::FoundEntity>)))]
 pub async fn search_resource(
@@ -64,7 +65,7 @@ pub async fn search_resource(
 }
 
 /// Searches for the actions that a subject may perform on a resource.
-#[utoipa::path(post, path = "/access/v1/search/action", operation_id = "authzen_search_action", tag = "authzen",
+#[describe(operation_id = "authzen_search_action", tag = "authzen",
     request_body = dto::ActionSearch,
     responses((status = 200, description = "One page of actions", body = dto::SearchResults<dto::FoundAction>)))]
 pub async fn search_action(
@@ -75,8 +76,7 @@ pub async fn search_action(
 }
 
 /// Returns the metadata of the AuthZEN policy decision point.
-#[utoipa::path(get, path = "/.well-known/authzen-configuration", operation_id = "authzen_configuration",
-    tag = "authzen",
+#[describe(operation_id = "authzen_configuration", tag = "authzen",
     responses((status = 200, description = "The URLs of the AuthZEN API", body = dto::Configuration)))]
 pub async fn configuration(request: PublicRequest, uri: Uri) -> ApiResult<dto::Configuration> {
     let document = discovery::configuration(&request.app.config, uri.authority(), &request.headers)?;
@@ -86,8 +86,7 @@ pub async fn configuration(request: PublicRequest, uri: Uri) -> ApiResult<dto::C
 /// Requests access that an evaluation has denied with `context.access_request`.
 ///
 /// It becomes an escalation of the caller, who must be the subject.
-#[utoipa::path(post, path = "/access/v1/requests", operation_id = "authzen_request_access",
-    tag = "authzen",
+#[describe(operation_id = "authzen_request_access", tag = "authzen",
     request_body = Submission,
     responses((status = 201, description = "The request", body = TaskResponse),
         (status = 410, description = "The denial has expired")))]
@@ -109,8 +108,7 @@ pub async fn request_access(
 }
 
 /// Returns the state of an access request.
-#[utoipa::path(get, path = "/access/v1/requests/{id}", operation_id = "authzen_access_request",
-    tag = "authzen",
+#[describe(operation_id = "authzen_access_request", tag = "authzen",
     params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The request", body = TaskResponse)))]
 pub async fn access_request(request: AuthenticatedRequest, uri: Uri) -> ApiResult<TaskResponse> {

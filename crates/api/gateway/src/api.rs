@@ -11,6 +11,7 @@ use charter_control::Credential;
 use charter_events::Scope;
 use charter_http_core::{
     body::Body,
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
@@ -29,7 +30,7 @@ pub(crate) const REQUEST: Parameter = Parameter::text(
 ///
 /// The answer comes from the routes of this server. `/api/v1/explain` says whether a user has the permission. A
 /// caller without `core.decision.read` is shown only a route that lets them pass.
-#[utoipa::path(get, path = "/api/v1/gateway/route", operation_id = "find_gateway_route", tag = "questions",
+#[describe(operation_id = "find_gateway_route", tag = "questions",
     responses((status = 200, description = "The route, or why there is none", body = dto::GatewayRoute)))]
 pub(crate) async fn route(request: AuthenticatedRequest) -> ApiResult<dto::GatewayRoute> {
     let text = request.params.text(REQUEST).unwrap_or("GET /");
@@ -72,7 +73,7 @@ fn require_visible(request: &AuthenticatedRequest, access: &Access) -> Result<()
 /// The gateway sends the browser to the dashboard, which calls this with its session and sends it on to `location`.
 /// There it gets a cookie that counts at this application alone, and ends with the session. The response is 404
 /// `unknown_application` unless the request is for one of the `applications` in the routes of this server.
-#[utoipa::path(post, path = "/api/v1/gateway/sign-in", operation_id = "sign_in_at_gateway", tag = "me",
+#[describe(operation_id = "sign_in_at_gateway", tag = "me",
     request_body = dto::GatewaySignIn,
     responses((status = 200, description = "The URL to send the browser to", body = dto::GatewayRedirect)))]
 pub(crate) async fn sign_in(

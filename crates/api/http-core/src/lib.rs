@@ -24,3 +24,5 @@ pub mod response;
 pub mod route;
 pub mod rule;
 pub mod views;
+
+pub use charter_route_macro::describe;

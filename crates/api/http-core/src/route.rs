@@ -6,7 +6,7 @@ use axum::{extract::Request, response::Response};
 use futures_util::future::BoxFuture;
 use utoipa::{
     __dev::{SchemaReferences, Tags},
-    openapi::{Paths, RefOr, Schema},
+    openapi::{RefOr, Schema, path::Operation},
 };
 
 // The macro needs these wherever it is used.
@@ -30,22 +30,20 @@ pub struct Route {
 
 /// What a handler declares for the API document.
 pub struct Declaration {
-    pub paths: Paths,
+    pub operation: Operation,
     pub schemas: Vec<(String, RefOr<Schema>)>,
 }
 
 impl Declaration {
-    /// Reads the type that `utoipa::path` generates for a handler.
+    /// Reads the type that [`describe`](crate::describe) generates for a handler.
     pub fn of<'a, Generated: utoipa::Path + Tags<'a> + SchemaReferences>() -> Self {
         let mut operation = Generated::operation();
         for tag in Generated::tags() {
             operation.tags.get_or_insert_default().push(tag.to_owned());
         }
-        let mut paths = Paths::new();
-        paths.add_path_operation(Generated::path(), Generated::methods(), operation);
         let mut schemas = Vec::new();
         Generated::schemas(&mut schemas);
-        Self { paths, schemas }
+        Self { operation, schemas }
     }
 }
 
@@ -84,7 +82,7 @@ macro_rules! routes {
             }),
             method: $crate::route::MethodFilter::$method,
             handler: |request| $crate::route::Handler::call($area::$handler, request, ()),
-            // `utoipa::path` puts the declaration of a handler into a type of this name.
+            // `describe` puts the declaration of a handler into a type of this name.
             declaration: $crate::route::paste!($crate::route::Declaration::of::<$area::[<__path_ $handler>]>),
         }),+]
     };

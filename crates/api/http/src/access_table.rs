@@ -19,18 +19,12 @@ pub fn access_table(features: &[Feature]) -> Vec<RouteRule> {
     all_routes(features).map(|route| route.rule).collect()
 }
 
-/// A route whose handler declares another path or method than its rule is left out, and the tests find it.
 pub(crate) fn document(features: &[Feature]) -> OpenApi {
     let mut document = openapi::base_document();
     for route in all_routes(features) {
-        let RouteRule { method, path, .. } = route.rule;
-        let Declaration { paths, schemas } = (route.declaration)();
-        if !paths.paths.get(path).is_some_and(|item| openapi::has_only_method(item, method)) {
-            tracing::error!(method, path, "a route does not match its rule in the access table");
-            continue;
-        }
-        document.paths.merge(paths);
+        let Declaration { operation, schemas } = (route.declaration)();
+        openapi::add_operation(&mut document, &route.rule, operation);
         document.components.get_or_insert_default().schemas.extend(schemas);
     }
-    openapi::complete_document(document, &access_table(features))
+    openapi::complete_document(document)
 }

@@ -20,7 +20,7 @@ use utoipa::{
         ComponentsBuilder, ContentBuilder, Info, License, OpenApi as Document, OpenApiBuilder, Ref, RefOr,
         Required, Response, ResponseBuilder,
         header::{Header, HeaderBuilder},
-        path::{Operation, Parameter, ParameterBuilder, ParameterIn, PathItem},
+        path::{HttpMethod, Operation, Parameter, ParameterBuilder, ParameterIn},
         schema::{ObjectBuilder, Schema, SchemaType, Type},
         security::{ApiKey, ApiKeyValue, HttpAuthScheme, HttpBuilder, SecurityRequirement, SecurityScheme},
         tag::Tag,
@@ -96,19 +96,24 @@ database continues to answer for a short time, and adds `Policy-Stale` to its re
 Some schemas and members have an old and a new name. Both are valid: responses contain both, and requests can use \
 either. The old names are marked as deprecated.";
 
-/// Adds what the access table defines to the document.
-pub(crate) fn complete_document(mut document: Document, rules: &[RouteRule]) -> Document {
-    let mut tags = BTreeSet::new();
-    for route in rules {
-        if let Some(operation) =
-            document.paths.paths.get_mut(route.path).and_then(|item| operation(item, route.method))
-        {
-            complete_operation(operation, route);
-            tags.extend(operation.tags.iter().flatten().cloned());
-        }
-    }
-    let paths = std::mem::take(&mut document.paths.paths);
-    document.paths.paths = paths.into_iter().map(|(path, item)| (openapi_path(&path), item)).collect();
+/// Adds a route to the document, from its rule and from what its handler declares.
+pub(crate) fn add_operation(document: &mut Document, route: &RouteRule, mut declared: Operation) {
+    complete_operation(&mut declared, route);
+    let tags = document.tags.get_or_insert_default();
+    tags.extend(declared.tags.iter().flatten().map(Tag::new));
+    let method = match route.method {
+        "POST" => HttpMethod::Post,
+        "PUT" => HttpMethod::Put,
+        "PATCH" => HttpMethod::Patch,
+        "DELETE" => HttpMethod::Delete,
+        _ => HttpMethod::Get,
+    };
+    document.paths.add_path_operation(openapi_path(route.path), vec![method], declared);
+}
+
+/// Adds what depends on all routes.
+pub(crate) fn complete_document(mut document: Document) -> Document {
+    let tags: BTreeSet<String> = document.tags.take().into_iter().flatten().map(|tag| tag.name).collect();
     document.tags = Some(tags.into_iter().map(Tag::new).collect());
     if let Some(components) = &mut document.components {
         renamed::describe_old_names(components);
@@ -317,24 +322,4 @@ fn number(minimum: i64, maximum: Option<i64>) -> Schema {
 
 fn integer() -> Schema {
     ObjectBuilder::new().schema_type(SchemaType::Type(Type::Integer)).build().into()
-}
-
-fn operation<'a>(item: &'a mut PathItem, method: &str) -> Option<&'a mut Operation> {
-    match method {
-        "GET" => item.get.as_mut(),
-        "POST" => item.post.as_mut(),
-        "PUT" => item.put.as_mut(),
-        "PATCH" => item.patch.as_mut(),
-        "DELETE" => item.delete.as_mut(),
-        _ => None,
-    }
-}
-
-/// Whether a path item has this method, and no other.
-pub(crate) fn has_only_method(item: &PathItem, method: &str) -> bool {
-    let mut item = item.clone();
-    let others = ["GET", "POST", "PUT", "PATCH", "DELETE"].into_iter().filter(|other| *other != method);
-    let has_method = operation(&mut item, method).is_some();
-    let has_other = others.into_iter().any(|other| operation(&mut item, other).is_some());
-    has_method && !has_other
 }

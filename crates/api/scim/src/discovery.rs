@@ -10,6 +10,7 @@ use crate::{
 use axum::http::StatusCode;
 use charter_api_types as dto;
 use charter_http_core::{
+    describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX},
 };
@@ -21,7 +22,7 @@ const SCHEMA: &str = "urn:ietf:params:scim:schemas:core:2.0:Schema";
 const CONFIG: &str = "urn:ietf:params:scim:schemas:core:2.0:ServiceProviderConfig";
 
 /// Returns the features of this SCIM server.
-#[utoipa::path(get, path = "/scim/v2/ServiceProviderConfig", operation_id = "scim_config", tag = "scim",
+#[describe(operation_id = "scim_config", tag = "scim",
     responses((status = 200, description = "The supported features", body = dto::ScimResource,
         content_type = "application/scim+json")))]
 pub async fn config(request: AuthenticatedRequest) -> ScimResult {
@@ -46,7 +47,7 @@ pub async fn config(request: AuthenticatedRequest) -> ScimResult {
 }
 
 /// Lists the resource types.
-#[utoipa::path(get, path = "/scim/v2/ResourceTypes", operation_id = "scim_resource_types", tag = "scim",
+#[describe(operation_id = "scim_resource_types", tag = "scim",
     responses((status = 200, description = "All resource types", body = dto::ScimList,
         content_type = "application/scim+json")))]
 pub async fn resource_types(request: AuthenticatedRequest) -> ScimResult {
@@ -54,7 +55,7 @@ pub async fn resource_types(request: AuthenticatedRequest) -> ScimResult {
 }
 
 /// Returns a resource type.
-#[utoipa::path(get, path = "/scim/v2/ResourceTypes/{id}", operation_id = "scim_resource_type", tag = "scim",
+#[describe(operation_id = "scim_resource_type", tag = "scim",
     params(("id" = String, Path, description = "The name of the resource type")),
     responses((status = 200, description = "The resource type", body = dto::ScimResource,
         content_type = "application/scim+json")))]
@@ -63,7 +64,7 @@ pub async fn resource_type(request: AuthenticatedRequest) -> ScimResult {
 }
 
 /// Lists the schemas, with the attributes that are stored.
-#[utoipa::path(get, path = "/scim/v2/Schemas", operation_id = "scim_schemas", tag = "scim",
+#[describe(operation_id = "scim_schemas", tag = "scim",
     responses((status = 200, description = "All schemas", body = dto::ScimList,
         content_type = "application/scim+json")))]
 pub async fn schemas(request: AuthenticatedRequest) -> ScimResult {
@@ -71,7 +72,7 @@ pub async fn schemas(request: AuthenticatedRequest) -> ScimResult {
 }
 
 /// Returns a schema.
-#[utoipa::path(get, path = "/scim/v2/Schemas/{id}", operation_id = "scim_schema", tag = "scim",
+#[describe(operation_id = "scim_schema", tag = "scim",
     params(("id" = String, Path, description = "The URN of the schema")),
     responses((status = 200, description = "The schema", body = dto::ScimResource,
         content_type = "application/scim+json")))]

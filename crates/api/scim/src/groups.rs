@@ -18,6 +18,7 @@ use charter_control::GroupChange;
 use charter_events::{GroupId, Hash, Scope};
 use charter_http_core::{
     body::{NoBody, ScimBody},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
 };
@@ -28,7 +29,7 @@ const READ: &str = "core.group.read";
 /// Lists groups.
 ///
 /// Without `sortBy`, the oldest group comes first.
-#[utoipa::path(get, path = "/scim/v2/Groups", operation_id = "scim_list_groups", tag = "scim",
+#[describe(operation_id = "scim_list_groups", tag = "scim",
     responses((status = 200, description = "One page of groups", body = dto::ScimList,
         content_type = "application/scim+json")))]
 pub async fn list(request: AuthenticatedRequest) -> ScimResult {
@@ -37,7 +38,7 @@ pub async fn list(request: AuthenticatedRequest) -> ScimResult {
 }
 
 /// Searches for groups, with the parameters in the body.
-#[utoipa::path(post, path = "/scim/v2/Groups/.search", operation_id = "scim_search_groups", tag = "scim",
+#[describe(operation_id = "scim_search_groups", tag = "scim",
     request_body(content = dto::ScimSearch, content_type = "application/scim+json"),
     responses((status = 200, description = "One page of groups", body = dto::ScimList,
         content_type = "application/scim+json")))]
@@ -54,7 +55,7 @@ pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
 /// Creates a group with its members.
 ///
 /// If one part fails, nothing is changed.
-#[utoipa::path(post, path = "/scim/v2/Groups", operation_id = "scim_create_group", tag = "scim",
+#[describe(operation_id = "scim_create_group", tag = "scim",
     request_body(content = dto::ScimGroup, content_type = "application/scim+json"),
     responses((status = 201, description = "The new group", body = dto::ScimGroup,
         content_type = "application/scim+json")))]
@@ -71,7 +72,7 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
 }
 
 /// Returns a group.
-#[utoipa::path(get, path = "/scim/v2/Groups/{id}", operation_id = "scim_get_group", tag = "scim",
+#[describe(operation_id = "scim_get_group", tag = "scim",
     params(("id" = String, Path, description = "The group's id")),
     responses((status = 200, description = "The group", body = dto::ScimGroup,
         content_type = "application/scim+json"),
@@ -84,7 +85,7 @@ pub async fn get(request: AuthenticatedRequest) -> ScimResult {
 /// Replaces a group.
 ///
 /// If `members` is absent, the members stay; an empty list removes them all. If one part fails, nothing is changed.
-#[utoipa::path(put, path = "/scim/v2/Groups/{id}", operation_id = "scim_replace_group", tag = "scim",
+#[describe(operation_id = "scim_replace_group", tag = "scim",
     params(("id" = String, Path, description = "The group's id")),
     request_body(content = dto::ScimGroup, content_type = "application/scim+json"),
     responses((status = 200, description = "The changed group", body = dto::ScimGroup,
@@ -98,7 +99,7 @@ pub async fn replace(request: AuthenticatedRequest, message: ScimBody) -> ScimRe
 /// Changes a group and its members.
 ///
 /// If one operation fails, nothing is changed.
-#[utoipa::path(patch, path = "/scim/v2/Groups/{id}", operation_id = "scim_patch_group", tag = "scim",
+#[describe(operation_id = "scim_patch_group", tag = "scim",
     params(("id" = String, Path, description = "The group's id")),
     request_body(content = dto::ScimPatch, content_type = "application/scim+json"),
     responses((status = 200, description = "The changed group", body = dto::ScimGroup,
@@ -121,7 +122,7 @@ pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResu
 }
 
 /// Deletes a group, with its memberships and grants.
-#[utoipa::path(delete, path = "/scim/v2/Groups/{id}", operation_id = "scim_delete_group", tag = "scim",
+#[describe(operation_id = "scim_delete_group", tag = "scim",
     params(("id" = String, Path, description = "The group's id")),
     responses((status = 204, description = "The group was deleted")))]
 pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {

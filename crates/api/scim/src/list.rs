@@ -15,7 +15,7 @@ use charter_api_types as dto;
 use charter_control::is_in_directory;
 use charter_events::{GroupId, Profile, Scope, UserId};
 use charter_http_core::{
-    body::ScimBody, problem::Problem, request_context::AuthenticatedRequest, views::UserNames,
+    body::ScimBody, describe, problem::Problem, request_context::AuthenticatedRequest, views::UserNames,
 };
 use charter_policy::{Policy, UserView};
 use serde_json::{Value, json};
@@ -37,7 +37,7 @@ enum Row {
 type SortKey = (bool, String);
 
 /// Searches for users and groups.
-#[utoipa::path(post, path = "/scim/v2/.search", operation_id = "scim_search", tag = "scim",
+#[describe(operation_id = "scim_search", tag = "scim",
     request_body(content = dto::ScimSearch, content_type = "application/scim+json"),
     responses((status = 200, description = "One page of the users and groups that the caller may read",
                body = dto::ScimList,

@@ -20,6 +20,7 @@ use charter_events::{Hash, Offset, Profile, Scope, UserId};
 use charter_http_core::{
     body::{NoBody, ScimBody},
     config::DELETION_GRACE_MICROSECONDS,
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
 };
@@ -30,7 +31,7 @@ const READ: &str = "core.user.read";
 /// Lists users.
 ///
 /// Without `sortBy`, the oldest account comes first.
-#[utoipa::path(get, path = "/scim/v2/Users", operation_id = "scim_list_users", tag = "scim",
+#[describe(operation_id = "scim_list_users", tag = "scim",
     responses((status = 200, description = "One page of users", body = dto::ScimList,
         content_type = "application/scim+json")))]
 pub async fn list(request: AuthenticatedRequest) -> ScimResult {
@@ -41,7 +42,7 @@ pub async fn list(request: AuthenticatedRequest) -> ScimResult {
 /// Searches for users, with the parameters in the body.
 ///
 /// Personal data in a filter then does not appear in a URL.
-#[utoipa::path(post, path = "/scim/v2/Users/.search", operation_id = "scim_search_users", tag = "scim",
+#[describe(operation_id = "scim_search_users", tag = "scim",
     request_body(content = dto::ScimSearch, content_type = "application/scim+json"),
     responses((status = 200, description = "One page of users", body = dto::ScimList,
         content_type = "application/scim+json")))]
@@ -58,7 +59,7 @@ pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
 /// Creates the account of a person.
 ///
 /// If the same person has an account that awaits deletion, that is restored.
-#[utoipa::path(post, path = "/scim/v2/Users", operation_id = "scim_create_user", tag = "scim",
+#[describe(operation_id = "scim_create_user", tag = "scim",
     request_body(content = dto::ScimUser, content_type = "application/scim+json"),
     responses((status = 201, description = "The new user", body = dto::ScimUser,
         content_type = "application/scim+json")))]
@@ -79,7 +80,7 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
 }
 
 /// Returns a user.
-#[utoipa::path(get, path = "/scim/v2/Users/{id}", operation_id = "scim_get_user", tag = "scim",
+#[describe(operation_id = "scim_get_user", tag = "scim",
     params(("id" = String, Path, description = "The user's id")),
     responses((status = 200, description = "The user", body = dto::ScimUser,
         content_type = "application/scim+json"),
@@ -93,7 +94,7 @@ pub async fn get(request: AuthenticatedRequest) -> ScimResult {
 /// Replaces a user.
 ///
 /// Attributes that the message leaves out are removed, except for `active`.
-#[utoipa::path(put, path = "/scim/v2/Users/{id}", operation_id = "scim_replace_user", tag = "scim",
+#[describe(operation_id = "scim_replace_user", tag = "scim",
     params(("id" = String, Path, description = "The user's id")),
     request_body(content = dto::ScimUser, content_type = "application/scim+json"),
     responses((status = 200, description = "The changed user", body = dto::ScimUser,
@@ -107,7 +108,7 @@ pub async fn replace(request: AuthenticatedRequest, message: ScimBody) -> ScimRe
 /// Changes a user.
 ///
 /// If one operation fails, nothing is changed.
-#[utoipa::path(patch, path = "/scim/v2/Users/{id}", operation_id = "scim_patch_user", tag = "scim",
+#[describe(operation_id = "scim_patch_user", tag = "scim",
     params(("id" = String, Path, description = "The user's id")),
     request_body(content = dto::ScimPatch, content_type = "application/scim+json"),
     responses((status = 200, description = "The changed user", body = dto::ScimUser,
@@ -135,7 +136,7 @@ pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResu
 ///
 /// SCIM no longer shows the user. Until the account is erased, it can be restored with `POST
 /// /api/v1/users/{id}/restore`.
-#[utoipa::path(delete, path = "/scim/v2/Users/{id}", operation_id = "scim_delete_user", tag = "scim",
+#[describe(operation_id = "scim_delete_user", tag = "scim",
     params(("id" = String, Path, description = "The user's id")),
     responses((status = 204, description = "The deletion is scheduled")))]
 pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {

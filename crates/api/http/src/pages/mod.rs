@@ -11,7 +11,7 @@ use axum::{
     http::{HeaderMap, HeaderName, StatusCode, header},
     response::{IntoResponse, Response},
 };
-use charter_http_core::{problem::Problem, request_context::PublicRequest};
+use charter_http_core::{describe, problem::Problem, request_context::PublicRequest};
 
 /// The content security policy of a page, which may load from and talk to this server alone and may submit no form.
 const PAGE_CSP: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; \
@@ -29,28 +29,28 @@ struct File {
 include!(concat!(env!("OUT_DIR"), "/dashboard.rs"));
 
 /// Returns the dashboard.
-#[utoipa::path(get, path = "/", operation_id = "dashboard_page", tag = "pages",
+#[describe(operation_id = "dashboard_page", tag = "pages",
     responses((status = 200, description = "The page", body = String, content_type = "text/html")))]
 pub(crate) async fn dashboard(_: PublicRequest) -> Response {
     page()
 }
 
 /// Returns the page on which an invited person sets a password.
-#[utoipa::path(get, path = "/invitation", operation_id = "invitation_page", tag = "pages",
+#[describe(operation_id = "invitation_page", tag = "pages",
     responses((status = 200, description = "The page", body = String, content_type = "text/html")))]
 pub(crate) async fn invitation(_: PublicRequest) -> Response {
     page()
 }
 
 /// Returns the page on which a user sets a new password.
-#[utoipa::path(get, path = "/reset-password", operation_id = "reset_password_page", tag = "pages",
+#[describe(operation_id = "reset_password_page", tag = "pages",
     responses((status = 200, description = "The page", body = String, content_type = "text/html")))]
 pub(crate) async fn reset_password(_: PublicRequest) -> Response {
     page()
 }
 
 /// Returns a script, a stylesheet or another file of the dashboard.
-#[utoipa::path(get, path = "/assets/{file}", operation_id = "dashboard_asset", tag = "pages",
+#[describe(operation_id = "dashboard_asset", tag = "pages",
     params(("file" = String, Path, description = "The name of the file", example = "dashboard.js")),
     responses((status = 200, description = "The file", content((String = "text/javascript"), (String = "text/css"),
                    (String = "text/plain"), (String = "image/svg+xml"))),
@@ -72,14 +72,14 @@ pub(crate) async fn asset(PublicRequest(request): PublicRequest) -> Result<Respo
 }
 
 /// Returns the script of the link pages of earlier builds, whose servers still send these pages during an upgrade.
-#[utoipa::path(get, path = "/assets/links.js", operation_id = "pages_script", tag = "pages",
+#[describe(operation_id = "pages_script", tag = "pages",
     responses((status = 200, description = "The script", body = String, content_type = "text/javascript")))]
 pub(crate) async fn script(_: PublicRequest) -> Response {
     static_file("text/javascript; charset=utf-8", include_bytes!("links.js"))
 }
 
 /// Returns the stylesheet of the link pages of earlier builds.
-#[utoipa::path(get, path = "/assets/links.css", operation_id = "pages_style", tag = "pages",
+#[describe(operation_id = "pages_style", tag = "pages",
     responses((status = 200, description = "The stylesheet", body = String, content_type = "text/css")))]
 pub(crate) async fn style(_: PublicRequest) -> Response {
     static_file("text/css; charset=utf-8", include_bytes!("links.css"))

@@ -9,6 +9,7 @@ use charter_commands::{
 use charter_events::{AccessRequestId, ExternalId, Hash, ObjectType, PermissionKey};
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
@@ -38,7 +39,7 @@ pub(super) const VIEW: Parameter = Parameter::one_of(
 /// A caller sees their own, and those on objects where they have `core.grant.read` or `core.grant.manage`. With
 /// `core.audit.read` they see all. `view=own` leaves out those of others, and `view=to_answer` keeps those that wait
 /// for an answer that the caller can give.
-#[utoipa::path(get, path = "/api/v1/access-requests", operation_id = "list_access_requests", tag = "access-requests",
+#[describe(operation_id = "list_access_requests", tag = "access-requests",
     responses((status = 200, description = "One page", body = dto::List<dto::AccessRequest>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AccessRequest>> {
     let page = request.page_from_query()?;
@@ -68,8 +69,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// Returns an access request.
-#[utoipa::path(get, path = "/api/v1/access-requests/{id}", operation_id = "get_access_request",
-    tag = "access-requests", params(("id" = String, Path, description = "Its id")),
+#[describe(operation_id = "get_access_request", tag = "access-requests",
+    params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The request", body = dto::AccessRequest)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AccessRequest> {
     let id = path_id(&request)?;
@@ -85,8 +86,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AccessR
 ///
 /// The response is the same for an object that the caller can't see and for one that does not exist. With `permission`,
 /// it has only the roles that give it.
-#[utoipa::path(get, path = "/api/v1/objects/{type}/{id}/request-options", operation_id = "access_request_options",
-    tag = "access-requests",
+#[describe(operation_id = "access_request_options", tag = "access-requests",
     params(("type" = String, Path, description = "The object's type"),
         ("id" = String, Path, description = "The object's id or external id")),
     responses((status = 200, description = "Roles and permissions", body = dto::AccessRequestOptions)))]
@@ -115,7 +115,7 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Acc
 /// It needs no permission. Those who may issue the grant are notified, and it lapses after 7 days without an answer.
 /// The response, and all that the caller learns later but a yes, is the same for an object that they can't see and for
 /// one that does not exist.
-#[utoipa::path(post, path = "/api/v1/access-requests", operation_id = "request_access", tag = "access-requests",
+#[describe(operation_id = "request_access", tag = "access-requests",
     request_body(content = dto::AccessRequestCreate,
         example = json!({"object": "folder:eu", "permissions": ["core.folder.read"], "seconds": 3600})),
     responses((status = 201, description = "The request", body = dto::AccessRequest)))]
@@ -143,8 +143,8 @@ pub(crate) async fn create(
 /// Answers a request with the grant that it asks for.
 ///
 /// The caller needs what issuing that grant needs, and is refused in the same way.
-#[utoipa::path(post, path = "/api/v1/access-requests/{id}/grant", operation_id = "grant_access_request",
-    tag = "access-requests", params(("id" = String, Path, description = "Its id")),
+#[describe(operation_id = "grant_access_request", tag = "access-requests",
+    params(("id" = String, Path, description = "Its id")),
     request_body = dto::AccessRequestGrant,
     responses((status = 200, description = "The request", body = dto::AccessRequest)))]
 pub(crate) async fn grant(
@@ -158,8 +158,8 @@ pub(crate) async fn grant(
 /// Answers a request with a no.
 ///
 /// Only a caller who could grant it can decline it.
-#[utoipa::path(post, path = "/api/v1/access-requests/{id}/decline", operation_id = "decline_access_request",
-    tag = "access-requests", params(("id" = String, Path, description = "Its id")),
+#[describe(operation_id = "decline_access_request", tag = "access-requests",
+    params(("id" = String, Path, description = "Its id")),
     request_body(content = dto::AccessRequestDecline, example = json!({"reason": "Ask for the one server, please."})),
     responses((status = 200, description = "The request", body = dto::AccessRequest)))]
 pub(crate) async fn decline(
@@ -175,8 +175,8 @@ pub(crate) async fn decline(
 }
 
 /// Withdraws a pending request of the caller.
-#[utoipa::path(post, path = "/api/v1/access-requests/{id}/withdraw", operation_id = "withdraw_access_request",
-    tag = "access-requests", params(("id" = String, Path, description = "Its id")),
+#[describe(operation_id = "withdraw_access_request", tag = "access-requests",
+    params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The request", body = dto::AccessRequest)))]
 pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::AccessRequest> {
     submit(&request, WithdrawAccessRequest { request: path_id(&request)? }, body.hash).await

@@ -6,7 +6,7 @@ use charter_commands::{AnswerAccessReview, CloseAccessReview, Code, Command, Ref
 use charter_events::{AccessReviewId, Hash, Scope};
 use charter_http_core::{
     body::{Body, NoBody},
-    names_of,
+    describe, names_of,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
@@ -49,7 +49,7 @@ pub(super) const ITEM_KIND: Parameter =
 /// Lists access reviews, newest first.
 ///
 /// A caller sees those in which they can see an item, and with `core.audit.read` platform-wide all.
-#[utoipa::path(get, path = "/api/v1/access-reviews", operation_id = "list_access_reviews", tag = "access-reviews",
+#[describe(operation_id = "list_access_reviews", tag = "access-reviews",
     responses((status = 200, description = "One page", body = dto::List<dto::AccessReview>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AccessReview>> {
     let page = request.page_from_query()?;
@@ -69,8 +69,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// Returns an access review.
-#[utoipa::path(get, path = "/api/v1/access-reviews/{id}", operation_id = "get_access_review",
-    tag = "access-reviews", params(("id" = String, Path, description = "Its id")),
+#[describe(operation_id = "get_access_review", tag = "access-reviews",
+    params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The review", body = dto::AccessReview)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AccessReview> {
     let id = visible_id(&request).await?;
@@ -81,8 +81,8 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AccessR
 ///
 /// A caller sees the grants, memberships and eligibilities that they read and manage, and after the close those of them
 /// that they answered. With `core.audit.read` platform-wide they see all.
-#[utoipa::path(get, path = "/api/v1/access-reviews/{id}/items", operation_id = "list_access_review_items",
-    tag = "access-reviews", params(("id" = String, Path, description = "The review's id")),
+#[describe(operation_id = "list_access_review_items", tag = "access-reviews",
+    params(("id" = String, Path, description = "The review's id")),
     responses((status = 200, description = "One page", body = dto::ReviewItemList)))]
 pub(crate) async fn items(request: AuthenticatedRequest) -> ApiResult<dto::ReviewItemList> {
     let filter = ItemFilter {
@@ -96,7 +96,7 @@ pub(crate) async fn items(request: AuthenticatedRequest) -> ApiResult<dto::Revie
 /// Starts a review of the grants, memberships and eligibilities that a scope has now.
 ///
 /// Only an administrator can. A scope with more than 20,000 items is refused.
-#[utoipa::path(post, path = "/api/v1/access-reviews", operation_id = "start_access_review", tag = "access-reviews",
+#[describe(operation_id = "start_access_review", tag = "access-reviews",
     request_body(content = dto::AccessReviewCreate, example = json!({"name": "Autumn review", "scope": "folder:eu"})),
     responses((status = 201, description = "The review", body = dto::AccessReview)))]
 pub(crate) async fn start(
@@ -118,8 +118,8 @@ pub(crate) async fn start(
 ///
 /// For either, the caller needs what revoking the item needs, and it must not be their own access. Revocations take
 /// effect at once.
-#[utoipa::path(post, path = "/api/v1/access-reviews/{id}/answers", operation_id = "answer_access_review",
-    tag = "access-reviews", params(("id" = String, Path, description = "The review's id")),
+#[describe(operation_id = "answer_access_review", tag = "access-reviews",
+    params(("id" = String, Path, description = "The review's id")),
     request_body(content = dto::AccessReviewAnswers, example = json!({"keep": [1], "note": "Still on the team."})),
     responses((status = 200, description = "The review", body = dto::AccessReview)))]
 pub(crate) async fn answer(
@@ -133,8 +133,8 @@ pub(crate) async fn answer(
 /// Closes an access review before its date.
 ///
 /// Only an administrator can. What has no answer stays, whatever the review says, and is listed as unanswered.
-#[utoipa::path(post, path = "/api/v1/access-reviews/{id}/close", operation_id = "close_access_review",
-    tag = "access-reviews", params(("id" = String, Path, description = "Its id")),
+#[describe(operation_id = "close_access_review", tag = "access-reviews",
+    params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The review", body = dto::AccessReview)))]
 pub(crate) async fn close(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::AccessReview> {
     request.require(READ_HISTORY, Scope::Global)?;
@@ -145,8 +145,8 @@ pub(crate) async fn close(request: AuthenticatedRequest, body: NoBody) -> ApiRes
 ///
 /// It has every event of the review, with a proof that a signed checkpoint covers it, and names users only by id.
 /// `charter review verify` checks it without a server. A review that is not closed is refused with `invalid_state`.
-#[utoipa::path(get, path = "/api/v1/access-reviews/{id}/evidence", operation_id = "get_access_review_evidence",
-    tag = "access-reviews", params(("id" = String, Path, description = "The review's id")),
+#[describe(operation_id = "get_access_review_evidence", tag = "access-reviews",
+    params(("id" = String, Path, description = "The review's id")),
     responses((status = 200, description = "The evidence", body = dto::ReviewEvidence),
         (status = 409, description = "The review is not closed", body = dto::ProblemBody,
             content_type = "application/problem+json")))]

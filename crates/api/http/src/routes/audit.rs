@@ -12,6 +12,7 @@ use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};
 use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Profile, Scope, UserId, unicode::search_key};
 use charter_http_core::{
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
@@ -78,7 +79,7 @@ pub(super) const INHERITED: Parameter = Parameter::flag(
 ///
 /// Entries show current names, or the last names of deleted resources. Erased users have no name. A deleted group or
 /// object can be named by its id in `subject` and `object`.
-#[utoipa::path(get, path = "/api/v1/audit", operation_id = "audit", tag = "history",
+#[describe(operation_id = "audit", tag = "history",
     responses((status = 200, description = "One page of entries", body = dto::List<dto::AuditEntry>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AuditEntry>> {
     let page = request.page_from_query()?;

@@ -7,6 +7,7 @@ use charter_control::ProofDemand;
 use charter_events::Scope;
 use charter_http_core::{
     body::NoBody,
+    describe,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
@@ -15,7 +16,7 @@ use charter_http_core::{
 ///
 /// The backup is written to the server's backup folder. Only one backup runs at a time. The operation reports its
 /// progress. `X-Reason` is recorded with it.
-#[utoipa::path(post, path = "/api/v1/backups", operation_id = "create_backup", tag = "operations",
+#[describe(operation_id = "create_backup", tag = "operations",
     responses((status = 202, description = "The operation that was started", body = dto::Operation)))]
 pub(crate) async fn create(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::Operation> {
     request.require("core.backup.create", Scope::Global)?;

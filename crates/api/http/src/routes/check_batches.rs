@@ -7,6 +7,7 @@ use charter_events::Scope;
 use charter_http_core::{
     body::{JsonBytes, parse},
     decision_json::batch_json,
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult, JsonText},
@@ -20,7 +21,7 @@ const BATCH_CHECKS_MAX: usize = 1_000;
 ///
 /// If one of the checks is invalid, the whole request is refused. So it is for an unknown object, unless
 /// `deny_unknown_objects` is set. An unknown type is refused then too.
-#[utoipa::path(post, path = "/api/v1/check/batch", operation_id = "check_batch", tag = "questions",
+#[describe(operation_id = "check_batch", tag = "questions",
     request_body = dto::CheckBatchRequest,
     responses((status = 200, description = "The decisions, in the order of the checks",
                body = dto::CheckBatchResponse)))]
@@ -39,7 +40,7 @@ pub(crate) async fn decisions(request: AuthenticatedRequest, body: JsonBytes) ->
 /// Checks several permissions of a user, and returns only whether each is allowed.
 ///
 /// The request and its refusals are those of `POST /api/v1/check/batch`.
-#[utoipa::path(post, path = "/api/v1/check/batch/short", operation_id = "check_batch_short", tag = "questions",
+#[describe(operation_id = "check_batch_short", tag = "questions",
     request_body = dto::CheckBatchRequest,
     responses((status = 200, description = "One boolean for each check", body = dto::ShortCheckBatchResponse)))]
 pub(crate) async fn short(

@@ -5,12 +5,13 @@ use charter_control::ControlPlane;
 use charter_events::Scope;
 use charter_http_core::{
     body::NoBody,
+    describe,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
 
 /// Returns the clock of this server, and the time at which it decides.
-#[utoipa::path(get, path = "/api/v1/clock", operation_id = "get_clock", tag = "operations",
+#[describe(operation_id = "get_clock", tag = "operations",
     responses((status = 200, description = "Both times, and why they differ", body = dto::ClockState)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ClockState> {
     request.require("core.projection.read", Scope::Global)?;
@@ -21,7 +22,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ClockSt
 ///
 /// The time of decisions follows the clock again, and erasures go on. If that sets the time back, the command records
 /// it. What had expired stays expired, and access with an end that was given at a later time is revoked.
-#[utoipa::path(post, path = "/api/v1/clock/confirm", operation_id = "confirm_clock", tag = "operations",
+#[describe(operation_id = "confirm_clock", tag = "operations",
     responses((status = 200, description = "Both times afterwards", body = dto::ClockState)))]
 pub(crate) async fn confirm(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::ClockState> {
     let control = &request.app.control;

@@ -11,6 +11,7 @@ use charter_events::Scope;
 use charter_http_core::{
     body::{Body, JsonBytes, parse},
     decision_json::decision_json,
+    describe,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult, JsonText},
 };
@@ -18,7 +19,7 @@ use charter_http_core::{
 /// Checks whether a user has a permission on a scope.
 ///
 /// All users can check their own permissions. The decision then also depends on the token of the request.
-#[utoipa::path(post, path = "/api/v1/check", operation_id = "check", tag = "questions",
+#[describe(operation_id = "check", tag = "questions",
     request_body = dto::CheckRequest,
     responses((status = 200, description = "The decision", body = dto::Decision)))]
 pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> ApiResult<JsonText> {
@@ -44,7 +45,7 @@ pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> Api
 ///
 /// The response has the names and the grants behind the decision, the grants that lost, and the scopes in the order of
 /// their evaluation. With `details=true` it also has the grants that are not yet or no longer active.
-#[utoipa::path(post, path = "/api/v1/explain", operation_id = "explain", tag = "questions",
+#[describe(operation_id = "explain", tag = "questions",
     request_body = dto::CheckRequest,
     responses((status = 200, description = "The decision with its explanation", body = dto::Explanation)))]
 pub(crate) async fn explain(
@@ -74,7 +75,7 @@ pub(crate) async fn explain(
 ///
 /// Each permission of the catalog is allowed, denied, or not set. With `details=true` it has its description, and
 /// callers learn which permissions they can ask for.
-#[utoipa::path(post, path = "/api/v1/effective", operation_id = "effective", tag = "questions",
+#[describe(operation_id = "effective", tag = "questions",
     request_body = dto::EffectiveRequest,
     responses((status = 200, description = "All permissions of the catalog with their state",
                body = dto::EffectiveResponse)))]
@@ -111,7 +112,7 @@ pub(crate) async fn effective(
 ///
 /// For another user, only objects are returned on which the caller may read decisions. `complete` says whether
 /// that leaves any out.
-#[utoipa::path(post, path = "/api/v1/allowed-objects", operation_id = "allowed_objects", tag = "questions",
+#[describe(operation_id = "allowed_objects", tag = "questions",
     request_body = dto::AllowedObjectsRequest,
     responses((status = 200, description = "One page of objects", body = dto::AllowedObjectsResponse)))]
 pub(crate) async fn allowed_objects(
@@ -143,7 +144,7 @@ pub(crate) async fn allowed_objects(
 ///
 /// The result does not depend on the permissions of the caller's token. With `details=true` it also says when access
 /// ends, who is denied, and who has the permission only inside a folder.
-#[utoipa::path(post, path = "/api/v1/who-can", operation_id = "who_can", tag = "questions",
+#[describe(operation_id = "who_can", tag = "questions",
     request_body = dto::WhoCanRequest,
     responses((status = 200, description = "One page of users", body = dto::WhoCanResponse)))]
 pub(crate) async fn who_can(

@@ -4,6 +4,7 @@ use charter_api_types as dto;
 use charter_demo::Company;
 use charter_events::Scope;
 use charter_http_core::{
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -13,7 +14,7 @@ use charter_http_core::{
 ///
 /// It has 300 people, 25 groups and 2,000 objects. This changes nothing: `charter demo --company` and the dashboard
 /// send the requests to an empty installation.
-#[utoipa::path(get, path = "/api/v1/demo/company", operation_id = "demo_company", tag = "first run",
+#[describe(operation_id = "demo_company", tag = "first run",
     responses((status = 200, description = "The requests", body = dto::DemoPlan)))]
 pub(crate) async fn company(request: AuthenticatedRequest) -> ApiResult<dto::DemoPlan> {
     request.require("core.module.install", Scope::Global)?;

@@ -7,6 +7,7 @@ use charter_api_types as dto;
 use charter_control::HistoricalPolicy;
 use charter_events::{PermissionKey, Scope};
 use charter_http_core::{
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission, core_key},
@@ -73,7 +74,7 @@ pub(super) const NAMES: Parameter = Parameter::number(
 ///
 /// If a user became an administrator for a permission, or is no longer one, this is a single change with the scope
 /// `everywhere`. With `every_place=true`, there is one change for each scope instead.
-#[utoipa::path(get, path = "/api/v1/history/diff", operation_id = "diff", tag = "history",
+#[describe(operation_id = "diff", tag = "history",
     responses((status = 200, description = "All changes", body = dto::DiffResponse)))]
 pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffResponse> {
     request.require(READ_HISTORY, Scope::Global)?;

@@ -13,6 +13,7 @@ use charter_control::{
 use charter_events::{FactorKind, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -21,7 +22,7 @@ use charter_http_core::{
 const EDIT_USERS: &str = "core.user.edit";
 
 /// Lists the caller's second factors.
-#[utoipa::path(get, path = "/api/v1/user/me/factors", operation_id = "factors", tag = "me",
+#[describe(operation_id = "factors", tag = "me",
     responses((status = 200, description = "All factors", body = dto::Factors)))]
 pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::Factors> {
     request.require_unlimited_token()?;
@@ -29,7 +30,7 @@ pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::Fa
 }
 
 /// Lists the second factors of a user.
-#[utoipa::path(get, path = "/api/v1/users/{id}/factors", operation_id = "user_factors", tag = "users",
+#[describe(operation_id = "user_factors", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "All factors", body = dto::Factors)))]
 pub(crate) async fn list_for_user(request: AuthenticatedRequest) -> ApiResult<dto::Factors> {
@@ -49,7 +50,7 @@ async fn list(request: &AuthenticatedRequest, user: UserId) -> ApiResult<dto::Fa
 /// Begins to add a second factor to the caller's account.
 ///
 /// It needs a fresh proof. The factor counts only once it is confirmed, with `POST /api/v1/user/me/factors`.
-#[utoipa::path(post, path = "/api/v1/user/me/factors/enrolments", operation_id = "begin_enrolment", tag = "me",
+#[describe(operation_id = "begin_enrolment", tag = "me",
     request_body(content = dto::EnrolmentRequest, example = json!({"kind": "code"})),
     responses((status = 200, description = "What the user's device needs", body = dto::Enrolment)))]
 pub(crate) async fn begin_enrolment(
@@ -77,7 +78,7 @@ pub(crate) async fn begin_enrolment(
 ///
 /// It needs a fresh proof. The first factor comes with recovery codes, and ends all sessions of the caller. The one of
 /// this request is replaced; a browser gets the new one in its cookie.
-#[utoipa::path(post, path = "/api/v1/user/me/factors", operation_id = "add_factor", tag = "me",
+#[describe(operation_id = "add_factor", tag = "me",
     request_body(content = dto::AddFactorRequest,
         example = json!({"enrolment": "019b0000-0000-7000-8000-0000000000f2", "name": "Phone", "code": "287082"})),
     responses((status = 201, description = "The factor", body = dto::FactorAdded)))]
@@ -117,7 +118,7 @@ pub(crate) async fn add(
 /// Replaces the caller's recovery codes.
 ///
 /// It needs a fresh proof. The earlier codes stop working.
-#[utoipa::path(post, path = "/api/v1/user/me/factors/recovery-codes", operation_id = "replace_recovery_codes", tag = "me",
+#[describe(operation_id = "replace_recovery_codes", tag = "me",
     responses((status = 200, description = "The new codes", body = dto::RecoveryCodes)))]
 pub(crate) async fn replace_recovery_codes(
     request: AuthenticatedRequest,
@@ -133,7 +134,7 @@ pub(crate) async fn replace_recovery_codes(
 /// Removes a second factor of the caller.
 ///
 /// It needs a fresh proof. The recovery codes go with the last other factor.
-#[utoipa::path(delete, path = "/api/v1/user/me/factors/{id}", operation_id = "remove_factor", tag = "me",
+#[describe(operation_id = "remove_factor", tag = "me",
     params(("id" = String, Path, description = "The factor's id")),
     responses((status = 204, description = "The factor was removed")))]
 pub(crate) async fn remove_own(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -145,7 +146,7 @@ pub(crate) async fn remove_own(request: AuthenticatedRequest, body: NoBody) -> A
 /// Removes all second factors of a user, and ends their sessions.
 ///
 /// The caller has to be a permanent administrator, or have `core.user.vouch` and all that the user has.
-#[utoipa::path(delete, path = "/api/v1/users/{id}/factors", operation_id = "remove_user_factors", tag = "users",
+#[describe(operation_id = "remove_user_factors", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 204, description = "The factors were removed")))]
 pub(crate) async fn remove_all_for_user(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -154,7 +155,7 @@ pub(crate) async fn remove_all_for_user(request: AuthenticatedRequest, body: NoB
 }
 
 /// Returns what protects the sign-ins of this installation.
-#[utoipa::path(get, path = "/api/v1/sign-in/protection", operation_id = "sign_in_protection", tag = "users",
+#[describe(operation_id = "sign_in_protection", tag = "users",
     responses((status = 200, description = "The settings, and whom they leave out", body = dto::SignInProtection)))]
 pub(crate) async fn protection(request: AuthenticatedRequest) -> ApiResult<dto::SignInProtection> {
     request.require("core.user.read", Scope::Global)?;

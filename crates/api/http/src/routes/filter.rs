@@ -6,6 +6,7 @@ use charter_control::decision_log::Asked;
 use charter_events::{ObjectId, Scope, UserId};
 use charter_http_core::{
     body::Body,
+    describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -20,7 +21,7 @@ use charter_policy::{FilterError, FilterQuery, FilterReader};
 /// For another user, the caller needs `core.decision.read` on `within`, or platform-wide. The filter selects only
 /// objects on which they have it, and `complete` says whether that leaves any out. For an integration, it
 /// selects only what lies in its folder.
-#[utoipa::path(post, path = "/api/v1/filter", operation_id = "filter", tag = "questions",
+#[describe(operation_id = "filter", tag = "questions",
     request_body = dto::FilterRequest,
     responses((status = 200, description = "The filter", body = dto::FilterResponse)))]
 pub(crate) async fn filter(

@@ -9,7 +9,7 @@ use charter_api_types::{self as dto, FindingKind};
 use charter_control::decision_log::{Finding, FindingsReport, Report, Usage};
 use charter_events::Scope;
 use charter_http_core::{
-    names_of,
+    describe, names_of,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest},
@@ -38,7 +38,7 @@ pub(super) const APPROVERS: Parameter =
 ///
 /// `core.audit.read` is needed platform-wide. Nothing is called unused unless the decision log has all decisions of the
 /// last `days`. A fix is an ordinary command, which can be previewed and needs its own permissions.
-#[utoipa::path(get, path = "/api/v1/findings", operation_id = "list_findings", tag = "history",
+#[describe(operation_id = "list_findings", tag = "history",
     responses((status = 200, description = "One page of findings", body = dto::FindingList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::FindingList> {
     request.require(READ_HISTORY, Scope::Global)?;

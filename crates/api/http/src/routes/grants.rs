@@ -9,6 +9,7 @@ use charter_control::{CommandError, Precondition, Request};
 use charter_events::{Content, GrantId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission, core_key},
@@ -60,7 +61,7 @@ pub(crate) struct GrantPage {
 /// Callers see their own grants, and all grants on the scopes where they have `core.grant.read`.
 /// `subject`, `scope`, `role` and `expires_before` limit the list. A name that does not exist is refused with 404.
 /// Callers who may not know which users, groups or roles exist get an empty list instead.
-#[utoipa::path(get, path = "/api/v1/grants", operation_id = "list_grants", tag = "grants",
+#[describe(operation_id = "list_grants", tag = "grants",
     responses((status = 200, description = "One page of grants", body = GrantPage)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GrantPage> {
     require_token_reads_grants(&request)?;
@@ -81,7 +82,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GrantPage> 
 /// Issues a grant.
 ///
 /// A grant allows or denies a role or permission keys, platform-wide or on an object.
-#[utoipa::path(post, path = "/api/v1/grants", operation_id = "issue_grant", tag = "grants",
+#[describe(operation_id = "issue_grant", tag = "grants",
     request_body = dto::GrantCreate,
     responses((status = 201, description = "The new grant", body = dto::Grant)))]
 pub(crate) async fn issue(
@@ -107,7 +108,7 @@ pub(crate) async fn issue(
 }
 
 /// Returns a grant.
-#[utoipa::path(get, path = "/api/v1/grants/{id}", operation_id = "get_grant", tag = "grants",
+#[describe(operation_id = "get_grant", tag = "grants",
     params(("id" = String, Path, description = "The grant's id")),
     responses((status = 200, description = "The grant", body = dto::Grant)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Grant> {
@@ -121,7 +122,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Grant> 
 /// Revokes a grant.
 ///
 /// Users can always give up an allow that was granted to themselves.
-#[utoipa::path(delete, path = "/api/v1/grants/{id}", operation_id = "revoke_grant", tag = "grants",
+#[describe(operation_id = "revoke_grant", tag = "grants",
     params(("id" = String, Path, description = "The grant's id")),
     responses((status = 204, description = "The grant was revoked")))]
 pub(crate) async fn revoke(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -135,7 +136,7 @@ pub(crate) async fn revoke(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 /// Either all of it happens or nothing, and one preview or undo covers it. This is how a grant is changed: its
 /// successor is issued, and it is revoked. The order is `issue`, `revoke`, `inheritance`, `transfers`, and each step
 /// needs what it would need alone.
-#[utoipa::path(post, path = "/api/v1/grants/batch", operation_id = "change_grants", tag = "grants",
+#[describe(operation_id = "change_grants", tag = "grants",
     request_body = dto::GrantBatch,
     responses((status = 200, description = "The grants that were issued", body = dto::GrantBatchResponse)))]
 pub(crate) async fn batch(

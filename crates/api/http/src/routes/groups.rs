@@ -11,6 +11,7 @@ use charter_control::{Receipt, is_id};
 use charter_events::{GroupId, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -20,7 +21,7 @@ use charter_policy::{GroupView, Position};
 /// Lists all groups.
 ///
 /// Without `q` and `sort`, the oldest group comes first.
-#[utoipa::path(get, path = "/api/v1/groups", operation_id = "list_groups", tag = "groups",
+#[describe(operation_id = "list_groups", tag = "groups",
     responses((status = 200, description = "One page of groups", body = dto::List<dto::Group>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Group>> {
     if request.integration().is_some() {
@@ -41,7 +42,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// Creates a group.
-#[utoipa::path(post, path = "/api/v1/groups", operation_id = "create_group", tag = "groups",
+#[describe(operation_id = "create_group", tag = "groups",
     request_body = dto::GroupCreate,
     responses((status = 201, description = "The new group", body = dto::Group)))]
 pub(crate) async fn create(
@@ -58,7 +59,7 @@ pub(crate) async fn create(
 }
 
 /// Returns a group.
-#[utoipa::path(get, path = "/api/v1/groups/{id}", operation_id = "get_group", tag = "groups",
+#[describe(operation_id = "get_group", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug")),
     responses((status = 200, description = "The group", body = dto::Group)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Group> {
@@ -68,7 +69,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Group> 
 }
 
 /// Renames a group.
-#[utoipa::path(patch, path = "/api/v1/groups/{id}", operation_id = "edit_group", tag = "groups",
+#[describe(operation_id = "edit_group", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug")),
     request_body(content = dto::GroupPatch, content_type = "application/merge-patch+json"),
     responses((status = 200, description = "The changed group", body = dto::Group)))]
@@ -89,7 +90,7 @@ pub(crate) async fn patch(
 }
 
 /// Deletes a group, with its memberships and grants.
-#[utoipa::path(delete, path = "/api/v1/groups/{id}", operation_id = "delete_group", tag = "groups",
+#[describe(operation_id = "delete_group", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug")),
     responses((status = 204, description = "The group was deleted")))]
 pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -99,7 +100,7 @@ pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 }
 
 /// Lists the members of a group, oldest account first.
-#[utoipa::path(get, path = "/api/v1/groups/{id}/members", operation_id = "list_members", tag = "groups",
+#[describe(operation_id = "list_members", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug")),
     responses((status = 200, description = "One page of members", body = dto::List<dto::UserRef>)))]
 pub(crate) async fn members(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::UserRef>> {
@@ -119,7 +120,7 @@ pub(crate) async fn members(request: AuthenticatedRequest) -> ApiResult<dto::Lis
 }
 
 /// Adds a user to a group.
-#[utoipa::path(put, path = "/api/v1/groups/{id}/members/{user}", operation_id = "add_member", tag = "groups",
+#[describe(operation_id = "add_member", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug"),
            ("user" = String, Path,
             description = "The user's id, or the username or external id for callers who may read users")),
@@ -138,7 +139,7 @@ pub(crate) async fn add_member(request: AuthenticatedRequest, body: NoBody) -> A
 /// Removes a user from a group.
 ///
 /// Users can always leave a group themselves, unless it has a deny.
-#[utoipa::path(delete, path = "/api/v1/groups/{id}/members/{user}", operation_id = "remove_member", tag = "groups",
+#[describe(operation_id = "remove_member", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug"),
            ("user" = String, Path,
             description = "The user's id, or the username or external id for callers who may read users")),
@@ -161,7 +162,7 @@ pub(crate) async fn remove_member(request: AuthenticatedRequest, body: NoBody) -
 /// Adds and removes several members.
 ///
 /// All of the changes are made, or none.
-#[utoipa::path(post, path = "/api/v1/groups/{id}/members", operation_id = "change_members", tag = "groups",
+#[describe(operation_id = "change_members", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug")),
     request_body = dto::MembersChange,
     responses((status = 204, description = "The members were changed")))]

@@ -11,14 +11,14 @@ use axum::{
 use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
-    feature,
+    describe, feature,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest, accepts},
     response::{ApiResponse, ApiResult},
 };
 
 /// Returns whether the server process is running.
-#[utoipa::path(get, path = "/healthz", operation_id = "health", tag = "operations",
+#[describe(operation_id = "health", tag = "operations",
     responses((status = 200, description = "The server is running", body = dto::Health)))]
 pub(crate) async fn healthz(request: PublicRequest) -> ApiResponse<dto::Health> {
     ApiResponse::ok(request.policy.version(), dto::Health { status: "ok".to_owned(), degraded: Vec::new() })
@@ -27,7 +27,7 @@ pub(crate) async fn healthz(request: PublicRequest) -> ApiResponse<dto::Health> 
 /// Returns whether the server can answer requests.
 ///
 /// Its log must be complete, and it must reach its store.
-#[utoipa::path(get, path = "/readyz", operation_id = "readiness", tag = "operations",
+#[describe(operation_id = "readiness", tag = "operations",
     responses((status = 200, description = "The server is ready", body = dto::Health)))]
 pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
     let readiness = request.app.control.readiness();
@@ -44,7 +44,7 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
 /// Returns the metrics of the server.
 ///
 /// The format is OpenMetrics if the client accepts it, otherwise the text format of Prometheus.
-#[utoipa::path(get, path = "/metrics", operation_id = "metrics", tag = "operations",
+#[describe(operation_id = "metrics", tag = "operations",
     responses((status = 200, description = "The metrics", content(
         (String = "text/plain"), (String = "application/openmetrics-text")))))]
 pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, Problem> {
@@ -64,7 +64,7 @@ pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, P
 /// Lists the running servers of the installation.
 ///
 /// A server that has not renewed its lease is missing.
-#[utoipa::path(get, path = "/api/v1/servers", operation_id = "servers", tag = "operations",
+#[describe(operation_id = "servers", tag = "operations",
     responses((status = 200, description = "All running servers, oldest first", body = dto::List<dto::Server>)))]
 pub(crate) async fn servers(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Server>> {
     request.require("core.projection.read", Scope::Global)?;
@@ -74,7 +74,7 @@ pub(crate) async fn servers(request: AuthenticatedRequest) -> ApiResult<dto::Lis
 }
 
 /// Returns this document.
-#[utoipa::path(get, path = "/api/openapi.json", operation_id = "openapi", tag = "operations",
+#[describe(operation_id = "openapi", tag = "operations",
     responses((status = 200, description = "The OpenAPI 3.1 document", body = serde_json::Value)))]
 pub(crate) async fn openapi_json(request: PublicRequest) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], request.app.openapi_json.to_string()).into_response()

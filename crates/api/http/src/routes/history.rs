@@ -8,6 +8,7 @@ use axum::{
 use charter_api_types as dto;
 use charter_events::{EventJson, Hash, Offset, Scope, StoredEvent};
 use charter_http_core::{
+    describe,
     parameter::{LIMIT, Parameter},
     problem::Problem,
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, accepts},
@@ -40,7 +41,7 @@ pub(super) const DIGEST: Parameter = Parameter::flag("digest", "Whether to retur
 /// or, without it, after `after`; `limit` is refused. If there are no events for a while, a comment is sent. The stream
 /// ends when the credential or the permission ends, when the server stops or can't read the log, and when the client
 /// stops reading.
-#[utoipa::path(get, path = "/api/v1/events", operation_id = "events", tag = "history",
+#[describe(operation_id = "events", tag = "history",
     params(("Last-Event-ID" = Option<u64>, Header,
             description = "For a stream: the offset of the last event that the client received")),
     responses((status = 200, description = "One page of events as NDJSON, or a stream", content(
@@ -106,7 +107,7 @@ fn to_ndjson(events: &[StoredEvent]) -> Result<Vec<u8>, Problem> {
 ///
 /// With `digest=true`, the response also has a digest of the policy at the version in `Policy-Version`. Every copy of
 /// the log leads to the same digest.
-#[utoipa::path(get, path = "/api/v1/log", operation_id = "log", tag = "history",
+#[describe(operation_id = "log", tag = "history",
     responses((status = 200, description = "The log", body = dto::LogInfo)))]
 pub(crate) async fn log(request: AuthenticatedRequest) -> ApiResult<dto::LogInfo> {
     request.require(READ_HISTORY, Scope::Global)?;

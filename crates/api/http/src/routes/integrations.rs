@@ -8,6 +8,7 @@ use charter_control::NewIntegration;
 use charter_events::{GroupId, IntegrationCounts, Namespace, Scope, UserId};
 use charter_http_core::{
     body::{Body, Patch},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -15,7 +16,7 @@ use charter_http_core::{
 use charter_policy::Integration;
 
 /// Lists all integrations, by name.
-#[utoipa::path(get, path = "/api/v1/integrations", operation_id = "list_integrations", tag = "integrations",
+#[describe(operation_id = "list_integrations", tag = "integrations",
     responses((status = 200, description = "All integrations, at most 1,000", body = dto::List<dto::Integration>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Integration>> {
     request.require("core.module.read", Scope::Global)?;
@@ -30,7 +31,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 ///
 /// The caller must be a permanent administrator who has signed in: a token can't issue another. The response contains
 /// the secret of the token, which is never shown again.
-#[utoipa::path(post, path = "/api/v1/integrations", operation_id = "create_integration", tag = "integrations",
+#[describe(operation_id = "create_integration", tag = "integrations",
     request_body = dto::IntegrationCreate,
     responses((status = 201, description = "The new integration with its token", body = dto::IntegrationCreated)))]
 pub(crate) async fn create(
@@ -64,7 +65,7 @@ pub(crate) async fn create(
 /// Returns an integration.
 ///
 /// `usage` is also the preview of its removal, which deletes all of that.
-#[utoipa::path(get, path = "/api/v1/integrations/{name}", operation_id = "get_integration", tag = "integrations",
+#[describe(operation_id = "get_integration", tag = "integrations",
     params(("name" = String, Path, description = "The integration's name")),
     responses((status = 200, description = "The integration", body = dto::Integration)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Integration> {
@@ -75,7 +76,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Integra
 /// Changes for whom an integration acts, or its quota.
 ///
 /// The caller must be a permanent administrator.
-#[utoipa::path(patch, path = "/api/v1/integrations/{name}", operation_id = "edit_integration", tag = "integrations",
+#[describe(operation_id = "edit_integration", tag = "integrations",
     params(("name" = String, Path, description = "The integration's name")),
     request_body(content = dto::IntegrationPatch, content_type = "application/merge-patch+json"),
     responses((status = 200, description = "The changed integration", body = dto::Integration)))]
@@ -100,8 +101,8 @@ pub(crate) async fn patch(
 /// The first step revokes its tokens. The following ones delete its objects, roles, groups, users, folder, catalog and
 /// service. Repeat the request until `removed` is true, each time with a new `Idempotency-Key` if you send one. The
 /// caller must be a permanent administrator.
-#[utoipa::path(post, path = "/api/v1/integrations/{name}/remove", operation_id = "remove_integration",
-    tag = "integrations", params(("name" = String, Path, description = "The integration's name")),
+#[describe(operation_id = "remove_integration", tag = "integrations",
+    params(("name" = String, Path, description = "The integration's name")),
     request_body = dto::IntegrationRemove,
     responses((status = 200, description = "Whether the integration is gone", body = dto::IntegrationRemoval)))]
 pub(crate) async fn remove(

@@ -7,6 +7,7 @@ use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, Reque
 use charter_events::{Hash, Profile, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
@@ -23,7 +24,7 @@ const GROUPS_MAX: usize = 100;
 /// The link is sent to the
 /// given e-mail address. Without an address, or if the server sends no e-mail, the response contains the link, which is
 /// never shown again.
-#[utoipa::path(post, path = "/api/v1/invitations", operation_id = "invite", tag = "users",
+#[describe(operation_id = "invite", tag = "users",
     request_body = dto::InvitationCreate,
     responses((status = 201, description = "The invitation", body = dto::Invitation)))]
 pub(crate) async fn invite(
@@ -74,7 +75,7 @@ fn first_access(request: &AuthenticatedRequest, new: &dto::InvitationCreate) -> 
 }
 
 /// Lists the invitations that were not accepted yet, oldest first.
-#[utoipa::path(get, path = "/api/v1/invitations", operation_id = "list_invitations", tag = "users",
+#[describe(operation_id = "list_invitations", tag = "users",
     responses((status = 200, description = "One page of invitations", body = dto::List<dto::PendingInvitation>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::PendingInvitation>> {
     request.require("core.user.read", Scope::Global)?;
@@ -101,7 +102,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 /// Sends a new link for an invitation.
 ///
 /// The previous link stops working.
-#[utoipa::path(post, path = "/api/v1/invitations/{id}/resend", operation_id = "resend_invitation", tag = "users",
+#[describe(operation_id = "resend_invitation", tag = "users",
     params(("id" = String, Path, description = "The id, username or external id of the invited user")),
     responses((status = 200, description = "The invitation with the new link", body = dto::Invitation)))]
 pub(crate) async fn resend(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::Invitation> {
@@ -115,7 +116,7 @@ pub(crate) async fn resend(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 ///
 /// The account is deleted, and its names can be used again. This is refused as long as the account has grants or
 /// memberships.
-#[utoipa::path(delete, path = "/api/v1/invitations/{id}", operation_id = "withdraw_invitation", tag = "users",
+#[describe(operation_id = "withdraw_invitation", tag = "users",
     params(("id" = String, Path, description = "The id, username or external id of the invited user")),
     responses((status = 204, description = "The invitation was withdrawn")))]
 pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -129,7 +130,7 @@ pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> Api
 /// Accepts an invitation and sets a password.
 ///
 /// The link of the invitation is needed. After that, the user can sign in.
-#[utoipa::path(post, path = "/api/v1/invitations/accept", operation_id = "accept_invitation", tag = "users",
+#[describe(operation_id = "accept_invitation", tag = "users",
     request_body = dto::InvitationAccept,
     responses((status = 201, description = "The user, who can sign in now", body = dto::UserRef)))]
 pub(crate) async fn accept(
@@ -159,7 +160,7 @@ pub(crate) async fn accept(
 ///
 /// The response is the same whether or not the account exists. If the server sends no e-mail, every request is refused
 /// with 409 `no_mail`.
-#[utoipa::path(post, path = "/api/v1/password/forgotten", operation_id = "forgot_password", tag = "me",
+#[describe(operation_id = "forgot_password", tag = "me",
     request_body = dto::ForgotPasswordRequest,
     responses((status = 204, description = "If the account exists, an e-mail with a link is sent")))]
 pub(crate) async fn forgot_password(
@@ -173,7 +174,7 @@ pub(crate) async fn forgot_password(
 /// Sets a new password with the link from an e-mail.
 ///
 /// All sessions of the user end.
-#[utoipa::path(post, path = "/api/v1/password/reset", operation_id = "reset_password", tag = "me",
+#[describe(operation_id = "reset_password", tag = "me",
     request_body = dto::ResetRequest,
     responses((status = 204, description = "The password was changed, and the user can sign in")))]
 pub(crate) async fn reset_password(request: PublicRequest, body: Body<dto::ResetRequest>) -> ApiResult<()> {

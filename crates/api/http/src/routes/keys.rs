@@ -6,6 +6,7 @@ use charter_control::{InstallationKey, KeyState, Overlap, ProofDemand};
 use charter_events::{KeyPurpose, Timestamp};
 use charter_http_core::{
     body::Body,
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -17,7 +18,7 @@ const FIXED_KEYS: [&str; 2] = ["name_tags", "users"];
 /// Lists the keys of the installation.
 ///
 /// Only for permanent administrators. The list has every generation of each key, the newest first.
-#[utoipa::path(get, path = "/api/v1/keys", operation_id = "list_keys", tag = "operations",
+#[describe(operation_id = "list_keys", tag = "operations",
     responses((status = 200, description = "All keys", body = dto::List<dto::InstallationKey>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::InstallationKey>> {
     require_permanent_administrator(&request)?;
@@ -28,7 +29,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 ///
 /// Only for permanent administrators. With an overlap, nodes are asked to fetch a certificate of the new authority.
 /// Without one, they are revoked.
-#[utoipa::path(post, path = "/api/v1/keys/rotate", operation_id = "rotate_keys", tag = "operations",
+#[describe(operation_id = "rotate_keys", tag = "operations",
     request_body(content = dto::RotateKeysRequest, example = json!({"keys": ["clients"]})),
     responses((status = 200, description = "All keys afterwards", body = dto::List<dto::InstallationKey>)))]
 pub(crate) async fn rotate(

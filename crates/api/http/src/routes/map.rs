@@ -5,6 +5,7 @@ use charter_api_types as dto;
 use charter_events::{Offset, Scope, Timestamp};
 use charter_http_core::{
     body::Body,
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -22,7 +23,7 @@ const PERIOD_SECONDS: [i64; 12] =
 ///
 /// It has the scopes on which the caller has `core.decision.read`, and shows them what `who-can` does. `gaps` says what
 /// is left out.
-#[utoipa::path(post, path = "/api/v1/map", operation_id = "access_map", tag = "questions",
+#[describe(operation_id = "access_map", tag = "questions",
     request_body(content = dto::MapRequest, example = json!({"depth": 2})),
     responses((status = 200, description = "A part of the map", body = dto::AccessMap)))]
 pub(crate) async fn map(
@@ -35,7 +36,7 @@ pub(crate) async fn map(
 /// Counts the events of the log by time.
 ///
 /// Around a correction of the clock, events may be counted in a neighbouring period.
-#[utoipa::path(get, path = "/api/v1/history/activity", operation_id = "history_activity", tag = "history",
+#[describe(operation_id = "history_activity", tag = "history",
     responses((status = 200, description = "The events of each period", body = dto::Activity)))]
 pub(crate) async fn activity(request: AuthenticatedRequest) -> ApiResult<dto::Activity> {
     request.require(READ_HISTORY, Scope::Global)?;

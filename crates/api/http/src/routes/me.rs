@@ -9,7 +9,7 @@ use charter_control::SecretText;
 use charter_events::{Pattern, Scope};
 use charter_http_core::{
     body::{Body, NoBody},
-    cookies,
+    cookies, describe,
     request_context::{AuthenticatedRequest, prefers},
     response::{ApiResponse, ApiResult},
 };
@@ -18,7 +18,7 @@ use charter_policy::{AccessControl, EffectiveState};
 /// Returns the caller, with their platform-wide permissions.
 ///
 /// `valid_until` is the time until which the permissions can be relied on.
-#[utoipa::path(get, path = "/api/v1/user/me", operation_id = "me", tag = "me",
+#[describe(operation_id = "me", tag = "me",
     responses((status = 200, description = "The caller", body = dto::CurrentUser)))]
 pub(crate) async fn me(request: AuthenticatedRequest) -> ApiResult<dto::CurrentUser> {
     let names = UserNames::of(&request, [request.user]).await;
@@ -54,7 +54,7 @@ pub(crate) async fn me(request: AuthenticatedRequest) -> ApiResult<dto::CurrentU
 /// All other sessions of the caller end. The session of this request continues with a new secret, and the old secret
 /// stops working. A browser gets the new secret in its cookie. Other clients get it with `Prefer:
 /// return=representation`, or sign in again.
-#[utoipa::path(put, path = "/api/v1/user/me/password", operation_id = "change_password", tag = "me",
+#[describe(operation_id = "change_password", tag = "me",
     params(("Prefer" = Option<String>, Header,
             description = "`return=representation` requests the new secret of the session")),
     request_body = dto::ChangePasswordRequest,
@@ -87,7 +87,7 @@ pub(crate) async fn change_password(
 /// Confirms the identity that another user linked to the caller's account.
 ///
 /// The caller needs a password of their own, because the user who linked the identity could be able to sign in with it.
-#[utoipa::path(post, path = "/api/v1/user/me/identity/confirm", operation_id = "confirm_identity", tag = "me",
+#[describe(operation_id = "confirm_identity", tag = "me",
     responses((status = 204, description = "The identity was confirmed")))]
 pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let receipt = request.submit(ConfirmIdentity { user: request.user }, body.hash).await?;
@@ -97,7 +97,7 @@ pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody
 /// Lists what the caller has: the grants to them and to their groups.
 ///
 /// A grant on an object that they can't see has a hidden scope, and is left out if it gives them nothing.
-#[utoipa::path(get, path = "/api/v1/user/me/access", operation_id = "own_access", tag = "me",
+#[describe(operation_id = "own_access", tag = "me",
     responses((status = 200, description = "One page of grants", body = dto::OwnAccess)))]
 pub(crate) async fn access(request: AuthenticatedRequest) -> ApiResult<dto::OwnAccess> {
     request.require_unlimited_token()?;

@@ -4,6 +4,7 @@ use crate::views::{self, filters};
 use charter_api_types as dto;
 use charter_events::{Scope, Subject, UserId};
 use charter_http_core::{
+    describe,
     parameter::Parameter,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -22,7 +23,7 @@ pub(super) const SUBJECT: Parameter = Parameter::text(
 /// With `subject`, it has that subject alone, and says for each permission which grants decide. For a user, and for a
 /// subject without grants, that takes `core.decision.read` on the object, and `core.grant.manage` there or
 /// `core.user.read`.
-#[utoipa::path(get, path = "/api/v1/objects/{type}/{id}/access", operation_id = "object_access", tag = "objects",
+#[describe(operation_id = "object_access", tag = "objects",
     params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's id or external id")),
     responses((status = 200, description = "One page of grants, with the permissions of their subjects",

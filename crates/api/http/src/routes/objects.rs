@@ -12,7 +12,7 @@ use charter_control::Receipt;
 use charter_events::{DisplayName, Hash, ObjectId, ObjectType, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
-    feature,
+    describe, feature,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -24,7 +24,7 @@ use charter_http_core::{
 /// who may not know which users exist get an empty list for an unknown owner instead. Without `q` and `sort`, the
 /// oldest object comes first. With `words` or `sort=folders_first`, the response has `total`. More
 /// than 20,000 objects are too many for `folders_first`: then the oldest comes first, and there is no `total`.
-#[utoipa::path(get, path = "/api/v1/objects", operation_id = "list_objects", tag = "objects",
+#[describe(operation_id = "list_objects", tag = "objects",
     responses((status = 200, description = "One page of objects, each with the caller's permissions on it",
                body = dto::ObjectList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::ObjectList> {
@@ -53,7 +53,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Object
 /// Creates an object.
 ///
 /// The caller becomes its owner.
-#[utoipa::path(post, path = "/api/v1/objects", operation_id = "create_object", tag = "objects",
+#[describe(operation_id = "create_object", tag = "objects",
     request_body = dto::ObjectCreate,
     responses((status = 201, description = "The new object", body = dto::ObjectRow)))]
 pub(crate) async fn create(
@@ -79,7 +79,7 @@ pub(crate) async fn create(
 }
 
 /// Returns an object.
-#[utoipa::path(get, path = "/api/v1/objects/{type}/{id}", operation_id = "get_object", tag = "objects",
+#[describe(operation_id = "get_object", tag = "objects",
     params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's id or external id")),
     responses((status = 200, description = "The object, with the caller's permissions on it", body = dto::ObjectRow)))]
@@ -95,7 +95,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ObjectR
 }
 
 /// Changes the name or the external id of an object.
-#[utoipa::path(patch, path = "/api/v1/objects/{type}/{id}", operation_id = "edit_object", tag = "objects",
+#[describe(operation_id = "edit_object", tag = "objects",
     params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's id or external id")),
     request_body(content = dto::ObjectPatch, content_type = "application/merge-patch+json"),
@@ -112,7 +112,7 @@ pub(crate) async fn patch(
 /// Deletes an object.
 ///
 /// A folder must be empty. A module that keeps files is asked about its objects, and may object.
-#[utoipa::path(delete, path = "/api/v1/objects/{type}/{id}", operation_id = "delete_object", tag = "objects",
+#[describe(operation_id = "delete_object", tag = "objects",
     params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's id or external id")),
     responses((status = 204, description = "The object was deleted")))]
@@ -128,8 +128,8 @@ pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 }
 
 /// Gives an object to another owner.
-#[utoipa::path(post, path = "/api/v1/objects/{type}/{id}/transfer", operation_id = "transfer_object",
-    tag = "objects", params(("type" = String, Path, description = "The object's type"),
+#[describe(operation_id = "transfer_object", tag = "objects",
+    params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's id or external id")),
     request_body = dto::TransferRequest,
     responses((status = 200, description = "The changed object", body = dto::ObjectRow)))]
@@ -146,7 +146,7 @@ pub(crate) async fn transfer(
 }
 
 /// Moves an object to another folder or to the top level.
-#[utoipa::path(post, path = "/api/v1/objects/{type}/{id}/move", operation_id = "move_object", tag = "objects",
+#[describe(operation_id = "move_object", tag = "objects",
     params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's id or external id")),
     request_body = dto::MoveRequest,
@@ -164,8 +164,8 @@ pub(crate) async fn move_to_folder(
 /// Turns the inheritance of an object on or off.
 ///
 /// With inheritance, the object takes the grants of the folders above it.
-#[utoipa::path(post, path = "/api/v1/objects/{type}/{id}/inheritance", operation_id = "set_inheritance",
-    tag = "objects", params(("type" = String, Path, description = "The object's type"),
+#[describe(operation_id = "set_inheritance", tag = "objects",
+    params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's id or external id")),
     request_body = dto::InheritanceRequest,
     responses((status = 200, description = "The changed object", body = dto::ObjectRow)))]

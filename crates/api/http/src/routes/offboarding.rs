@@ -11,6 +11,7 @@ use charter_events::{Content, GroupId, Scope, Subject, TokenId, UserId};
 use charter_http_core::{
     body::Body,
     config::DELETION_GRACE_MICROSECONDS,
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -23,7 +24,7 @@ const LISTED_OBJECTS_MAX: usize = 20;
 ///
 /// The user keeps what they have. Ownership, eligibilities, and grants that answer an escalation or an access request
 /// are not copied; denies and ends are. Each step needs its usual permissions, and all are made or none.
-#[utoipa::path(post, path = "/api/v1/users/{id}/copy-access", operation_id = "copy_access", tag = "users",
+#[describe(operation_id = "copy_access", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::CopyAccessRequest,
     responses((status = 200, description = "What the user got", body = dto::CopiedAccess)))]
@@ -110,7 +111,7 @@ fn copy_of(grant: &GrantView<'_>, user: UserId) -> IssueGrant {
 }
 
 /// Lists what an offboarding would take from a user.
-#[utoipa::path(get, path = "/api/v1/users/{id}/belongings", operation_id = "user_belongings", tag = "users",
+#[describe(operation_id = "user_belongings", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "What the user has", body = dto::Belongings)))]
 pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::Belongings> {
@@ -158,7 +159,7 @@ async fn issued_tokens(request: &AuthenticatedRequest, ids: &[TokenId]) -> Vec<d
 /// One command revokes their tokens and those that they issued, withdraws their eligibilities, transfers their objects,
 /// removes them from their groups, revokes their allows, and suspends or deletes the account. Each step needs its usual
 /// permissions, and all are made or none.
-#[utoipa::path(post, path = "/api/v1/users/{id}/offboard", operation_id = "offboard_user", tag = "users",
+#[describe(operation_id = "offboard_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::OffboardRequest,
     responses((status = 200, description = "The changed user", body = dto::User)))]

@@ -12,7 +12,7 @@ use charter_control::{
 use charter_events::{Hash, Timestamp};
 use charter_http_core::{
     body::{Body, NoBody},
-    cookies,
+    cookies, describe,
     digest::digest,
     oidc::{
         BrowserFlow, DeviceFlow, InvitationFlow, OidcState, PollPermission, ReturnTo, to_identity,
@@ -49,7 +49,7 @@ pub(super) const ERROR: Parameter =
 ///
 /// The browser returns to `/api/v1/session/oidc/callback`, which sends it to `return_to`. Pages of other sites can't
 /// start a sign-in.
-#[utoipa::path(get, path = "/api/v1/session/oidc", operation_id = "begin_oidc", tag = "me",
+#[describe(operation_id = "begin_oidc", tag = "me",
     responses((status = 303, description = "The browser continues at the identity provider",
         headers(("Location" = String, description = "The URL of the identity provider"),
                 ("Set-Cookie" = String, description = "A cookie that belongs to this sign-in")))))]
@@ -87,7 +87,7 @@ async fn redirect_to_provider(request: &PublicRequest) -> ApiResult<()> {
 /// When the browser returns, the invitation is accepted, the account is linked to the identity, and the user is signed
 /// in. Only then the link is checked. The request must come from a page of this installation, with the header
 /// `X-Charter-Request`; the page then sends the browser to `location`.
-#[utoipa::path(post, path = "/api/v1/invitations/oidc", operation_id = "begin_invitation_oidc", tag = "users",
+#[describe(operation_id = "begin_invitation_oidc", tag = "users",
     request_body = dto::OidcInvitationRequest,
     responses((status = 200, description = "The URL to send the browser to", body = dto::OidcRedirect)))]
 pub(crate) async fn begin_invitation(
@@ -144,7 +144,7 @@ async fn start_flow(
 /// with 403 `identity_unknown`. Each sign-in can be completed once, in the browser that started it.
 ///
 /// After a failure, a browser that opens this as a page is sent to the dashboard, with the code in `sign_in_error`.
-#[utoipa::path(get, path = "/api/v1/session/oidc/callback", operation_id = "finish_oidc", tag = "me",
+#[describe(operation_id = "finish_oidc", tag = "me",
     responses((status = 303, description = "The user is signed in",
         headers(("Location" = String, description = "The page that the browser continues at"),
                 ("Set-Cookie" = String, description = "The session")))))]
@@ -200,7 +200,7 @@ async fn handle_callback(request: &PublicRequest, attempt: &mut Attempt<'_>) -> 
 ///
 /// The user opens the address in any browser and enters the code. Meanwhile the client sends the handle to
 /// `/api/v1/session/device/token` until the user has signed in.
-#[utoipa::path(post, path = "/api/v1/session/device", operation_id = "begin_device", tag = "me",
+#[describe(operation_id = "begin_device", tag = "me",
     responses((status = 200, description = "The address and the code for the user, and the handle for the client",
                body = dto::DeviceAuthorization)))]
 pub(crate) async fn begin_device(
@@ -230,7 +230,7 @@ pub(crate) async fn begin_device(
 /// Until the user has entered the code, the response is 409 `authorization_pending`. It is 429 `slow_down` if the
 /// client asks too often; `Retry-After` has the time to wait. A sign-in that failed ends with 403 `denied`, 403
 /// `identity_unknown` or 410 `expired`.
-#[utoipa::path(post, path = "/api/v1/session/device/token", operation_id = "finish_device", tag = "me",
+#[describe(operation_id = "finish_device", tag = "me",
     request_body = dto::DeviceTokenRequest,
     responses((status = 201, description = "The new session", body = dto::SessionStarted)))]
 pub(crate) async fn finish_device(

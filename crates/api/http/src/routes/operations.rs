@@ -7,6 +7,7 @@ use charter_control::BACKUP_OPERATION;
 use charter_events::Scope;
 use charter_http_core::{
     body::NoBody,
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -18,7 +19,7 @@ use uuid::Uuid;
 ///
 /// Operations on projections need `core.projection.read` or `core.projection.rebuild`, backups need
 /// `core.backup.create`. Callers without any of these permissions are refused.
-#[utoipa::path(get, path = "/api/v1/operations", operation_id = "list_operations", tag = "operations",
+#[describe(operation_id = "list_operations", tag = "operations",
     responses((status = 200, description = "All stored operations that the caller may see",
                body = dto::List<dto::Operation>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Operation>> {
@@ -31,7 +32,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// Returns an operation.
-#[utoipa::path(get, path = "/api/v1/operations/{id}", operation_id = "get_operation", tag = "operations",
+#[describe(operation_id = "get_operation", tag = "operations",
     params(("id" = Uuid, Path, description = "The operation's id")),
     responses((status = 200, description = "The operation", body = dto::Operation)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Operation> {
@@ -42,8 +43,8 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Operati
 /// Cancels an operation.
 ///
 /// If the operation can be resumed, what it has done so far is kept.
-#[utoipa::path(post, path = "/api/v1/operations/{id}/cancel", operation_id = "cancel_operation",
-    tag = "operations", params(("id" = Uuid, Path, description = "The operation's id")),
+#[describe(operation_id = "cancel_operation", tag = "operations",
+    params(("id" = Uuid, Path, description = "The operation's id")),
     responses((status = 200, description = "The cancelled operation", body = dto::Operation)))]
 pub(crate) async fn cancel(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     let id = path_operation_to_control(&request).await?;
@@ -54,8 +55,8 @@ pub(crate) async fn cancel(request: AuthenticatedRequest, _body: NoBody) -> ApiR
 }
 
 /// Resumes a cancelled operation.
-#[utoipa::path(post, path = "/api/v1/operations/{id}/resume", operation_id = "resume_operation",
-    tag = "operations", params(("id" = Uuid, Path, description = "The operation's id")),
+#[describe(operation_id = "resume_operation", tag = "operations",
+    params(("id" = Uuid, Path, description = "The operation's id")),
     responses((status = 200, description = "The running operation", body = dto::Operation)))]
 pub(crate) async fn resume(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     let id = path_operation_to_control(&request).await?;

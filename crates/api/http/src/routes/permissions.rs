@@ -10,6 +10,7 @@ use charter_events::{
 };
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest},
@@ -35,7 +36,7 @@ pub(super) const SCOPE: Parameter = Parameter::one_of(
 ///
 /// `namespace`, `object_type` and `scope` limit the list. An object type that does not exist is refused with 404. A
 /// namespace that does not exist gives an empty list: earlier clients look that way whether it is registered.
-#[utoipa::path(get, path = "/api/v1/permissions", operation_id = "list_permissions", tag = "catalog",
+#[describe(operation_id = "list_permissions", tag = "catalog",
     responses((status = 200, description = "One page of permissions, or the whole tree", body = dto::Permissions)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Permissions> {
     request.require("core.permission.read", Scope::Global)?;
@@ -57,7 +58,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Permis
 ///
 /// The document replaces the earlier one: registered permissions that it leaves out become deprecated. Sending the same
 /// document again changes nothing.
-#[utoipa::path(put, path = "/api/v1/catalog/{namespace}", operation_id = "apply_catalog", tag = "catalog",
+#[describe(operation_id = "apply_catalog", tag = "catalog",
     params(("namespace" = String, Path, description = "The namespace")),
     request_body = dto::CatalogDocument,
     responses((status = 200, description = "The namespace is registered", body = dto::CatalogApplied)))]
@@ -80,7 +81,7 @@ pub(crate) async fn apply(
 /// Removes a namespace that a catalog file registered.
 ///
 /// It must have no objects. Roles and allow grants lose its keys and wildcards; denies keep them.
-#[utoipa::path(delete, path = "/api/v1/catalog/{namespace}", operation_id = "remove_catalog", tag = "catalog",
+#[describe(operation_id = "remove_catalog", tag = "catalog",
     params(("namespace" = String, Path, description = "The namespace")),
     responses((status = 204, description = "The namespace is removed")))]
 pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {

@@ -21,6 +21,7 @@ use charter_events::{Event, Scope, Subject};
 use charter_http_core::{
     body::Body,
     cookies::{PAGE_HEADER, SEC_FETCH_SITE},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -46,7 +47,7 @@ const PREVIEW_EVENTS_MAX: usize = 1_000;
 /// the caller may not read is left out and not counted. This applies to grants, memberships and tokens that would end,
 /// and to `changes`. In events, `profile` is `[sealed]`. With more than 1,000 events, or more changes than `rows`,
 /// `complete` is `false`.
-#[utoipa::path(post, path = "/api/v1/commands/preview", operation_id = "preview", tag = "what-if",
+#[describe(operation_id = "preview", tag = "what-if",
     request_body = dto::PreviewRequest,
     responses((status = 200, description = "The effects of the command", body = dto::PreviewResponse)))]
 pub(crate) async fn preview(

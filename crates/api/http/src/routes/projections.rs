@@ -6,6 +6,7 @@ use charter_control::{OnBuilt, ProjectionError};
 use charter_events::Scope;
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -13,7 +14,7 @@ use charter_http_core::{
 use charter_store::Operation;
 
 /// Lists the projections with their status.
-#[utoipa::path(get, path = "/api/v1/projections", operation_id = "list_projections", tag = "operations",
+#[describe(operation_id = "list_projections", tag = "operations",
     responses((status = 200, description = "All projections", body = dto::List<dto::Projection>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Projection>> {
     request.require("core.projection.read", Scope::Global)?;
@@ -26,8 +27,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 ///
 /// The new tables are built beside the current ones. They replace them if both are equal, or if `accept_difference` is
 /// set. The operation reports its progress.
-#[utoipa::path(post, path = "/api/v1/projections/{name}/rebuild", operation_id = "rebuild_projection",
-    tag = "operations", params(("name" = String, Path, description = "The name of the projection")),
+#[describe(operation_id = "rebuild_projection", tag = "operations",
+    params(("name" = String, Path, description = "The name of the projection")),
     request_body = dto::RebuildRequest,
     responses((status = 202, description = "The operation that was started", body = dto::Operation)))]
 pub(crate) async fn rebuild(
@@ -54,8 +55,8 @@ pub(crate) async fn rebuild(
 /// Puts a rebuilt generation of a projection into use.
 ///
 /// This is for a rebuild with `"switch": false`.
-#[utoipa::path(post, path = "/api/v1/projections/{name}/switch", operation_id = "switch_projection",
-    tag = "operations", params(("name" = String, Path, description = "The name of the projection")),
+#[describe(operation_id = "switch_projection", tag = "operations",
+    params(("name" = String, Path, description = "The name of the projection")),
     responses((status = 202, description = "The operation that was started", body = dto::Operation)))]
 pub(crate) async fn switch(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     require_rebuild_permission(&request).await?;
@@ -68,8 +69,8 @@ pub(crate) async fn switch(request: AuthenticatedRequest, _body: NoBody) -> ApiR
 /// Puts the previous generation of a projection back into use.
 ///
 /// The switch takes place once that generation has caught up with the log.
-#[utoipa::path(post, path = "/api/v1/projections/{name}/rollback", operation_id = "roll_back_projection",
-    tag = "operations", params(("name" = String, Path, description = "The name of the projection")),
+#[describe(operation_id = "roll_back_projection", tag = "operations",
+    params(("name" = String, Path, description = "The name of the projection")),
     responses((status = 202, description = "The operation that was started", body = dto::Operation)))]
 pub(crate) async fn rollback(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Operation> {
     require_rebuild_permission(&request).await?;
@@ -82,7 +83,7 @@ pub(crate) async fn rollback(request: AuthenticatedRequest, _body: NoBody) -> Ap
 /// Skips the event at which a projection stopped.
 ///
 /// `X-Reason` is required and recorded. The event still counts for decisions.
-#[utoipa::path(post, path = "/api/v1/projections/{name}/skip", operation_id = "skip_event", tag = "operations",
+#[describe(operation_id = "skip_event", tag = "operations",
     params(("name" = String, Path, description = "The name of the projection")),
     request_body = dto::SkipRequest,
     responses((status = 200, description = "The projection", body = dto::Projection)))]

@@ -10,7 +10,7 @@ use charter_api_types as dto;
 use charter_control::{ClientKey, ProofOptions, SignInMethod, SignedIn};
 use charter_http_core::{
     body::{Body, NoBody},
-    cookies,
+    cookies, describe,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
 };
@@ -18,7 +18,7 @@ use charter_http_core::{
 /// Returns the second factors with which a user can complete their sign-in.
 ///
 /// It takes the password, and has the limits and errors of a sign-in. Only a passkey needs it, for its challenge.
-#[utoipa::path(post, path = "/api/v1/session/challenge", operation_id = "sign_in_challenge", tag = "me",
+#[describe(operation_id = "sign_in_challenge", tag = "me",
     request_body = dto::SignInChallengeRequest,
     responses((status = 200, description = "The proofs that the user can give", body = dto::ProofOptions)))]
 pub(crate) async fn sign_in_options(
@@ -35,7 +35,7 @@ pub(crate) async fn sign_in_options(
 }
 
 /// Returns the proofs with which the caller can step up.
-#[utoipa::path(post, path = "/api/v1/session/step-up/challenge", operation_id = "step_up_challenge", tag = "me",
+#[describe(operation_id = "step_up_challenge", tag = "me",
     responses((status = 200, description = "The proofs that the caller can give", body = dto::ProofOptions)))]
 pub(crate) async fn step_up_options(
     request: AuthenticatedRequest,
@@ -49,7 +49,7 @@ pub(crate) async fn step_up_options(
 ///
 /// The session is replaced by one that has the proof for five minutes, and ends when the old one would have. A browser
 /// gets it in its cookie.
-#[utoipa::path(post, path = "/api/v1/session/step-up", operation_id = "step_up", tag = "me",
+#[describe(operation_id = "step_up", tag = "me",
     request_body = dto::Proof,
     responses((status = 201, description = "The new session", body = dto::SessionStarted)))]
 pub(crate) async fn step_up(

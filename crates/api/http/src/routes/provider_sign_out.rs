@@ -4,6 +4,7 @@ use charter_api_types as dto;
 use charter_events::Timestamp;
 use charter_http_core::{
     body::FormBody,
+    describe,
     oidc::{to_identity, unix_seconds},
     problem::Problem,
     request_context::PublicRequest,
@@ -14,7 +15,7 @@ use charter_http_core::{
 ///
 /// The provider calls this (OpenID Connect Back-Channel Logout 1.0). All sessions that the user began there end. The
 /// response is the same for an identity without an account.
-#[utoipa::path(post, path = "/api/v1/session/oidc/sign-out", operation_id = "provider_sign_out", tag = "me",
+#[describe(operation_id = "provider_sign_out", tag = "me",
     request_body(content = dto::ProviderSignOut, content_type = "application/x-www-form-urlencoded"),
     responses((status = 204, description = "The sessions ended, or there were none")))]
 pub(crate) async fn sign_out(request: PublicRequest, form: Result<FormBody, Problem>) -> ApiResult<()> {

@@ -14,6 +14,7 @@ use charter_control::{
 };
 use charter_events::{ObjectId, PermissionKey, Scope, UserId};
 use charter_http_core::{
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
@@ -44,7 +45,7 @@ pub(super) const TO: Parameter =
 /// Lists recorded decisions, the newest period first.
 ///
 /// `core.audit.read` is needed platform-wide. Those of other servers appear after about 30 seconds.
-#[utoipa::path(get, path = "/api/v1/decisions", operation_id = "list_decisions", tag = "history",
+#[describe(operation_id = "list_decisions", tag = "history",
     responses((status = 200, description = "One page of decisions", body = dto::RecordedDecisionList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::RecordedDecisionList> {
     request.require(READ_HISTORY, Scope::Global)?;
@@ -105,7 +106,7 @@ fn object_filter(request: &AuthenticatedRequest, text: &str) -> Result<ObjectId,
 ///
 /// `core.audit.read` is needed platform-wide. If the log no longer has that version, the request is refused with 409
 /// `other_history`.
-#[utoipa::path(get, path = "/api/v1/decisions/{id}", operation_id = "explain_decision", tag = "history",
+#[describe(operation_id = "explain_decision", tag = "history",
     params(("id" = String, Path, description = "The id of the recorded decision")),
     responses((status = 200, description = "The decision with its explanation", body = dto::RecordedExplanation)))]
 pub(crate) async fn explain(request: AuthenticatedRequest) -> ApiResult<dto::RecordedExplanation> {

@@ -8,6 +8,7 @@ use charter_control::Receipt;
 use charter_events::{DisplayName, Pattern, RoleId, RoleScope, Scope, Slug};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -18,7 +19,7 @@ use charter_policy::RoleView;
 ///
 /// `scope` limits the list to roles that can be granted platform-wide or on objects. Without `q` and `sort`, the oldest
 /// role comes first.
-#[utoipa::path(get, path = "/api/v1/roles", operation_id = "list_roles", tag = "roles",
+#[describe(operation_id = "list_roles", tag = "roles",
     responses((status = 200, description = "One page of roles", body = dto::List<dto::Role>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Role>> {
     if request.integration().is_some() {
@@ -51,7 +52,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// Creates a role.
-#[utoipa::path(post, path = "/api/v1/roles", operation_id = "create_role", tag = "roles",
+#[describe(operation_id = "create_role", tag = "roles",
     request_body = dto::RoleCreate,
     responses((status = 201, description = "The new role", body = dto::Role)))]
 pub(crate) async fn create(
@@ -70,7 +71,7 @@ pub(crate) async fn create(
 }
 
 /// Returns a role.
-#[utoipa::path(get, path = "/api/v1/roles/{id}", operation_id = "get_role", tag = "roles",
+#[describe(operation_id = "get_role", tag = "roles",
     params(("id" = String, Path, description = "The role's id or slug")),
     responses((status = 200, description = "The role", body = dto::Role)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Role> {
@@ -80,7 +81,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Role> {
 }
 
 /// Changes the name or the permissions of a role.
-#[utoipa::path(patch, path = "/api/v1/roles/{id}", operation_id = "edit_role", tag = "roles",
+#[describe(operation_id = "edit_role", tag = "roles",
     params(("id" = String, Path, description = "The role's id or slug")),
     request_body(content = dto::RolePatch, content_type = "application/merge-patch+json"),
     responses((status = 200, description = "The changed role", body = dto::Role)))]
@@ -102,7 +103,7 @@ pub(crate) async fn patch(
 }
 
 /// Deletes a role, with its grants.
-#[utoipa::path(delete, path = "/api/v1/roles/{id}", operation_id = "delete_role", tag = "roles",
+#[describe(operation_id = "delete_role", tag = "roles",
     params(("id" = String, Path, description = "The role's id or slug")),
     responses((status = 204, description = "The role was deleted")))]
 pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {

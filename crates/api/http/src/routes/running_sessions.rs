@@ -6,20 +6,21 @@ use charter_control::{Credential, SignInMethod};
 use charter_events::{Hash, Scope, SessionId, UserId};
 use charter_http_core::{
     body::NoBody,
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
 
 /// Lists the caller's sessions.
-#[utoipa::path(get, path = "/api/v1/user/me/sessions", operation_id = "sessions", tag = "me",
+#[describe(operation_id = "sessions", tag = "me",
     responses((status = 200, description = "All active sessions, at most 100", body = dto::List<dto::Session>)))]
 pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Session>> {
     list(&request, request.user).await
 }
 
 /// Ends all sessions of the caller, including the current one.
-#[utoipa::path(delete, path = "/api/v1/user/me/sessions", operation_id = "end_sessions", tag = "me",
+#[describe(operation_id = "end_sessions", tag = "me",
     responses((status = 204, description = "The sessions ended")))]
 pub(crate) async fn end_all_own(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let meta = request.meta(body.hash).await?;
@@ -29,7 +30,7 @@ pub(crate) async fn end_all_own(request: AuthenticatedRequest, body: NoBody) -> 
 }
 
 /// Ends a session of the caller.
-#[utoipa::path(delete, path = "/api/v1/user/me/sessions/{id}", operation_id = "end_session", tag = "me",
+#[describe(operation_id = "end_session", tag = "me",
     params(("id" = String, Path, description = "The session's id")),
     responses((status = 204, description = "The session ended")))]
 pub(crate) async fn end_own(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -39,7 +40,7 @@ pub(crate) async fn end_own(request: AuthenticatedRequest, body: NoBody) -> ApiR
 /// Lists the sessions of a user.
 ///
 /// Only an administrator sees those of an administrator.
-#[utoipa::path(get, path = "/api/v1/users/{id}/sessions", operation_id = "user_sessions", tag = "users",
+#[describe(operation_id = "user_sessions", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "All active sessions, at most 100", body = dto::List<dto::Session>)))]
 pub(crate) async fn list_for_user(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Session>> {
@@ -49,7 +50,7 @@ pub(crate) async fn list_for_user(request: AuthenticatedRequest) -> ApiResult<dt
 /// Ends all sessions of a user.
 ///
 /// They can sign in again, and their tokens and links still work.
-#[utoipa::path(delete, path = "/api/v1/users/{id}/sessions", operation_id = "end_user_sessions", tag = "users",
+#[describe(operation_id = "end_user_sessions", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 204, description = "The sessions ended")))]
 pub(crate) async fn end_all_for_user(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -60,8 +61,7 @@ pub(crate) async fn end_all_for_user(request: AuthenticatedRequest, body: NoBody
 }
 
 /// Ends a session of a user.
-#[utoipa::path(delete, path = "/api/v1/users/{id}/sessions/{session}", operation_id = "end_user_session",
-    tag = "users",
+#[describe(operation_id = "end_user_session", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id"),
            ("session" = String, Path, description = "The session's id")),
     responses((status = 204, description = "The session ended")))]
@@ -72,7 +72,7 @@ pub(crate) async fn end_for_user(request: AuthenticatedRequest, body: NoBody) ->
 /// Ends the sessions of all users, except the one of this request.
 ///
 /// Only an administrator can. Users can sign in again, and their tokens and links still work.
-#[utoipa::path(delete, path = "/api/v1/sessions", operation_id = "end_all_sessions", tag = "users",
+#[describe(operation_id = "end_all_sessions", tag = "users",
     responses((status = 204, description = "The sessions ended")))]
 pub(crate) async fn end_for_everyone(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let meta = request.meta(body.hash).await?;

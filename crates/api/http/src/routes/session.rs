@@ -7,7 +7,7 @@ use charter_control::{PasswordUsers, SecretText, SignInMethod, SignedIn};
 use charter_http_core::{
     app::App,
     body::{Body, NoBody},
-    cookies,
+    cookies, describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
@@ -19,7 +19,7 @@ use std::sync::Arc;
 /// The response contains the secret of the session, which is never shown again. With `cookie`, the secret is set as a
 /// cookie instead. A user with a second factor gets 401 `second_factor_required`, and sends the request again with
 /// `proof`.
-#[utoipa::path(post, path = "/api/v1/session", operation_id = "sign_in", tag = "me",
+#[describe(operation_id = "sign_in", tag = "me",
     request_body = dto::SignInRequest,
     responses((status = 201, description = "The new session", body = dto::SessionStarted)))]
 pub(crate) async fn sign_in(
@@ -80,7 +80,7 @@ pub(crate) async fn with_secret(app: &App, session: SignedIn) -> dto::SessionSta
 }
 
 /// Returns the ways to sign in to this installation.
-#[utoipa::path(get, path = "/api/v1/sign-in", operation_id = "sign_in_ways", tag = "me",
+#[describe(operation_id = "sign_in_ways", tag = "me",
     responses((status = 200, description = "The ways to sign in", body = dto::SignInMethods)))]
 pub(crate) async fn sign_in_methods(request: PublicRequest) -> ApiResult<dto::SignInMethods> {
     let oidc = request.app.oidc.as_ref().map(|provider| dto::SignInProvider { name: provider.name.clone() });
@@ -89,7 +89,7 @@ pub(crate) async fn sign_in_methods(request: PublicRequest) -> ApiResult<dto::Si
 }
 
 /// Ends the session of this request.
-#[utoipa::path(delete, path = "/api/v1/session", operation_id = "sign_out", tag = "me",
+#[describe(operation_id = "sign_out", tag = "me",
     responses((status = 204, description = "The session ended")))]
 pub(crate) async fn sign_out(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let by_cookie = !request.headers.contains_key(header::AUTHORIZATION);

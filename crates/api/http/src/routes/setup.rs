@@ -5,13 +5,14 @@ use charter_control::SecretText;
 use charter_events::{Profile, UserId};
 use charter_http_core::{
     body::Body,
+    describe,
     problem::Problem,
     request_context::PublicRequest,
     response::{ApiResponse, ApiResult},
 };
 
 /// Returns whether the first administrator still has to be created.
-#[utoipa::path(get, path = "/api/v1/setup", operation_id = "setup_state", tag = "first run",
+#[describe(operation_id = "setup_state", tag = "first run",
     responses((status = 200, description = "The state of the setup", body = dto::SetupState)))]
 pub(crate) async fn state(request: PublicRequest) -> ApiResponse<dto::SetupState> {
     ApiResponse::ok(
@@ -23,7 +24,7 @@ pub(crate) async fn state(request: PublicRequest) -> ApiResponse<dto::SetupState
 /// Creates the first administrator.
 ///
 /// This works only until an installation has had an administrator.
-#[utoipa::path(post, path = "/api/v1/setup", operation_id = "setup", tag = "first run",
+#[describe(operation_id = "setup", tag = "first run",
     request_body = dto::SetupRequest,
     responses((status = 201, description = "The administrator, who can sign in now", body = dto::UserRef)))]
 pub(crate) async fn first_administrator(

@@ -4,6 +4,7 @@ use crate::views::{self, UserNames};
 use charter_api_types as dto;
 use charter_events::{GroupId, Pattern, Reach, Scope, SeededRole, UserId, unicode::search_key};
 use charter_http_core::{
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, RequiredPermission},
@@ -20,7 +21,7 @@ pub(super) const TEXT: Parameter =
     Parameter::text("q", "A part of the name of a user or group: at least 2 characters");
 
 /// Lists what the caller can grant on an object, and finds users and groups by name.
-#[utoipa::path(get, path = "/api/v1/objects/{type}/{id}/sharing", operation_id = "sharing_options", tag = "objects",
+#[describe(operation_id = "sharing_options", tag = "objects",
     params(("type" = String, Path, description = "The object's type"),
         ("id" = String, Path, description = "The object's id or external id")),
     responses((status = 200, description = "Roles, permissions, users and groups", body = dto::SharingOptions)))]

@@ -8,7 +8,7 @@ use charter_api_types as dto;
 use charter_control::{SignInEntry, SignInOutcome, SignInQuery};
 use charter_events::{Scope, UserId};
 use charter_http_core::{
-    names_of,
+    describe, names_of,
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
@@ -25,7 +25,7 @@ pub(super) const USER: Parameter =
 /// Lists sign-ins and failures, newest first.
 ///
 /// `core.audit.read` is needed platform-wide. Those at other servers appear after about ten seconds.
-#[utoipa::path(get, path = "/api/v1/sign-ins", operation_id = "sign_ins", tag = "history",
+#[describe(operation_id = "sign_ins", tag = "history",
     responses((status = 200, description = "One page of sign-ins", body = dto::SignInList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::SignInList> {
     request.require(READ_HISTORY, Scope::Global)?;
@@ -40,7 +40,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::SignIn
 }
 
 /// Lists the sign-ins to the caller's account, and the failures, newest first.
-#[utoipa::path(get, path = "/api/v1/user/me/sign-ins", operation_id = "own_sign_ins", tag = "me",
+#[describe(operation_id = "own_sign_ins", tag = "me",
     responses((status = 200, description = "One page of sign-ins", body = dto::SignInList)))]
 pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::SignInList> {
     request.require_unlimited_token()?;

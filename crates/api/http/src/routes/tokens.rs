@@ -6,13 +6,14 @@ use charter_control::{IssuedToken, NewToken, SecretText, TokenInfo};
 use charter_events::{Hash, Scope, TokenId, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
 
 /// Lists the caller's API tokens.
-#[utoipa::path(get, path = "/api/v1/user/me/tokens", operation_id = "tokens", tag = "me",
+#[describe(operation_id = "tokens", tag = "me",
     responses((status = 200, description = "All valid tokens, at most 100", body = dto::List<dto::Token>)))]
 pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Token>> {
     list_tokens(&request, request.user).await
@@ -21,7 +22,7 @@ pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::Li
 /// Issues an API token for the caller.
 ///
 /// The response contains the secret of the token, which is never shown again.
-#[utoipa::path(post, path = "/api/v1/user/me/tokens", operation_id = "issue_token", tag = "me",
+#[describe(operation_id = "issue_token", tag = "me",
     request_body = dto::TokenRequest,
     responses((status = 201, description = "The new token with its secret", body = dto::TokenIssued)))]
 pub(crate) async fn issue_own(
@@ -35,7 +36,7 @@ pub(crate) async fn issue_own(
 ///
 /// The permissions and the expiry stay the same. The old secret stops working at once. The response contains the new
 /// secret, which is never shown again.
-#[utoipa::path(post, path = "/api/v1/user/me/tokens/renew", operation_id = "renew_token", tag = "me",
+#[describe(operation_id = "renew_token", tag = "me",
     responses((status = 200, description = "The token with its new secret", body = dto::TokenIssued)))]
 pub(crate) async fn renew(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::TokenIssued> {
     let renewed = request
@@ -49,7 +50,7 @@ pub(crate) async fn renew(request: AuthenticatedRequest, body: NoBody) -> ApiRes
 }
 
 /// Revokes an API token of the caller.
-#[utoipa::path(delete, path = "/api/v1/user/me/tokens/{id}", operation_id = "revoke_token", tag = "me",
+#[describe(operation_id = "revoke_token", tag = "me",
     params(("id" = String, Path, description = "The token's id")),
     responses((status = 204, description = "The token was revoked")))]
 pub(crate) async fn revoke_own(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -57,7 +58,7 @@ pub(crate) async fn revoke_own(request: AuthenticatedRequest, body: NoBody) -> A
 }
 
 /// Lists the API tokens of a user.
-#[utoipa::path(get, path = "/api/v1/users/{id}/tokens", operation_id = "user_tokens", tag = "users",
+#[describe(operation_id = "user_tokens", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "All valid tokens, at most 100", body = dto::List<dto::Token>)))]
 pub(crate) async fn list_for_user(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Token>> {
@@ -69,7 +70,7 @@ pub(crate) async fn list_for_user(request: AuthenticatedRequest) -> ApiResult<dt
 ///
 /// A request with the token can do all that the user can do, so the caller must have the same permissions. The response
 /// contains the secret of the token, which is never shown again.
-#[utoipa::path(post, path = "/api/v1/users/{id}/tokens", operation_id = "issue_user_token", tag = "users",
+#[describe(operation_id = "issue_user_token", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::TokenRequest,
     responses((status = 201, description = "The new token with its secret", body = dto::TokenIssued)))]
@@ -82,7 +83,7 @@ pub(crate) async fn issue_for_user(
 }
 
 /// Revokes an API token of a user.
-#[utoipa::path(delete, path = "/api/v1/users/{id}/tokens/{token}", operation_id = "revoke_user_token", tag = "users",
+#[describe(operation_id = "revoke_user_token", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id"),
            ("token" = String, Path, description = "The token's id")),
     responses((status = 204, description = "The token was revoked")))]

@@ -8,8 +8,8 @@ use axum::{
 use charter_control::TreeError;
 use charter_events::{Offset, Scope};
 use charter_http_core::{
-    parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest, response::POLICY_VERSION,
-    rule::READ_HISTORY,
+    describe, parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest,
+    response::POLICY_VERSION, rule::READ_HISTORY,
 };
 use charter_transparency::TileId;
 
@@ -28,7 +28,7 @@ fn respond(request: &AuthenticatedRequest, kind: &'static str, body: impl IntoRe
 /// A checkpoint is the signed size and root hash of the log, as a signed note (C2SP `tlog-checkpoint`). While the log
 /// grows, there is a new one about every second. A copy that is kept elsewhere shows later whether the log was cut off
 /// or rewritten. `GET /api/v1/log` returns the key that verifies it.
-#[utoipa::path(get, path = "/api/v1/log/checkpoint", operation_id = "log_checkpoint", tag = "history",
+#[describe(operation_id = "log_checkpoint", tag = "history",
     responses((status = 200, description = "The checkpoint as a signed note",
                body = String, content_type = "text/plain")))]
 pub(crate) async fn checkpoint(request: AuthenticatedRequest) -> Result<Response, Problem> {
@@ -43,7 +43,7 @@ pub(crate) async fn checkpoint(request: AuthenticatedRequest) -> Result<Response
 /// in groups of three digits, each but the last with a leading `x`. An incomplete tile has `.p/<width>` at the end. A
 /// tile of the tree has 32 bytes for each hash. An entry is the canonical record of an event, after its length in two
 /// bytes. A complete tile never changes.
-#[utoipa::path(get, path = "/api/v1/log/tile/{*tile}", operation_id = "log_tile", tag = "history",
+#[describe(operation_id = "log_tile", tag = "history",
     params(("tile" = String, Path,
             description = "The path, such as `0/x001/067` or `entries/000.p/12`, with plain slashes")),
     responses((status = 200, description = "Hashes or entries", content_type = "application/octet-stream")))]
@@ -59,7 +59,7 @@ pub(crate) async fn tile(request: AuthenticatedRequest) -> Result<Response, Prob
 /// The proof can be verified with the key of the log alone. It has the record of the event, the path to the root, and
 /// the newest checkpoint (C2SP `tlog-proof`, with the record as extra data). An offset after the end of the log is
 /// refused with 422 `beyond_head`.
-#[utoipa::path(get, path = "/api/v1/log/proof", operation_id = "log_proof", tag = "history",
+#[describe(operation_id = "log_proof", tag = "history",
     responses((status = 200, description = "The proof", body = String, content_type = "text/plain")))]
 pub(crate) async fn proof(request: AuthenticatedRequest) -> Result<Response, Problem> {
     request.require(READ_HISTORY, Scope::Global)?;

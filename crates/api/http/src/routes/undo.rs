@@ -4,6 +4,7 @@ use charter_api_types as dto;
 use charter_control::UndoneCommand;
 use charter_http_core::{
     body::Body,
+    describe,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
@@ -13,7 +14,7 @@ use charter_http_core::{
 /// The server appends a new command that reverses it. The caller needs the permissions for every part of that command;
 /// otherwise nothing is changed. What was changed again later stays as it is. If the command can't be undone, the error
 /// lists the events that prevent it. Roles and groups that are restored get new ids.
-#[utoipa::path(post, path = "/api/v1/history/undo", operation_id = "undo", tag = "history",
+#[describe(operation_id = "undo", tag = "history",
     request_body = dto::UndoRequest,
     responses((status = 200, description = "The undone command, and the command that reversed it",
                body = dto::UndoResponse)))]

@@ -13,6 +13,7 @@ use charter_events::{Hash, Offset, Profile, Scope, UserId, UserKind};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
     config::DELETION_GRACE_MICROSECONDS,
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -22,7 +23,7 @@ use charter_http_core::{
 ///
 /// Without `q` and `sort`, the oldest account comes first. With a search, a filter or an order, the response has
 /// `total`. The filter `group` needs `core.group.read`.
-#[utoipa::path(get, path = "/api/v1/users", operation_id = "list_users", tag = "users",
+#[describe(operation_id = "list_users", tag = "users",
     responses((status = 200, description = "One page of users", body = dto::UserList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserList> {
     if request.integration().is_some() {
@@ -52,7 +53,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserLi
 /// Creates a user.
 ///
 /// The account is active at once.
-#[utoipa::path(post, path = "/api/v1/users", operation_id = "create_user", tag = "users",
+#[describe(operation_id = "create_user", tag = "users",
     request_body = dto::UserCreate,
     responses((status = 201, description = "The new user", body = dto::User)))]
 pub(crate) async fn create(
@@ -84,7 +85,7 @@ pub(crate) async fn create(
 /// Returns a user.
 ///
 /// `login:NAME` finds them by the name that they sign in with now.
-#[utoipa::path(get, path = "/api/v1/users/{id}", operation_id = "get_user", tag = "users",
+#[describe(operation_id = "get_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The user", body = dto::User)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::User> {
@@ -97,7 +98,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::User> {
 }
 
 /// Changes a user.
-#[utoipa::path(patch, path = "/api/v1/users/{id}", operation_id = "edit_user", tag = "users",
+#[describe(operation_id = "edit_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body(content = dto::UserPatch, content_type = "application/merge-patch+json"),
     responses((status = 200, description = "The changed user", body = dto::User)))]
@@ -128,7 +129,7 @@ pub(crate) async fn patch(
 /// Suspends an account.
 ///
 /// The user is signed out at once. Grants and memberships are kept.
-#[utoipa::path(post, path = "/api/v1/users/{id}/suspend", operation_id = "suspend_user", tag = "users",
+#[describe(operation_id = "suspend_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn suspend(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
@@ -137,7 +138,7 @@ pub(crate) async fn suspend(request: AuthenticatedRequest, body: NoBody) -> ApiR
 }
 
 /// Reactivates a suspended account.
-#[utoipa::path(post, path = "/api/v1/users/{id}/reactivate", operation_id = "reactivate_user", tag = "users",
+#[describe(operation_id = "reactivate_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn reactivate(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
@@ -148,8 +149,8 @@ pub(crate) async fn reactivate(request: AuthenticatedRequest, body: NoBody) -> A
 /// Suspends an account and schedules its deletion.
 ///
 /// Until the account is erased, it can be restored.
-#[utoipa::path(post, path = "/api/v1/users/{id}/schedule-deletion", operation_id = "schedule_user_deletion",
-    tag = "users", params(("id" = String, Path, description = "The user's id, username or external id")),
+#[describe(operation_id = "schedule_user_deletion", tag = "users",
+    params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::ScheduleDeletionRequest,
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn schedule_deletion(
@@ -165,7 +166,7 @@ pub(crate) async fn schedule_deletion(
 /// Cancels a scheduled deletion.
 ///
 /// The account is active again.
-#[utoipa::path(post, path = "/api/v1/users/{id}/restore", operation_id = "restore_user", tag = "users",
+#[describe(operation_id = "restore_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn restore(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
@@ -176,7 +177,7 @@ pub(crate) async fn restore(request: AuthenticatedRequest, body: NoBody) -> ApiR
 /// Sets the password of another user.
 ///
 /// All sessions of the user end.
-#[utoipa::path(post, path = "/api/v1/users/{id}/credential-reset", operation_id = "reset_credential", tag = "users",
+#[describe(operation_id = "reset_credential", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::CredentialResetRequest, responses((status = 204, description = "The password was changed")))]
 pub(crate) async fn credential_reset(
@@ -195,7 +196,7 @@ pub(crate) async fn credential_reset(
 ///
 /// The user can then sign in with that identity. The caller needs the same permissions as to set the user's password.
 /// All sessions of the user end.
-#[utoipa::path(put, path = "/api/v1/users/{id}/identity", operation_id = "link_identity", tag = "users",
+#[describe(operation_id = "link_identity", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::Identity, responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn link_identity(
@@ -213,7 +214,7 @@ pub(crate) async fn link_identity(
 /// Removes the link between a user and their identity at the identity provider.
 ///
 /// The caller needs the same permissions as to link it. All sessions of the user end.
-#[utoipa::path(delete, path = "/api/v1/users/{id}/identity", operation_id = "unlink_identity", tag = "users",
+#[describe(operation_id = "unlink_identity", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 204, description = "The user has no linked identity")))]
 pub(crate) async fn unlink_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -227,8 +228,7 @@ pub(crate) async fn unlink_identity(request: AuthenticatedRequest, body: NoBody)
 /// Confirms the identity that another user linked to an account.
 ///
 /// After that, the user can become an administrator. Only administrators can confirm it.
-#[utoipa::path(post, path = "/api/v1/users/{id}/identity/confirm", operation_id = "confirm_user_identity",
-    tag = "users",
+#[describe(operation_id = "confirm_user_identity", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
@@ -241,7 +241,7 @@ pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody
 /// The link is sent to the user's e-mail address. Without an address, or if the server sends no e-mail, the response
 /// contains the link, which is never shown again. All sessions of the user end, and earlier links stop working. There
 /// are no such links for administrators: 409 `invalid_state`.
-#[utoipa::path(post, path = "/api/v1/users/{id}/reset-link", operation_id = "send_reset_link", tag = "users",
+#[describe(operation_id = "send_reset_link", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The link, or how it is delivered", body = dto::ResetLink)))]
 pub(crate) async fn send_reset_link(

@@ -11,6 +11,7 @@ use charter_deploy_bucket::{ActorName, AppName, ClassName, VersionId};
 use charter_events::{Scope, names::APP};
 use charter_http_core::{
     body::Body,
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -20,7 +21,7 @@ use charter_policy::Position;
 use std::collections::BTreeSet;
 
 /// Lists the apps that the caller may read, by name.
-#[utoipa::path(get, path = "/api/v1/apps", operation_id = "list_apps", tag = "apps",
+#[describe(operation_id = "list_apps", tag = "apps",
     responses((status = 200, description = "One page of apps", body = dto::List<dto::AppSummary>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AppSummary>> {
     let page = request.page_from_query()?;
@@ -40,7 +41,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// Returns an app with its current version and its nodes.
-#[utoipa::path(get, path = "/api/v1/apps/{tenant}/{app}", operation_id = "get_app", tag = "apps",
+#[describe(operation_id = "get_app", tag = "apps",
     params(("tenant" = String, Path, description = "The first part of the app's name"),
            ("app" = String, Path, description = "The second part of the app's name")),
     responses((status = 200, description = "The app", body = dto::AppDetails)))]
@@ -62,7 +63,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AppDeta
 /// Lists the last 1,000 deploys and rollbacks of an app, newest first.
 ///
 /// The audit history has the older ones too.
-#[utoipa::path(get, path = "/api/v1/apps/{tenant}/{app}/history", operation_id = "app_history", tag = "apps",
+#[describe(operation_id = "app_history", tag = "apps",
     params(("tenant" = String, Path, description = "The first part of the app's name"),
            ("app" = String, Path, description = "The second part of the app's name")),
     responses((status = 200, description = "One page of switches", body = dto::List<dto::AppSwitch>)))]
@@ -96,8 +97,7 @@ pub(crate) async fn history(request: AuthenticatedRequest) -> ApiResult<dto::Lis
 }
 
 /// Returns a version of an app.
-#[utoipa::path(get, path = "/api/v1/apps/{tenant}/{app}/versions/{version}", operation_id = "get_app_version",
-    tag = "apps",
+#[describe(operation_id = "get_app_version", tag = "apps",
     params(("tenant" = String, Path, description = "The first part of the app's name"),
            ("app" = String, Path, description = "The second part of the app's name"),
            ("version" = String, Path, description = "The id of the version")),
@@ -109,8 +109,7 @@ pub(crate) async fn version(request: AuthenticatedRequest) -> ApiResult<dto::App
 }
 
 /// Compares two versions of an app.
-#[utoipa::path(get, path = "/api/v1/apps/{tenant}/{app}/diff/{from}/{to}", operation_id = "diff_app_versions",
-    tag = "apps",
+#[describe(operation_id = "diff_app_versions", tag = "apps",
     params(("tenant" = String, Path, description = "The first part of the app's name"),
            ("app" = String, Path, description = "The second part of the app's name"),
            ("from" = String, Path, description = "The id of a version, or `none` to list all of `to` as new"),
@@ -130,7 +129,7 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 /// If the permission applies to an object type that is named like the class, it is checked on the object of that type
 /// whose external id is the actor's name. Otherwise it is checked platform-wide. An unknown permission and a missing
 /// object are not allowed. The permissions of the caller's token apply. The server needs no bucket for this.
-#[utoipa::path(post, path = "/api/v1/apps/check", operation_id = "check_actor", tag = "apps",
+#[describe(operation_id = "check_actor", tag = "apps",
     request_body = dto::ActorCheckRequest,
     responses((status = 200, description = "The decision", body = dto::ActorCheck)))]
 pub(crate) async fn check(

@@ -16,6 +16,7 @@ use charter_deploy_bucket::{AppName, CLASSES_MAX, ClassName, Deploy, Error, VALU
 use charter_events::Hash;
 use charter_http_core::{
     body::{self, Body},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -30,7 +31,7 @@ const BODY_VALUES_MAX: usize = CLASSES_MAX * (VALUES_MAX + 4);
 /// It needs `core.app.deploy` on the app. The first deploy needs `core.app.create` instead, and creates the app's
 /// object, which the caller owns. A component has at most 64 MiB, all together 128 MiB, and the body 192 MiB. If
 /// another deploy comes first, the response is 409 `conflict`. A deploy runs to its end even if the client disconnects.
-#[utoipa::path(post, path = "/api/v1/apps/{tenant}/{app}/deploy", operation_id = "deploy_app", tag = "apps",
+#[describe(operation_id = "deploy_app", tag = "apps",
     params(("tenant" = String, Path, description = "The first part of the app's name"),
            ("app" = String, Path, description = "The second part of the app's name")),
     request_body = dto::DeployRequest,
@@ -61,7 +62,7 @@ pub(crate) async fn deploy(request: AuthenticatedRequest, unread: Request) -> Ap
 ///
 /// That is `to`, which also works if the current version is damaged, or else the one that the current one replaced.
 /// If a class would become more open, the response is 409 `reopens`, unless `allow_reopen` is set.
-#[utoipa::path(post, path = "/api/v1/apps/{tenant}/{app}/rollback", operation_id = "roll_back_app", tag = "apps",
+#[describe(operation_id = "roll_back_app", tag = "apps",
     params(("tenant" = String, Path, description = "The first part of the app's name"),
            ("app" = String, Path, description = "The second part of the app's name")),
     request_body = dto::RollbackRequest,
@@ -81,7 +82,7 @@ pub(crate) async fn rollback(
 /// Deletes old versions of an app from the bucket.
 ///
 /// The current version stays in any case, as do those that a node runs, and those that were rolled back to it.
-#[utoipa::path(post, path = "/api/v1/apps/{tenant}/{app}/collect", operation_id = "collect_app", tag = "apps",
+#[describe(operation_id = "collect_app", tag = "apps",
     params(("tenant" = String, Path, description = "The first part of the app's name"),
            ("app" = String, Path, description = "The second part of the app's name")),
     request_body = dto::CollectRequest,

@@ -6,6 +6,7 @@ use charter_commands::{ConfirmEscalationEnd, LinkCluster, ReportDirectEscalation
 use charter_events::{ObjectId, Scope, UserId};
 use charter_http_core::{
     body::Body,
+    describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -18,8 +19,7 @@ const READ: &str = "core.escalation.read";
 ///
 /// It grants nothing, and gets the alarm and the review of a break-glass. Repeat it while it lasts, to learn whether it
 /// has to end, and once with `ended_at`.
-#[utoipa::path(post, path = "/api/v1/direct-escalations", operation_id = "report_direct_escalation",
-    tag = "escalations",
+#[describe(operation_id = "report_direct_escalation", tag = "escalations",
     request_body(content = dto::DirectEscalationReport, example = json!({
         "id": "6f1c2a9e-3b7d-4c58-9a10-5d2e8f4b7c31", "scope": "namespace:prod/payments", "cluster_user": "nina",
         "role": "edit", "reason": "INC-42", "began_at": "2026-03-01T03:00:00Z", "expires_at": "2026-03-01T04:00:00Z"})),
@@ -62,8 +62,7 @@ fn cause_to_end(policy: &Policy, escalation: &Escalation) -> Option<String> {
 /// Confirms that a cluster has no binding of an escalation.
 ///
 /// If the escalation is still active, this revokes it with the reason.
-#[utoipa::path(post, path = "/api/v1/escalations/{id}/confirm-end", operation_id = "confirm_escalation_end",
-    tag = "escalations",
+#[describe(operation_id = "confirm_escalation_end", tag = "escalations",
     params(("id" = String, Path, description = "Its id")),
     request_body(content = dto::EscalationReason, example = json!({"reason": "its binding was deleted"})),
     responses((status = 200, description = "The escalation", body = dto::Escalation)))]
@@ -81,8 +80,7 @@ pub(crate) async fn confirm_end(
 ///
 /// It replaces their earlier name there. `linked` is false if they have no eligibility in the cluster, or if it does
 /// not exist.
-#[utoipa::path(post, path = "/api/v1/cluster-links", operation_id = "link_cluster",
-    tag = "escalations",
+#[describe(operation_id = "link_cluster", tag = "escalations",
     request_body(content = dto::ClusterLinkCreate, example = json!({"cluster": "cluster:prod", "name": "nina"})),
     responses((status = 200, description = "The link", body = dto::ClusterLinkState)))]
 pub(crate) async fn link(
@@ -99,8 +97,7 @@ pub(crate) async fn link(
 }
 
 /// Returns whether a user has linked a name in a cluster.
-#[utoipa::path(post, path = "/api/v1/cluster-links/check", operation_id = "check_cluster_link",
-    tag = "escalations",
+#[describe(operation_id = "check_cluster_link", tag = "escalations",
     request_body(content = dto::ClusterLinkCheck, example = json!({
         "cluster": "cluster:prod", "user": "019b0000-0000-7000-8000-0000000000e3", "name": "nina"})),
     responses((status = 200, description = "The link", body = dto::ClusterLinkState)))]

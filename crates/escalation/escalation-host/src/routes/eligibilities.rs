@@ -10,6 +10,7 @@ use charter_http::views::{
 };
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
@@ -27,8 +28,7 @@ pub(super) const USER: Parameter = Parameter::text("user", "Only those that this
 ///
 /// With `user`, they are those that this user can escalate by. Those of their groups take `core.group.read`. Users see
 /// all their own.
-#[utoipa::path(get, path = "/api/v1/eligibilities", operation_id = "list_eligibilities",
-    tag = "escalations",
+#[describe(operation_id = "list_eligibilities", tag = "escalations",
     responses((status = 200, description = "One page", body = dto::List<dto::Eligibility>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Eligibility>> {
     let Some(name) = request.params.text(USER) else {
@@ -45,8 +45,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// Lists what the caller may escalate to, with the rules that apply to them.
-#[utoipa::path(get, path = "/api/v1/user/me/eligibilities", operation_id = "own_eligibilities",
-    tag = "escalations",
+#[describe(operation_id = "own_eligibilities", tag = "escalations",
     responses((status = 200, description = "One page", body = dto::List<dto::Eligibility>)))]
 pub(crate) async fn own(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Eligibility>> {
     let effective = |it: &Eligibility| {
@@ -61,8 +60,7 @@ pub(crate) async fn own(request: AuthenticatedRequest) -> ApiResult<dto::List<dt
 /// Gives an eligibility, or replaces its rules.
 ///
 /// A subject has at most one for a role on a scope, and one for break-glass. The caller needs the role without an end.
-#[utoipa::path(post, path = "/api/v1/eligibilities", operation_id = "give_eligibility",
-    tag = "escalations",
+#[describe(operation_id = "give_eligibility", tag = "escalations",
     request_body = dto::EligibilityCreate,
     responses((status = 200, description = "The eligibility", body = dto::Eligibility)))]
 pub(crate) async fn give(
@@ -112,8 +110,7 @@ pub(crate) async fn give(
 }
 
 /// Withdraws an eligibility, and ends its escalations.
-#[utoipa::path(delete, path = "/api/v1/eligibilities/{id}", operation_id = "withdraw_eligibility",
-    tag = "escalations",
+#[describe(operation_id = "withdraw_eligibility", tag = "escalations",
     params(("id" = String, Path, description = "Its id")),
     responses((status = 204, description = "It is withdrawn")))]
 pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {

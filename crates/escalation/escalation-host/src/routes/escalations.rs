@@ -10,6 +10,7 @@ use charter_events::{EscalationId, ObjectId, Offset, RoleId, Scope};
 use charter_http::views::{eligibilities::rules, filters};
 use charter_http_core::{
     body::Body,
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
@@ -27,8 +28,7 @@ pub(super) const USER: Parameter = Parameter::text("user", "Only those that this
 /// Lists escalations, newest first.
 ///
 /// A caller sees their own, those that they can approve, and those on scopes where they have `core.escalation.read`.
-#[utoipa::path(get, path = "/api/v1/escalations", operation_id = "list_escalations",
-    tag = "escalations",
+#[describe(operation_id = "list_escalations", tag = "escalations",
     responses((status = 200, description = "One page", body = dto::List<dto::Escalation>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Escalation>> {
     let page = request.page_from_query()?;
@@ -70,8 +70,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// Returns an escalation.
-#[utoipa::path(get, path = "/api/v1/escalations/{id}", operation_id = "get_escalation",
-    tag = "escalations",
+#[describe(operation_id = "get_escalation", tag = "escalations",
     params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The escalation", body = dto::Escalation)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Escalation> {
@@ -85,8 +84,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Escalat
 /// Requests an escalation, or an extension, for the caller.
 ///
 /// If it needs no approval, it is active at once. `seconds` and `ends_at` of the response are those that count.
-#[utoipa::path(post, path = "/api/v1/escalations", operation_id = "request_escalation",
-    tag = "escalations",
+#[describe(operation_id = "request_escalation", tag = "escalations",
     request_body = dto::EscalationCreate,
     responses((status = 201, description = "The escalation", body = dto::Escalation)))]
 pub(crate) async fn create(
@@ -103,8 +101,7 @@ pub(crate) async fn create(
 }
 
 /// Returns what a request would result in, and all that it lacks.
-#[utoipa::path(post, path = "/api/v1/escalation-dry-run", operation_id = "dry_run_escalation",
-    tag = "escalations",
+#[describe(operation_id = "dry_run_escalation", tag = "escalations",
     request_body = dto::EscalationCreate,
     responses((status = 200, description = "The result", body = dto::EscalationDryRun)))]
 pub(crate) async fn dry_run(
@@ -131,8 +128,7 @@ pub(crate) async fn dry_run(
 /// Approves a pending request.
 ///
 /// The caller is in its approver group. The last approval activates it, unless it has an activation window.
-#[utoipa::path(post, path = "/api/v1/escalations/{id}/approve", operation_id = "approve_escalation",
-    tag = "escalations",
+#[describe(operation_id = "approve_escalation", tag = "escalations",
     params(("id" = String, Path, description = "Its id")),
     request_body = dto::EscalationApproval,
     responses((status = 200, description = "The escalation", body = dto::Escalation)))]
@@ -150,8 +146,7 @@ pub(crate) async fn approve(
 /// Denies a pending request.
 ///
 /// The caller is in its approver group.
-#[utoipa::path(post, path = "/api/v1/escalations/{id}/deny", operation_id = "deny_escalation",
-    tag = "escalations",
+#[describe(operation_id = "deny_escalation", tag = "escalations",
     params(("id" = String, Path, description = "Its id")),
     request_body = dto::EscalationReason,
     responses((status = 200, description = "The escalation", body = dto::Escalation)))]
@@ -162,8 +157,7 @@ pub(crate) async fn deny(request: AuthenticatedRequest, body: ReasonBody) -> Api
 /// Begins an approved escalation.
 ///
 /// The caller is its requester.
-#[utoipa::path(post, path = "/api/v1/escalations/{id}/activate", operation_id = "activate_escalation",
-    tag = "escalations",
+#[describe(operation_id = "activate_escalation", tag = "escalations",
     params(("id" = String, Path, description = "Its id")),
     request_body = dto::EscalationReason,
     responses((status = 200, description = "The escalation", body = dto::Escalation)))]
@@ -174,8 +168,7 @@ pub(crate) async fn activate(request: AuthenticatedRequest, body: ReasonBody) ->
 /// Ends an escalation early, or cancels a request.
 ///
 /// The caller is its requester or an approver, or has `core.escalation.revoke` and the role.
-#[utoipa::path(post, path = "/api/v1/escalations/{id}/revoke", operation_id = "revoke_escalation",
-    tag = "escalations",
+#[describe(operation_id = "revoke_escalation", tag = "escalations",
     params(("id" = String, Path, description = "Its id")),
     request_body = dto::EscalationReason,
     responses((status = 200, description = "The escalation", body = dto::Escalation)))]
@@ -186,8 +179,7 @@ pub(crate) async fn revoke(request: AuthenticatedRequest, body: ReasonBody) -> A
 /// Reviews a break-glass escalation that has ended.
 ///
 /// The caller is an approver, or has `core.escalation.approve` without an end.
-#[utoipa::path(post, path = "/api/v1/escalations/{id}/review", operation_id = "review_escalation",
-    tag = "escalations",
+#[describe(operation_id = "review_escalation", tag = "escalations",
     params(("id" = String, Path, description = "Its id")),
     request_body = dto::EscalationReason,
     responses((status = 200, description = "The escalation", body = dto::Escalation)))]

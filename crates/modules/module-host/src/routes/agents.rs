@@ -7,6 +7,7 @@ use charter_control::Request;
 use charter_events::{Hash, JobId, Scope, Timestamp};
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -14,7 +15,7 @@ use charter_http_core::{
 use charter_policy::Agent;
 
 /// Lists the agents.
-#[utoipa::path(get, path = "/api/v1/agents", operation_id = "list_agents", tag = "agents",
+#[describe(operation_id = "list_agents", tag = "agents",
     responses((status = 200, description = "All agents by name, at most 1,000", body = dto::List<dto::Agent>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Agent>> {
     request.require("core.agent.read", Scope::Global)?;
@@ -24,7 +25,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// Returns an agent.
-#[utoipa::path(get, path = "/api/v1/agents/{id}", operation_id = "get_agent", tag = "agents",
+#[describe(operation_id = "get_agent", tag = "agents",
     params(("id" = String, Path, description = "The agent's id or name")),
     responses((status = 200, description = "The agent", body = dto::Agent)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Agent> {
@@ -34,7 +35,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Agent> 
 /// Issues a bootstrap token, with which one node can enroll once.
 ///
 /// The name is new, or that of an agent without a certificate, which then keeps its id.
-#[utoipa::path(post, path = "/api/v1/agents", operation_id = "enroll_agent", tag = "agents",
+#[describe(operation_id = "enroll_agent", tag = "agents",
     request_body = dto::AgentEnrollment,
     responses((status = 201, description = "The token", body = dto::BootstrapTokenIssued)))]
 pub(crate) async fn enroll(
@@ -64,7 +65,7 @@ pub(crate) async fn enroll(
 /// Asks an agent to replace its key.
 ///
 /// It does so as soon as it is connected. This also admits an agent that a restore has suspended.
-#[utoipa::path(post, path = "/api/v1/agents/{id}/rotate", operation_id = "rotate_agent", tag = "agents",
+#[describe(operation_id = "rotate_agent", tag = "agents",
     params(("id" = String, Path, description = "The agent's id or name")),
     responses((status = 204, description = "The request is recorded")))]
 pub(crate) async fn rotate(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -73,7 +74,7 @@ pub(crate) async fn rotate(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 }
 
 /// Revokes the token and the certificates of an agent, cuts its connection, and ends its open jobs.
-#[utoipa::path(post, path = "/api/v1/agents/{id}/revoke", operation_id = "revoke_agent", tag = "agents",
+#[describe(operation_id = "revoke_agent", tag = "agents",
     params(("id" = String, Path, description = "The agent's id or name")),
     responses((status = 204, description = "The agent is revoked")))]
 pub(crate) async fn revoke(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -82,7 +83,7 @@ pub(crate) async fn revoke(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 }
 
 /// Revokes an agent, and removes it for good.
-#[utoipa::path(delete, path = "/api/v1/agents/{id}", operation_id = "remove_agent", tag = "agents",
+#[describe(operation_id = "remove_agent", tag = "agents",
     params(("id" = String, Path, description = "The agent's id or name")),
     responses((status = 204, description = "The agent is removed")))]
 pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
@@ -94,7 +95,7 @@ pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiRe
 ///
 /// The user who queued it may, and so may those who manage its object or have `core.agent.revoke`. A job that has
 /// begun can't be cancelled.
-#[utoipa::path(post, path = "/api/v1/jobs/{id}/cancel", operation_id = "cancel_job", tag = "agents",
+#[describe(operation_id = "cancel_job", tag = "agents",
     params(("id" = String, Path, description = "The job's id")),
     responses((status = 204, description = "The job is cancelled, and will never run")))]
 pub(crate) async fn cancel_job(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {

@@ -9,7 +9,7 @@ use axum::{
 };
 use charter_http_core::{
     body::read_bytes,
-    cookies,
+    cookies, describe,
     problem::{Problem, ProblemCode},
     request_context::AuthenticatedRequest,
     response::POLICY_VERSION,
@@ -26,7 +26,7 @@ macro_rules! routes {
         ///
         /// The caller needs any permission of the module, anywhere. The module requires the one that applies, and
         /// defines paths, bodies and responses.
-        #[utoipa::path($method, path = "/api/v1/modules/{name}/api/{*path}", operation_id = $id, tag = "modules",
+        #[describe(operation_id = $id, tag = "modules",
             params(
                 ("name" = String, Path, description = "The module"),
                 ("path" = String, Path, description = "The path in the module's API; it may contain slashes"),

@@ -7,6 +7,7 @@ use charter_control::Request;
 use charter_events::{GrantId, Namespace, Scope};
 use charter_http_core::{
     body::{Body, NoBody},
+    describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -18,7 +19,7 @@ use std::{collections::BTreeSet, sync::Arc};
 const LISTED_MAX: usize = 1_000;
 
 /// Lists the installed modules.
-#[utoipa::path(get, path = "/api/v1/modules", operation_id = "list_modules", tag = "modules",
+#[describe(operation_id = "list_modules", tag = "modules",
     responses((status = 200, description = "All modules", body = dto::List<dto::Module>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Module>> {
     request.require("core.module.read", Scope::Global)?;
@@ -34,7 +35,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 ///
 /// They are beside the server's own program, or in `../libexec/charter` from there. None is run for this. A server that
 /// runs no modules lists none.
-#[utoipa::path(get, path = "/api/v1/shipped-modules", operation_id = "list_shipped_modules", tag = "modules",
+#[describe(operation_id = "list_shipped_modules", tag = "modules",
     responses((status = 200, description = "The programs, by name", body = dto::List<dto::ShippedModule>)))]
 pub(crate) async fn list_shipped(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::ShippedModule>> {
     request.require("core.module.install", Scope::Global)?;
@@ -43,7 +44,7 @@ pub(crate) async fn list_shipped(request: AuthenticatedRequest) -> ApiResult<dto
 }
 
 /// Returns a module.
-#[utoipa::path(get, path = "/api/v1/modules/{name}", operation_id = "get_module", tag = "modules",
+#[describe(operation_id = "get_module", tag = "modules",
     params(("name" = String, Path, description = "The module")),
     responses((status = 200, description = "The module", body = dto::Module)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Module> {
@@ -58,7 +59,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Module>
 /// Installs a module.
 ///
 /// Only a permanent administrator may. The program is run to read its catalog, also for a preview.
-#[utoipa::path(post, path = "/api/v1/modules", operation_id = "install_module", tag = "modules",
+#[describe(operation_id = "install_module", tag = "modules",
     request_body = dto::ModuleInstall,
     responses((status = 201, description = "The module, which is starting", body = dto::Module)))]
 pub(crate) async fn install(
@@ -99,7 +100,7 @@ async fn require_may_run_program(
 /// Replaces the program of a module, and restarts it.
 ///
 /// Only a permanent administrator may. Permissions that the new program lacks become deprecated.
-#[utoipa::path(post, path = "/api/v1/modules/{name}/upgrade", operation_id = "upgrade_module", tag = "modules",
+#[describe(operation_id = "upgrade_module", tag = "modules",
     params(("name" = String, Path, description = "The module")),
     request_body = dto::ModuleUpgrade,
     responses((status = 200, description = "The module", body = dto::Module)))]
@@ -121,7 +122,7 @@ pub(crate) async fn upgrade(
 /// Shows what the uninstallation of a module would delete and change.
 ///
 /// Only an administrator may.
-#[utoipa::path(get, path = "/api/v1/modules/{name}/uninstall", operation_id = "preview_uninstall", tag = "modules",
+#[describe(operation_id = "preview_uninstall", tag = "modules",
     params(("name" = String, Path, description = "The module")),
     responses((status = 200, description = "The preview", body = dto::UninstallPreview)))]
 pub(crate) async fn preview_uninstall(request: AuthenticatedRequest) -> ApiResult<dto::UninstallPreview> {
@@ -178,7 +179,7 @@ async fn summary_of_uninstall(
 ///
 /// Only an administrator may. It has ended when the module is not found, or has an `objection`. If an affected object,
 /// grant or role is newer than the preview, the response is 412 `stale`.
-#[utoipa::path(post, path = "/api/v1/modules/{name}/uninstall", operation_id = "uninstall_module", tag = "modules",
+#[describe(operation_id = "uninstall_module", tag = "modules",
     params(("name" = String, Path, description = "The module")),
     request_body = dto::ModuleUninstall,
     responses((status = 202, description = "It has begun", body = dto::Done)))]
@@ -199,7 +200,7 @@ pub(crate) async fn uninstall(
 /// Abandons an unfinished uninstallation.
 ///
 /// Only an administrator may. What was deleted stays deleted.
-#[utoipa::path(delete, path = "/api/v1/modules/{name}/uninstall", operation_id = "abandon_uninstall", tag = "modules",
+#[describe(operation_id = "abandon_uninstall", tag = "modules",
     params(("name" = String, Path, description = "The module")),
     responses((status = 204, description = "The module stays installed")))]
 pub(crate) async fn abandon_uninstall(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {

@@ -4,6 +4,7 @@ use super::modules_of;
 use crate::modules::{Modules, has_any_permission};
 use charter_events::Namespace;
 use charter_http_core::{
+    describe,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
@@ -42,7 +43,7 @@ pub(crate) struct ModuleScreens {
 /// Lists the screens that modules describe.
 ///
 /// It has the modules of which the caller has any permission, anywhere, except those that are being uninstalled.
-#[utoipa::path(get, path = "/api/v1/module-screens", operation_id = "list_module_screens", tag = "modules",
+#[describe(operation_id = "list_module_screens", tag = "modules",
     responses((status = 200, description = "The screens", body = ModuleScreensList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<ModuleScreensList> {
     let modules = modules_of(&request)?;

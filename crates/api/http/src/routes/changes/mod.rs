@@ -14,6 +14,7 @@ use charter_control::{CommandError, PreviewSlot, Request, RequestMeta};
 use charter_events::ObjectId;
 use charter_http_core::{
     body::Body,
+    describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -28,7 +29,7 @@ use std::sync::{Arc, OnceLock};
 /// The items are applied in order: all of them, or none. Each needs the permissions of the single changes that it
 /// comes to. An item that is already so writes no event, so the same request can be sent again. A refusal names the
 /// item and its member in `field`, such as `changes[3].object.parent`.
-#[utoipa::path(post, path = "/api/v1/changes", operation_id = "apply_changes", tag = "objects",
+#[describe(operation_id = "apply_changes", tag = "objects",
     request_body(content = ChangesRequest, example = json!({"changes": [
         {"user": {"external_id": "u-17"}},
         {"object": {"type": "folder", "external_id": "acme", "owner": "u-17"}}]})),
@@ -68,7 +69,7 @@ pub(crate) async fn apply(
 /// Creates an object, or makes it as described.
 ///
 /// This is one item of `POST /api/v1/changes`. If the object is already so, no event is written.
-#[utoipa::path(put, path = "/api/v1/objects/{type}/{id}", operation_id = "put_object", tag = "objects",
+#[describe(operation_id = "put_object", tag = "objects",
     params(("type" = String, Path, description = "The object's type"),
            ("id" = String, Path, description = "The object's external id, or the id of an existing object")),
     request_body(content = dto::ObjectPut, example = json!({"name": "Other"})),
