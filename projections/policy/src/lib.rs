@@ -9,52 +9,23 @@
 
 #![warn(missing_docs)]
 
-mod access_control;
-mod access_map;
-mod access_request_parties;
-mod access_review_items;
-mod administrators;
-mod allowed_objects;
-mod ancestry;
-mod applicability;
-mod built_in_groups;
 mod caller;
-mod check;
-mod clock_corrections;
-mod credential_makers;
+mod containers;
 mod diff;
 mod digest;
-mod digest_writer;
-mod entries;
 mod error;
-mod evaluator;
 pub mod features;
 mod fold;
-mod held_permissions;
-mod index;
-mod integration_callers;
-mod integration_names;
-mod integration_types;
-mod intern;
 mod list_filter;
-mod persistent_set;
-mod persistent_vec;
-mod prepared_check;
 mod queries;
 mod query_types;
+mod questions;
 mod snapshot;
 mod state;
-mod subject_filter;
 mod summary;
 mod views;
-mod who_can;
 
-pub use access_control::{AccessControl, AccessError, At};
-pub use access_map::{AccessMap, CellPart, MapRow};
-pub use built_in_groups::BuiltInGroup;
 pub use caller::Caller;
-pub use clock_corrections::ClockCorrection;
-pub use credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker};
 pub use diff::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffRow, DiffScope};
 pub use error::{FoldError, SnapshotError};
 pub use features::access_requests::{
@@ -66,14 +37,19 @@ pub use features::apps::{AppDeploys, LastSwitch, StartedDeploy};
 pub use features::factors::Factor;
 pub use features::integrations::{FOLDER_PERMISSIONS, Integration};
 pub use features::modules::{InstalledModule, ModuleConnection, UninstallStage};
-pub use integration_types::long_type_name;
 pub use list_filter::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
-pub use prepared_check::PreparedCheck;
+pub use queries::built_in_groups::BuiltInGroup;
+pub use queries::credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker};
 pub use queries::escalations::{escalation_grant, potential_grants};
+pub use queries::integration_types::long_type_name;
 pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,
     MissingPermissions, Page, Position, RequiredDuration, SubjectKind, Verdict, WhoCan,
 };
+pub use questions::access_control::{AccessControl, AccessError, At};
+pub use questions::access_map::{AccessMap, CellPart, MapRow};
+pub use questions::prepared_check::PreparedCheck;
+pub use state::clock_corrections::ClockCorrection;
 pub use state::escalations::{DirectUse, Escalation, EscalationNote, EscalationState};
 pub use state::makers::MakerLimit;
 pub use state::name_index::INDEXED_TEXT_BYTES_MIN;
@@ -88,8 +64,8 @@ pub use views::{
 };
 
 use charter_events::{DisplayName, Offset, Slug, Timestamp};
-use entries::Entries;
 use features::Features;
+use state::entries::Entries;
 use state::{
     catalog::Catalog,
     credentials::Credentials,

@@ -10,11 +10,15 @@ use super::{
     changed::{ChangedObject, by_role},
 };
 use crate::{
-    ancestry::Ancestry,
-    entries::{Entry, GrantFlags},
-    index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
-    persistent_set::PersistentSet,
-    state::grants::Grant,
+    containers::{
+        index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
+        persistent_set::PersistentSet,
+    },
+    state::{
+        ancestry::Ancestry,
+        entries::{Entry, GrantFlags},
+        grants::Grant,
+    },
 };
 use charter_events::Affects;
 use std::{

@@ -3,7 +3,7 @@
 
 use super::{PolicyPair, Side};
 use crate::{
-    index::{GrantIx, KeyIx, ObjectIx, RoleIx, UserIx},
+    containers::index::{GrantIx, KeyIx, ObjectIx, RoleIx, UserIx},
     state::{grants::Grant, keys::KeyRow, objects::Node},
 };
 use std::collections::BTreeMap;

@@ -10,7 +10,7 @@ mod rows;
 
 use crate::{
     Decision, Policy,
-    index::{KeyIx, ObjectIx, UserIx},
+    containers::index::{KeyIx, ObjectIx, UserIx},
 };
 use candidates::CandidateSearch;
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};

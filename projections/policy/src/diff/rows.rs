@@ -6,8 +6,8 @@ use super::{
 };
 use crate::{
     Decision, DecisionReason, Policy, Verdict,
-    evaluator::{Evaluator, Principal, Target},
-    index::{KeyIx, ObjectIx, UserIx},
+    containers::index::{KeyIx, ObjectIx, UserIx},
+    questions::evaluator::{Evaluator, Principal, Target},
 };
 use charter_events::PermissionKey;
 use std::collections::BTreeMap;

@@ -5,7 +5,7 @@ use super::{
     Activity, AuditDetails, Operation, Target, UndoAdvice,
     feature::{Feature, FoldContext, as_entries},
 };
-use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::{FactorEvent, FactorId, FactorKind, Timestamp, UserId};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,7 @@
 //! What every feature provides, and the macro that joins the features. Must not know any of them.
 
 use super::description::{AuditDetails, Operation, UndoAdvice};
-use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::EventMeta;
 use serde::{Serialize, de::DeserializeOwned};
 use std::fmt::Display;

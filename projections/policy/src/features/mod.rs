@@ -17,7 +17,7 @@ pub mod modules;
 pub use description::{Activity, AuditDetails, Operation, Target, UndoAdvice};
 pub(crate) use feature::FoldContext;
 
-use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::FeatureEvent;
 use feature::{Feature, features};
 

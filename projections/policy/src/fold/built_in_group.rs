@@ -2,7 +2,7 @@
 
 use super::{Fold, FoldResult};
 use crate::{
-    index::{GroupIx, UserIx},
+    containers::index::{GroupIx, UserIx},
     state::users::GroupFacts,
 };
 use charter_events::GroupBuiltInCreated;

@@ -3,9 +3,9 @@
 use super::{Fold, FoldResult};
 use crate::{
     FoldError, Policy,
-    entries::GrantFlags,
-    index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleOrKeys, SubjectIx, UserOrGroup},
+    containers::index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleOrKeys, SubjectIx, UserOrGroup},
     state::{
+        entries::GrantFlags,
         grants::{End, Grant, GrantFacts},
         objects::Node,
     },

@@ -2,9 +2,8 @@
 
 use super::{Fold, FoldResult};
 use crate::{
-    index::{GroupIx, SubjectIx, UserIx},
-    state::users::GroupFacts,
-    subject_filter::SubjectFilter,
+    containers::index::{GroupIx, SubjectIx, UserIx},
+    state::{subject_filter::SubjectFilter, users::GroupFacts},
 };
 use charter_events::{
     Actor, GroupCreated, GroupDeleted, GroupExternalIdChanged, GroupMemberAdded, GroupMemberRemoved,

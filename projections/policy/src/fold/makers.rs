@@ -5,7 +5,7 @@
 use super::Fold;
 use crate::{
     MakerLimit, UserStatus,
-    index::UserIx,
+    containers::index::UserIx,
     state::makers::{AccountMakers, Maker, Makers},
 };
 use charter_events::Actor;

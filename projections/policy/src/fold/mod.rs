@@ -18,8 +18,8 @@ mod user;
 
 use crate::{
     ClockCorrection, FoldError, Policy,
+    containers::index::{GroupIx, KeyIx, ObjectIx, RoleIx, UserIx},
     features::FoldContext,
-    index::{GroupIx, KeyIx, ObjectIx, RoleIx, UserIx},
 };
 use charter_events::{
     Area, CatalogEvent, ClockCorrected, CredentialEvent, Event, EventMeta, FeatureEvent, GrantEvent,

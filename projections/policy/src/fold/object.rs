@@ -3,10 +3,12 @@
 use super::{Fold, FoldResult};
 use crate::{
     FoldError,
-    ancestry::Ancestry,
-    entries::Entries,
-    index::{GrantIx, ObjectIx, TypeIx, UserIx},
-    state::objects::{Node, NodeKind, ObjectFacts, implied_external_id},
+    containers::index::{GrantIx, ObjectIx, TypeIx, UserIx},
+    state::{
+        ancestry::Ancestry,
+        entries::Entries,
+        objects::{Node, NodeKind, ObjectFacts, implied_external_id},
+    },
 };
 use charter_events::{
     ExternalId, ObjectCreated, ObjectDeleted, ObjectId, ObjectInheritanceChanged, ObjectMoved, ObjectRenamed,

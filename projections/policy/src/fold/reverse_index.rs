@@ -3,7 +3,7 @@
 
 use crate::{
     Policy,
-    index::{GrantIx, ObjectIx, RoleIx, RoleOrKeys, UserOrGroup},
+    containers::index::{GrantIx, ObjectIx, RoleIx, RoleOrKeys, UserOrGroup},
     state::grants::{End, Grant},
 };
 use charter_events::Timestamp;

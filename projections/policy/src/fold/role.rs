@@ -1,7 +1,10 @@
 //! Applies role events.
 
 use super::{Fold, FoldResult};
-use crate::{index::RoleIx, persistent_set::PersistentSet, state::roles::RoleFacts};
+use crate::{
+    containers::{index::RoleIx, persistent_set::PersistentSet},
+    state::roles::RoleFacts,
+};
 use charter_events::{Pattern, RoleCreated, RoleDeleted, RolePermissionsChanged, RoleRenamed};
 use std::sync::Arc;
 

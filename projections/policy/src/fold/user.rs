@@ -3,7 +3,7 @@
 use super::{Fold, FoldResult};
 use crate::{
     UserStatus,
-    index::UserIx,
+    containers::index::UserIx,
     state::{makers::AccountMakers, users::UserFacts},
 };
 use charter_events::{

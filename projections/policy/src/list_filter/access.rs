@@ -2,8 +2,8 @@
 
 use crate::{
     Policy,
-    evaluator::{Evaluator, Principal, RequestedPermission, Target},
-    index::ObjectIx,
+    containers::index::ObjectIx,
+    questions::evaluator::{Evaluator, Principal, RequestedPermission, Target},
 };
 use charter_events::{Effect, Timestamp};
 use std::collections::BTreeSet;

@@ -10,7 +10,11 @@ mod walk;
 
 pub use types::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
 
-use crate::{Caller, Integration, Policy, ancestry::Ancestry, index::ObjectIx, state::objects::Node};
+use crate::{
+    Caller, Integration, Policy,
+    containers::index::ObjectIx,
+    state::{ancestry::Ancestry, objects::Node},
+};
 use access::Access;
 use charter_events::{ObjectId, Timestamp, names::FOLDER};
 use std::{borrow::Cow, collections::BTreeSet};

@@ -5,7 +5,7 @@ use super::{
     access::Access,
     types::{FilterQuery, FilterReader},
 };
-use crate::{Policy, evaluator::Target, index::ObjectIx};
+use crate::{Policy, containers::index::ObjectIx, questions::evaluator::Target};
 use charter_events::{Effect, PermissionKey, Timestamp, names::FOLDER};
 use std::collections::BTreeSet;
 

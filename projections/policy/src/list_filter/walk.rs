@@ -7,10 +7,12 @@ use super::{
     visibility::Visibility,
 };
 use crate::{
-    ancestry::Ancestry,
-    evaluator::Target,
-    index::{ObjectIx, TypeIx},
-    state::objects::{Node, Objects},
+    containers::index::{ObjectIx, TypeIx},
+    questions::evaluator::Target,
+    state::{
+        ancestry::Ancestry,
+        objects::{Node, Objects},
+    },
 };
 use charter_events::Effect;
 use std::collections::BTreeSet;

@@ -1,6 +1,6 @@
 //! Queries for permissions and object types.
 
-use crate::{ObjectTypeView, PermissionView, Policy, index::KeyIx, state::catalog::TypeFacts};
+use crate::{ObjectTypeView, PermissionView, Policy, containers::index::KeyIx, state::catalog::TypeFacts};
 use charter_events::Namespace;
 
 impl Policy {

@@ -2,11 +2,12 @@
 
 use crate::{
     ContentView, GrantView, Policy, Position, RoleView,
-    entries::SubjectGrant,
-    index::{GrantIx, ObjectIx, RoleIx, RoleOrKeys, SubjectIx, UserOrGroup},
-    persistent_set::PersistentSet,
-    state::grants::End,
-    who_can::first_index_after,
+    containers::{
+        index::{GrantIx, ObjectIx, RoleIx, RoleOrKeys, SubjectIx, UserOrGroup},
+        persistent_set::PersistentSet,
+    },
+    questions::who_can::first_index_after,
+    state::{entries::SubjectGrant, grants::End},
 };
 use charter_events::{
     Actor, GrantId, GroupId, Pattern, RoleId, Scope, SeededRole, Subject, Timestamp, UserId,
@@ -177,7 +178,7 @@ impl Policy {
         }
     }
 
-    fn entries_at(&self, scope: Scope) -> Option<&crate::entries::Entries> {
+    fn entries_at(&self, scope: Scope) -> Option<&crate::state::entries::Entries> {
         match scope {
             Scope::Global => Some(&self.global),
             Scope::Object(id) => {

@@ -1,10 +1,15 @@
 //! Queries for the data of a policy, by area: look-ups by id and by name, and lists in order of creation. Must not
 //! decide anything.
 
+mod applicability;
+pub(crate) mod built_in_groups;
 mod catalog;
 mod clusters;
+pub(crate) mod credential_makers;
 pub(crate) mod escalations;
 mod grants;
+mod integration_names;
+pub(crate) mod integration_types;
 mod objects;
 mod objects_by_name;
 mod users;

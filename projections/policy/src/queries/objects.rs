@@ -2,10 +2,12 @@
 
 use crate::{
     ObjectView, Policy, Position,
-    ancestry::Ancestry,
-    index::{ObjectIx, UserIx},
-    persistent_set::PersistentSet,
-    who_can::first_index_after,
+    containers::{
+        index::{ObjectIx, UserIx},
+        persistent_set::PersistentSet,
+    },
+    questions::who_can::first_index_after,
+    state::ancestry::Ancestry,
 };
 use charter_events::{ObjectId, ObjectType, UserId};
 use std::hint::black_box;

@@ -3,7 +3,7 @@
 
 use crate::{
     ObjectView, Policy,
-    index::ObjectIx,
+    containers::index::ObjectIx,
     state::name_index::{BLOCK_OBJECTS, Block, Places},
 };
 

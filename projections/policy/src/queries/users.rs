@@ -2,9 +2,11 @@
 
 use crate::{
     GroupView, Policy, Position, TokenView, UserStatus, UserView,
-    index::{GroupIx, UserIx},
-    persistent_set::PersistentSet,
-    who_can::first_index_after,
+    containers::{
+        index::{GroupIx, UserIx},
+        persistent_set::PersistentSet,
+    },
+    questions::who_can::first_index_after,
 };
 use charter_events::{GroupId, NameTag, Offset, SessionId, TokenId, UserId};
 

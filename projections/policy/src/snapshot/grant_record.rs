@@ -1,7 +1,7 @@
 //! The record of a grant and its bytes. Most records are grants, and derived code would make a call for each field.
 
 use super::blocks::take_bytes;
-use crate::index::{ActorIx, ContentIx, ObjectIx};
+use crate::containers::index::{ActorIx, ContentIx, ObjectIx};
 use charter_events::{Offset, Timestamp};
 
 pub(super) struct GrantRecord {

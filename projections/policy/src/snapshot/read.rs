@@ -7,8 +7,10 @@ use super::{
 };
 use crate::{
     Policy, SnapshotError,
-    index::{GroupIx, RoleIx, UserIx},
-    persistent_set::PersistentSet,
+    containers::{
+        index::{GroupIx, RoleIx, UserIx},
+        persistent_set::PersistentSet,
+    },
     state::{
         catalog::Registration,
         credentials::TokenFacts,

@@ -11,13 +11,15 @@ use super::{
 };
 use crate::{
     Policy, SnapshotError,
-    ancestry::Ancestry,
-    entries::{Entries, GrantFlags, SubjectGrant},
-    index::{GrantIx, ObjectIx, RoleOrKeys, SubjectIx, UserOrGroup},
-    intern::{Ids, Interner},
-    persistent_set::PersistentSet,
-    persistent_vec::PersistentVec,
+    containers::{
+        index::{GrantIx, ObjectIx, RoleOrKeys, SubjectIx, UserOrGroup},
+        intern::{Ids, Interner},
+        persistent_set::PersistentSet,
+        persistent_vec::PersistentVec,
+    },
     state::{
+        ancestry::Ancestry,
+        entries::{Entries, GrantFlags, SubjectGrant},
         grants::{End, Grant, GrantFacts, GrantFactsList, GrantList},
         objects::{Node, NodeKind, NodeList, ObjectFacts, ObjectFactsList, Objects},
     },

@@ -3,7 +3,7 @@
 
 use crate::{
     UserStatus,
-    index::{GrantIx, KeyIx, ObjectIx, UserIx},
+    containers::index::{GrantIx, KeyIx, ObjectIx, UserIx},
     state::makers::{AccountMakers, Makers},
 };
 use charter_events::{

@@ -7,9 +7,11 @@ use super::records::{
 };
 use crate::{
     Policy,
-    index::{GroupIx, RoleIx, UserIx},
-    intern::Interner,
-    persistent_set::PersistentSet,
+    containers::{
+        index::{GroupIx, RoleIx, UserIx},
+        intern::Interner,
+        persistent_set::PersistentSet,
+    },
     state::objects::{Node, ObjectFacts},
 };
 use charter_events::{Actor, ExternalId};

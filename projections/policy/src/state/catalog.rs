@@ -2,7 +2,7 @@
 //! it was removed: denies keep removed keys and apply again when they return.
 
 use super::keys::{KeyIndex, KeyRow};
-use crate::{
+use crate::containers::{
     index::{ITEMS_MAX, KeyIx, KeySetIx, TypeIx},
     persistent_vec::PersistentVec,
 };

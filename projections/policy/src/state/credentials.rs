@@ -1,6 +1,6 @@
 //! Tokens, and sessions that were ended early. No secret is stored here.
 
-use crate::{index::UserIx, state::makers::Makers};
+use crate::{containers::index::UserIx, state::makers::Makers};
 use charter_events::{DisplayName, Offset, Pattern, SessionId, Timestamp, TokenId};
 use imbl::{OrdMap, OrdSet};
 use std::sync::Arc;

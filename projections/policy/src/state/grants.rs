@@ -1,7 +1,7 @@
 //! Grants: their subject, content and scope, and which of them begin or end.
 
-use crate::{
-    entries::{Entry, GrantFlags, SubjectGrant},
+use super::entries::{Entry, GrantFlags, SubjectGrant};
+use crate::containers::{
     index::{ActorIx, ContentIx, GrantIx, ITEMS_MAX, ObjectIx, SubjectIx},
     intern::Interner,
     persistent_set::PersistentSet,

@@ -1,7 +1,7 @@
 //! Permission keys and the roles that hold them. Each key has one row of bits, so a query looks up its key once and
 //! then tests one bit for each role.
 
-use crate::index::{KeyIx, RoleIx};
+use crate::containers::index::{KeyIx, RoleIx};
 use charter_events::PermissionKey;
 use smallvec::SmallVec;
 use std::{

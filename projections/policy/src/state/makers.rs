@@ -1,6 +1,6 @@
 //! The makers of one credential: the other users who may know it.
 
-use crate::index::UserIx;
+use crate::containers::index::UserIx;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 

@@ -1,8 +1,11 @@
 //! The data of a policy, by area. Arrays that the evaluator reads are separate from data that is only displayed. Each
 //! area owns its indexes, and the fold keeps them consistent. Must not know events.
 
+pub(crate) mod ancestry;
 pub(crate) mod catalog;
+pub(crate) mod clock_corrections;
 pub(crate) mod credentials;
+pub(crate) mod entries;
 pub(crate) mod escalations;
 pub(crate) mod grants;
 pub(crate) mod keys;
@@ -10,4 +13,5 @@ pub(crate) mod makers;
 pub(crate) mod name_index;
 pub(crate) mod objects;
 pub(crate) mod roles;
+pub(crate) mod subject_filter;
 pub(crate) mod users;

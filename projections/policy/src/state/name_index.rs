@@ -3,7 +3,7 @@
 //! The objects are indexed in blocks, each when it is first searched. So a policy that is never searched pays next to
 //! nothing, and any other 32 bytes for each object. Versions of a policy share the blocks in which no name differs.
 
-use crate::{index::ObjectIx, persistent_vec::PersistentVec};
+use crate::containers::{index::ObjectIx, persistent_vec::PersistentVec};
 use charter_events::unicode::search_key;
 use std::sync::{Arc, OnceLock};
 

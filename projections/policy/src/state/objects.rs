@@ -1,9 +1,7 @@
 //! Objects and the folder tree.
 
-use super::{keys::IndexHasher, name_index::NameIndex};
-use crate::{
-    ancestry::Ancestry,
-    entries::Entries,
+use super::{ancestry::Ancestry, entries::Entries, keys::IndexHasher, name_index::NameIndex};
+use crate::containers::{
     index::{GrantIx, ObjectIx, TypeIx, UserIx},
     intern::Interner,
     persistent_set::PersistentSet,

@@ -1,7 +1,7 @@
 //! Roles and the keys they hold.
 
 use super::catalog::Catalog;
-use crate::{
+use crate::containers::{
     index::{GrantIx, KeyIx, RoleIx},
     intern::Interner,
     persistent_set::PersistentSet,

@@ -1,13 +1,14 @@
 //! Users, groups and memberships.
 
+use super::{entries::SubjectGrant, subject_filter::SubjectFilter};
 use crate::{
-    entries::SubjectGrant,
-    index::{GroupIx, ObjectIx, UserIx},
-    intern::Interner,
-    persistent_set::PersistentSet,
-    persistent_vec::PersistentVec,
+    containers::{
+        index::{GroupIx, ObjectIx, UserIx},
+        intern::Interner,
+        persistent_set::PersistentSet,
+        persistent_vec::PersistentVec,
+    },
     state::makers::AccountMakers,
-    subject_filter::SubjectFilter,
 };
 use charter_events::{
     DisplayName, ExternalId, NameTag, Offset, SealedProfile, Slug, Timestamp, UserId, UserKind,

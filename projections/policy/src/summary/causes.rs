@@ -2,9 +2,9 @@
 
 use super::states::States;
 use crate::{
+    containers::index::{GrantIx, KeyIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
     diff::{PolicyPair, Side},
-    evaluator::{Evaluation, Ruling},
-    index::{GrantIx, KeyIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
+    questions::evaluator::{Evaluation, Ruling},
 };
 use charter_events::GrantId;
 

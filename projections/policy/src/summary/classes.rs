@@ -6,9 +6,9 @@ use super::{
     states::{IndexMap, States},
 };
 use crate::{
+    containers::index::{SubjectIx, UserIx, UserOrGroup},
     diff::PolicyPair,
-    entries::Entries,
-    index::{SubjectIx, UserIx, UserOrGroup},
+    state::entries::Entries,
 };
 use smallvec::SmallVec;
 

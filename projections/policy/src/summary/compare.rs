@@ -8,10 +8,10 @@ use super::{
 };
 use crate::{
     DiffBound,
+    containers::index::{KeyIx, ObjectIx, RoleOrKeys, UserIx},
     diff::{Budget, PolicyPair, Side},
-    entries::{Entries, Entry},
-    evaluator::{Evaluation, Evaluator, Principal, Target, subjects_of},
-    index::{KeyIx, ObjectIx, RoleOrKeys, UserIx},
+    questions::evaluator::{Evaluation, Evaluator, Principal, Target, subjects_of},
+    state::entries::{Entries, Entry},
 };
 use charter_events::{Reach, Timestamp};
 use std::collections::BTreeSet;

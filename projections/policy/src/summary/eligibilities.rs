@@ -10,8 +10,8 @@ use super::{
 };
 use crate::{
     DiffBound, DiffChange,
+    containers::index::{ContentIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
     diff::{Budget, PolicyPair, Side},
-    index::{ContentIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
 };
 use charter_events::{Eligibility, EligibilityId, Scope};
 use std::collections::BTreeSet;

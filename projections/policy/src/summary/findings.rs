@@ -5,7 +5,7 @@ use super::{
     key_set::KeySet,
     timeline::{Span, Timeline},
 };
-use crate::index::{ObjectIx, UserIx};
+use crate::containers::index::{ObjectIx, UserIx};
 
 /// A difference for some users and keys that begins at a scope, and holds below it but for its exceptions.
 #[derive(Debug)]

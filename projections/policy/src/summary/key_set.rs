@@ -1,6 +1,6 @@
 //! A set of permission keys, one bit for each.
 
-use crate::index::KeyIx;
+use crate::containers::index::KeyIx;
 use smallvec::SmallVec;
 
 /// The last word is never zero, so equal sets are equal values.

@@ -10,8 +10,8 @@ use super::{
 };
 use crate::{
     DiffChange, Policy,
+    containers::index::{GroupIx, RoleOrKeys, UserIx},
     diff::{PolicyPair, Side},
-    index::{GroupIx, RoleOrKeys, UserIx},
 };
 use charter_events::{GroupId, ObjectId, PermissionKey, RoleId, Scope, Timestamp, UserId};
 

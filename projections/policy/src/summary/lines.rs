@@ -9,7 +9,7 @@ use super::{
 };
 use crate::{
     DiffChange,
-    index::{ObjectIx, UserIx},
+    containers::index::{ObjectIx, UserIx},
 };
 use charter_events::EligibilityId;
 use std::cmp::Reverse;

@@ -10,10 +10,12 @@ use super::{
 };
 use crate::{
     DiffBound,
+    containers::{
+        index::{GrantIx, GroupIx, ObjectIx, SubjectIx, UserIx, UserOrGroup},
+        persistent_set::PersistentSet,
+    },
     diff::{Budget, PolicyPair, Side, by_role},
-    entries::Entries,
-    index::{GrantIx, GroupIx, ObjectIx, SubjectIx, UserIx, UserOrGroup},
-    persistent_set::PersistentSet,
+    state::entries::Entries,
 };
 use std::collections::BTreeSet;
 

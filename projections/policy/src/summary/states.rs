@@ -3,9 +3,9 @@
 use super::{SummaryOptions, key_set::KeySet};
 use crate::{
     Policy, UserStatus,
+    containers::index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleIx, RoleOrKeys, TypeIx, UserIx},
     diff::{PolicyPair, ResolvedFilter, Side},
-    evaluator::{Evaluator, Principal},
-    index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleIx, RoleOrKeys, TypeIx, UserIx},
+    questions::evaluator::{Evaluator, Principal},
     state::{
         grants::Grant,
         keys::{KeyHasher, KeyRow},

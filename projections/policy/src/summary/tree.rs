@@ -3,9 +3,9 @@
 
 use super::states::{IndexMap, States};
 use crate::{
-    ancestry::Ancestry,
+    containers::index::ObjectIx,
     diff::{PolicyPair, Side},
-    index::ObjectIx,
+    state::ancestry::Ancestry,
 };
 use std::collections::BTreeSet;
 

@@ -10,7 +10,7 @@ use super::{
     AuditDetails, Operation, UndoAdvice,
     feature::{Feature, FoldContext},
 };
-use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::{AccessRequestEvent, AccessRequestId, AccessRequestOpened, GrantId, UserId};
 use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};

@@ -9,7 +9,7 @@ use super::{
     AuditDetails, Operation, UndoAdvice,
     feature::{Feature, FoldContext, as_entries},
 };
-use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::{AccessReviewEvent, AccessReviewId};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};

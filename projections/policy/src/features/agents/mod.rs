@@ -7,7 +7,7 @@ use super::{
     AuditDetails, Operation, UndoAdvice,
     feature::{Feature, FoldContext, as_entries},
 };
-use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::{
     AgentCertificate, AgentConnection, AgentEvent, AgentId, AgentRuntime, BootstrapToken, DisplayName, Hash,
     JobId, JobOrder, JobOutcome, Slug, Timestamp, UserId,

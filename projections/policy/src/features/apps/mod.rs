@@ -7,7 +7,7 @@ use super::{
     AuditDetails, Operation, UndoAdvice,
     feature::{Feature, FoldContext, as_entries},
 };
-use crate::{FoldError, Policy, digest_writer::DigestWriter};
+use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::{AppEvent, ExternalId, ObjectId, Offset, Timestamp, UserId, names::APP};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};

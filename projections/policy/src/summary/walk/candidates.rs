@@ -3,8 +3,8 @@
 use super::Walk;
 use crate::{
     DiffBound,
+    containers::index::{ObjectIx, UserIx},
     diff::Side,
-    index::{ObjectIx, UserIx},
     summary::{
         classes::Candidate,
         key_set::KeySet,

@@ -13,9 +13,9 @@ use super::{
 };
 use crate::{
     DiffBound,
+    containers::index::ObjectIx,
     diff::{Budget, PolicyPair},
-    entries::Entries,
-    index::ObjectIx,
+    state::entries::Entries,
 };
 use record::ScopeRecord;
 use std::collections::BTreeSet;

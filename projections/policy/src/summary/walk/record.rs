@@ -2,8 +2,8 @@
 
 use super::{Purpose, Visited, Walk};
 use crate::{
+    containers::index::UserIx,
     diff::PolicyPair,
-    index::UserIx,
     summary::{
         causes::CauseIx,
         classes::UserClass,

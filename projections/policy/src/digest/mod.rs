@@ -8,10 +8,12 @@
 //! The `Debug` text of some types is part of the digest. Renaming such a type, a field or a variant changes the digests
 //! of existing logs.
 
+pub(crate) mod writer;
+
 use crate::{
     Policy,
-    digest_writer::DigestWriter,
-    index::{GrantIx, GroupIx, ObjectIx, RoleIx, UserIx},
+    containers::index::{GrantIx, GroupIx, ObjectIx, RoleIx, UserIx},
+    digest::writer::DigestWriter,
 };
 use charter_events::{Actor, Scope, SealedProfile, Subject};
 use uuid::Uuid;
@@ -153,8 +155,11 @@ impl Policy {
         let Some(group) = self.groups.get(ix) else { return };
         digest.text(group.slug.as_str());
         digest.text(group.name.as_str());
-        let members =
-            self.groups.members(ix).into_iter().flat_map(crate::persistent_set::PersistentSet::iter);
+        let members = self
+            .groups
+            .members(ix)
+            .into_iter()
+            .flat_map(crate::containers::persistent_set::PersistentSet::iter);
         let mut members: Vec<Uuid> = members.map(|user| self.users.ids.id(user.0)).collect();
         members.sort_unstable();
         digest.number(members.len() as u64);
@@ -181,8 +186,10 @@ impl Policy {
             Subject::Group(id) => digest.tagged("group", id.as_uuid()),
         }
         match grant.content.unpack() {
-            crate::index::RoleOrKeys::Role(role) => digest.tagged("role", self.roles.ids.id(role.0)),
-            crate::index::RoleOrKeys::Key(_) | crate::index::RoleOrKeys::Keys(_) => {
+            crate::containers::index::RoleOrKeys::Role(role) => {
+                digest.tagged("role", self.roles.ids.id(role.0))
+            }
+            crate::containers::index::RoleOrKeys::Key(_) | crate::containers::index::RoleOrKeys::Keys(_) => {
                 digest.text("keys");
                 let keys = self.patterns_of(grant.content);
                 digest.number(keys.len() as u64);

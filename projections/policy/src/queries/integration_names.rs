@@ -1,7 +1,8 @@
 //! The names that an integration chooses. Those of its folders, groups and roles are stored with its own name in front,
 //! so it can't take one that others trust. It writes them without that, and finds nothing that it may not name.
 
-use crate::{Caller, Integration, ObjectView, Policy, built_in_groups::OWN_USERS};
+use super::built_in_groups::OWN_USERS;
+use crate::{Caller, Integration, ObjectView, Policy};
 use charter_events::{GroupId, ObjectId, RoleId, Subject, names::FOLDER};
 
 impl Integration {

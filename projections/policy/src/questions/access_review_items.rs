@@ -1,7 +1,7 @@
 //! What a new access review covers, and how that compares with earlier reviews.
 
 use crate::{
-    ContentView, GrantView, Policy, digest_writer::DigestWriter, features::access_reviews::ReviewOutcome,
+    ContentView, GrantView, Policy, digest::writer::DigestWriter, features::access_reviews::ReviewOutcome,
 };
 use charter_events::{
     Content, Eligibility, EligibilityId, GrantId, GroupId, Hash, ReviewItem, ReviewedAccess,

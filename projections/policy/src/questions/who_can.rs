@@ -4,12 +4,14 @@
 //! administrator. Both kinds of list are in order of users, so a page is merged from them and costs only what it
 //! returns.
 
+use super::evaluator::{Evaluation, Evaluator, RequestedPermission, Target, is_active};
 use crate::{
     AllowedUser, Page, Policy, Position, WhoCan,
-    entries::{Entries, Entry},
-    evaluator::{Evaluation, Evaluator, RequestedPermission, Target, is_active},
-    index::{GroupIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
-    persistent_set::{PersistentSet, Values},
+    containers::{
+        index::{GroupIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
+        persistent_set::{PersistentSet, Values},
+    },
+    state::entries::{Entries, Entry},
 };
 use charter_events::{GroupId, PermissionKey, Scope, Timestamp};
 use std::{cmp::Reverse, collections::BinaryHeap};

@@ -3,11 +3,13 @@
 //! Permissions that the same grants give on a scope are decided alike for everyone. So a row sorts them into classes
 //! once, and a cell evaluates one permission of each class, exactly as a check does.
 
+use super::evaluator::{
+    Evaluation, Evaluator, Principal, RequestedPermission, Target, is_active, subjects_of,
+};
 use crate::{
     Decision, Policy,
-    entries::{Entries, Entry},
-    evaluator::{Evaluation, Evaluator, Principal, RequestedPermission, Target, is_active, subjects_of},
-    index::{ContentIx, GroupIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
+    containers::index::{ContentIx, GroupIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
+    state::entries::{Entries, Entry},
 };
 use charter_events::{GrantId, PermissionKey, Scope, Subject, Timestamp};
 use std::{

@@ -4,7 +4,8 @@
 //! or not inherited there. A user that it acts for has their own permissions, but only in that folder, and without
 //! their platform-wide wildcards.
 
-use crate::{Caller, Integration, Policy, evaluator::subjects_of};
+use super::evaluator::subjects_of;
+use crate::{Caller, Integration, Policy};
 use charter_events::{Scope, Subject, UserId};
 use std::borrow::Cow;
 

@@ -1,11 +1,13 @@
 //! Administrators: active users with an active global grant, to them or a group of theirs, of a role with `*`.
 
+use super::evaluator::{Principal, subjects_of};
 use crate::{
     Policy,
-    entries::Entry,
-    evaluator::{Principal, subjects_of},
-    index::{GrantIx, RoleOrKeys, UserIx, UserOrGroup},
-    state::grants::{End, Grant},
+    containers::index::{GrantIx, RoleOrKeys, UserIx, UserOrGroup},
+    state::{
+        entries::Entry,
+        grants::{End, Grant},
+    },
 };
 use charter_events::{Pattern, Scope, Timestamp, UserId, UserKind};
 use std::collections::BTreeSet;

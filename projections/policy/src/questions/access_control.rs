@@ -1,8 +1,8 @@
 //! The trait by which use cases check access, and its implementation by a policy at a time.
 
+use super::integration_callers::Standing;
 use crate::{
     AllowedObjects, Caller, Decision, DecisionReason, EffectiveEntry, Page, Policy, PreparedCheck, Verdict,
-    integration_callers::Standing,
 };
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
 use smallvec::SmallVec;

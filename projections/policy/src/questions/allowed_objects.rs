@@ -4,14 +4,17 @@
 //! Collecting the candidates costs the same for every page. So where they are many, a scan of the type's objects from
 //! the start of the page takes turns with it, and the one that ends first gives the page.
 
+use super::{
+    evaluator::{Evaluator, Principal, RequestedPermission},
+    who_can::{first_index_after, object_position},
+};
 use crate::{
     AllowedObjects, Page, Policy,
-    ancestry::Ancestry,
-    entries::GrantFlags,
-    evaluator::{Evaluator, Principal, RequestedPermission},
-    index::{ObjectIx, TypeIx},
-    persistent_set::PersistentSet,
-    who_can::{first_index_after, object_position},
+    containers::{
+        index::{ObjectIx, TypeIx},
+        persistent_set::PersistentSet,
+    },
+    state::{ancestry::Ancestry, entries::GrantFlags},
 };
 use charter_events::{Affects, ObjectId, PermissionKey, Timestamp, UserId};
 use std::ops::ControlFlow;

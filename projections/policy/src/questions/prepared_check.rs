@@ -1,9 +1,7 @@
 //! One permission of one user, which is checked on many scopes.
 
-use crate::{
-    Policy,
-    evaluator::{Evaluator, Principal, RequestedPermission},
-};
+use super::evaluator::{Evaluator, Principal, RequestedPermission};
+use crate::Policy;
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
 
 /// A check whose user and permission are looked up already. [`At::prepare`](crate::At::prepare) makes one.

@@ -6,11 +6,16 @@
 
 use crate::{
     Decision, DecisionReason, Policy, SubjectKind, Verdict,
-    entries::{Entries, Entry},
-    index::{ContentIx, GrantIx, GroupIx, KeyIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
-    intern::Lookup,
-    state::{keys::KeyRow, users::UserNode},
-    subject_filter::SubjectFilter,
+    containers::{
+        index::{ContentIx, GrantIx, GroupIx, KeyIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
+        intern::Lookup,
+    },
+    state::{
+        entries::{Entries, Entry},
+        keys::KeyRow,
+        subject_filter::SubjectFilter,
+        users::UserNode,
+    },
 };
 use charter_events::{GrantId, ObjectId, PermissionKey, Scope, Timestamp, UserId};
 use smallvec::SmallVec;

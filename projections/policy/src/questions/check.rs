@@ -1,12 +1,14 @@
 //! Queries about one user: a single decision, a batch, all permissions at a scope, and whether a key is allowed
 //! anywhere.
 
+use super::evaluator::{Evaluator, Principal, RequestedPermission, Target, subjects_of};
 use crate::{
     Decision, DecisionReason, EffectiveEntry, Policy,
-    entries::SubjectGrant,
-    evaluator::{Evaluator, Principal, RequestedPermission, Target, subjects_of},
-    index::{GrantIx, ObjectIx, SubjectIx, UserIx},
-    persistent_set::PersistentSet,
+    containers::{
+        index::{GrantIx, ObjectIx, SubjectIx, UserIx},
+        persistent_set::PersistentSet,
+    },
+    state::entries::SubjectGrant,
 };
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
 

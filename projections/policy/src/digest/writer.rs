@@ -1,6 +1,6 @@
 //! The encoding of values in the digest of a policy.
 
-use crate::intern::Interner;
+use crate::containers::intern::Interner;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 

@@ -3,13 +3,13 @@
 //! It is evaluated as every check is, on each target in the reach: the scope itself, and below a folder an imaginary
 //! folder and an imaginary object, one and two levels down, without grants of their own.
 
-use crate::{
-    Caller, MissingPermissions, Policy, RequiredDuration,
-    entries::Entries,
+use super::{
     evaluator::{Evaluator, Principal, Target, is_active, subjects_of},
-    index::RoleOrKeys,
     integration_callers::Standing,
-    query_types::MISSING_ITEMS_MAX,
+};
+use crate::{
+    Caller, MissingPermissions, Policy, RequiredDuration, containers::index::RoleOrKeys,
+    query_types::MISSING_ITEMS_MAX, state::entries::Entries,
 };
 use charter_events::{GroupId, Pattern, Reach, Scope, Timestamp, UserId};
 use smallvec::{SmallVec, smallvec};

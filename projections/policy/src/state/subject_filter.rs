@@ -1,7 +1,7 @@
 //! A Bloom filter of a user and their groups. Most entries on a chain are addressed to others, and it dismisses nearly
 //! all of them without a search through the groups.
 
-use crate::index::{GroupIx, SubjectIx, UserIx};
+use crate::containers::index::{GroupIx, SubjectIx, UserIx};
 
 /// Two words, in each of which every subject has set one bit.
 #[derive(Debug, Clone, Copy, Default)]

@@ -3,7 +3,7 @@
 //! A read takes three loads. The first write after a clone copies a page, a middle and the root: a few microseconds at
 //! a million entries. While no clone shares them, writes are in place. Must not know what it holds.
 
-use crate::index::ITEMS_MAX;
+use super::index::ITEMS_MAX;
 use std::{hint::black_box, sync::Arc};
 
 /// The number of pages in one middle. Copying it changes the reference count of each, and few of those are in a cache.

@@ -4,7 +4,7 @@
 //! growth at a million ids causes a pause. Ids are UUIDs that the server generates: no client can make them collide, so
 //! a fast fixed hash is enough. Names that users choose are kept in ordered maps instead.
 
-use crate::{index::ITEMS_MAX, persistent_vec::PersistentVec};
+use super::{index::ITEMS_MAX, persistent_vec::PersistentVec};
 use std::{
     hint::{black_box, select_unpredictable},
     sync::Arc,

@@ -1,6 +1,6 @@
 //! Entries: the 16 bytes that the list of a scope holds for each grant on it.
 
-use crate::{
+use crate::containers::{
     index::{ContentIx, GrantIx, ObjectIx, SubjectIx},
     persistent_set::PersistentSet,
 };

@@ -1,6 +1,6 @@
 //! The folder tree as a trait, so that materialised paths can replace parent links without a change to any query.
 
-use crate::index::ObjectIx;
+use crate::containers::index::ObjectIx;
 
 /// The tree of folders.
 pub(crate) trait Ancestry {

@@ -3,7 +3,7 @@
 
 use crate::{
     Policy,
-    index::{GroupIx, UserIx},
+    containers::index::{GroupIx, UserIx},
     state::makers::{AccountMakers, MakerLimit, Makers},
 };
 use charter_events::{Subject, Timestamp, TokenId, UserId};

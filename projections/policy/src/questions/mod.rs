@@ -1,0 +1,15 @@
+//! The questions that take a decision: checks, who can, allowed objects, and what a caller holds. Each of them asks the
+//! evaluator, so no two can disagree. `diff`, `summary` and `list_filter` do so too.
+
+pub(crate) mod access_control;
+pub(crate) mod access_map;
+mod access_request_parties;
+mod access_review_items;
+mod administrators;
+mod allowed_objects;
+mod check;
+pub(crate) mod evaluator;
+mod held_permissions;
+mod integration_callers;
+pub(crate) mod prepared_check;
+pub(crate) mod who_can;
