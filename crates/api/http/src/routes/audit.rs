@@ -2,11 +2,12 @@
 
 use crate::views::{
     self,
-    audit_rows::{Selection, area_filters, int},
-    filters,
-    inherited_history::InheritedHistory,
-    search::TEXT,
-    undo_offers,
+    history::{
+        audit_rows::{Selection, area_filters, int},
+        inherited_history::InheritedHistory,
+        undo_offers,
+    },
+    lists::{filters, search::TEXT},
 };
 use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};

@@ -2,9 +2,12 @@
 
 use super::check_bodies::Question;
 use crate::views::{
-    self, Questions, UserNames, eligible_access,
-    explanation::{Evaluated, explanation},
-    question_details, who_can_details,
+    self, Questions, UserNames,
+    access::{
+        eligible_access,
+        explanation::{Evaluated, explanation},
+        question_details, who_can_details,
+    },
 };
 use charter_api_types as dto;
 use charter_events::Scope;

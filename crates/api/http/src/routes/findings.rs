@@ -1,9 +1,12 @@
 //! The route that lists findings.
 
 use crate::views::{
-    UserNames, filters,
-    findings::{describe, id_of, kind_of},
-    recorded_decisions::coverage,
+    UserNames,
+    lists::filters,
+    usage::{
+        findings::{describe, id_of, kind_of},
+        recorded_decisions::coverage,
+    },
 };
 use charter_api_types::{self as dto, FindingKind};
 use charter_control::decision_log::{Finding, FindingsReport, Report, Usage};

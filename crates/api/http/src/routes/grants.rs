@@ -1,6 +1,6 @@
 //! The routes for grants.
 
-use crate::views::{self, GrantFilter, filters};
+use crate::views::{self, GrantFilter, lists::filters};
 use charter_api_types as dto;
 use charter_commands::{
     Command, CommandBatch, IssueGrant, Purpose, RevokeGrant, SetInheritance, TransferObject,
@@ -101,7 +101,7 @@ pub(crate) async fn issue(
     // The response to a repeated request only contains the grant if the caller may still see it.
     let may_see = |view: &GrantView<'_>| !receipt.repeated || views::can_see_grant(&after, view);
     let view = after.policy.grant(id).filter(may_see).ok_or_else(Problem::not_found)?;
-    let warnings = views::warnings::for_grant(&after, &view, &new.subject).await;
+    let warnings = views::access::warnings::for_grant(&after, &view, &new.subject).await;
     let grant = dto::Grant { warnings, ..to_response(&after, view).await? };
     let changed_at = grant.changed_at;
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/grants/{id}"), grant).etag(changed_at))
@@ -180,7 +180,7 @@ pub(crate) async fn batch(
     issued.dedup_by_key(|view| view.id);
     let mut response = dto::GrantBatchResponse { issued: views::grants(&after, &issued).await };
     for (grant, view) in response.issued.iter_mut().zip(&issued) {
-        grant.warnings = views::warnings::for_grant(&after, view, "").await;
+        grant.warnings = views::access::warnings::for_grant(&after, view, "").await;
     }
     Ok(ApiResponse::ok(receipt.last, response))
 }

@@ -29,8 +29,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     }
     request.require("core.group.read", Scope::Global)?;
     let page = request.page_from_query()?;
-    let (views, next): (Vec<_>, _) = if views::search::is_requested(&request, &[]) {
-        let (ids, next) = views::search::groups(&request, &page).await?;
+    let (views, next): (Vec<_>, _) = if views::lists::search::is_requested(&request, &[]) {
+        let (ids, next) = views::lists::search::groups(&request, &page).await?;
         (ids.into_iter().filter_map(|id| request.policy.group(GroupId::new(id))).collect(), next)
     } else {
         page.take_page(request.policy.groups_after(page.after()), |group| group.position)

@@ -1,6 +1,6 @@
 //! The caller's own account: profile, permissions, password and identity.
 
-use crate::views::own_access::own_access;
+use crate::views::access::own_access::own_access;
 use crate::{routes::session, views::UserNames};
 use axum::http::header;
 use charter_api_types as dto;

@@ -53,7 +53,10 @@ pub(crate) use preview::PREVIEW_PATH;
 
 use crate::{
     pages,
-    views::{object_words, question_details, search},
+    views::{
+        access::question_details,
+        lists::{object_words, search},
+    },
 };
 use charter_http_core::{
     parameter::{AS_OF, CURSOR, LIMIT, OTHERS},

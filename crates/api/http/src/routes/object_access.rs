@@ -1,6 +1,6 @@
 //! The route that lists who has access to an object.
 
-use crate::views::{self, filters};
+use crate::views::{self, lists::filters};
 use charter_api_types as dto;
 use charter_events::{Scope, Subject, UserId};
 use charter_http_core::{

@@ -2,7 +2,7 @@
 
 use crate::views::{
     self, UserNames,
-    search::{OWNER, PARENT, TYPE},
+    lists::search::{OWNER, PARENT, TYPE},
 };
 use charter_api_types as dto;
 use charter_commands::{
@@ -29,18 +29,18 @@ use charter_http_core::{
                body = dto::ObjectList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::ObjectList> {
     let page = request.page_from_query()?;
-    let object_type = views::filters::object_type(&request, TYPE)?;
+    let object_type = views::lists::filters::object_type(&request, TYPE)?;
     let type_name = object_type.as_ref().map(ObjectType::as_str);
     require_token_reads_objects(&request)?;
     let mut total = None;
     let (views, next) = match request.params.text(PARENT) {
-        _ if views::object_words::is_requested(&request) => {
-            let found = views::object_words::find(&request, object_type.clone(), page).await?;
+        _ if views::lists::object_words::is_requested(&request) => {
+            let found = views::lists::object_words::find(&request, object_type.clone(), page).await?;
             total = found.total;
             (found.ids.into_iter().filter_map(|id| request.policy.object(id)).collect(), found.next)
         }
-        _ if views::search::is_requested(&request, &[OWNER]) => {
-            views::search::objects(&request, &page).await?
+        _ if views::lists::search::is_requested(&request, &[OWNER]) => {
+            views::lists::search::objects(&request, &page).await?
         }
         Some(parent) => views::objects_in(&request, parent, type_name, &page)?,
         None => views::objects(&request, type_name, &page),

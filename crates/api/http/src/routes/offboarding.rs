@@ -1,7 +1,7 @@
 //! Many changes for one user at once: the access of a colleague, and the end of all access.
 
 use super::users::{path_user, respond_with_user};
-use crate::views::{self, UserNames, eligible_access};
+use crate::views::{self, UserNames, access::eligible_access};
 use charter_api_types as dto;
 use charter_commands::{
     AddMember, Command, CommandBatch, IssueGrant, OffboardUser,

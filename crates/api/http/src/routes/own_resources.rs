@@ -3,7 +3,7 @@
 
 use crate::views::{
     self, UserNames,
-    search::{ADMINISTRATOR, GROUP, KIND, ROLE_SCOPE, SORT, STATUS, TEXT},
+    lists::search::{ADMINISTRATOR, GROUP, KIND, ROLE_SCOPE, SORT, STATUS, TEXT},
 };
 use charter_api_types as dto;
 use charter_http_core::{

@@ -1,7 +1,7 @@
 //! The routes for the permission catalog.
 
 use super::revision::with_revision;
-use crate::views::{self, filters};
+use crate::views::{self, lists::filters};
 use charter_api_types as dto;
 use charter_commands::{ApplyCatalog, RemoveNamespace};
 use charter_events::{

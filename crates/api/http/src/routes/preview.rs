@@ -4,8 +4,8 @@ use super::diff::{DIFF_ROWS_MAX, to_access_changes};
 use crate::{
     preview_router::PreviewRouter,
     views::{
-        BeforeAndAfter, SummaryPage, SummaryRequest, VisibleEvents, access_summary, decode_all, later_gains,
-        map::map_of_change, warnings,
+        BeforeAndAfter, SummaryPage, SummaryRequest, VisibleEvents, access::warnings, access_summary,
+        decode_all, later_gains, map::map_of_change,
     },
 };
 use axum::{

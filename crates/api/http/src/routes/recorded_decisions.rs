@@ -2,9 +2,9 @@
 
 use crate::views::{
     self, QuestionSubject,
-    explanation::{Evaluated, explanation},
-    filters,
-    recorded_decisions::{coverage, with_names},
+    access::explanation::{Evaluated, explanation},
+    lists::filters,
+    usage::recorded_decisions::{coverage, with_names},
 };
 use axum::http::StatusCode;
 use charter_api_types as dto;

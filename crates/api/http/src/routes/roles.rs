@@ -1,7 +1,7 @@
 //! The routes for roles.
 
 use super::revision::with_revision;
-use crate::views::{self, search::ROLE_SCOPE};
+use crate::views::{self, lists::search::ROLE_SCOPE};
 use charter_api_types as dto;
 use charter_commands::{ChangeRole, CreateRole, DeleteRole};
 use charter_control::Receipt;
@@ -32,10 +32,10 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
         Some("global") => |scope: RoleScope| scope != RoleScope::Object,
         Some(_) => |scope: RoleScope| scope != RoleScope::Global,
     };
-    if views::search::is_requested(&request, &[]) {
+    if views::lists::search::is_requested(&request, &[]) {
         let fitting = request.policy.roles().filter(|role| fits(role.scope)).map(|role| role.id.as_uuid());
         let among = request.params.text(ROLE_SCOPE).map(|_| fitting.collect());
-        let (ids, next) = views::search::roles(&request, &page, among).await?;
+        let (ids, next) = views::lists::search::roles(&request, &page, among).await?;
         let views = ids.into_iter().filter_map(|id| request.policy.role(RoleId::new(id)));
         let items = views.map(|view| views::role(&view)).collect();
         return Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }));
@@ -65,7 +65,7 @@ pub(crate) async fn create(
     let receipt = request.submit(with_revision(&request, command)?, hash).await?;
     let id = RoleId::new(receipt.created.ok_or_else(Problem::internal)?);
     let mut role = role_after(&request, &receipt, id).await?;
-    role.warnings = views::warnings::for_role(&request, &role.permissions);
+    role.warnings = views::access::warnings::for_role(&request, &role.permissions);
     let changed_at = role.changed_at;
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/roles/{id}"), role).etag(changed_at))
 }
@@ -97,7 +97,7 @@ pub(crate) async fn patch(
     let command = ChangeRole { role: role.id, name: body.value.name, add, remove };
     let receipt = request.submit(with_revision(&request, command)?, body.hash).await?;
     let mut role = role_after(&request, &receipt, role.id).await?;
-    role.warnings = views::warnings::for_role(&request, &role.permissions);
+    role.warnings = views::access::warnings::for_role(&request, &role.permissions);
     let changed_at = role.changed_at;
     Ok(ApiResponse::ok(receipt.last, role).etag(changed_at))
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     routes::running_sessions::began_by,
-    views::{UserNames, filters},
+    views::{UserNames, lists::filters},
 };
 use charter_api_types as dto;
 use charter_control::{SignInEntry, SignInOutcome, SignInQuery};

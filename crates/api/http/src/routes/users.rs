@@ -2,7 +2,7 @@
 
 use crate::views::{
     self, UserNames,
-    search::{ADMINISTRATOR, GROUP, KIND, STATUS},
+    lists::search::{ADMINISTRATOR, GROUP, KIND, STATUS},
 };
 use charter_api_types as dto;
 use charter_commands::{
@@ -33,8 +33,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserLi
     let page = request.page_from_query()?;
     let filters = [KIND, STATUS, GROUP, ADMINISTRATOR];
     let mut total = None;
-    let (views, next) = if views::search::is_requested(&request, &filters) {
-        let found = views::search::users(&request, &page).await?;
+    let (views, next) = if views::lists::search::is_requested(&request, &filters) {
+        let found = views::lists::search::users(&request, &page).await?;
         total = Some(found.total);
         (found.views, found.next)
     } else {

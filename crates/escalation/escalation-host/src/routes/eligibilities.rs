@@ -4,9 +4,8 @@ use charter_api_types as dto;
 use charter_commands::{GiveEligibility, WithdrawEligibility, effective_rules};
 use charter_events::{Eligibility, EligibilityId, EscalationRules, GroupId, RoleId, Scope, Subject, UserId};
 use charter_http::views::{
-    eligibilities::eligibilities,
-    eligible_access::can_see,
-    filters::{self, resolve_subject},
+    access::{eligibilities::eligibilities, eligible_access::can_see},
+    lists::filters::{self, resolve_subject},
 };
 use charter_http_core::{
     body::{Body, NoBody},

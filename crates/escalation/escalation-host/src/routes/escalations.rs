@@ -7,7 +7,7 @@ use charter_commands::{
 };
 use charter_control::CommandError;
 use charter_events::{EscalationId, ObjectId, Offset, RoleId, Scope};
-use charter_http::views::{eligibilities::rules, filters};
+use charter_http::views::{access::eligibilities::rules, lists::filters};
 use charter_http_core::{
     body::Body,
     describe,

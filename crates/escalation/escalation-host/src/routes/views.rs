@@ -2,7 +2,7 @@
 
 use charter_api_types as dto;
 use charter_events::Scope;
-use charter_http::views::eligibilities::{object_of, rules, scope_path};
+use charter_http::views::access::eligibilities::{object_of, rules, scope_path};
 use charter_http_core::{request_context::AuthenticatedRequest, views::UserNames};
 use charter_policy::{DirectUse, Escalation, EscalationNote};
 

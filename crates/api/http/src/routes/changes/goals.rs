@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     routes::{grants::content, groups::named_member},
-    views::filters::invalid_subject,
+    views::lists::filters::invalid_subject,
 };
 use charter_api_types as dto;
 use charter_commands::{

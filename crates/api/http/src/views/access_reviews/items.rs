@@ -3,7 +3,7 @@
 use super::standing::{Standing, Standings, on_blocking_thread, reviewer};
 use crate::views::{
     access_requests::role_ref,
-    last_use::{UseIndex, Used},
+    usage::last_use::{UseIndex, Used},
 };
 use charter_api_types as dto;
 use charter_events::{

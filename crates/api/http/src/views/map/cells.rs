@@ -5,7 +5,7 @@ use super::{
     reader::Reader,
     tree::{Row, Tree},
 };
-use crate::views::{eligible_access, reach::matches_key};
+use crate::views::access::{eligible_access, reach::matches_key};
 use charter_api_types::{MapEligibility, MapGap};
 use charter_events::{
     Effect, Eligibility, GrantId, Pattern, PermissionKey, RoleId, Scope, Subject, Timestamp,

@@ -1,7 +1,7 @@
 //! The subjects of a map: those with a grant or an eligibility on one of its folders, or above.
 
 use super::{Query, cells::Grid, reader::Reader, tree::Tree};
-use crate::views::eligible_access;
+use crate::views::access::eligible_access;
 use charter_api_types::MapGap;
 use charter_events::{Scope, Subject};
 use std::collections::{BTreeSet, HashSet};

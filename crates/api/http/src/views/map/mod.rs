@@ -9,7 +9,8 @@ mod reader;
 mod response;
 mod tree;
 
-use super::{BeforeAndAfter, filters};
+use super::BeforeAndAfter;
+use crate::views::lists::filters;
 use cells::{Cell, Grid};
 use charter_api_types::{self as dto, MapGap};
 use charter_events::{Event, ObjectId, PermissionKey, Scope, Subject, UserId};

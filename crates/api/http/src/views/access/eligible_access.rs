@@ -1,6 +1,7 @@
 //! Eligibilities in the views of who has access: a user who may escalate to a role is one request away from it.
 
-use super::{BeforeAndAfter, UserNames, eligibilities::eligibilities, reach::scope_chain};
+use super::{eligibilities::eligibilities, reach::scope_chain};
+use crate::views::{BeforeAndAfter, UserNames};
 use charter_api_types as dto;
 use charter_events::{Eligibility, EligibilityId, Event, Pattern, PermissionKey, Scope, Subject, UserId};
 use charter_http_core::request_context::{AuthenticatedRequest, PAGE_ROWS_MAX};
@@ -41,7 +42,7 @@ pub(crate) async fn on_scope(
 }
 
 /// Returns the eligibilities that reach a scope with a matching item of their role, nearest scope first.
-pub(super) fn reaching(
+pub(crate) fn reaching(
     request: &AuthenticatedRequest,
     scope: Scope,
     matches: impl Fn(&Pattern) -> bool,

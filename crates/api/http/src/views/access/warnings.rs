@@ -1,10 +1,8 @@
 //! Warnings about changes that were accepted, but may not do what the caller expects. They mention only what the
 //! caller may read.
 
-use super::{
-    UserNames, can_see_grant,
-    reach::{grants_reaching, matches_key},
-};
+use super::reach::{grants_reaching, matches_key};
+use crate::views::{UserNames, can_see_grant};
 use charter_events::{
     Effect, Event, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId, unicode::transliterated,
 };

@@ -1,6 +1,6 @@
 //! Converts changes of access to API responses: the decisions before and after, and only what the caller may read.
 
-use super::{UserNames, decision, object_ref};
+use crate::views::{UserNames, decision, object_ref};
 use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::request_context::AuthenticatedRequest;
@@ -56,7 +56,7 @@ impl BeforeAndAfter {
 
     /// Returns whether the caller may read the decisions of other users. They need the permission in each policy that
     /// has the object, because a moved object can inherit from a folder the caller may not see.
-    pub(super) fn may_read_others(&self, scope: Scope) -> bool {
+    pub(crate) fn may_read_others(&self, scope: Scope) -> bool {
         let has_scope = |side: &&AuthenticatedRequest| match scope {
             Scope::Global => true,
             Scope::Object(id) => side.policy.object(id).is_some(),

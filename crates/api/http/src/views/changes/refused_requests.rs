@@ -1,6 +1,6 @@
 //! The part of a preview that says which recorded checks would be refused.
 
-use super::{BeforeAndAfter, recorded_decisions::coverage};
+use crate::views::{BeforeAndAfter, usage::recorded_decisions::coverage};
 use charter_api_types as dto;
 use charter_control::decision_log::{RefusedQuestion, Report, Trial};
 use charter_events::Scope;
@@ -17,7 +17,7 @@ const QUESTIONS_LISTED_MAX: usize = 100;
 const TRIAL_WAIT: Duration = Duration::from_secs(8);
 
 /// Returns `None` if this server records no decisions.
-pub(super) async fn refused_requests(sides: &BeforeAndAfter, only_own: bool) -> Option<dto::RefusedRequests> {
+pub(crate) async fn refused_requests(sides: &BeforeAndAfter, only_own: bool) -> Option<dto::RefusedRequests> {
     let request = &sides.before;
     let log = request.app.control.decision_log();
     if !log.is_recording() {

@@ -1,7 +1,7 @@
 //! The events of a preview, as far as the caller may see them. Callers see the effects that their request names. They
 //! see side effects, such as grants or memberships that end, only if they may read those or the whole log.
 
-use super::{BeforeAndAfter, access_requests, can_see_grant};
+use crate::views::{BeforeAndAfter, access_requests, can_see_grant};
 use charter_api_types as dto;
 use charter_events::{
     AccessRequestEvent, Area, CredentialEvent, EscalationEvent, EscalationId, Event, FeatureEvent,

@@ -1,9 +1,7 @@
 //! What keeps a grant from deciding a check: inheritance is off, or the grant has not begun.
 
-use super::{
-    can_see_grant,
-    reach::{grants_reaching, matches_key},
-};
+use super::reach::{grants_reaching, matches_key};
+use crate::views::can_see_grant;
 use charter_events::{GrantId, PermissionKey, Scope, Subject, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::ObjectView;

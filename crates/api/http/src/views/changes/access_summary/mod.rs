@@ -7,7 +7,7 @@ mod select;
 
 pub(crate) use page::{FIRST_LINE_MAX, LINES_MAX, NAMES_MAX, SummaryPage};
 
-use super::BeforeAndAfter;
+use crate::views::BeforeAndAfter;
 use charter_api_types as dto;
 use charter_control::SUMMARY_STEPS_MAX;
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};

@@ -2,10 +2,11 @@
 //! each subject.
 
 use super::{
-    UserNames, as_user, eligible_access, grant, object_ref,
+    eligible_access,
     reach::{evaluated_scopes, reaches_object, scope_chain},
-    subject_access, subject_ref,
+    subject_access,
 };
+use crate::views::{UserNames, as_user, grant, object_ref, subject_ref};
 use charter_api_types as dto;
 use charter_events::{Scope, Subject};
 use charter_http_core::{

@@ -1,6 +1,6 @@
 //! Which scopes and grants reach an object. Views explain decisions with this, and never make them.
 
-use super::{as_user, object_ref, scope_ref};
+use crate::views::{as_user, object_ref, scope_ref};
 use charter_api_types as dto;
 use charter_events::{PermissionKey, Scope, Subject};
 use charter_http_core::request_context::AuthenticatedRequest;
@@ -67,7 +67,7 @@ pub(super) fn reaches_object(view: &GrantView<'_>, level: u32, object: &ObjectVi
 }
 
 /// Returns whether the content of a grant matches a key. With `by_wildcard`, only a wildcard counts.
-pub(super) fn matches_key(
+pub(crate) fn matches_key(
     request: &AuthenticatedRequest,
     view: &GrantView<'_>,
     key: &PermissionKey,

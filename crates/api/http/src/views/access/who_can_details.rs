@@ -1,10 +1,8 @@
 //! The users that "who can" leaves out: those who are denied, and those who have the permission only inside a folder.
 //! Grants name the candidates, and the evaluator decides about each.
 
-use super::{
-    UserNames, allowed_user, can_see_grant, denies,
-    reach::{matches_key, scope_chain},
-};
+use super::reach::{matches_key, scope_chain};
+use crate::views::{UserNames, allowed_user, can_see_grant, denies};
 use charter_api_types as dto;
 use charter_events::{ObjectId, PermissionKey, Reach, Scope, Subject, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;

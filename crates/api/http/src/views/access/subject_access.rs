@@ -1,10 +1,7 @@
 //! The permissions of one user or group on an object, and the grants that they come from.
 
-use super::{
-    can_see_grant, decision_reason, denies,
-    reach::{grants_reaching, matches_key},
-    scope_ref,
-};
+use super::reach::{grants_reaching, matches_key};
+use crate::views::{can_see_grant, decision_reason, denies, scope_ref};
 use charter_api_types as dto;
 use charter_events::{GrantId, PermissionKey, Scope, Subject};
 use charter_http_core::request_context::AuthenticatedRequest;
@@ -19,7 +16,7 @@ struct Outcome {
 }
 
 /// Returns the state of each permission that applies to the object, and with `explained` where it comes from.
-pub(super) fn permissions(
+pub(crate) fn permissions(
     request: &AuthenticatedRequest,
     object: &ObjectView<'_>,
     subject: Subject,

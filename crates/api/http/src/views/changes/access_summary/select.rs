@@ -1,7 +1,7 @@
 //! Takes from a summary one page of what the caller may see. Users have no names yet.
 
 use super::{SummaryRequest, page::SummaryPage};
-use crate::views::{BeforeAndAfter, can_see_grant, eligible_access, group_ref, scope_ref};
+use crate::views::{BeforeAndAfter, access::eligible_access, can_see_grant, group_ref, scope_ref};
 use charter_api_types as dto;
 use charter_events::{EligibilityId, ObjectId, PermissionKey, Scope, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;

@@ -1,6 +1,7 @@
 //! What `explain` and `effective` answer in addition with `details=true`.
 
-use super::{QuestionSubject, inactive_grants::inactive_grants, scope_ref, why_not_set};
+use super::{inactive_grants::inactive_grants, why_not_set};
+use crate::views::{QuestionSubject, scope_ref};
 use charter_api_types as dto;
 use charter_events::{PermissionKey, Scope};
 use charter_http_core::{parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest};

@@ -1,6 +1,6 @@
 //! The gains of a previewed command that begin later. A comparison of today's decisions shows nothing of them.
 
-use super::{BeforeAndAfter, UserNames};
+use crate::views::{BeforeAndAfter, UserNames};
 use charter_api_types as dto;
 use charter_events::{Effect, Event, GrantId, ObjectId, PermissionKey, Scope, Subject, Timestamp, UserId};
 use charter_http_core::problem::Problem;

@@ -1,6 +1,7 @@
 //! Explains a decision: the grants that decided and those that lost, as far as the caller may see them.
 
-use crate::views::{self, QuestionSubject, UserNames, subject_access};
+use super::subject_access;
+use crate::views::{self, QuestionSubject, UserNames};
 use charter_api_types as dto;
 use charter_events::{PermissionKey, Scope, Subject};
 use charter_http_core::request_context::AuthenticatedRequest;

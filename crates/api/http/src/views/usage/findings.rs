@@ -1,6 +1,6 @@
 //! A finding as the API shows it, with the requests that would fix it.
 
-use super::eligibilities;
+use crate::views::access::eligibilities;
 use charter_api_types::{self as dto, FindingKind};
 use charter_control::decision_log::{Finding, makes_last_administrators};
 use charter_events::{Eligibility, GrantId, Pattern, RoleId, Scope, Subject};

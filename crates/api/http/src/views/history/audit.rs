@@ -1,6 +1,6 @@
 //! Converts rows of the audit history to API responses. Names are the current ones. An erased user has no name.
 
-use super::{UserNames, external_id, object_path};
+use crate::views::{UserNames, external_id, object_path};
 use charter_api_types as dto;
 use charter_commands::{Purpose, RecordedReason};
 use charter_events::{CommandId, GrantId, GroupId, ObjectId, Offset, RoleId, Timestamp, UserId};
@@ -33,14 +33,14 @@ impl<'a> Cells<'a> {
         self.0.get(table.column(column)?)
     }
 
-    pub(super) fn text(&self, column: &str) -> Option<&'a str> {
+    pub(crate) fn text(&self, column: &str) -> Option<&'a str> {
         match self.cell(column)? {
             Value::Text(text) => Some(text),
             _ => None,
         }
     }
 
-    pub(super) fn id(&self, column: &str) -> Option<Uuid> {
+    pub(crate) fn id(&self, column: &str) -> Option<Uuid> {
         match self.cell(column)? {
             Value::Uuid(id) => Some(*id),
             _ => None,
@@ -54,7 +54,7 @@ impl<'a> Cells<'a> {
         }
     }
 
-    pub(super) fn json(&self, column: &str) -> Option<Map<String, Json>> {
+    pub(crate) fn json(&self, column: &str) -> Option<Map<String, Json>> {
         serde_json::from_str(self.text(column)?).ok()
     }
 

@@ -1,11 +1,8 @@
 //! The grants that would apply to a check at another time. The policy forgets a grant soon after it expires, so those
 //! come from the audit history.
 
-use super::{
-    UserNames, as_user,
-    reach::{grants_reaching, matches_key, scope_chain},
-    scope_ref, subject_ref,
-};
+use super::reach::{grants_reaching, matches_key, scope_chain};
+use crate::views::{UserNames, as_user, scope_ref, subject_ref};
 use charter_api_types as dto;
 use charter_events::{
     Effect, GrantId, GroupId, ObjectId, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId,
@@ -33,7 +30,7 @@ struct Inactive {
 }
 
 /// Returns the details of an explanation with the inactive grants that the caller may know, and nothing else.
-pub(super) async fn inactive_grants(
+pub(crate) async fn inactive_grants(
     request: &AuthenticatedRequest,
     user: UserId,
     key: &PermissionKey,

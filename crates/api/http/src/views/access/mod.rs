@@ -1,0 +1,15 @@
+//! Who has which access, and why. These views explain decisions, and never make them.
+
+pub(super) mod access_changes;
+pub mod eligibilities;
+pub mod eligible_access;
+pub(crate) mod explanation;
+mod inactive_grants;
+pub(super) mod object_access;
+pub(crate) mod own_access;
+pub(crate) mod question_details;
+pub(super) mod reach;
+pub(crate) mod subject_access;
+pub(crate) mod warnings;
+pub(crate) mod who_can_details;
+pub(super) mod why_not_set;

@@ -1,0 +1,5 @@
+//! The filters, searches and orders of lists.
+
+pub mod filters;
+pub(crate) mod object_words;
+pub(crate) mod search;
