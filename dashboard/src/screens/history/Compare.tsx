@@ -71,7 +71,7 @@ export function Compare() {
   } = parameters;
   const settledFrom = useSettled(from, 100);
   const settledTo = useSettled(to, 100);
-  const comparison = { from: settledFrom, to: settledTo, user, object, permission };
+  const comparison = { from: settledFrom ?? "", to: settledTo, user, object, permission };
   const query = useRead(!!settledFrom && diffRequest(comparison), { keepPrevious: true });
   const diff = current(query);
   const offsetOf = (moment: string | undefined, version?: Schema<"DiffVersion">) =>

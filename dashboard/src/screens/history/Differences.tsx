@@ -12,7 +12,7 @@ import { Section, Table } from "../../components/layout";
 import { t } from "../../i18n/texts";
 import { address, Link } from "../../shell/address";
 
-export type Comparison = Partial<Record<"from" | "to" | "user" | "object" | "permission", string>>;
+export type Comparison = { from: string } & Partial<Record<"to" | "user" | "object" | "permission", string>>;
 
 /** Each page is a comparison on the server, so an export reads only so many. */
 const EXPORTED_PAGES_MAX = 100;
