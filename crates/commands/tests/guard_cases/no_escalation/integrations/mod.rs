@@ -13,8 +13,8 @@ use crate::{
     undo::record_as,
 };
 use charter_commands::{Command, CreateObject, RenameObject};
-use charter_events::{Event, GroupId, ObjectCreated, Subject};
-use charter_policy::Caller;
+use charter_events::{Effect, Event, GroupId, ObjectCreated, Subject, UserId};
+use charter_policy::{Caller, Policy};
 use charter_testkit::model::{Columns, Integration, World};
 
 const COMMANDS_PER_WORLD: usize = 100;
@@ -123,6 +123,11 @@ fn refusal_without_integration(
     events: &[Event],
 ) -> Option<String> {
     let Caller::ActingFor { user, .. } = caller else { return None };
+    // A user who gives up their last allow on a scope no longer sees the scope. The rest of a direct request is then
+    // refused as "not found", while an integration may know which of its own scopes exist. Nobody gains access.
+    if only_give_up_own_allows(&generator.world.policy, *user, events) {
+        return None;
+    }
     let created = events.iter().find_map(|event| match event {
         Event::ObjectCreated(e) => Some(e.clone()),
         _ => None,
@@ -136,4 +141,14 @@ fn refusal_without_integration(
     };
     let refusal = generator.world.decide(&Caller::of(*user), command).err()?;
     Some(format!("the user could not do this themselves: {refusal}"))
+}
+
+fn only_give_up_own_allows(policy: &Policy, user: UserId, events: &[Event]) -> bool {
+    events.iter().all(|event| match event {
+        Event::IntegrationActed(_) => true,
+        Event::GrantRevoked(revoked) => policy
+            .grant(revoked.grant)
+            .is_some_and(|grant| grant.subject == Subject::User(user) && grant.effect == Effect::Allow),
+        _ => false,
+    })
 }
