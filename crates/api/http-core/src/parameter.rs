@@ -97,7 +97,8 @@ macro_rules! names_of {
             let mut names = [""; $all.len()];
             let mut free: &mut [&str] = &mut names;
             let mut values = $all.as_slice();
-            while let ([name, later_names @ ..], [$value, later_values @ ..]) = (free, values) {
+            while let [$value, later_values @ ..] = values {
+                let [name, later_names @ ..] = free else { break };
                 *name = $name;
                 free = later_names;
                 values = later_values;
