@@ -88,7 +88,7 @@ async fn viewer_lists_their_own_grants_and_is_told_that_others_are_left_out() {
     assert_eq!((own.len(), is_complete), (1, false));
     docs.send_for("u-1", "GET", &format!("/grants/{}", own[0]), Value::Null).await.ok(200);
     assert_eq!(list("u-1", "subject=user:u-1").await, (own.clone(), true));
-    assert_eq!(list("u-1", "subject=user:u-2").await, list("u-1", "subject=user:nobody").await);
+    assert_eq!(list("u-1", "subject=user:u-2").await, list("u-1", "subject=user:absent").await);
 
     docs.apply(json!([object("doc:other", "folder:eu", "u-1")])).await;
     assert_eq!(list("u-1", "scope=doc:plan").await, (own, false));
