@@ -1,5 +1,6 @@
 //! The refusals of commands: one table of stable codes, and the structure that all refusals share.
 
+use charter_error_codes::ErrorCode;
 use charter_events::ObjectId;
 
 /// The kind of a refusal. It determines the HTTP status.
@@ -34,10 +35,10 @@ impl Class {
 }
 
 macro_rules! codes {
-    ($($(#[$doc:meta])* $code:ident $text:literal $class:ident;)+) => {
+    ($($(#[doc = $meaning:literal])+ $code:ident $text:literal $class:ident;)+) => {
         /// A stable code. It is part of the API: never renamed, never reused.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-        pub enum Code { $($(#[$doc])* $code),+ }
+        pub enum Code { $($(#[doc = $meaning])+ $code),+ }
 
         /// Every code, in the order of the table.
         pub const REFUSALS: &[Code] = &[$(Code::$code),+];
@@ -52,8 +53,20 @@ macro_rules! codes {
             pub const fn class(self) -> Class {
                 match self { $(Self::$code => Class::$class),+ }
             }
+
+            /// Returns the code with its status and its meaning.
+            pub const fn error_code(self) -> ErrorCode {
+                let meaning = match self { $(Self::$code => concat!($($meaning),+)),+ };
+                ErrorCode::of_row(self.class().status(), self.as_str(), meaning)
+            }
         }
     };
+}
+
+impl From<Code> for ErrorCode {
+    fn from(code: Code) -> Self {
+        code.error_code()
+    }
 }
 
 codes! {

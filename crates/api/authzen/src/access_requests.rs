@@ -1,12 +1,12 @@
 //! The Access Request and Approval Profile: a denial that an eligibility would lift can be requested as an escalation.
 
 use crate::{
+    codes::{self, ErrorCode},
     dto::RequestHint,
     names,
     request_dto::{Approval, Submission, Task, TaskResponse, TaskResult},
 };
-use axum::http::StatusCode;
-use charter_commands::{EscalationTarget, RequestEscalation, effective_rules};
+use charter_commands::{Code, EscalationTarget, RequestEscalation, effective_rules};
 use charter_events::{
     Eligibility, EscalationId, EscalationRules, Hash, ObjectId, PermissionKey, Scope, Timestamp, UserId,
 };
@@ -49,8 +49,8 @@ impl Access {
     }
 }
 
-fn problem(status: StatusCode, code: &'static str, detail: &str) -> Problem {
-    Problem::new(status, code, detail).with_type(format!("urn:openid:authzen:access-request:error:{code}"))
+fn problem(code: ErrorCode, detail: &str) -> Problem {
+    Problem::new(code, detail).with_type(format!("urn:openid:authzen:access-request:error:{}", code.name()))
 }
 
 fn denied_access(
@@ -78,21 +78,16 @@ pub(crate) fn command(
     if !names::is_user(&request.app.config, &submission.subject.kind)
         || request.find_user(&submission.subject.id) != Some(request.user)
     {
-        return Err(Problem::new(
-            StatusCode::FORBIDDEN,
-            "forbidden",
-            "only the subject can request their access",
-        ));
+        return Err(Problem::new(Code::Forbidden, "only the subject can request their access"));
     }
-    let access = denied_access(request, &submission).ok_or_else(|| {
-        problem(StatusCode::BAD_REQUEST, "invalid_denial_binding", "the denial is not about this access")
-    })?;
+    let access = denied_access(request, &submission)
+        .ok_or_else(|| problem(codes::INVALID_DENIAL_BINDING, "the denial is not about this access"))?;
     if request.now >= submission.denial.expires_at {
-        return Err(problem(StatusCode::GONE, "expired_denial", "the denial has expired: evaluate again"));
+        return Err(problem(codes::EXPIRED_DENIAL, "the denial has expired: evaluate again"));
     }
     let eligibility = access
         .eligibility(request)
-        .ok_or_else(|| problem(StatusCode::BAD_REQUEST, "not_requestable", "you are no longer eligible"))?;
+        .ok_or_else(|| problem(codes::NOT_REQUESTABLE, "you are no longer eligible"))?;
     let (until, break_glass) = submission
         .requested_access
         .map(|wanted| (wanted.requested_until, wanted.emergency))
@@ -135,9 +130,7 @@ pub(crate) fn task(
     let known = id
         .and_then(|id| request.policy.escalation(id))
         .filter(|it| request.policy.can_see_escalation(&request.caller, &it.request, request.now));
-    let it = known.ok_or_else(|| {
-        problem(StatusCode::NOT_FOUND, "unknown_task", "no such request, or you can't see it")
-    })?;
+    let it = known.ok_or_else(|| problem(codes::UNKNOWN_TASK, "no such request, or you can't see it"))?;
     let (status, expires_at) = match it.state(request.now) {
         EscalationState::Pending | EscalationState::Approved => ("pending", Some(it.ends_at)),
         EscalationState::Denied => ("denied", None),

@@ -1,7 +1,10 @@
 //! Evaluates one or several requests with the rules of `/check`. Where `/check` would return an error, the decision is
 //! `false`, for a single request and in a batch.
 
-use crate::access_requests::Access;
+use crate::{
+    access_requests::Access,
+    codes::{self, Code},
+};
 use crate::{
     dto::{
         Decision, DecisionContext, Entity, EvaluationRequest, Evaluations, EvaluationsRequest, Item, Options,
@@ -75,7 +78,7 @@ fn evaluate_question(
 
 fn unknown_action() -> Problem {
     let detail = "the catalog has no such permission, and the resource's type has no such alias";
-    Problem::invalid_member("unknown_permission", "action", detail)
+    Problem::invalid_member(Code::UnknownPermission, "action", detail)
 }
 
 fn decision_context(request: &AuthenticatedRequest, policy_decision: &PolicyDecision) -> DecisionContext {
@@ -106,7 +109,7 @@ pub(crate) fn evaluate_all(
     }
     if items.len() > EVALUATIONS_MAX {
         let detail = format!("one request can have at most {EVALUATIONS_MAX} evaluations");
-        return Err(Problem::invalid_member("limit_exceeded", "evaluations", detail).into_bad_request());
+        return Err(Problem::invalid_member(Code::LimitExceeded, "evaluations", detail).into_bad_request());
     }
     let Options { evaluations_semantic: semantic } = options.unwrap_or_default();
     let mut decisions = Vec::with_capacity(items.len());
@@ -161,7 +164,7 @@ impl Item {
     /// 400 with the name of a missing member.
     fn into_request(self) -> Result<EvaluationRequest, Problem> {
         let missing =
-            |member: &str| Problem::invalid_member("missing_member", member, "this member is required");
+            |member: &str| Problem::invalid_member(codes::MISSING_MEMBER, member, "this member is required");
         let entity = |found: Option<Entity>, member| found.ok_or_else(|| missing(member).into_bad_request());
         Ok(EvaluationRequest {
             subject: entity(self.subject, "subject")?,

@@ -10,6 +10,7 @@
 mod access_requests;
 mod access_table;
 mod body;
+pub mod codes;
 mod discovery;
 pub mod dto;
 mod evaluate;

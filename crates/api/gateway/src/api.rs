@@ -1,11 +1,11 @@
 //! Explains the routes that gateways are answered by, and signs browsers in to the applications behind them.
 
 use crate::{
+    codes,
     permission::{Purpose, is_allowed, scope_of},
     routes::{Access, Match, Routes},
     sign_in::SignInRequest,
 };
-use axum::http::StatusCode;
 use charter_api_types as dto;
 use charter_control::Credential;
 use charter_events::Scope;
@@ -84,11 +84,11 @@ pub(crate) async fn sign_in(
     let sign_in = routes.and_then(|routes| SignInRequest::parse(routes, &body.value.request));
     let sign_in = sign_in.ok_or_else(|| {
         let detail = "this link is incomplete, or not for an application that this server protects";
-        Problem::new(StatusCode::NOT_FOUND, "unknown_application", detail)
+        Problem::new(codes::UNKNOWN_APPLICATION, detail)
     })?;
     let Credential::Session(_) = request.authenticated.credential else {
         let detail = "you sent an API token, which has no session: send it to the gateway itself";
-        return Err(Problem::new(StatusCode::CONFLICT, "no_session", detail));
+        return Err(Problem::new(codes::NO_SESSION, detail));
     };
     let accounts = request.app.control.accounts();
     let code = accounts.issue_gateway_code(&request.authenticated, sign_in.recipient()).await?;

@@ -4,6 +4,7 @@ use crate::{
     access_log::{self, Findings},
     ask_for_access,
     authorization::{Authorization, ProviderTokens},
+    codes::{self, Code},
     identify::{Proof, identify},
     permission::{Purpose, is_allowed},
     request::{Allowed, Answer, KEEP_AUTHORIZATION, OriginalRequest, Outcome, Redirect, USER, USER_ID},
@@ -40,7 +41,7 @@ impl Gateway {
         let deciding = async { self.decide(request.as_ref().map_err(Problem::clone)?, &mut findings).await };
         let result = tokio::time::timeout(self.app.config.request_timeout, deciding)
             .await
-            .unwrap_or_else(|_| Err(Problem::overloaded("timeout", "the decision took too long")));
+            .unwrap_or_else(|_| Err(Problem::overloaded(codes::TIMEOUT, "the decision took too long")));
         let answer = Answer { version: findings.version, result };
         metrics::counter!("charter_gateway_requests_total", "result" => answer.code()).increment(1);
         access_log::write(request.as_ref().ok(), &findings, &answer);
@@ -104,7 +105,7 @@ impl Gateway {
         if !is_allowed(&self.app.control, &policy, &caller, &route.access, Purpose::Admit) {
             // An object that does not exist gets the same answer.
             let page = ask_for_access::page(&self.app, &route.access);
-            return Err(refused("forbidden", "you are not allowed to do this").with_ask_url(page));
+            return Err(Problem::new(Code::Forbidden, "you are not allowed to do this").with_ask_url(page));
         }
         let profile = self.app.control.accounts().profile(user).await.ok_or_else(Problem::unavailable)?;
         let username = profile.username.to_string();
@@ -122,7 +123,7 @@ impl Gateway {
             Some(announced) => self.routes.find_preflight(announced, host, &request.target),
             None => self.routes.find(&request.method, host, &request.target),
         };
-        found.map_err(|refusal| refused("request_refused", refusal.to_string()))
+        found.map_err(|refusal| Problem::new(codes::REQUEST_REFUSED, refusal.to_string()))
     }
 
     fn authorization(&self, request: &OriginalRequest, challenge: Challenge) -> Authorization {
@@ -170,18 +171,9 @@ impl Gateway {
 fn with_challenge(problem: Problem, challenge: Challenge) -> Problem {
     match challenge {
         Challenge::Bearer => problem,
-        Challenge::Basic => {
-            Problem::new(problem.status(), problem.code(), "send a valid API token as the password")
-                .with_header(
-                    header::WWW_AUTHENTICATE,
-                    "Basic realm=\"Charter: the password is an API token\"",
-                )
-        }
+        Challenge::Basic => Problem::new(problem.error_code(), "send a valid API token as the password")
+            .with_header(header::WWW_AUTHENTICATE, "Basic realm=\"Charter: the password is an API token\""),
     }
-}
-
-fn refused(code: &'static str, detail: impl Into<String>) -> Problem {
-    Problem::new(StatusCode::FORBIDDEN, code, detail)
 }
 
 /// Gateways replace the user's headers, but not all do so in every case. CGI reads `_` in a name as `-`.
@@ -190,7 +182,9 @@ fn refuse_reserved_headers(headers: &HeaderMap) -> Result<(), Problem> {
         name == USER || name == USER_ID || name == KEEP_AUTHORIZATION || OVERRIDES.contains(&name)
     };
     match headers.keys().find(|name| is_reserved(&name.as_str().replace(['_', '.'], "-"))) {
-        Some(name) => Err(refused("request_refused", format!("a client must not send the header `{name}`"))),
+        Some(name) => {
+            Err(Problem::new(codes::REQUEST_REFUSED, format!("a client must not send the header `{name}`")))
+        }
         None => Ok(()),
     }
 }

@@ -8,6 +8,7 @@ mod access_log;
 mod api;
 mod ask_for_access;
 mod authorization;
+mod codes;
 mod decide;
 mod envoy;
 mod forward_auth;
@@ -25,14 +26,16 @@ use axum::{
     routing::{any, post},
 };
 use charter_control::ControlPlane;
-use charter_http_core::{app::App, config::HttpConfig, feature::Feature, rule::Gate::SignedIn};
+use charter_http_core::{app::App, config::HttpConfig, feature::Feature, route::Route, rule::Gate::SignedIn};
 use std::sync::Arc;
 
 /// The part of gateways in the API. Its state is an `Arc<Routes>`, if the server has routes for gateways.
-pub const FEATURE: Feature = Feature::with_routes(charter_http_core::routes! {
+pub const FEATURE: Feature = Feature { codes: &[codes::CODES], ..Feature::with_routes(ROUTES) };
+
+const ROUTES: &[Route] = charter_http_core::routes! {
     read   GET    "/api/v1/gateway/route", SignedIn, [api::REQUEST], api::route;
     read   POST   "/api/v1/gateway/sign-in", SignedIn, [], api::sign_in;
-});
+};
 
 /// Builds the router that gateways ask. It has limits of its own, so that gateways and the API do not starve each
 /// other.

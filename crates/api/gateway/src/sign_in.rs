@@ -8,10 +8,11 @@
 //! So a code that leaks is worthless, and no site can sign a visitor in to another user's account.
 
 use crate::{
+    codes,
     request::{OriginalRequest, Redirect},
     routes::{Application, CALLBACK_PATH, Routes},
 };
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::HeaderValue;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use charter_control::{AuthError, ClientKey, SecretText};
 use charter_http_core::{
@@ -150,7 +151,7 @@ pub(crate) async fn finish(
 fn invalid_code() -> Problem {
     let detail = "this sign-in is used, has expired or began in another browser: allow cookies, and open the \
                   application again";
-    Problem::new(StatusCode::FORBIDDEN, "invalid_code", detail)
+    Problem::new(codes::INVALID_CODE, detail)
 }
 
 fn redirect(location: String, set_cookie: Option<HeaderValue>) -> Result<Redirect, Problem> {

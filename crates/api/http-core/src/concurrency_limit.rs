@@ -6,7 +6,7 @@
 //! them run at once.
 
 use crate::{
-    body,
+    body, codes,
     config::HttpConfig,
     problem::Problem,
     rule::{Gate, Mark, RouteRule},
@@ -101,7 +101,8 @@ impl ConcurrencyLimits {
     /// # Errors
     /// 503, if no place is free.
     pub fn admit_stream(&self, share: ClientKey) -> Result<Permits, Problem> {
-        let busy = || Problem::overloaded("overloaded", "too many event streams are open: try again later");
+        let busy =
+            || Problem::overloaded(codes::OVERLOADED, "too many event streams are open: try again later");
         self.streams.try_acquire(share, 1).ok_or_else(busy)
     }
 
@@ -115,5 +116,5 @@ impl ConcurrencyLimits {
 }
 
 fn overloaded() -> Problem {
-    Problem::overloaded("overloaded", "the server is busy: try again later")
+    Problem::overloaded(codes::OVERLOADED, "the server is busy: try again later")
 }

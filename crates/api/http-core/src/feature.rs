@@ -1,7 +1,8 @@
 //! What a feature adds to the API. The server lists its features once, and nothing here knows any of them.
 
 use crate::{
-    app::App, config::HttpConfig, problem::Problem, request_context::AuthenticatedRequest, route::Route,
+    app::App, codes::CodeTable, config::HttpConfig, problem::Problem, request_context::AuthenticatedRequest,
+    route::Route,
 };
 use charter_events::ObjectId;
 use futures_util::future::BoxFuture;
@@ -13,6 +14,8 @@ pub type Answer<'a, T> = BoxFuture<'a, Result<T, Problem>>;
 #[derive(Debug)]
 pub struct Feature {
     pub routes: &'static [Route],
+    /// The error codes that the feature adds, for the API document and the manual.
+    pub codes: &'static [CodeTable],
     /// Runs before an object is deleted, and may refuse that.
     pub require_may_delete: Option<fn(&AuthenticatedRequest, ObjectId) -> Answer<'_, ()>>,
     /// Returns the metrics that depend on who scrapes them, in the text format of Prometheus.
@@ -22,7 +25,7 @@ pub struct Feature {
 impl Feature {
     /// Returns a feature that only has routes.
     pub const fn with_routes(routes: &'static [Route]) -> Self {
-        Self { routes, require_may_delete: None, metrics: None }
+        Self { routes, codes: &[], require_may_delete: None, metrics: None }
     }
 }
 

@@ -5,6 +5,7 @@
 
 pub mod app;
 pub mod body;
+pub mod codes;
 pub mod concurrency_limit;
 pub mod config;
 pub mod cookies;

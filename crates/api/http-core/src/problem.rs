@@ -11,16 +11,17 @@ mod tables;
 mod transparency_log;
 mod undo;
 
+use crate::codes::{self, ErrorCode};
 use axum::{
     http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header},
     response::{IntoResponse, Response},
 };
 use charter_api_types::{ProblemBody, UndoBlocker};
-use charter_commands::{Class, Refusal};
+use charter_commands::{Class, Code, Refusal};
 use charter_control::{
     CommandError, INVITATION_PREFIX, RESET_PREFIX, SESSION_PREFIX, TOKEN_PREFIX, VersionNotReached,
 };
-use charter_policy::AccessError;
+use charter_policy::{AccessError, FilterError};
 use charter_store::{StoreError, causes};
 
 /// The prefixes of secrets.
@@ -38,8 +39,7 @@ pub struct Problem(Box<ProblemData>);
 
 #[derive(Debug, Clone)]
 struct ProblemData {
-    status: StatusCode,
-    code: &'static str,
+    code: ErrorCode,
     detail: Option<String>,
     field: Option<String>,
     kind: Option<String>,
@@ -66,10 +66,9 @@ pub struct ProblemCode(pub &'static str);
 
 impl Problem {
     /// Creates a problem with a stable code, and a detail for people.
-    pub fn new(status: StatusCode, code: &'static str, detail: impl Into<String>) -> Self {
+    pub fn new(code: impl Into<ErrorCode>, detail: impl Into<String>) -> Self {
         Self(Box::new(ProblemData {
-            status,
-            code,
+            code: code.into(),
             detail: Some(detail.into()),
             field: None,
             kind: None,
@@ -104,18 +103,23 @@ impl Problem {
 
     /// Returns the status of the response.
     pub fn status(&self) -> StatusCode {
-        self.0.status
+        StatusCode::from_u16(self.0.code.status()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 
     /// Returns the stable code.
     pub fn code(&self) -> &'static str {
+        self.0.code.name()
+    }
+
+    /// Returns the code with its status.
+    pub fn error_code(&self) -> ErrorCode {
         self.0.code
     }
 
     /// Returns all of it as one text, for protocols that have no members for the details.
     pub fn to_plain_text(&self) -> String {
         let ProblemData { code, detail, field, missing, more, objects, .. } = &*self.0;
-        let mut text = detail.clone().unwrap_or_else(|| (*code).to_owned());
+        let mut text = detail.clone().unwrap_or_else(|| code.name().to_owned());
         let more = if *more { " and more" } else { "" };
         if let Some(field) = field {
             text = format!("{field}: {text}");
@@ -141,15 +145,15 @@ impl Problem {
 
     /// Replaces 415 and 422 by 400, for standards that use one status for every error in a body.
     pub fn into_bad_request(mut self) -> Self {
-        if [StatusCode::UNSUPPORTED_MEDIA_TYPE, StatusCode::UNPROCESSABLE_ENTITY].contains(&self.0.status) {
-            self.0.status = StatusCode::BAD_REQUEST;
+        if [StatusCode::UNSUPPORTED_MEDIA_TYPE, StatusCode::UNPROCESSABLE_ENTITY].contains(&self.status()) {
+            self.0.code = self.0.code.with_status(StatusCode::BAD_REQUEST.as_u16());
         }
         self
     }
 
     /// Covers a resource that does not exist and one that the caller may not see. The text must be the same for both.
     pub fn not_found() -> Self {
-        let mut problem = Self::new(StatusCode::NOT_FOUND, "not_found", NOT_FOUND);
+        let mut problem = Self::new(Code::NotFound, NOT_FOUND);
         problem.0.resource = MissingResource::Unnamed;
         problem
     }
@@ -157,29 +161,25 @@ impl Problem {
     /// Covers the same for a resource that the caller named. The text repeats the name.
     pub fn no_such(kind: &str, name: &str) -> Self {
         let detail = format!("no {kind} {}, or you can't see it", quoted(name));
-        let mut problem = Self::new(StatusCode::NOT_FOUND, "not_found", detail);
+        let mut problem = Self::new(Code::NotFound, detail);
         problem.0.resource = MissingResource::OfKind(kind.to_owned());
         problem
     }
 
     /// No route has the path.
     pub fn no_route() -> Self {
-        Self::new(StatusCode::NOT_FOUND, "no_route", "the API has no such path")
+        Self::new(codes::NO_ROUTE, "the API has no such path")
     }
 
     /// The path has no route with the method.
     pub fn method_not_allowed() -> Self {
-        Self::new(
-            StatusCode::METHOD_NOT_ALLOWED,
-            "method_not_allowed",
-            "this path does not support this method: see the header `Allow`",
-        )
+        Self::new(codes::METHOD_NOT_ALLOWED, "this path does not support this method: see the header `Allow`")
     }
 
     /// Repeats the name that the caller used for the resource in this field, if it is missing. Other problems stay as
     /// they are.
     pub fn naming(self, field: &str, kind: &str, name: &str) -> Self {
-        if self.0.code == "not_found" && self.0.field.as_deref() == Some(field) {
+        if self.code() == Code::NotFound.as_str() && self.0.field.as_deref() == Some(field) {
             return Self::no_such(kind, name).with_field(field);
         }
         self
@@ -192,15 +192,14 @@ impl Problem {
 
     /// The request has no credential.
     pub fn unauthenticated() -> Self {
-        Self::new(StatusCode::UNAUTHORIZED, "unauthenticated", "sign in first, or send an API token")
+        Self::new(codes::UNAUTHENTICATED, "sign in first, or send an API token")
             .with_header(header::WWW_AUTHENTICATE, "Bearer realm=\"charter\"")
     }
 
     /// The request has a credential that is not valid.
     pub fn invalid_token() -> Self {
         Self::new(
-            StatusCode::UNAUTHORIZED,
-            "invalid_token",
+            codes::INVALID_TOKEN,
             "the session or token is unknown, has ended or has expired: sign in again",
         )
         .with_header(header::WWW_AUTHENTICATE, "Bearer realm=\"charter\", error=\"invalid_token\"")
@@ -208,14 +207,13 @@ impl Problem {
 
     /// A browser sent its session cookie, and another site may have caused the request.
     pub fn cross_site(detail: &'static str) -> Self {
-        Self::new(StatusCode::FORBIDDEN, "cross_site", detail)
+        Self::new(codes::CROSS_SITE, detail)
     }
 
     /// The caller lacks this permission.
     pub fn forbidden(key: &str) -> Self {
         let mut problem = Self::new(
-            StatusCode::FORBIDDEN,
-            "forbidden",
+            Code::Forbidden,
             format!("you need the permission `{key}`: ask an administrator for it"),
         );
         problem.0.missing.push(key.to_owned());
@@ -231,124 +229,103 @@ impl Problem {
     /// The caller's token does not allow this permission.
     pub fn token_too_narrow(key: &str) -> Self {
         let detail = format!("this token is limited to permissions that do not include `{key}`");
-        let mut problem = Self::new(StatusCode::FORBIDDEN, "token_too_narrow", detail);
+        let mut problem = Self::new(Code::TokenTooNarrow, detail);
         problem.0.missing.push(key.to_owned());
         problem
     }
 
     /// The request can't be parsed.
     pub fn malformed(detail: impl Into<String>) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "malformed", detail)
+        Self::new(codes::MALFORMED, detail)
     }
 
     /// An object in the body has a member twice.
     pub fn duplicate_member(key: &str) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "duplicate_member", "the body has this member twice")
-            .with_field(key)
+        Self::new(codes::DUPLICATE_MEMBER, "the body has this member twice").with_field(key)
     }
 
     /// A member of the body is missing or has a wrong value (422).
-    pub fn invalid_member(code: &'static str, field: &str, detail: impl Into<String>) -> Self {
-        Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, detail).with_field(field)
+    pub fn invalid_member(code: impl Into<ErrorCode>, field: &str, detail: impl Into<String>) -> Self {
+        Self::new(code, detail).with_field(field)
     }
 
     /// The request is not a single command, so it can't be previewed.
     pub fn not_a_command() -> Self {
-        Self::new(
-            StatusCode::UNPROCESSABLE_ENTITY,
-            "not_a_command",
-            "only requests that change something can be previewed",
-        )
+        Self::new(codes::NOT_A_COMMAND, "only requests that change something can be previewed")
     }
 
     pub(crate) fn unsupported_parameter(name: &str) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "unsupported_parameter", "this path has no such parameter")
-            .with_field(name)
+        Self::new(codes::UNSUPPORTED_PARAMETER, "this path has no such parameter").with_field(name)
     }
 
     /// A query parameter has a wrong value (400).
     pub fn invalid_parameter(name: &str, detail: impl Into<String>) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "invalid_parameter", detail).with_field(name)
+        Self::new(codes::INVALID_PARAMETER, detail).with_field(name)
     }
 
     /// A header has a wrong value (400).
     pub fn invalid_header(name: &str, detail: impl Into<String>) -> Self {
-        Self::new(StatusCode::BAD_REQUEST, "invalid_header", detail).with_field(name)
+        Self::new(codes::INVALID_HEADER, detail).with_field(name)
     }
 
     /// The cursor was not issued for this list and caller.
     pub fn invalid_cursor() -> Self {
-        Self::new(
-            StatusCode::BAD_REQUEST,
-            "invalid_cursor",
-            "this cursor belongs to another list: start again without a cursor",
-        )
-        .with_field("cursor")
+        Self::new(codes::INVALID_CURSOR, "this cursor belongs to another list: start again without a cursor")
+            .with_field("cursor")
     }
 
     pub(crate) fn credential_in_query(name: &str) -> Self {
         let detail = "secrets can't be sent in the address: use the header `Authorization`";
-        Self::new(StatusCode::BAD_REQUEST, "credential_in_query", detail).with_field(name)
+        Self::new(codes::CREDENTIAL_IN_QUERY, detail).with_field(name)
     }
 
     pub(crate) fn unsupported_media_type(accepted: &[&str]) -> Self {
         let detail = format!("send the body as `{}`", accepted.join("` or `"));
-        Self::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "unsupported_media_type", detail)
-            .with_field("Content-Type")
+        Self::new(codes::UNSUPPORTED_MEDIA_TYPE, detail).with_field("Content-Type")
     }
 
     pub(crate) fn unsupported_encoding() -> Self {
         let detail = "compressed bodies are not supported: send it without `Content-Encoding`";
-        Self::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, "unsupported_encoding", detail)
-            .with_field("Content-Encoding")
+        Self::new(codes::UNSUPPORTED_ENCODING, detail).with_field("Content-Encoding")
     }
 
     /// The body has more than this many bytes.
     pub fn body_too_large(bytes: usize) -> Self {
         let detail = format!("the body is too large: the limit is {bytes} bytes");
-        Self::new(StatusCode::PAYLOAD_TOO_LARGE, "body_too_large", detail)
+        Self::new(codes::BODY_TOO_LARGE, detail)
     }
 
     pub(crate) fn body_timeout() -> Self {
-        Self::new(
-            StatusCode::REQUEST_TIMEOUT,
-            "request_timeout",
-            "the body took too long to arrive: try again",
-        )
+        Self::new(codes::REQUEST_TIMEOUT, "the body took too long to arrive: try again")
     }
 
     /// The route needs `If-Match`, and the request has none.
     pub fn precondition_required() -> Self {
         let detail = "send the header `If-Match` with the `ETag` of the version you read, or `*`";
-        Self::new(StatusCode::PRECONDITION_REQUIRED, "precondition_required", detail).with_field("If-Match")
+        Self::new(codes::PRECONDITION_REQUIRED, detail).with_field("If-Match")
     }
 
     /// The store has been unreachable for too long, so later revocations are not known.
     pub fn unavailable() -> Self {
         Self::overloaded(
-            "unavailable",
+            codes::UNAVAILABLE,
             "the server has been cut off from its database for too long: try again later",
         )
     }
 
     /// Whether the store was unreachable.
     pub fn is_unavailable(&self) -> bool {
-        self.0.status == StatusCode::SERVICE_UNAVAILABLE && self.0.code == "unavailable"
+        self.0.code == codes::UNAVAILABLE
     }
 
     /// The server is too busy or too slow.
-    pub fn overloaded(code: &'static str, detail: &'static str) -> Self {
-        Self::new(StatusCode::SERVICE_UNAVAILABLE, code, detail)
-            .with_header(header::RETRY_AFTER, RETRY_SECONDS)
+    pub fn overloaded(code: ErrorCode, detail: impl Into<String>) -> Self {
+        Self::new(code, detail).with_header(header::RETRY_AFTER, RETRY_SECONDS)
     }
 
     /// The server itself failed; its log has the details.
     pub fn internal() -> Self {
-        Self::new(
-            StatusCode::INTERNAL_SERVER_ERROR,
-            "internal",
-            "the server failed to answer; its log has the details",
-        )
+        Self::new(codes::INTERNAL, "the server failed to answer; its log has the details")
     }
 }
 
@@ -388,10 +365,8 @@ fn api_field(field: &str) -> &str {
 
 impl From<Refusal> for Problem {
     fn from(refusal: Refusal) -> Self {
-        let status = match refusal.code.class() {
-            Class::Invalid => StatusCode::UNPROCESSABLE_ENTITY,
+        match refusal.code.class() {
             Class::ProofRequired => return sign_in::proof_required(refusal),
-            Class::Forbidden => StatusCode::FORBIDDEN,
             Class::NotFound => {
                 let field = refusal.field.as_deref().unwrap_or_default();
                 let mut problem = Self::not_found().with_field(field);
@@ -400,10 +375,9 @@ impl From<Refusal> for Problem {
                 }
                 return problem;
             }
-            Class::Conflict => StatusCode::CONFLICT,
-            Class::PreconditionFailed => StatusCode::PRECONDITION_FAILED,
-        };
-        let mut problem = Self::new(status, refusal.code.as_str(), refusal.detail);
+            Class::Invalid | Class::Forbidden | Class::Conflict | Class::PreconditionFailed => {}
+        }
+        let mut problem = Self::new(refusal.code, refusal.detail);
         problem.0.field = refusal.field.map(|field| api_field(&field).to_owned());
         problem.0.missing = refusal.missing;
         problem.0.more = refusal.more;
@@ -414,33 +388,20 @@ impl From<Refusal> for Problem {
 
 impl From<CommandError> for Problem {
     fn from(error: CommandError) -> Self {
+        let code = error.error_code();
         let detail = error.to_string();
         match error {
             CommandError::Refused(refusal) => refusal.into(),
-            CommandError::IdempotencyKeyReused => {
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "idempotency_key_reused", detail)
-                    .with_field("Idempotency-Key")
-            }
-            CommandError::SecretShownOnce => {
-                Self::new(StatusCode::CONFLICT, "secret_shown_once", detail).with_field("Idempotency-Key")
-            }
-            CommandError::Unavailable { .. } => {
-                Self::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", detail)
-                    .with_header(header::RETRY_AFTER, RETRY_SECONDS)
-            }
-            CommandError::UpgradeInProgress { .. } => {
-                Self::new(StatusCode::SERVICE_UNAVAILABLE, "upgrade_in_progress", detail)
-                    .with_header(header::RETRY_AFTER, RETRY_SECONDS)
+            CommandError::IdempotencyKeyReused | CommandError::SecretShownOnce => {
+                Self::new(code, detail).with_field("Idempotency-Key")
             }
             CommandError::TooManyOwnChanges { retry_after_seconds } => {
-                let mut problem = Self::new(StatusCode::TOO_MANY_REQUESTS, "too_many_own_changes", detail);
-                problem.0.headers.push((header::RETRY_AFTER, HeaderValue::from(retry_after_seconds.max(1))));
-                problem
+                Self::new(code, detail).with_retry_after(retry_after_seconds)
             }
-            CommandError::QueueFull => Self::new(StatusCode::SERVICE_UNAVAILABLE, "queue_full", detail)
-                .with_header(header::RETRY_AFTER, RETRY_SECONDS),
-            CommandError::PreviewsBusy => Self::new(StatusCode::SERVICE_UNAVAILABLE, "overloaded", detail)
-                .with_header(header::RETRY_AFTER, RETRY_SECONDS),
+            CommandError::Unavailable { .. }
+            | CommandError::UpgradeInProgress { .. }
+            | CommandError::QueueFull
+            | CommandError::PreviewsBusy => Self::overloaded(code, detail),
             // The preview is taken from its slot instead.
             CommandError::Previewed => Self::internal(),
         }
@@ -451,21 +412,35 @@ impl Problem {
     /// The caller has exceeded a rate limit.
     pub(crate) fn rate_limited(seconds: u64, headers: HeaderMap) -> Self {
         let detail = "too many requests: try again after the time in the header `Retry-After`";
-        let mut problem = Self::new(StatusCode::TOO_MANY_REQUESTS, "rate_limited", detail);
+        let mut problem = Self::new(codes::RATE_LIMITED, detail);
 
         problem.0.headers.extend(headers.into_iter().filter_map(|(name, value)| Some((name?, value))));
-        problem.0.headers.push((header::RETRY_AFTER, HeaderValue::from(seconds.max(1))));
-        problem
+        problem.with_retry_after(seconds)
     }
 
     fn too_many_attempts(seconds: u64) -> Self {
-        let mut problem = Self::new(
-            StatusCode::TOO_MANY_REQUESTS,
-            "too_many_attempts",
-            "too many attempts: wait a while, then try again",
-        );
-        problem.0.headers.push((header::RETRY_AFTER, HeaderValue::from(seconds.max(1))));
-        problem
+        let detail = "too many attempts: wait a while, then try again";
+        Self::new(codes::TOO_MANY_ATTEMPTS, detail).with_retry_after(seconds)
+    }
+
+    fn with_retry_after(mut self, seconds: u64) -> Self {
+        self.0.headers.push((header::RETRY_AFTER, HeaderValue::from(seconds.max(1))));
+        self
+    }
+}
+
+impl From<FilterError> for Problem {
+    fn from(error: FilterError) -> Self {
+        let detail = error.to_string();
+        match error {
+            FilterError::UnknownPermission(_) => {
+                Self::invalid_member(Code::UnknownPermission, "permission", detail)
+            }
+            FilterError::UnknownObjectType => Self::invalid_member(Code::UnknownObjectType, "type", detail),
+            FilterError::NotAFolder => Self::invalid_member(Code::NotAFolder, "within", detail),
+            FilterError::TooLarge => Self::invalid_member(codes::FILTER_TOO_LARGE, "within", detail),
+            FilterError::Unavailable(_) => Self::unavailable(),
+        }
     }
 }
 
@@ -474,13 +449,12 @@ impl From<AccessError> for Problem {
         match error {
             AccessError::UnknownPermission(key) => {
                 let detail = format!("the catalog has no permission `{key}`");
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "unknown_permission", detail)
-                    .with_field("permission")
+                Self::new(Code::UnknownPermission, detail).with_field("permission")
             }
             AccessError::Forbidden { permission, .. } => Self::forbidden(permission.as_str()),
             AccessError::TokenTooNarrow { permission } => Self::token_too_narrow(permission.as_str()),
             AccessError::Unavailable(_) => {
-                Self::overloaded("unavailable", "access can't be checked now: try again later")
+                Self::overloaded(codes::UNAVAILABLE, "access can't be checked now: try again later")
             }
         }
     }
@@ -488,7 +462,7 @@ impl From<AccessError> for Problem {
 
 impl From<VersionNotReached> for Problem {
     fn from(error: VersionNotReached) -> Self {
-        Self::new(StatusCode::SERVICE_UNAVAILABLE, "version_not_reached", error.to_string())
+        Self::new(codes::VERSION_NOT_REACHED, error.to_string())
             .with_field("Policy-Version-Min")
             .with_header(header::RETRY_AFTER, RETRY_SECONDS)
     }
@@ -497,19 +471,20 @@ impl From<VersionNotReached> for Problem {
 impl From<StoreError> for Problem {
     fn from(error: StoreError) -> Self {
         tracing::error!(error = %causes(&error), "the database can't be reached");
-        Self::overloaded("unavailable", "the database can't be reached: try again later")
+        Self::overloaded(codes::UNAVAILABLE, "the database can't be reached: try again later")
     }
 }
 
 impl IntoResponse for Problem {
     fn into_response(self) -> Response {
         let problem = self.clone();
+        let status = self.status();
         let data = *self.0;
         let body = ProblemBody {
             kind: data.kind.unwrap_or_else(|| "about:blank".to_owned()),
-            title: data.status.canonical_reason().unwrap_or("Error").to_owned(),
-            status: data.status.as_u16(),
-            code: data.code.to_owned(),
+            title: status.canonical_reason().unwrap_or("Error").to_owned(),
+            status: status.as_u16(),
+            code: data.code.name().to_owned(),
             detail: data.detail,
             field: data.field,
             ask_url: data.ask_url,
@@ -524,11 +499,11 @@ impl IntoResponse for Problem {
         };
         let text = serde_json::to_vec(&body).unwrap_or_default();
         let mut response =
-            (data.status, [(header::CONTENT_TYPE, "application/problem+json")], text).into_response();
+            (status, [(header::CONTENT_TYPE, "application/problem+json")], text).into_response();
         for (name, value) in data.headers {
             response.headers_mut().append(name, value);
         }
-        response.extensions_mut().insert(ProblemCode(data.code));
+        response.extensions_mut().insert(ProblemCode(data.code.name()));
         // Other protocols, such as SCIM, convert it to a format of their own.
         response.extensions_mut().insert(problem);
         response

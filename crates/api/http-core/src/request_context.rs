@@ -1,7 +1,9 @@
 //! One request as use cases see it: the caller, one policy and one time for the whole request, the parameters, and the
 //! checks that every use case needs.
 
-use crate::{app::App, body::IDEMPOTENCY_KEY, problem::Problem, query_params::Params, rule::RouteRule};
+use crate::{
+    app::App, body::IDEMPOTENCY_KEY, codes, problem::Problem, query_params::Params, rule::RouteRule,
+};
 use axum::{
     extract::FromRequestParts,
     http::{HeaderMap, HeaderValue, header, request::Parts},
@@ -393,7 +395,7 @@ impl AuthenticatedRequest {
     ) -> Result<ObjectId, Problem> {
         let Some((object_type, name)) = text.split_once(':') else {
             return Err(Problem::invalid_member(
-                "invalid_reference",
+                codes::INVALID_REFERENCE,
                 field,
                 "must have the form `<type>:<id or external id>`, such as `folder:eu`",
             ));

@@ -3,6 +3,7 @@
 
 use crate::{openapi, routes};
 use charter_http_core::{
+    codes::{self, CodeTable},
     feature::Feature,
     route::{Declaration, Route},
     rule::RouteRule,
@@ -19,6 +20,14 @@ pub fn access_table(features: &[Feature]) -> Vec<RouteRule> {
     all_routes(features).map(|route| route.rule).collect()
 }
 
+/// Returns the error codes of an API with these features, apart from the refusals of commands.
+pub fn code_tables(features: &[Feature]) -> Vec<CodeTable> {
+    let of_protocols = [charter_authzen::codes::CODES, charter_scim::codes::CODES];
+    let mut tables = [codes::SHARED_TABLES, routes::CODES, &of_protocols].concat();
+    tables.extend(features.iter().flat_map(|feature| feature.codes));
+    tables
+}
+
 pub(crate) fn document(features: &[Feature]) -> OpenApi {
     let mut document = openapi::base_document();
     for route in all_routes(features) {
@@ -26,5 +35,5 @@ pub(crate) fn document(features: &[Feature]) -> OpenApi {
         openapi::add_operation(&mut document, &route.rule, operation);
         document.components.get_or_insert_default().schemas.extend(schemas);
     }
-    openapi::complete_document(document)
+    openapi::complete_document(document, &code_tables(features))
 }

@@ -21,11 +21,12 @@ mod routes;
 mod sign_in_attempt;
 pub mod views;
 
-pub use access_table::access_table;
+pub use access_table::{access_table, code_tables};
 pub use axum::http::HeaderName;
 pub use charter_api_types as dto;
 pub use charter_http_core::{
     body::BODY_BYTES_MAX,
+    codes::{CodeTable, ErrorCode},
     config::{HttpConfig, InvalidSubjectType, RateLimit, SubjectType},
     feature::Feature,
     oidc::{CALLBACK_PATH, IdentityProvider},

@@ -2,7 +2,7 @@
 
 use axum::{
     Json, Router,
-    http::{HeaderValue, StatusCode, header},
+    http::{HeaderValue, header},
     middleware::map_response,
     response::Response,
     routing::get,
@@ -15,8 +15,7 @@ use std::future::ready;
 /// Builds a router that answers `/healthz`, and refuses every other request with 503 and this reason.
 pub fn not_ready_router(reason: NotReady) -> Router {
     let running = || ready(Json(dto::Health { status: "ok".to_owned(), degraded: Vec::new() }));
-    let refuse =
-        move || ready(Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason.code(), reason.to_string()));
+    let refuse = move || ready(Problem::new(reason.error_code(), reason.to_string()));
     let never_cached = |mut response: Response| {
         response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
         ready(response)

@@ -7,6 +7,7 @@ use crate::middleware::ACTING_FOR;
 use charter_api_types::{ProblemBody, ScimError, UndoBlocker};
 use charter_events::envelope::REASON_BYTES_MAX;
 use charter_http_core::{
+    codes::CodeTable,
     parameter::{AS_OF, OTHERS, Parameter as DeclaredParameter, Values},
     renamed,
     request_context::IDEMPOTENCY_KEY_BYTES_MAX,
@@ -112,12 +113,12 @@ pub(crate) fn add_operation(document: &mut Document, route: &RouteRule, mut decl
 }
 
 /// Adds what depends on all routes.
-pub(crate) fn complete_document(mut document: Document) -> Document {
+pub(crate) fn complete_document(mut document: Document, code_tables: &[CodeTable]) -> Document {
     let tags: BTreeSet<String> = document.tags.take().into_iter().flatten().map(|tag| tag.name).collect();
     document.tags = Some(tags.into_iter().map(Tag::new).collect());
     if let Some(components) = &mut document.components {
         renamed::describe_old_names(components);
-        generators::list_problem_codes(components);
+        generators::list_problem_codes(components, code_tables);
         generators::name_constants(components);
     }
     document

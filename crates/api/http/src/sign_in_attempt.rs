@@ -4,12 +4,12 @@
 use axum::http::StatusCode;
 use charter_control::{SignInMethod, SignInOutcome};
 use charter_events::{Identity, UserId};
-use charter_http_core::{problem::Problem, request_context::RequestContext};
+use charter_http_core::{codes, problem::Problem, request_context::RequestContext};
 
 const METHODS: [SignInMethod; 3] =
     [SignInMethod::Password, SignInMethod::IdentityProvider, SignInMethod::DeviceCode];
 /// Errors that tell a client how to go on, although nothing that it sent was wrong.
-const NOT_FAILURES: [&str; 2] = ["second_factor_required", "no_session"];
+const NOT_FAILURES: [&str; 2] = [codes::SECOND_FACTOR_REQUIRED.name(), codes::NO_SESSION.name()];
 
 /// Starts each series at zero, so that an alert sees its first increase.
 pub(crate) fn register() {

@@ -2,12 +2,11 @@
 //! stored.
 
 use crate::{
-    ROOT, group,
+    ROOT, codes, group,
     list_request::FILTER,
     response::{ScimResponse, ScimResult},
     user,
 };
-use axum::http::StatusCode;
 use charter_api_types as dto;
 use charter_http_core::{
     describe,
@@ -84,7 +83,7 @@ fn list_response(request: &AuthenticatedRequest, of: Vec<Value>) -> ScimResult {
     if request.params.text(FILTER).is_some() {
         // RFC 7644, 4: the discovery routes refuse filters.
         let detail = "this list can't be filtered";
-        return Err(Problem::new(StatusCode::FORBIDDEN, "not_filtered", detail));
+        return Err(Problem::new(codes::NOT_FILTERED, detail));
     }
     let list = json!({
         "schemas": [LIST],

@@ -1,6 +1,7 @@
 //! Errors in the form that SCIM defines (RFC 7644, 3.12). The SCIM handlers return the same problems as the rest of the
 //! API. They are converted in one place, when the response is sent.
 
+use crate::codes;
 use axum::{
     http::{StatusCode, header},
     response::{IntoResponse, Response},
@@ -22,14 +23,14 @@ pub(crate) enum ErrorType {
 /// Returns the problem for a request that is invalid as it is written. Its status is 400.
 pub(crate) fn bad_request(of: ErrorType, detail: impl Into<String>) -> Problem {
     let code = match of {
-        ErrorType::Filter => "invalid_filter",
-        ErrorType::Path => "invalid_path",
-        ErrorType::Syntax => "invalid_syntax",
-        ErrorType::Value => "invalid_value",
-        ErrorType::Mutability => "mutability",
-        ErrorType::NoTarget => "no_target",
+        ErrorType::Filter => codes::INVALID_FILTER,
+        ErrorType::Path => codes::INVALID_PATH,
+        ErrorType::Syntax => codes::INVALID_SYNTAX,
+        ErrorType::Value => codes::INVALID_VALUE.with_status(400),
+        ErrorType::Mutability => codes::MUTABILITY,
+        ErrorType::NoTarget => codes::NO_TARGET,
     };
-    Problem::new(StatusCode::BAD_REQUEST, code, detail)
+    Problem::new(code, detail)
 }
 
 /// Returns the HTTP status and the `scimType` of a problem. SCIM does not use 422: it becomes 400.

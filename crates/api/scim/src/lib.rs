@@ -6,6 +6,7 @@
 
 mod access_table;
 mod attribute_selection;
+pub mod codes;
 pub mod discovery;
 mod error;
 // Public only for the fuzz target, as is `check_patch`.

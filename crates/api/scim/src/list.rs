@@ -2,6 +2,7 @@
 //! table. A filter for one user name or id is a direct lookup.
 
 use crate::{
+    codes,
     error::{ErrorType, bad_request},
     filter::{Field, Filter, ResourceType},
     filter_eval::{matches, sort_key},
@@ -75,7 +76,7 @@ pub(crate) async fn respond(
                 found.extend(rows);
             }
             // An attribute that one type does not have may exist on another.
-            Err(problem) if kinds.len() > 1 && problem.code() == "invalid_filter" => {
+            Err(problem) if kinds.len() > 1 && problem.error_code() == codes::INVALID_FILTER => {
                 unsupported = Some(problem)
             }
             Err(problem) => return Err(problem),

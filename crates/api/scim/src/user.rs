@@ -5,6 +5,7 @@
 
 use crate::{
     attribute_selection::AttributeSelection,
+    codes,
     filter::{Field, Filter, ListAttribute},
     filter_eval::{AttributeValue, Filterable, matches},
     location, response,
@@ -77,7 +78,7 @@ impl<'a> UserResource<'a> {
     /// 503 while the profile can't be decrypted: a provider would take missing attributes as deleted.
     pub(crate) fn to_json(&self, attributes: &AttributeSelection) -> Result<Value, Problem> {
         let profile = self.profile.ok_or_else(|| {
-            Problem::overloaded("unavailable", "the user's names can't be read now: try again later")
+            Problem::overloaded(codes::UNAVAILABLE, "the user's names can't be read now: try again later")
         })?;
         let mut user = Map::new();
         let id = self.view.id.to_string();

@@ -2,6 +2,7 @@
 
 use crate::{
     attribute_selection::AttributeSelection,
+    codes,
     error::{ErrorType, bad_request},
     filter::ResourceType,
     group::exact_id,
@@ -14,7 +15,7 @@ use crate::{
     user_update::UserUpdate,
 };
 use charter_api_types as dto;
-use charter_commands::ScheduleDeletion;
+use charter_commands::{Code, ScheduleDeletion};
 use charter_control::{AccountChange, Precondition, Request, is_in_directory};
 use charter_events::{Hash, Offset, Profile, Scope, UserId};
 use charter_http_core::{
@@ -171,7 +172,7 @@ async fn editable(request: &AuthenticatedRequest) -> Result<(UserView<'_>, Profi
     Ok((
         view,
         profile.ok_or_else(|| {
-            Problem::overloaded("unavailable", "the user's names can't be read now: try again later")
+            Problem::overloaded(codes::UNAVAILABLE, "the user's names can't be read now: try again later")
         })?,
     ))
 }
@@ -215,7 +216,7 @@ pub(crate) async fn acknowledge_unchanged(
     let detail = format!(
         "it has changed since version {expected}, and is now at version {changed_at}: read it again first"
     );
-    Err(Problem::new(axum::http::StatusCode::PRECONDITION_FAILED, "stale", detail))
+    Err(Problem::new(Code::Stale, detail))
 }
 
 /// Responds with a user as they are at the request's policy version.

@@ -1,5 +1,6 @@
 //! The errors of use cases on accounts and credentials. No message contains a secret or personal data.
 
+use crate::codes::{self, ErrorCode};
 use charter_commands::Refusal;
 use charter_engine::CommandError;
 use charter_store::StoreError;
@@ -14,7 +15,7 @@ pub enum IdentityError {
     Invalid {
         field: &'static str,
         /// The stable code of what is wrong.
-        code: &'static str,
+        code: ErrorCode,
         /// What would be valid. Does not contain the value.
         detail: &'static str,
     },
@@ -69,21 +70,26 @@ pub enum IdentityError {
 
 impl IdentityError {
     pub const fn code(&self) -> &'static str {
+        self.error_code().name()
+    }
+
+    /// Returns the code with its status.
+    pub const fn error_code(&self) -> ErrorCode {
         match self {
-            Self::Command(error) => error.code(),
-            Self::Invalid { code, .. } => code,
-            Self::WrongSecret { .. } => "wrong_secret",
-            Self::CurrentPasswordRequired => "current_password_required",
-            Self::RecentSignInRequired => "recent_sign_in_required",
-            Self::PasswordsOff => "passwords_off",
-            Self::TooManyAttempts { .. } => "too_many_attempts",
-            Self::WrongProof => "wrong_proof",
-            Self::NoSession => "no_session",
-            Self::PasskeysUnavailable => "passkeys_unavailable",
-            Self::EnrolmentExpired => "enrolment_expired",
-            Self::InvalidLink => "invalid_link",
-            Self::NoMail => "no_mail",
-            Self::MailQueueFull => "overloaded",
+            Self::Command(error) => error.error_code(),
+            Self::Invalid { code, .. } => *code,
+            Self::WrongSecret { .. } => codes::WRONG_SECRET,
+            Self::CurrentPasswordRequired => codes::CURRENT_PASSWORD_REQUIRED,
+            Self::RecentSignInRequired => codes::RECENT_SIGN_IN_REQUIRED,
+            Self::PasswordsOff => codes::PASSWORDS_OFF,
+            Self::TooManyAttempts { .. } => codes::TOO_MANY_ATTEMPTS,
+            Self::WrongProof => codes::WRONG_PROOF,
+            Self::NoSession => codes::NO_SESSION,
+            Self::PasskeysUnavailable => codes::PASSKEYS_UNAVAILABLE,
+            Self::EnrolmentExpired => codes::ENROLMENT_EXPIRED,
+            Self::InvalidLink => codes::INVALID_LINK,
+            Self::NoMail => codes::NO_MAIL,
+            Self::MailQueueFull => codes::OVERLOADED,
         }
     }
 }

@@ -5,13 +5,14 @@
 
 use crate::{
     accounts::Accounts,
+    codes,
     error::{IdentityError, no_randomness},
     find_user::{REFERENCE_BYTES_MAX, parse_id},
     secret::{TOKEN_PREFIX, new_secret},
     tokens::IssuedToken,
     users::PreparedUser,
 };
-use charter_commands::{ApplyCatalog, CreateIntegration};
+use charter_commands::{ApplyCatalog, Code, CreateIntegration};
 use charter_engine::{NewCredential, Request, RequestMeta};
 use charter_events::{
     ExternalId, GroupId, IntegrationCounts, NameTag, Profile, SealedProfile, Slug, TokenId, UserId, UserKind,
@@ -44,7 +45,7 @@ impl Accounts {
         let NewIntegration { catalog, folder, acts_for, quota } = new;
         let username = catalog.namespace.as_str().parse().map_err(|_| IdentityError::Invalid {
             field: "name",
-            code: "invalid_name",
+            code: codes::INVALID_NAME,
             detail: "must begin with a letter or a digit",
         })?;
         let names = Profile {
@@ -91,7 +92,7 @@ impl Accounts {
         // The command can't see an address, because it is encrypted.
         if names.email.is_some() {
             let detail = "an integration's users have no address";
-            return Err(IdentityError::Invalid { field: "email", code: "invalid_value", detail });
+            return Err(IdentityError::Invalid { field: "email", code: codes::INVALID_VALUE, detail });
         }
         self.require_no_twin(&policy, integration, names)?;
         Ok(PreparedUser { profile: self.tagged_for(integration, names, prepared.profile), ..prepared })
@@ -126,7 +127,7 @@ impl Accounts {
         {
             Some(_) => Err(IdentityError::Invalid {
                 field: "external_id",
-                code: "reserved_name",
+                code: Code::ReservedName.error_code(),
                 detail: "this is the external id of a person whom the integration acts for: use that person's account",
             }),
             None => Ok(()),

@@ -11,6 +11,7 @@ mod admin_reset_link;
 mod attempt_limiter;
 mod authenticate;
 mod cache;
+pub mod codes;
 mod common_passwords;
 mod config;
 mod credential_cache;

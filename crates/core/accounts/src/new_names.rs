@@ -1,7 +1,8 @@
 //! The rules for names that a user is given now. Names that they already have stay valid.
 
 use crate::{
-    accounts::Accounts, error::IdentityError, find_user::parse_id, profile_encryption::check_profile,
+    accounts::Accounts, codes::Code, error::IdentityError, find_user::parse_id,
+    profile_encryption::check_profile,
 };
 use charter_events::{
     Profile, UserId,
@@ -19,7 +20,9 @@ impl Accounts {
         before: Option<&Profile>,
     ) -> Result<Profile, IdentityError> {
         let policy = self.engine.policy();
-        let reserved = |field, detail| Err(IdentityError::Invalid { field, code: "reserved_name", detail });
+        let reserved = |field, detail| {
+            Err(IdentityError::Invalid { field, code: Code::ReservedName.error_code(), detail })
+        };
         if profile.username.as_str() == CALLER
             && before.is_none_or(|before| before.username != profile.username)
         {

@@ -4,6 +4,7 @@
 //! common password. It is not normalised, lower-cased or trimmed: its exact bytes count.
 
 use crate::{
+    codes,
     common_passwords::is_common,
     config::SignInLimits,
     error::IdentityError,
@@ -175,11 +176,11 @@ pub(crate) fn validate(password: &SecretText, profile: Option<&Profile>) -> Resu
     let text = password.expose();
     let chars = text.chars().count();
     if chars < PASSWORD_CHARS_MIN {
-        return invalid("password_too_short", "the password is too short: use at least 8 characters");
+        return invalid(codes::PASSWORD_TOO_SHORT, "the password is too short: use at least 8 characters");
     }
     if chars > PASSWORD_CHARS_MAX || text.len() > PASSWORD_BYTES_MAX {
         return invalid(
-            "password_too_long",
+            codes::PASSWORD_TOO_LONG,
             "the password is too long: use at most 256 characters and 1024 bytes",
         );
     }
@@ -190,11 +191,14 @@ pub(crate) fn validate(password: &SecretText, profile: Option<&Profile>) -> Resu
             || profile.email.as_deref().is_some_and(equals_password)
     });
     if is_name {
-        return invalid("password_is_name", "the password must not be the user's name or e-mail address");
+        return invalid(
+            codes::PASSWORD_IS_NAME,
+            "the password must not be the user's name or e-mail address",
+        );
     }
     if is_common(text) {
         let detail = "this password is too common: choose another, such as a few random words";
-        return invalid("password_too_common", detail);
+        return invalid(codes::PASSWORD_TOO_COMMON, detail);
     }
     Ok(())
 }

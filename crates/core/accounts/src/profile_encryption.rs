@@ -8,11 +8,12 @@
 //! big-endian) ‖ issuer ‖ subject)`, so no name and no other identity has the same. The names of an integration's users
 //! have `HMAC-SHA-256(tag key, "charter-integration\0" ‖ id of its service (16 bytes) ‖ text)`.
 
-use crate::{error::IdentityError, secret::random_bytes};
+use crate::{codes, error::IdentityError, secret::random_bytes};
 use chacha20poly1305::{
     XChaCha20Poly1305, XNonce,
     aead::{Aead, KeyInit, Payload},
 };
+use charter_commands::Code;
 use charter_events::{Identity, LogId, NameTag, Profile, Sealed, SealedProfile, UserId};
 use charter_store::{Key32, UserKey};
 use hmac::{Hmac, Mac};
@@ -153,7 +154,11 @@ pub(crate) fn check_profile(profile: &Profile) -> Result<(), IdentityError> {
     let invalid = |field, code, detail| Err(IdentityError::Invalid { field, code, detail });
     let is_uuid = |text: &str| Uuid::try_parse(text).is_ok();
     if is_uuid(profile.username.as_str()) {
-        return invalid("username", "reserved_name", "the username looks like an id: choose another");
+        return invalid(
+            "username",
+            Code::ReservedName.error_code(),
+            "the username looks like an id: choose another",
+        );
     }
 
     if let Some(name) = &profile.login_name {
@@ -164,18 +169,22 @@ pub(crate) fn check_profile(profile: &Profile) -> Result<(), IdentityError> {
         {
             return invalid(
                 "login_name",
-                "invalid_name",
+                codes::INVALID_NAME,
                 "must have 1 to 128 characters, without spaces at the ends",
             );
         }
         if is_uuid(name) {
-            return invalid("login_name", "reserved_name", "the login name looks like an id: choose another");
+            return invalid(
+                "login_name",
+                Code::ReservedName.error_code(),
+                "the login name looks like an id: choose another",
+            );
         }
     }
     if profile.email.as_deref().is_some_and(|email| !is_email(email)) {
         return invalid(
             "email",
-            "invalid_email",
+            codes::INVALID_EMAIL,
             "must be an address such as `name@example.org`, with at most 254 bytes",
         );
     }

@@ -1,6 +1,6 @@
 //! Makes usernames and slugs of groups from the names that a directory sends, in any script.
 
-use crate::{error::IdentityError, new_names::CALLER};
+use crate::{codes, error::IdentityError, new_names::CALLER};
 use charter_events::{Slug, unicode::transliterated};
 use uuid::Uuid;
 
@@ -43,7 +43,7 @@ pub(crate) fn unique_slug(name: &str, otherwise: &str) -> Result<Slug, IdentityE
     let slug = format!("{}-{}", slug_base(name, otherwise), Uuid::now_v7().simple());
     let invalid = |_| IdentityError::Invalid {
         field: "name",
-        code: "invalid_name",
+        code: codes::INVALID_NAME,
         detail: "no slug can be made from this name: choose another",
     };
     slug.parse().map_err(invalid)

@@ -3,6 +3,7 @@
 use crate::{
     accounts::Accounts,
     authenticate::Authenticated,
+    codes,
     error::{IdentityError, no_randomness},
     passwords,
     profile_encryption::EncryptError,
@@ -118,7 +119,7 @@ fn changed_fields(profile: &Profile, new: &Profile) -> Vec<ProfileField> {
 pub(crate) fn identity_at(issuer: &Issuer, id: &ExternalId) -> Result<Identity, IdentityError> {
     let too_long = |_| IdentityError::Invalid {
         field: "external_id",
-        code: "invalid_name",
+        code: codes::INVALID_NAME,
         detail: "an external id that is used at an identity provider can have at most 255 bytes",
     };
     Ok(Identity { issuer: issuer.clone(), subject: id.as_str().parse().map_err(too_long)? })
@@ -357,7 +358,7 @@ impl Accounts {
         self.require_password(auth.user, current).await?;
         if current.expose() == new.expose() && self.engine.policy().password_set_by(auth.user).is_some() {
             let detail = "this is the password that another user set for you: choose a new one";
-            return Err(IdentityError::Invalid { field: "new", code: "password_not_new", detail });
+            return Err(IdentityError::Invalid { field: "new", code: codes::PASSWORD_NOT_NEW, detail });
         }
         let profile = self.profile(auth.user).await;
         let command = ChangePassword { user: auth.user, has_password: true };

@@ -8,6 +8,7 @@
 use crate::{
     backup_port::{BackupWatch, Backups, CompletedBackup, KeyFileStatus},
     backup_result::{BACKUP_OPERATION, BackupResult},
+    codes::{self, ErrorCode},
     control::ControlPlane,
 };
 use charter_commands::RecordBackup;
@@ -34,10 +35,15 @@ pub enum BackupError {
 
 impl BackupError {
     pub const fn code(&self) -> &'static str {
+        self.error_code().name()
+    }
+
+    /// Returns the code with its status.
+    pub const fn error_code(&self) -> ErrorCode {
         match self {
-            Self::NoFolder => "no_backup_folder",
-            Self::Operation(OperationError::Running { .. }) => "backup_running",
-            Self::Operation(error) => error.code(),
+            Self::NoFolder => codes::NO_BACKUP_FOLDER,
+            Self::Operation(OperationError::Running { .. }) => codes::BACKUP_RUNNING,
+            Self::Operation(error) => error.error_code(),
         }
     }
 }

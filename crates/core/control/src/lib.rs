@@ -10,6 +10,7 @@ mod backup;
 mod backup_port;
 mod backup_result;
 mod clock;
+pub mod codes;
 mod config;
 mod control;
 mod diff;

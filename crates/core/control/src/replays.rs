@@ -2,6 +2,7 @@
 //! continues even if no caller waits any longer.
 
 use crate::{
+    codes::{self, ErrorCode},
     config::Config,
     state_cache::{ENTRIES_MAX, StateCache},
 };
@@ -228,13 +229,18 @@ pub enum AsOfError {
 
 impl AsOfError {
     pub const fn code(&self) -> &'static str {
+        self.error_code().name()
+    }
+
+    /// Returns the code with its status.
+    pub const fn error_code(&self) -> ErrorCode {
         match self {
-            Self::BeyondHead { .. } => "beyond_head",
-            Self::BeforeFirstEvent { .. } => "before_first_event",
-            Self::Busy => "overloaded",
-            Self::StillReplaying => "still_replaying",
-            Self::Unavailable(_) => "unavailable",
-            Self::Unreadable(_) => "internal",
+            Self::BeyondHead { .. } => codes::BEYOND_HEAD,
+            Self::BeforeFirstEvent { .. } => codes::BEFORE_FIRST_EVENT,
+            Self::Busy => codes::OVERLOADED,
+            Self::StillReplaying => codes::STILL_REPLAYING,
+            Self::Unavailable(_) => codes::UNAVAILABLE,
+            Self::Unreadable(_) => codes::INTERNAL,
         }
     }
 }

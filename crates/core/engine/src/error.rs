@@ -1,6 +1,9 @@
 //! The errors of commands and of the start. No message contains a secret or personal data.
 
-use crate::load::LoadError;
+use crate::{
+    codes::{self, ErrorCode},
+    load::LoadError,
+};
 use charter_commands::Refusal;
 use charter_store::{StoreError, causes};
 
@@ -49,16 +52,22 @@ pub enum CommandError {
 
 impl CommandError {
     pub const fn code(&self) -> &'static str {
+        self.error_code().name()
+    }
+
+    /// Returns the code with its status.
+    pub const fn error_code(&self) -> ErrorCode {
         match self {
-            Self::Refused(refusal) => refusal.code.as_str(),
-            Self::IdempotencyKeyReused => "idempotency_key_reused",
-            Self::SecretShownOnce => "secret_shown_once",
-            Self::Unavailable { .. } => "unavailable",
-            Self::UpgradeInProgress { .. } => "upgrade_in_progress",
-            Self::TooManyOwnChanges { .. } => "too_many_own_changes",
-            Self::QueueFull => "queue_full",
-            Self::PreviewsBusy => "overloaded",
-            Self::Previewed => "previewed",
+            Self::Refused(refusal) => refusal.code.error_code(),
+            Self::IdempotencyKeyReused => codes::IDEMPOTENCY_KEY_REUSED,
+            Self::SecretShownOnce => codes::SECRET_SHOWN_ONCE,
+            Self::Unavailable { .. } => codes::UNAVAILABLE,
+            Self::UpgradeInProgress { .. } => codes::UPGRADE_IN_PROGRESS,
+            Self::TooManyOwnChanges { .. } => codes::TOO_MANY_OWN_CHANGES,
+            Self::QueueFull => codes::QUEUE_FULL,
+            Self::PreviewsBusy => codes::OVERLOADED,
+            // No client gets this code, because the preview is taken from its slot.
+            Self::Previewed => codes::INTERNAL,
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Whether this server is ready, and if not, why. A fault of the log is permanent. An unavailable store may come back.
 //! A forked stream stops only the publisher.
 
+use crate::codes::{self, ErrorCode};
 use charter_events::Offset;
 use std::sync::{Mutex, PoisonError};
 
@@ -52,17 +53,22 @@ pub enum NotReady {
 
 impl NotReady {
     pub const fn code(&self) -> &'static str {
+        self.error_code().name()
+    }
+
+    /// Returns the code with its status.
+    pub const fn error_code(&self) -> ErrorCode {
         match self {
-            Self::Damaged { .. } => "log_damaged",
-            Self::EventsLost { .. } => "events_lost",
-            Self::UnknownEvent { .. } => "event_unknown",
-            Self::Inconsistent { .. } => "log_inconsistent",
-            Self::StoreUnavailable => "store_unavailable",
-            Self::WriterEnded => "writer_ended",
-            Self::FollowerEnded => "follower_ended",
-            Self::ClockDiffers => "clock_differs",
-            Self::Stopping => "stopping",
-            Self::StreamForked { .. } => "stream_forked",
+            Self::Damaged { .. } => codes::LOG_DAMAGED,
+            Self::EventsLost { .. } => codes::EVENTS_LOST,
+            Self::UnknownEvent { .. } => codes::EVENT_UNKNOWN,
+            Self::Inconsistent { .. } => codes::LOG_INCONSISTENT,
+            Self::StoreUnavailable => codes::STORE_UNAVAILABLE,
+            Self::WriterEnded => codes::WRITER_ENDED,
+            Self::FollowerEnded => codes::FOLLOWER_ENDED,
+            Self::ClockDiffers => codes::CLOCK_DIFFERS,
+            Self::Stopping => codes::STOPPING,
+            Self::StreamForked { .. } => codes::STREAM_FORKED,
         }
     }
 

@@ -8,6 +8,7 @@ mod backpressure;
 mod boot_time;
 mod clock;
 mod clock_watch;
+pub mod codes;
 mod command_queue;
 mod config;
 mod credential;

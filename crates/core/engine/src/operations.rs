@@ -4,7 +4,11 @@
 //! An operation is a row in the store. So every server sees the same state, and work can outlive the server that
 //! started it. A progress report never undoes a cancellation.
 
-use crate::{engine::Engine, store_connectivity::with_timeout};
+use crate::{
+    codes::{self, Code, ErrorCode},
+    engine::Engine,
+    store_connectivity::with_timeout,
+};
 use charter_events::{Timestamp, UserId};
 use charter_store::{Operation, OperationState, StoreError, TABLE_TEXT_BYTES_MAX, causes};
 use std::{
@@ -56,13 +60,18 @@ pub enum OperationError {
 
 impl OperationError {
     pub const fn code(&self) -> &'static str {
+        self.error_code().name()
+    }
+
+    /// Returns the code with its status.
+    pub const fn error_code(&self) -> ErrorCode {
         match self {
-            Self::NotFound => "not_found",
-            Self::Running { .. } => "operation_running",
-            Self::NotRunning { .. } => "not_running",
-            Self::NotResumable { .. } => "not_resumable",
-            Self::Unsupported => "tables_not_kept",
-            Self::Store(_) => "unavailable",
+            Self::NotFound => Code::NotFound.error_code(),
+            Self::Running { .. } => codes::OPERATION_RUNNING,
+            Self::NotRunning { .. } => codes::NOT_RUNNING,
+            Self::NotResumable { .. } => codes::NOT_RESUMABLE,
+            Self::Unsupported => codes::TABLES_NOT_KEPT,
+            Self::Store(_) => codes::UNAVAILABLE,
         }
     }
 }

@@ -2,12 +2,13 @@
 //! itself, even if a route has checked them before.
 
 use crate::{
+    codes::{self, ErrorCode},
     projector::Projector,
     report::state_of,
     status::ProjectionState,
     targets::{self, BUILD, REBUILD, REPAIR, ROLLBACK, SWITCH, newest_operation, previously_active},
 };
-use charter_commands::SkipEvent;
+use charter_commands::{Code, SkipEvent};
 use charter_engine::{CommandError, OperationError, Request, RequestMeta, with_timeout};
 use charter_events::{Offset, PermissionKey, Scope, UserId};
 use charter_policy::{AccessControl as _, AccessError, Caller};
@@ -69,17 +70,22 @@ pub enum ProjectionError {
 
 impl ProjectionError {
     pub const fn code(&self) -> &'static str {
+        self.error_code().name()
+    }
+
+    /// Returns the code with its status.
+    pub const fn error_code(&self) -> ErrorCode {
         match self {
-            Self::Unknown { .. } => "not_found",
-            Self::Access(_) => "forbidden",
-            Self::Running { .. } => "rebuild_running",
-            Self::NothingToSwitchTo => "nothing_to_switch_to",
-            Self::NothingToRollBackTo => "nothing_to_roll_back_to",
-            Self::UnknownOffset { .. } => "unknown_offset",
-            Self::NotStoppedThere { .. } => "not_stopped_there",
-            Self::ReasonRequired => "reason_required",
-            Self::Operation(error) => error.code(),
-            Self::Command(error) => error.code(),
+            Self::Unknown { .. } => Code::NotFound.error_code(),
+            Self::Access(_) => Code::Forbidden.error_code(),
+            Self::Running { .. } => codes::REBUILD_RUNNING,
+            Self::NothingToSwitchTo => codes::NOTHING_TO_SWITCH_TO,
+            Self::NothingToRollBackTo => codes::NOTHING_TO_ROLL_BACK_TO,
+            Self::UnknownOffset { .. } => codes::UNKNOWN_OFFSET,
+            Self::NotStoppedThere { .. } => codes::NOT_STOPPED_THERE,
+            Self::ReasonRequired => codes::REASON_REQUIRED,
+            Self::Operation(error) => error.error_code(),
+            Self::Command(error) => error.error_code(),
         }
     }
 }

@@ -17,6 +17,7 @@
 mod admin;
 mod batch_group;
 mod build;
+pub mod codes;
 mod config;
 mod events_to_rows;
 mod finish;

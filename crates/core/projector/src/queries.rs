@@ -1,7 +1,11 @@
 //! Reads pages of the projections' tables that are at least as new as what the caller has seen. Must not know what a
 //! row means, or who may see it: the caller chooses the rows.
 
-use crate::{history::head_at, projector::Projector};
+use crate::{
+    codes::{self, ErrorCode},
+    history::head_at,
+    projector::Projector,
+};
 use charter_events::Offset;
 use charter_store::{Backoff, Query, RowPage, StoreError, background::Urgency};
 use std::time::Duration;
@@ -31,10 +35,15 @@ pub enum TablesError {
 impl TablesError {
     /// Returns the stable code of the error.
     pub const fn code(&self) -> &'static str {
+        self.error_code().name()
+    }
+
+    /// Returns the code with its status.
+    pub const fn error_code(&self) -> ErrorCode {
         match self {
-            Self::Behind { .. } => "tables_behind",
-            Self::NotBuilt => "tables_not_built",
-            Self::Store(_) => "unavailable",
+            Self::Behind { .. } => codes::TABLES_BEHIND,
+            Self::NotBuilt => codes::TABLES_NOT_BUILT,
+            Self::Store(_) => codes::UNAVAILABLE,
         }
     }
 }

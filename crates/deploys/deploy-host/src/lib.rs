@@ -6,6 +6,7 @@
 
 mod apps;
 mod closed_classes;
+mod codes;
 mod components;
 mod error;
 mod history;

@@ -158,7 +158,9 @@ fn bound_to_a_machine(file: &File) -> Vec<String> {
 /// Returns whether a line contains `<word> 12` or `<word> #12`.
 fn names_a_number(line: &str, word: &str) -> bool {
     let line = line.to_lowercase();
-    let mut after = line.match_indices(word).filter_map(|(at, _)| line.get(at + word.len()..));
+    let ends_a_name = |at: usize| line.get(..at).is_some_and(|before| before.ends_with('_'));
+    let found = line.match_indices(word).filter(|(at, _)| !ends_a_name(*at));
+    let mut after = found.filter_map(|(at, _)| line.get(at + word.len()..));
     after.any(|rest| {
         let number = rest.strip_prefix(" #").or_else(|| rest.strip_prefix(' ')).unwrap_or_default();
         number.starts_with(|c: char| c.is_ascii_digit())
@@ -186,6 +188,7 @@ mod tests {
             ("a.rs", "//! Owns a.\n\n// XXXL is a size\nfn f() {}\n"),
             ("Cargo.toml", "[package]\nname = \"a\"\n\n[lints]\nworkspace = true\n"),
             ("Cargo.toml", "[workspace]\n"),
+            ("a.md", "UNKNOWN_TASK 404\n"),
             ("a.md", "see https://example.org/work/ and `modules/home/x`, an issue of 3 pages\n"),
         ] {
             assert_eq!(faults(path, text), Vec::<String>::new(), "{path}: {text}");

@@ -1,5 +1,6 @@
 //! Modules and agents, as far as they run in the server.
 
+mod codes;
 mod modules;
 mod nodes;
 mod peers;

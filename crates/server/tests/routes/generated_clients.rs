@@ -68,10 +68,7 @@ fn codes_of_problems_are_listed_and_a_later_one_is_valid() {
             .unwrap();
     let documented = codes_in(&page);
     let differing: Vec<_> = listed.symmetric_difference(&documented).collect();
-    assert!(
-        differing.is_empty(),
-        "`errors.md` and `openapi/problem_codes.txt` of charter-http differ in {differing:?}"
-    );
+    assert!(differing.is_empty(), "`errors.md` and the API document differ in {differing:?}");
 
     let code = &document["components"]["schemas"]["ProblemBody"]["properties"]["code"];
     assert!(code["type"] == "string" && code.get("enum").is_none(), "{code}");

@@ -7,7 +7,7 @@
 mod json;
 mod strict;
 
-use crate::{digest::digest, problem::Problem};
+use crate::{codes, digest::digest, problem::Problem};
 use axum::{
     body::{Body as HttpBody, Bytes, HttpBody as _},
     extract::{FromRequest, Request},
@@ -294,7 +294,7 @@ async fn collect(
             return Err(Problem::body_too_large(bytes_max));
         }
         if !has_room(part.len()) {
-            return Err(Problem::overloaded("overloaded", "the server is busy: try again later"));
+            return Err(Problem::overloaded(codes::OVERLOADED, "the server is busy: try again later"));
         }
         // A body in one part needs no copy.
         if bytes.is_empty() && body.is_end_stream() {

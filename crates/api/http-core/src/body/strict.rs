@@ -3,6 +3,7 @@
 
 use super::json::{Json, Members, escaped, parse_limited, parse_unique};
 use crate::{
+    codes::{self, ErrorCode},
     problem::Problem,
     renamed::{RenamedMember, merge_old_names},
 };
@@ -53,7 +54,7 @@ pub(super) struct MemberError(Box<MemberErrorData>);
 
 #[derive(Debug)]
 struct MemberErrorData {
-    code: &'static str,
+    code: ErrorCode,
     message: String,
     member: Option<String>,
     /// The steps to the value, each `.key` or `[index]`. They are added while the error is passed up.
@@ -69,7 +70,7 @@ impl fmt::Display for MemberError {
 impl std::error::Error for MemberError {}
 
 impl MemberError {
-    fn new(code: &'static str, message: String, member: Option<&str>) -> Self {
+    fn new(code: ErrorCode, message: String, member: Option<&str>) -> Self {
         let member = member.map(str::to_owned);
         Self(Box::new(MemberErrorData { code, message, member, path: String::new() }))
     }
@@ -77,7 +78,7 @@ impl MemberError {
     /// The body has a member under its old and its new name, with different values.
     fn two_names(member: &RenamedMember) -> Self {
         let message = format!("`{}` is the old name of `{}`. Send only one of them.", member.old, member.new);
-        Self::new("invalid_value", message, Some(member.new))
+        Self::new(codes::INVALID_VALUE, message, Some(member.new))
     }
 
     fn below_key(mut self, key: &str) -> Self {
@@ -99,7 +100,7 @@ impl MemberError {
 
 impl de::Error for MemberError {
     fn custom<T: fmt::Display>(message: T) -> Self {
-        Self::new("invalid_value", message.to_string(), None)
+        Self::new(codes::INVALID_VALUE, message.to_string(), None)
     }
 
     fn invalid_type(found: de::Unexpected<'_>, expected: &dyn de::Expected) -> Self {
@@ -108,12 +109,12 @@ impl de::Error for MemberError {
             de::Unexpected::Unit => "null".to_owned(),
             other => other.to_string(),
         };
-        Self::new("invalid_type", format!("must be {expected}, not {found}"), None)
+        Self::new(codes::INVALID_TYPE, format!("must be {expected}, not {found}"), None)
     }
 
     fn unknown_variant(_: &str, expected: &'static [&'static str]) -> Self {
         let message = format!("must be one of `{}`", expected.join("`, `"));
-        Self::new("invalid_value", message, None)
+        Self::new(codes::INVALID_VALUE, message, None)
     }
 
     fn unknown_field(field: &str, expected: &'static [&'static str]) -> Self {
@@ -122,11 +123,11 @@ impl de::Error for MemberError {
         } else {
             format!("unknown member: there are `{}`", expected.join("`, `"))
         };
-        Self::new("unknown_member", message, Some(field))
+        Self::new(codes::UNKNOWN_MEMBER, message, Some(field))
     }
 
     fn missing_field(field: &'static str) -> Self {
-        Self::new("missing_member", "this member is required".to_owned(), Some(field))
+        Self::new(codes::MISSING_MEMBER, "this member is required".to_owned(), Some(field))
     }
 }
 

@@ -1,7 +1,7 @@
 //! The problems of questions about earlier versions, and of comparisons.
 
-use super::{Problem, RETRY_SECONDS};
-use axum::http::{StatusCode, header};
+use super::Problem;
+use crate::codes;
 use charter_control::{AsOfError, DiffError};
 use charter_store::causes;
 
@@ -9,7 +9,7 @@ impl From<DiffError> for Problem {
     fn from(error: DiffError) -> Self {
         match error {
             DiffError::Busy => {
-                Self::overloaded("overloaded", "too many comparisons are running: try again later")
+                Self::overloaded(codes::OVERLOADED, "too many comparisons are running: try again later")
             }
             DiffError::Failed => Self::internal(),
         }
@@ -18,16 +18,13 @@ impl From<DiffError> for Problem {
 
 impl From<AsOfError> for Problem {
     fn from(error: AsOfError) -> Self {
-        let code = error.code();
+        let code = error.error_code();
         let detail = error.to_string();
         match error {
             AsOfError::BeyondHead { .. } | AsOfError::BeforeFirstEvent { .. } => {
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, code, detail).with_field("as_of")
+                Self::new(code, detail).with_field("as_of")
             }
-            AsOfError::Busy | AsOfError::StillReplaying => {
-                Self::new(StatusCode::SERVICE_UNAVAILABLE, code, detail)
-                    .with_header(header::RETRY_AFTER, RETRY_SECONDS)
-            }
+            AsOfError::Busy | AsOfError::StillReplaying => Self::overloaded(code, detail),
             AsOfError::Unavailable(_) => {
                 tracing::error!(error = %causes(&error), "a historical state can't be read");
                 Self::overloaded(code, "the database can't be reached: try again later")

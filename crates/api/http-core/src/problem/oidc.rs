@@ -2,7 +2,8 @@
 //! the provider.
 
 use super::Problem;
-use axum::http::{HeaderValue, StatusCode, header};
+use crate::codes;
+use axum::http::{HeaderValue, header};
 use charter_control::SignInError;
 use charter_oidc::OidcError;
 use charter_store::causes;
@@ -16,47 +17,47 @@ impl Problem {
         let OidcError::Token(fault) = error else { return error.into() };
         tracing::warn!(%fault, "a logout token was rejected");
         let detail = format!("one valid `logout_token` with `sub` and `exp` is needed: {fault}");
-        Self::new(StatusCode::BAD_REQUEST, "oidc_refused", detail)
+        Self::new(codes::OIDC_REFUSED, detail)
     }
 
     pub(crate) fn oidc_not_configured() -> Self {
         let detail = "this installation has no sign-in with an identity provider";
-        Self::new(StatusCode::NOT_FOUND, "oidc_not_configured", detail)
+        Self::new(codes::OIDC_NOT_CONFIGURED, detail)
     }
 
     /// Covers a browser that has begun no sign-in, whose sign-in has expired, or that has already returned from it.
     pub fn not_this_sign_in() -> Self {
         let detail = "this sign-in was not started in this browser, or has expired: start again";
-        Self::new(StatusCode::BAD_REQUEST, "not_this_sign_in", detail)
+        Self::new(codes::NOT_THIS_SIGN_IN, detail)
     }
 
     /// Covers an identity that no account is linked to and an account that is not active. The text must be the same for
     /// both.
     pub fn identity_unknown() -> Self {
         let detail = "no active account is linked to this identity: ask an administrator";
-        Self::new(StatusCode::FORBIDDEN, "identity_unknown", detail)
+        Self::new(codes::IDENTITY_UNKNOWN, detail)
     }
 
     /// The user has not entered the device code yet.
     pub fn authorization_pending(seconds: u64) -> Self {
         let detail = "the code has not been entered at the identity provider yet";
-        Self::new(StatusCode::CONFLICT, "authorization_pending", detail).with_retry_after(seconds)
+        Self::new(codes::AUTHORIZATION_PENDING, detail).with_retry_after(seconds)
     }
 
     /// The client polls more often than the provider allows.
     pub fn slow_down(seconds: u64) -> Self {
         let detail = "too many requests: try again after the time in the header `Retry-After`";
-        Self::new(StatusCode::TOO_MANY_REQUESTS, "slow_down", detail).with_retry_after(seconds)
+        Self::new(codes::SLOW_DOWN, detail).with_retry_after(seconds)
     }
 
     /// Also covers a handle that is invalid.
     pub fn device_expired() -> Self {
-        Self::new(StatusCode::GONE, "expired", "this sign-in has expired or has ended: start again")
+        Self::new(codes::EXPIRED, "this sign-in has expired or has ended: start again")
     }
 
     /// The user declined the sign-in at the provider.
     pub fn declined() -> Self {
-        Self::new(StatusCode::FORBIDDEN, "denied", "the sign-in was declined at the identity provider")
+        Self::new(codes::DENIED, "the sign-in was declined at the identity provider")
     }
 
     /// Converts an error of signing in with an identity. A refusal does not reveal its reason.
@@ -72,18 +73,12 @@ impl Problem {
         self.0.headers.extend(cookie.map(|cookie| (header::SET_COOKIE, cookie)));
         self
     }
-
-    fn with_retry_after(mut self, seconds: u64) -> Self {
-        self.0.headers.push((header::RETRY_AFTER, HeaderValue::from(seconds.max(1))));
-        self
-    }
 }
 
 impl From<OidcError> for Problem {
     fn from(error: OidcError) -> Self {
         let unavailable = |detail: &'static str| {
-            Self::new(StatusCode::SERVICE_UNAVAILABLE, "oidc_unavailable", detail)
-                .with_retry_after(PROVIDER_RETRY_SECONDS)
+            Self::new(codes::OIDC_UNAVAILABLE, detail).with_retry_after(PROVIDER_RETRY_SECONDS)
         };
         match error {
             OidcError::Unavailable(_) => {
@@ -99,25 +94,25 @@ impl From<OidcError> for Problem {
                 )
             }
             OidcError::Busy => {
-                Self::overloaded("overloaded", "too many users are signing in at once: try again later")
+                Self::overloaded(codes::OVERLOADED, "too many users are signing in at once: try again later")
             }
             OidcError::NoRandomness => {
-                Self::overloaded("unavailable", "sign-in does not work now: try again later")
+                Self::overloaded(codes::UNAVAILABLE, "sign-in does not work now: try again later")
             }
             OidcError::Declined => Self::declined(),
             OidcError::TooWeak(_) => {
                 tracing::warn!(%error, "a sign-in does not meet the requirements");
                 let detail = format!("{error}. Sign out there, and sign in again with your second factor");
-                Self::new(StatusCode::FORBIDDEN, "sign_in_too_weak", detail)
+                Self::new(codes::SIGN_IN_TOO_WEAK, detail)
             }
             OidcError::NoDeviceFlow => {
                 let detail = "the identity provider does not support sign-in with a code";
-                Self::new(StatusCode::CONFLICT, "no_device_flow", detail)
+                Self::new(codes::NO_DEVICE_FLOW, detail)
             }
             OidcError::Refused | OidcError::AuthorizationError(_) | OidcError::Token(_) => {
                 tracing::warn!(error = %causes(&error), "a response of the identity provider was rejected");
                 let detail = "the identity provider did not confirm this sign-in: start again";
-                Self::new(StatusCode::BAD_REQUEST, "oidc_refused", detail)
+                Self::new(codes::OIDC_REFUSED, detail)
             }
         }
     }

@@ -1,19 +1,16 @@
 //! Maps errors of searching and sorting lists to problems.
 
-use super::{Problem, RETRY_SECONDS};
-use axum::http::{StatusCode, header};
+use super::Problem;
+use crate::codes;
 use charter_control::{NameSearchError, TablesError};
 
 impl From<TablesError> for Problem {
     fn from(error: TablesError) -> Self {
-        let code = error.code();
+        let code = error.error_code();
         let detail = error.to_string();
         match error {
             TablesError::Store(error) => error.into(),
-            TablesError::Behind { .. } | TablesError::NotBuilt => {
-                Self::new(StatusCode::SERVICE_UNAVAILABLE, code, detail)
-                    .with_header(header::RETRY_AFTER, RETRY_SECONDS)
-            }
+            TablesError::Behind { .. } | TablesError::NotBuilt => Self::overloaded(code, detail),
         }
     }
 }
@@ -23,9 +20,7 @@ impl From<NameSearchError> for Problem {
         let detail = error.to_string();
         match error {
             NameSearchError::Store(error) => error.into(),
-            NameSearchError::TooMany { .. } => {
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "too_many_users_to_search", detail)
-            }
+            NameSearchError::TooMany { .. } => Self::new(codes::TOO_MANY_USERS_TO_SEARCH, detail),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Maps errors of undoing a command to problems.
 
 use super::Problem;
-use axum::http::StatusCode;
+use crate::codes::Code;
 use charter_api_types::UndoBlocker;
 use charter_control::UndoError;
 use charter_store::causes;
@@ -15,11 +15,10 @@ impl From<UndoError> for Problem {
             UndoError::Command(error) => error.into(),
             UndoError::Store(error) => error.into(),
             UndoError::TooLarge { .. } | UndoError::TooLongAgo { .. } => {
-                Self::new(StatusCode::UNPROCESSABLE_ENTITY, "limit_exceeded", detail).with_field("offset")
+                Self::new(Code::LimitExceeded, detail).with_field("offset")
             }
             UndoError::NotUndoable(not_undoable) => {
-                let mut problem =
-                    Self::new(StatusCode::CONFLICT, "not_undoable", detail).with_field("offset");
+                let mut problem = Self::new(Code::NotUndoable, detail).with_field("offset");
                 problem.0.events = not_undoable.reasons.iter().map(to_blocker).collect();
                 problem.0.more = not_undoable.more > 0;
                 problem

@@ -3,7 +3,6 @@
 
 use super::{AuthenticatedRequest, core_key};
 use crate::problem::Problem;
-use axum::http::StatusCode;
 use charter_commands::Code;
 use charter_events::{GroupId, ObjectId, ObjectType, RoleId, Scope, UserId};
 use charter_policy::{Integration, ObjectTypeView, ObjectView};
@@ -34,7 +33,7 @@ impl AuthenticatedRequest {
 
     /// Returns the problem of a request that no integration may send, or that only one may.
     pub fn boundary_problem(detail: impl Into<String>) -> Problem {
-        Problem::new(StatusCode::FORBIDDEN, Code::IntegrationBoundary.as_str(), detail)
+        Problem::new(Code::IntegrationBoundary, detail)
     }
 
     /// Returns the scope of a question that names none: the folder of an integration, and otherwise the platform.

@@ -2,6 +2,7 @@
 
 use super::AuthenticatedRequest;
 use crate::{
+    codes,
     cursor::{Cursor, CursorBinding},
     parameter::{CURSOR, LIMIT, PAGE_ROWS_MAX},
     problem::Problem,
@@ -35,7 +36,11 @@ impl AuthenticatedRequest {
         let limit = match limit {
             None => PAGE_ROWS_DEFAULT,
             Some(rows) => checked_limit(Some(rows.into())).ok_or_else(|| {
-                Problem::invalid_member("invalid_value", "limit", format!("must be 1 to {PAGE_ROWS_MAX}"))
+                Problem::invalid_member(
+                    codes::INVALID_VALUE,
+                    "limit",
+                    format!("must be 1 to {PAGE_ROWS_MAX}"),
+                )
             })?,
         };
         let in_query = self.params.filter();

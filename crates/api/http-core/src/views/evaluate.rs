@@ -6,6 +6,7 @@
 
 use super::decisions::decision_if;
 use crate::{
+    codes::{self, Code},
     problem::Problem,
     request_context::{AuthenticatedRequest, READ_DECISIONS, core_key},
 };
@@ -76,10 +77,11 @@ pub fn require_in_catalog(
 /// # Errors
 /// 422 for an invalid name, or a type that is not in the catalog.
 pub fn question_type(request: &AuthenticatedRequest, text: &str) -> Result<ObjectType, Problem> {
-    let invalid = |error: InvalidName| Problem::invalid_member("invalid_value", "type", error.to_string());
+    let invalid =
+        |error: InvalidName| Problem::invalid_member(codes::INVALID_VALUE, "type", error.to_string());
     let object_type: ObjectType = text.parse().map_err(invalid)?;
     let unknown =
-        || Problem::invalid_member("unknown_object_type", "type", "the catalog has no such object type");
+        || Problem::invalid_member(Code::UnknownObjectType, "type", "the catalog has no such object type");
     Ok(request.object_type(object_type.as_str()).ok_or_else(unknown)?.definition.name.clone())
 }
 
@@ -90,7 +92,7 @@ pub fn question_type(request: &AuthenticatedRequest, text: &str) -> Result<Objec
 pub fn question_object(request: &AuthenticatedRequest, text: &str, field: &str) -> Result<ObjectId, Problem> {
     let Some((object_type, name)) = text.split_once(':') else {
         let detail = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
-        return Err(Problem::invalid_member("invalid_reference", field, detail));
+        return Err(Problem::invalid_member(codes::INVALID_REFERENCE, field, detail));
     };
     let found = request.resolve_object_of(object_type, name);
     found.ok_or_else(|| Problem::no_such("object", text).with_field(field))

@@ -13,6 +13,7 @@ use charter_control::{Authenticated, ClientKey, Freshness, PreviewSlot};
 use charter_events::{Head, Offset, PermissionKey, Scope, Timestamp};
 use charter_http_core::{
     app::App,
+    codes,
     parameter::AS_OF,
     problem::Problem,
     query_params::Params,
@@ -133,7 +134,10 @@ async fn policy(
     let Some(authenticated) = authenticated else { return Ok(app.control.policy()) };
     // The request may name what another server has just created, which must not be reported as missing.
     if route.writes && !Box::pin(app.control.sync()).await {
-        return Err(Problem::overloaded("unavailable", "the database can't be reached: try again later"));
+        return Err(Problem::overloaded(
+            codes::UNAVAILABLE,
+            "the database can't be reached: try again later",
+        ));
     }
     policy_at_version(app, headers, authenticated).await
 }

@@ -12,6 +12,7 @@ use charter_control::Freshness;
 use charter_events::{UserId, envelope::REQUEST_ID_BYTES_MAX};
 use charter_http_core::{
     app::App,
+    codes,
     problem::{Problem, ProblemCode},
     response::POLICY_VERSION,
     rule::{Mark, RouteRule},
@@ -164,7 +165,7 @@ async fn respond_in_time<F: Future<Output = Result<Response, Problem>>>(
             Problem::internal().into_response()
         }
         Err(_) => Problem::overloaded(
-            "timeout",
+            codes::TIMEOUT,
             "the request took too long; a change may still take effect: check before you repeat it",
         )
         .into_response(),

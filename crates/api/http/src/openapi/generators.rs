@@ -1,20 +1,17 @@
 //! What the generators of clients need in the document.
 
 use charter_commands::REFUSALS;
+use charter_http_core::codes::CodeTable;
 use std::collections::BTreeSet;
 use utoipa::openapi::{
     Components, RefOr,
     schema::{ObjectBuilder, Schema, Type},
 };
 
-/// The codes beside the refusals of commands. A test compares them with the manual. In Rust source, the list would look
-/// like a use of each code to the check that no code of an earlier release is gone.
-const OTHER_CODES: &str = include_str!("problem_codes.txt");
-
 /// Adds the schema `ProblemCode`. No member refers to it, because a generated client would then fail on a later code.
-pub(super) fn list_problem_codes(components: &mut Components) {
-    let codes: BTreeSet<&str> =
-        REFUSALS.iter().map(|code| code.as_str()).chain(OTHER_CODES.lines()).collect();
+pub(super) fn list_problem_codes(components: &mut Components, tables: &[CodeTable]) {
+    let others = tables.iter().flat_map(|table| table.codes).map(|code| code.name());
+    let codes: BTreeSet<&str> = REFUSALS.iter().map(|code| code.as_str()).chain(others).collect();
     let description = "The error codes of this version, to compare the `code` of a problem with. Later versions and \
                        modules add others, so that member is a plain string.";
     let schema = ObjectBuilder::new().schema_type(Type::String).enum_values(Some(codes));

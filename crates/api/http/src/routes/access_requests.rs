@@ -9,7 +9,7 @@ use charter_commands::{
 use charter_events::{AccessRequestId, ExternalId, Hash, ObjectType, PermissionKey};
 use charter_http_core::{
     body::{Body, NoBody},
-    describe,
+    codes, describe,
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
@@ -125,7 +125,7 @@ pub(crate) async fn create(
 ) -> ApiResult<dto::AccessRequest> {
     let dto::AccessRequestCreate { object, role, permissions, seconds, reason } = body.value;
     let (object_type, name) = parse_reference(&object)
-        .ok_or_else(|| Problem::invalid_member("invalid_reference", "object", REFERENCE_FORM))?;
+        .ok_or_else(|| Problem::invalid_member(codes::INVALID_REFERENCE, "object", REFERENCE_FORM))?;
     let command = OpenAccessRequest {
         object: request.resolve_object_of(object_type.as_str(), name.as_str()),
         object_type: request.stored_type(&object_type),

@@ -13,6 +13,7 @@ use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};
 use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Profile, Scope, UserId, unicode::search_key};
 use charter_http_core::{
+    codes::error_codes,
     describe,
     parameter::Parameter,
     problem::Problem,
@@ -27,6 +28,13 @@ use charter_store::{
 };
 use charter_tables::{Row, Value};
 use uuid::Uuid;
+
+error_codes! {
+    pub(super) CODES under "Requests";
+
+    /// The value of `from` is after the value of `to`.
+    INVALID_RANGE 422 "invalid_range";
+}
 
 /// How many rows are read at once if only some of them reached an object.
 const CANDIDATE_ROWS: usize = 1_000;
@@ -267,7 +275,7 @@ async fn range_filters(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Pr
         _ => false,
     };
     if is_reversed {
-        return Err(Problem::invalid_member("invalid_range", "from", "must not be after `to`"));
+        return Err(Problem::invalid_member(INVALID_RANGE, "from", "must not be after `to`"));
     }
     if let Some(from) = from {
         require_not_in_future(request, from).await?;

@@ -6,6 +6,7 @@ use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
     body::{JsonBytes, parse},
+    codes::Code,
     decision_json::batch_json,
     describe,
     problem::Problem,
@@ -81,7 +82,7 @@ fn answer<T>(
     };
     if batch.checks.len() > BATCH_CHECKS_MAX {
         let detail = format!("must have at most {BATCH_CHECKS_MAX} checks");
-        return Err(Problem::invalid_member("limit_exceeded", "checks", detail));
+        return Err(Problem::invalid_member(Code::LimitExceeded, "checks", detail));
     }
     let questions = Questions::about(request, batch.user)?;
     let objects = batch.checks.iter().filter_map(|item| item.object);

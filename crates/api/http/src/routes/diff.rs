@@ -7,6 +7,7 @@ use charter_api_types as dto;
 use charter_control::HistoricalPolicy;
 use charter_events::{PermissionKey, Scope};
 use charter_http_core::{
+    codes::error_codes,
     describe,
     parameter::Parameter,
     problem::Problem,
@@ -17,6 +18,13 @@ use charter_http_core::{
 use charter_policy::{AccessControl, DiffBound, DiffFilter, DiffRow};
 use charter_store::as_of::{AsOf, InvalidAsOf};
 use std::sync::Arc;
+
+error_codes! {
+    pub(super) CODES under "Earlier versions";
+
+    /// The [comparison](../audit/as-of.md#comparing-two-versions) has too many rows.
+    DIFF_TOO_LARGE 422 "diff_too_large";
+}
 
 /// The most rows of a comparison.
 pub(crate) const DIFF_ROWS_MAX: usize = 10_000;
@@ -193,7 +201,7 @@ fn too_large(request: &AuthenticatedRequest, bound: DiffBound, rows_max: usize) 
         DiffBound::Steps => "there is more to compare than one request may".to_owned(),
     };
     Problem::invalid_member(
-        "diff_too_large",
+        DIFF_TOO_LARGE,
         "",
         format!("{what}: {narrow}, or set `rows` to 0 for the summary alone"),
     )

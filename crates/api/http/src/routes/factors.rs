@@ -13,7 +13,7 @@ use charter_control::{
 use charter_events::{FactorKind, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
-    describe,
+    codes, describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -92,7 +92,13 @@ pub(crate) async fn add(
         (None, Some(dto::NewPasskey { id, client_data_json, attestation_object })) => {
             EnrolmentAnswer::Passkey(NewPasskey { id, client_data_json, attestation_object })
         }
-        _ => return Err(Problem::invalid_member("invalid_value", "code", "send either `code` or `passkey`")),
+        _ => {
+            return Err(Problem::invalid_member(
+                codes::INVALID_VALUE,
+                "code",
+                "send either `code` or `passkey`",
+            ));
+        }
     };
     let meta = request.meta(body.hash).await?;
     let added = request

@@ -11,7 +11,7 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
-use charter_policy::{FilterError, FilterQuery, FilterReader};
+use charter_policy::{FilterQuery, FilterReader};
 
 /// Returns a condition that selects the objects of a type on which a user has a permission.
 ///
@@ -59,7 +59,7 @@ fn evaluate(
     let query =
         FilterQuery { user, permission: &question.permission, object_type: &question.object_type, within };
     let filter =
-        request.policy.list_filter(&query, reader_of(request, &query), request.now).map_err(problem_of)?;
+        request.policy.list_filter(&query, reader_of(request, &query), request.now).map_err(Problem::from)?;
     let filter = request.policy.with_keys_of(&request.caller, filter);
     Ok(dto::FilterResponse {
         complete: filter.complete,
@@ -83,14 +83,4 @@ fn reader_of<'a>(request: &'a AuthenticatedRequest, query: &FilterQuery<'_>) -> 
     } else {
         FilterReader::Caller(&request.caller)
     }
-}
-
-fn problem_of(error: FilterError) -> Problem {
-    let member = match error {
-        FilterError::UnknownPermission(_) => "permission",
-        FilterError::UnknownObjectType => "type",
-        FilterError::NotAFolder | FilterError::TooLarge => "within",
-        FilterError::Unavailable(_) => return Problem::unavailable(),
-    };
-    Problem::invalid_member(error.code(), member, error.to_string())
 }

@@ -3,12 +3,13 @@
 use crate::views::{self, GrantFilter, lists::filters};
 use charter_api_types as dto;
 use charter_commands::{
-    Command, CommandBatch, IssueGrant, Purpose, RevokeGrant, SetInheritance, TransferObject,
+    Code, Command, CommandBatch, IssueGrant, Purpose, RevokeGrant, SetInheritance, TransferObject,
 };
 use charter_control::{CommandError, Precondition, Request};
 use charter_events::{Content, GrantId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
+    codes::{self, error_codes},
     describe,
     parameter::Parameter,
     problem::Problem,
@@ -18,6 +19,13 @@ use charter_http_core::{
 use charter_policy::GrantView;
 use serde::Serialize;
 use utoipa::ToSchema;
+
+error_codes! {
+    pub(super) CODES under "Requests";
+
+    /// A grant has a role or permissions, and not both.
+    ROLE_AND_PERMISSIONS 422 "role_and_permissions";
+}
 
 /// The most grants that one batch issues, and the most that it revokes.
 const BATCH_GRANTS_MAX: usize = 400;
@@ -153,7 +161,7 @@ pub(crate) async fn batch(
     ] {
         if count > maximum {
             let detail = format!("must have at most {maximum} items");
-            return Err(Problem::invalid_member("limit_exceeded", field, detail));
+            return Err(Problem::invalid_member(Code::LimitExceeded, field, detail));
         }
     }
     let precondition = precondition(&request, &batch.unchanged)?;
@@ -218,7 +226,7 @@ fn precondition(
     // An object that is named many times would make the writer read its grants as often.
     objects.sort();
     if objects.windows(2).any(|pair| matches!(pair, [one, next] if one.0 == next.0)) {
-        return Err(Problem::invalid_member("invalid_value", "unchanged", "must name each object once"));
+        return Err(Problem::invalid_member(codes::INVALID_VALUE, "unchanged", "must name each object once"));
     }
     Ok((!objects.is_empty()).then_some(Precondition::Objects(objects)))
 }
@@ -269,12 +277,14 @@ pub(super) fn content_of(
     match (role, permissions) {
         (Some(role), None) => Ok(Content::Role(request.resolve_role(role).unwrap_or(RoleId::UNKNOWN))),
         (None, Some(keys)) => Ok(Content::Keys(keys.to_vec())),
-        (None, None) => {
-            Err(Problem::invalid_member("missing_member", "role", "a grant needs a `role` or `permissions`"))
-        }
+        (None, None) => Err(Problem::invalid_member(
+            codes::MISSING_MEMBER,
+            "role",
+            "a grant needs a `role` or `permissions`",
+        )),
         (Some(_), Some(_)) => {
             let detail = "a grant has either a `role` or `permissions`, not both";
-            Err(Problem::invalid_member("role_and_permissions", "permissions", detail))
+            Err(Problem::invalid_member(ROLE_AND_PERMISSIONS, "permissions", detail))
         }
     }
 }

@@ -4,7 +4,7 @@ use super::roles::slug_as_name;
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
 use charter_commands::{
-    AddMember, BATCH_COMMANDS_MAX, ChangeGroupSlug, Command, CommandBatch, CreateGroup, DeleteGroup,
+    AddMember, BATCH_COMMANDS_MAX, ChangeGroupSlug, Code, Command, CommandBatch, CreateGroup, DeleteGroup,
     RemoveMember, RenameGroup,
 };
 use charter_control::{Receipt, is_id};
@@ -174,7 +174,7 @@ pub(crate) async fn change_members(
     let dto::MembersChange { add, remove } = &body.value;
     if add.len().saturating_add(remove.len()) > BATCH_COMMANDS_MAX {
         let detail = format!("must have at most {BATCH_COMMANDS_MAX} users, together with `remove`");
-        return Err(Problem::invalid_member("limit_exceeded", "add", detail));
+        return Err(Problem::invalid_member(Code::LimitExceeded, "add", detail));
     }
     let mut commands: Vec<Command> = Vec::new();
     for text in add {

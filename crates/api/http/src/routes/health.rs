@@ -5,7 +5,7 @@ use crate::{
     views,
 };
 use axum::{
-    http::{StatusCode, header},
+    http::header,
     response::{IntoResponse, Response},
 };
 use charter_api_types as dto;
@@ -37,7 +37,7 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
             degraded.extend(request.app.control.clock_warnings());
             Ok(ApiResponse::ok(readiness.version, dto::Health { status: "ready".to_owned(), degraded }))
         }
-        Some(reason) => Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, reason.code(), reason.to_string())),
+        Some(reason) => Err(Problem::new(reason.error_code(), reason.to_string())),
     }
 }
 

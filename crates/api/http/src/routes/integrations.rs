@@ -3,12 +3,12 @@
 use super::permissions::catalog_command;
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
-use charter_commands::{ChangeIntegration, DEFAULT_QUOTA, RemoveIntegration};
+use charter_commands::{ChangeIntegration, Code, DEFAULT_QUOTA, RemoveIntegration};
 use charter_control::NewIntegration;
 use charter_events::{GroupId, IntegrationCounts, Namespace, Scope, UserId};
 use charter_http_core::{
     body::{Body, Patch},
-    describe,
+    codes, describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -42,7 +42,7 @@ pub(crate) async fn create(
     let dto::IntegrationCreate { name, folder, catalog, acts_for, quota } = body.value;
     if catalog.namespace.as_ref().is_some_and(|namespace| *namespace != name) {
         let detail = "must be the name of the integration";
-        return Err(Problem::invalid_member("outside_namespace", "catalog.namespace", detail));
+        return Err(Problem::invalid_member(Code::OutsideNamespace, "catalog.namespace", detail));
     }
     let location = format!("/api/v1/integrations/{name}");
     let new = NewIntegration {
@@ -114,7 +114,11 @@ pub(crate) async fn remove(
     if body.value.name != name.as_str() {
         // A name that does not exist is reported as such, whatever was typed.
         request.policy.integration(name.as_str()).ok_or_else(Problem::not_found)?;
-        return Err(Problem::invalid_member("invalid_value", "name", "must be the name of the integration"));
+        return Err(Problem::invalid_member(
+            codes::INVALID_VALUE,
+            "name",
+            "must be the name of the integration",
+        ));
     }
     let receipt = request.submit(command, body.hash).await?;
     let removed = request.after_version(receipt.last).await?.policy.integration(name.as_str()).is_none();

@@ -7,6 +7,7 @@ use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, Reque
 use charter_events::{Hash, Profile, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
+    codes::Code,
     describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest},
@@ -59,7 +60,7 @@ pub(crate) async fn invite(
 fn first_access(request: &AuthenticatedRequest, new: &dto::InvitationCreate) -> Result<Access, Problem> {
     if new.groups.len() > GROUPS_MAX {
         let detail = format!("must have at most {GROUPS_MAX} groups");
-        return Err(Problem::invalid_member("limit_exceeded", "groups", detail));
+        return Err(Problem::invalid_member(Code::LimitExceeded, "groups", detail));
     }
     let colleague =
         new.same_access_as.as_deref().map(|name| Access::of_colleague(request, name, "same_access_as"));

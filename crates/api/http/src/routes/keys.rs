@@ -1,11 +1,11 @@
 //! The routes for the keys of the installation. They never return a secret.
 
-use axum::http::StatusCode;
 use charter_api_types as dto;
 use charter_control::{InstallationKey, KeyState, Overlap, ProofDemand};
 use charter_events::{KeyPurpose, Timestamp};
 use charter_http_core::{
     body::Body,
+    codes::{self, Code},
     describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
@@ -39,12 +39,12 @@ pub(crate) async fn rotate(
     require_permanent_administrator(&request)?;
     let wanted = &body.value;
     if wanted.keys.is_empty() {
-        return Err(Problem::invalid_member("invalid_value", "keys", "must name a key"));
+        return Err(Problem::invalid_member(codes::INVALID_VALUE, "keys", "must name a key"));
     }
     let overlap = match wanted.overlap_until {
         Some(_) if wanted.no_overlap => {
             return Err(Problem::invalid_member(
-                "invalid_value",
+                codes::INVALID_VALUE,
                 "overlap_until",
                 "can't be used with `no_overlap`",
             ));
@@ -67,7 +67,7 @@ fn require_permanent_administrator(request: &AuthenticatedRequest) -> Result<(),
     if request.policy.holds_everything(request.user, request.now) {
         return Ok(());
     }
-    Err(Problem::new(StatusCode::FORBIDDEN, "forbidden", "Only a permanent administrator can do this."))
+    Err(Problem::new(Code::Forbidden, "Only a permanent administrator can do this."))
 }
 
 async fn all_keys(request: &AuthenticatedRequest) -> Result<dto::List<dto::InstallationKey>, Problem> {

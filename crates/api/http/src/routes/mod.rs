@@ -59,6 +59,7 @@ use crate::{
     },
 };
 use charter_http_core::{
+    codes::CodeTable,
     parameter::{AS_OF, CURSOR, LIMIT, OTHERS},
     route::Route,
     routes,
@@ -316,3 +317,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/operations/{id}/cancel", SignedIn, [], operations::cancel + Names("operation");
     read   POST   "/api/v1/operations/{id}/resume", SignedIn, [], operations::resume + Names("operation");
 };
+
+/// The error codes that are declared beside their handlers.
+pub(crate) const CODES: &[CodeTable] =
+    &[audit::CODES, diff::CODES, grants::CODES, oidc::CODES, projections::CODES, recorded_decisions::CODES];

@@ -12,6 +12,7 @@ use charter_control::{
 use charter_events::{Hash, Timestamp};
 use charter_http_core::{
     body::{Body, NoBody},
+    codes::error_codes,
     cookies, describe,
     digest::digest,
     oidc::{
@@ -25,6 +26,13 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult},
 };
 use charter_oidc::{AuthorizationResponse, DevicePoll, Flow, OidcError, ProviderFault, SignInAge, Subject};
+
+error_codes! {
+    pub(super) CODES under "Sign-in at an identity provider";
+
+    /// The path in `return_to` has the wrong form.
+    INVALID_PATH 422 "invalid_path";
+}
 
 /// The time a user has to complete the sign-in at the identity provider, in seconds.
 const FLOW_SECONDS_MAX: i64 = 600;
@@ -98,7 +106,7 @@ pub(crate) async fn begin_invitation(
     cookies::require_own_site(&request.app.config, &Method::POST, &request.headers)?;
     let dto::OidcInvitationRequest { secret, display_name, return_to } = body.value;
     let wrong = |error: <ReturnTo as std::str::FromStr>::Err| {
-        Problem::invalid_member("invalid_path", "return_to", error.to_string())
+        Problem::invalid_member(INVALID_PATH, "return_to", error.to_string())
     };
     let return_to = return_to.map(|path| path.parse().map_err(wrong)).transpose()?.unwrap_or_default();
     let secret = SecretText::new(secret.into_inner());

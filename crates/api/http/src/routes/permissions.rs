@@ -3,14 +3,14 @@
 use super::revision::with_revision;
 use crate::views::{self, lists::filters};
 use charter_api_types as dto;
-use charter_commands::{ApplyCatalog, RemoveNamespace};
+use charter_commands::{ApplyCatalog, Code, RemoveNamespace};
 use charter_events::{
     AliasDefinition, DisplayName, Namespace, ObjectType, ObjectTypeDefinition, PermissionDefinition, Scope,
     names::ANY_TYPE,
 };
 use charter_http_core::{
     body::{Body, NoBody},
-    describe,
+    codes, describe,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest},
@@ -70,7 +70,7 @@ pub(crate) async fn apply(
     let Body { value: document, hash } = body;
     if document.namespace.as_ref().is_some_and(|namespace_in_body| *namespace_in_body != namespace) {
         let detail = "must be the namespace in the path";
-        return Err(Problem::invalid_member("outside_namespace", "namespace", detail));
+        return Err(Problem::invalid_member(Code::OutsideNamespace, "namespace", detail));
     }
     let command = with_revision(&request, catalog_command(namespace.clone(), document)?)?;
     let receipt = request.submit(command, hash).await?;
@@ -101,7 +101,7 @@ pub(super) fn catalog_command(
 fn path_namespace(request: &AuthenticatedRequest) -> Result<Namespace, Problem> {
     let text = request.path_param("namespace");
     text.parse().map_err(|error: charter_events::InvalidName| {
-        Problem::invalid_member("invalid_value", "namespace", error.to_string())
+        Problem::invalid_member(codes::INVALID_VALUE, "namespace", error.to_string())
     })
 }
 

@@ -20,6 +20,7 @@ use charter_control::{Preview, PreviewSlot};
 use charter_events::{Event, Scope, Subject};
 use charter_http_core::{
     body::Body,
+    codes,
     cookies::{PAGE_HEADER, SEC_FETCH_SITE},
     describe,
     problem::Problem,
@@ -60,13 +61,13 @@ pub(crate) async fn preview(
     let rows_max = body.value.rows.map_or(PREVIEW_CHANGES_DEFAULT, |rows| rows as usize);
     if rows_max > DIFF_ROWS_MAX {
         return Err(Problem::invalid_member(
-            "invalid_value",
+            codes::INVALID_VALUE,
             "rows",
             format!("must be 0 to {DIFF_ROWS_MAX}"),
         ));
     }
     let page = SummaryPage::new(body.value.lines_from, body.value.lines, body.value.names)
-        .map_err(|invalid| Problem::invalid_member("invalid_value", invalid.name, invalid.detail))?;
+        .map_err(|invalid| Problem::invalid_member(codes::INVALID_VALUE, invalid.name, invalid.detail))?;
     let key = body.value.own_permission.clone();
     let filter = DiffFilter { user: key.is_some().then_some(request.user), key, ..DiffFilter::default() };
     let wants_map = body.value.map;
@@ -105,7 +106,7 @@ fn build_request(
     change: dto::PreviewRequest,
     slot: &PreviewSlot,
 ) -> Result<Request, Problem> {
-    let invalid = |field, detail: &str| Problem::invalid_member("invalid_value", field, detail);
+    let invalid = |field, detail: &str| Problem::invalid_member(codes::INVALID_VALUE, field, detail);
     let method = match Method::from_bytes(change.method.as_bytes()) {
         Ok(method) if [Method::POST, Method::PUT, Method::PATCH, Method::DELETE].contains(&method) => method,
         Ok(_) | Err(_) => return Err(Problem::not_a_command().with_field("method")),

@@ -6,12 +6,20 @@ use charter_control::{OnBuilt, ProjectionError};
 use charter_events::Scope;
 use charter_http_core::{
     body::{Body, NoBody},
+    codes::error_codes,
     describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
 use charter_store::Operation;
+
+error_codes! {
+    pub(super) CODES under "Backups and projections";
+
+    /// A rebuild can't both accept a difference and hold the switch.
+    NOT_WITH_HOLD 422 "not_with_hold";
+}
 
 /// Lists the projections with their status.
 #[describe(operation_id = "list_projections", tag = "operations",
@@ -43,7 +51,7 @@ pub(crate) async fn rebuild(
         (false, false) => OnBuilt::Hold,
         (false, true) => {
             let detail = "can't be combined with `\"switch\": false`";
-            return Err(Problem::invalid_member("not_with_hold", "accept_difference", detail));
+            return Err(Problem::invalid_member(NOT_WITH_HOLD, "accept_difference", detail));
         }
     };
     accepted(

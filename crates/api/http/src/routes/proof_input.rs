@@ -2,13 +2,17 @@
 
 use charter_api_types as dto;
 use charter_control::{FactorProof, PasskeyProof, Proof, SecretText};
-use charter_http_core::problem::Problem;
+use charter_http_core::{codes, problem::Problem};
 
 /// Reads the second factor of a sign-in.
 pub(super) fn factor_proof(given: dto::Proof) -> Result<FactorProof, Problem> {
     match proof(given) {
         Ok(Proof::Factor(proof)) => Ok(proof),
-        _ => Err(Problem::invalid_member("invalid_value", "proof", "must have either `code` or `passkey`")),
+        _ => Err(Problem::invalid_member(
+            codes::INVALID_VALUE,
+            "proof",
+            "must have either `code` or `passkey`",
+        )),
     }
 }
 
@@ -27,7 +31,7 @@ pub(super) fn proof(given: dto::Proof) -> Result<Proof, Problem> {
             Ok(Proof::Factor(FactorProof::Passkey(proof)))
         }
         _ => Err(Problem::invalid_member(
-            "invalid_value",
+            codes::INVALID_VALUE,
             "",
             "send exactly one of `password`, `code` and `passkey`",
         )),

@@ -6,7 +6,6 @@ use crate::views::{
     lists::filters,
     usage::recorded_decisions::{coverage, with_names},
 };
-use axum::http::StatusCode;
 use charter_api_types as dto;
 use charter_control::{
     AsOfError, HistoricalPolicy,
@@ -14,6 +13,7 @@ use charter_control::{
 };
 use charter_events::{ObjectId, PermissionKey, Scope, UserId};
 use charter_http_core::{
+    codes::error_codes,
     describe,
     parameter::Parameter,
     problem::Problem,
@@ -23,6 +23,13 @@ use charter_http_core::{
 };
 use charter_policy::{Decision, DecisionReason, GrantView, Policy, Verdict};
 use charter_store::AsOf;
+
+error_codes! {
+    pub(super) CODES under "Earlier versions";
+
+    /// A [recorded decision](../audit/decisions.md#what-is-recorded) was made at a version that this log does not have.
+    OTHER_HISTORY 409 "other_history";
+}
 
 const GRANTS_LISTED_MAX: usize = 100;
 
@@ -131,7 +138,7 @@ pub(crate) async fn explain(request: AuthenticatedRequest) -> ApiResult<dto::Rec
 }
 
 fn other_history(detail: String) -> Problem {
-    Problem::new(StatusCode::CONFLICT, "other_history", detail)
+    Problem::new(OTHER_HISTORY, detail)
 }
 
 /// Returns the request with the policy and the time of a row. Loading may take long, so the caller is checked again.

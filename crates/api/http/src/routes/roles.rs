@@ -3,7 +3,7 @@
 use super::revision::with_revision;
 use crate::views::{self, lists::search::ROLE_SCOPE};
 use charter_api_types as dto;
-use charter_commands::{ChangeRole, CreateRole, DeleteRole};
+use charter_commands::{ChangeRole, Code, CreateRole, DeleteRole};
 use charter_control::Receipt;
 use charter_events::{DisplayName, Pattern, RoleId, RoleScope, Scope, Slug};
 use charter_http_core::{
@@ -122,7 +122,7 @@ fn permission_changes(
     sorted.sort();
     sorted.dedup();
     if sorted.len() != count {
-        return Err(Problem::invalid_member("duplicate", "permissions", "contains a permission twice"));
+        return Err(Problem::invalid_member(Code::Duplicate, "permissions", "contains a permission twice"));
     }
     let remove = held.iter().filter(|item| sorted.binary_search(item).is_err()).cloned().collect();
     let add = sorted.into_iter().filter(|item| !held.contains(item)).collect();

@@ -1,13 +1,13 @@
 //! The routes to sign in with a password and to sign out.
 
 use crate::sign_in_attempt::{Attempt, Claim};
-use axum::http::{Method, StatusCode, header};
+use axum::http::{Method, header};
 use charter_api_types as dto;
 use charter_control::{PasswordUsers, SecretText, SignInMethod, SignedIn};
 use charter_http_core::{
     app::App,
     body::{Body, NoBody},
-    cookies, describe,
+    codes, cookies, describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
@@ -103,8 +103,7 @@ pub(crate) async fn sign_out(request: AuthenticatedRequest, body: NoBody) -> Api
     {
         Some(receipt) => Ok(ApiResponse::no_content(receipt.last).cookie(expired_cookie)),
         None => Err(Problem::new(
-            StatusCode::CONFLICT,
-            "no_session",
+            codes::NO_SESSION,
             "you sent an API token, which has no session: revoke it instead",
         )),
     }

@@ -2,13 +2,13 @@
 //! uses `/api/v1/log` as its base URL.
 
 use axum::{
-    http::{StatusCode, header},
+    http::header,
     response::{IntoResponse, Response},
 };
 use charter_control::TreeError;
 use charter_events::{Offset, Scope};
 use charter_http_core::{
-    describe, parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest,
+    codes, describe, parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest,
     response::POLICY_VERSION, rule::READ_HISTORY,
 };
 use charter_transparency::TileId;
@@ -81,12 +81,13 @@ pub(crate) async fn proof(request: AuthenticatedRequest) -> Result<Response, Pro
 fn proof_problem(request: &AuthenticatedRequest, offset: Offset, error: TreeError) -> Problem {
     let head = request.app.control.head().offset;
     match error {
-        TreeError::Beyond { .. } if offset <= head => {
-            Problem::overloaded("checkpoint_not_made", "no checkpoint has this event yet: try again soon")
-        }
+        TreeError::Beyond { .. } if offset <= head => Problem::overloaded(
+            codes::CHECKPOINT_NOT_MADE,
+            "no checkpoint has this event yet: try again soon",
+        ),
         TreeError::Beyond { .. } => {
             let detail = format!("the log has no event {offset}: the last one is {head}");
-            Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "beyond_head", detail).with_field("offset")
+            Problem::new(codes::BEYOND_HEAD, detail).with_field("offset")
         }
         error => error.into(),
     }

@@ -12,6 +12,7 @@ use super::{
 use crate::{
     accounts::Accounts,
     authenticate::Authenticated,
+    codes,
     error::{IdentityError, no_randomness},
     secret::SecretText,
     signed_in::SignedIn,
@@ -106,7 +107,7 @@ impl Accounts {
                 let secret = CodeSecret::new().ok_or_else(no_randomness)?;
                 let uri = secret.uri(&self.installation_name(), &name).ok_or(IdentityError::Invalid {
                     field: "kind",
-                    code: "invalid_value",
+                    code: codes::INVALID_VALUE,
                     detail: "an authenticator app can't show the name of this installation or user",
                 })?;
                 let options = CodeEnrolment { secret: secret.base32(), uri };
@@ -122,7 +123,7 @@ impl Accounts {
             }
             FactorKind::RecoveryCodes => {
                 let detail = "must be `code` or `passkey`: recovery codes come with the first of those";
-                return Err(IdentityError::Invalid { field: "kind", code: "invalid_value", detail });
+                return Err(IdentityError::Invalid { field: "kind", code: codes::INVALID_VALUE, detail });
             }
         };
         Ok(Enrolment { id, options })

@@ -194,7 +194,7 @@ async fn invalid_profile_or_password_is_refused() {
         let new = NewUser { kind: UserKind::Person, profile, password: Some(secret(password)) };
         match fixture.control.accounts().register_user(root.clone(), new, meta()).await.unwrap_err() {
             IdentityError::Invalid { field: at, code: with, detail } => {
-                assert_eq!((at, with), (field, code));
+                assert_eq!((at, with.name()), (field, code));
                 assert!(!detail.contains(uuid));
             }
             other => panic!("{other:?}"),

@@ -4,7 +4,7 @@ use super::{
     problems::bucket_problem,
     views::{self, DEPLOY, READ, has_permission, path_app, require_apps},
 };
-use crate::rollback::require_current_manifest;
+use crate::{codes, rollback::require_current_manifest};
 use charter_api_types as dto;
 use charter_control::decision_log::Source;
 use charter_deploy_bucket::{ActorName, AppName, ClassName, VersionId};
@@ -139,7 +139,7 @@ pub(crate) async fn check(
     let question = body.value;
     let policy = &request.policy;
     let invalid = |field, error: charter_deploy_bucket::Error| {
-        Problem::invalid_member("invalid_value", field, error.to_string())
+        Problem::invalid_member(codes::INVALID_VALUE, field, error.to_string())
     };
     let class: ClassName = question.class.parse().map_err(|error| invalid("class", error))?;
     let actor: ActorName = question.actor.parse().map_err(|error| invalid("actor", error))?;

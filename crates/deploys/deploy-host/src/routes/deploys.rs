@@ -6,9 +6,10 @@ use super::{
 };
 use crate::{
     apps::Apps,
+    codes::{self, Code},
     switch::{Change, SwitchRequest},
 };
-use axum::{extract::Request, http::StatusCode};
+use axum::extract::Request;
 use base64::{Engine, prelude::BASE64_STANDARD};
 use charter_api_types::{self as dto, DEPLOY_COMPONENTS_BYTES_MAX};
 use charter_control::Permits;
@@ -75,7 +76,8 @@ pub(crate) async fn rollback(
     let options = SwitchOptions { bucket, expected_sequence, dry_run, hash: body.hash };
     let (name, permit) = admit(&request)?;
     let to = to.map(|id| id.parse()).transpose();
-    let to = to.map_err(|error: Error| Problem::invalid_member("invalid_value", "to", error.to_string()))?;
+    let to =
+        to.map_err(|error: Error| Problem::invalid_member(codes::INVALID_VALUE, "to", error.to_string()))?;
     switch(&request, name, permit, Change::Rollback { to, allow_reopen }, options).await
 }
 
@@ -129,7 +131,7 @@ async fn switch(
     let apps = require_apps(request)?;
     if bucket.is_some_and(|address| !apps.is_bucket(&address)) {
         let detail = "this server writes to another bucket: check `--bucket` and `--server`";
-        return Err(Problem::new(StatusCode::CONFLICT, "other_bucket", detail).with_field("bucket"));
+        return Err(Problem::new(codes::OTHER_BUCKET, detail).with_field("bucket"));
     }
     let caller = request.caller.clone();
     let meta = request.meta(hash).await?;
@@ -147,7 +149,7 @@ fn decode(body: &mut dto::DeployRequest) -> Result<Deploy, Problem> {
     })?;
     if components.values().map(|bytes| bytes.len()).sum::<usize>() > DEPLOY_COMPONENTS_BYTES_MAX {
         let detail = "the actors of a deploy have at most 128 MiB together";
-        return Err(Problem::invalid_member("limit_exceeded", "actors", detail));
+        return Err(Problem::invalid_member(Code::LimitExceeded, "actors", detail));
     }
     let access = by_class("access", take(&mut body.access), |rule| rule.parse())?;
     let config = by_class("config", take(&mut body.config), |values| {
@@ -161,7 +163,7 @@ fn by_class<T, U>(
     members: BTreeMap<String, T>,
     convert: impl Fn(T) -> Result<U, Error>,
 ) -> Result<BTreeMap<ClassName, U>, Problem> {
-    let invalid = |detail: String| Problem::invalid_member("invalid_value", field, detail);
+    let invalid = |detail: String| Problem::invalid_member(codes::INVALID_VALUE, field, detail);
     let converted = members.into_iter().map(|(class, member)| {
         let class = class.parse::<ClassName>().map_err(|error| invalid(error.to_string()))?;
         let value = convert(member).map_err(|error| invalid(format!("class `{class}`: {error}")))?;

@@ -5,15 +5,20 @@ mod deploys;
 mod problems;
 mod views;
 
+use crate::codes;
 use charter_http_core::{
     feature::Feature,
     parameter::{CURSOR, LIMIT},
+    route::Route,
     routes,
     rule::Gate::{Key, SignedIn},
 };
 
 /// Its state is [`Apps`](crate::Apps), if the server has a bucket.
-pub const FEATURE: Feature = Feature::with_routes(routes! {
+pub const FEATURE: Feature =
+    Feature { codes: &[codes::CODES, codes::CODES_OF_ACTOR_NODES], ..Feature::with_routes(ROUTES) };
+
+const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/apps", Key("core.app.read"), [LIMIT, CURSOR], apps::list;
     check  POST   "/api/v1/apps/check", SignedIn, [], apps::check;
     read   GET    "/api/v1/apps/{tenant}/{app}", Key("core.app.read"), [], apps::get;
@@ -24,4 +29,4 @@ pub const FEATURE: Feature = Feature::with_routes(routes! {
     upload POST   "/api/v1/apps/{tenant}/{app}/deploy", SignedIn, [], deploys::deploy;
     slow   POST   "/api/v1/apps/{tenant}/{app}/rollback", Key("core.app.deploy"), [], deploys::rollback;
     read   POST   "/api/v1/apps/{tenant}/{app}/collect", Key("core.app.deploy"), [], deploys::collect;
-});
+};

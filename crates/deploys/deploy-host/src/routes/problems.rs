@@ -1,18 +1,20 @@
 //! The problems of apps.
 
-use crate::error::AppError;
-use axum::http::StatusCode;
+use crate::{
+    codes::{self, Code},
+    error::AppError,
+};
 use charter_deploy_bucket::Error;
 use charter_http_core::problem::Problem;
 
 pub(super) fn deploys_disabled() -> Problem {
     let detail = "this server has no bucket for apps: start it with `--bucket` or `CHARTER_BUCKET`";
-    Problem::new(StatusCode::CONFLICT, "deploys_disabled", detail)
+    Problem::new(codes::DEPLOYS_DISABLED, detail)
 }
 
 /// Too many deploys are running, or their bodies are too large together.
 pub(super) fn too_many_deploys() -> Problem {
-    Problem::overloaded("overloaded", "too many deploys are running: try again later")
+    Problem::overloaded(codes::OVERLOADED, "too many deploys are running: try again later")
 }
 
 pub(super) fn bucket_problem(error: Error) -> Problem {
@@ -20,28 +22,31 @@ pub(super) fn bucket_problem(error: Error) -> Problem {
 }
 
 fn problem_with_detail(error: &Error, detail: String) -> Problem {
-    let (status, code) = match error {
-        Error::Invalid(_) => (StatusCode::UNPROCESSABLE_ENTITY, "invalid_deploy"),
-        Error::Damaged { .. } => (StatusCode::CONFLICT, "damaged_version"),
-        Error::NoSuchVersion(_) => (StatusCode::NOT_FOUND, "no_such_version"),
-        Error::NoPreviousVersion => (StatusCode::CONFLICT, "no_previous_version"),
-        Error::Reopens(_) => (StatusCode::CONFLICT, "reopens"),
-        Error::NoSuchBucket => (StatusCode::CONFLICT, "no_such_bucket"),
-        Error::Conflict | Error::OtherSequence { .. } => (StatusCode::CONFLICT, "conflict"),
-        Error::IgnoresConditions(_) => (StatusCode::CONFLICT, "bucket_ignores_conditions"),
+    let code = match error {
+        Error::Invalid(_) => codes::INVALID_DEPLOY,
+        Error::Damaged { .. } => codes::DAMAGED_VERSION,
+        Error::NoSuchVersion(_) => codes::NO_SUCH_VERSION,
+        Error::NoPreviousVersion => codes::NO_PREVIOUS_VERSION,
+        Error::Reopens(_) => codes::REOPENS,
+        Error::NoSuchBucket => codes::NO_SUCH_BUCKET,
+        Error::Conflict | Error::OtherSequence { .. } => Code::Conflict.error_code(),
+        Error::IgnoresConditions(_) => codes::BUCKET_IGNORES_CONDITIONS,
         Error::Throttled => {
             return Problem::overloaded(
-                "bucket_unavailable",
+                codes::BUCKET_UNAVAILABLE,
                 "the bucket limits its writes: try again later",
             );
         }
         // The cause names the bucket's address, which is for operators.
         Error::Unavailable(_) => {
             tracing::error!(%error, "the bucket can't be reached");
-            return Problem::overloaded("bucket_unavailable", "the bucket can't be reached: try again later");
+            return Problem::overloaded(
+                codes::BUCKET_UNAVAILABLE,
+                "the bucket can't be reached: try again later",
+            );
         }
     };
-    Problem::new(status, code, detail)
+    Problem::new(code, detail)
 }
 
 impl From<AppError> for Problem {
@@ -54,7 +59,7 @@ impl From<AppError> for Problem {
                 tracing::error!(%error, "the outcome of a deploy is unknown");
                 let detail = "the bucket did not confirm the switch, which may still take effect: look at the app \
                               before you repeat it";
-                Self::new(StatusCode::SERVICE_UNAVAILABLE, "outcome_unknown", detail)
+                Self::new(codes::OUTCOME_UNKNOWN, detail)
             }
         }
     }

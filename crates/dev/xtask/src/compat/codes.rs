@@ -1,41 +1,38 @@
-//! The error codes. Those of refused commands are in a table with their classes. The others are literals in the source,
-//! so they are searched for as text.
+//! The error codes. Those that the server responds with are declared in tables. Other programs send their codes as
+//! text, so those are searched for in the source, as are warnings and the reasons against an undo.
 
 use crate::tree::Tree;
 use charter_commands::REFUSALS;
+use charter_http::ErrorCode;
+use charter_server::FEATURES;
 use charter_testkit::Surface;
 
-/// The folders whose source contains error codes.
+/// The folders whose source has codes as text.
 pub(crate) const FOLDERS: &[&str] = &[
-    "crates/commands/src/",
-    "crates/core/control/src/",
-    "crates/api/http/src/",
-    "crates/api/http-core/src/",
-    "crates/api/scim/src/",
-    "crates/api/authzen/src/",
-    "crates/core/engine/src/",
-    "crates/core/accounts/src/",
-    "crates/core/projector/src/",
-    "crates/api/oidc/src/",
-    "crates/storage/store/src/",
-    "projections/policy/src/",
     "crates/acl/acl-agent/src/",
+    "crates/commands/src/history/",
     "crates/deploys/actors/src/",
-    "crates/modules/agent/src/",
-    "crates/sdk/bus-nats/src/",
     "crates/deploys/deploy-bucket/src/",
-    "crates/deploys/deploy-host/src/",
-    "crates/escalation/escalation-host/src/",
-    "crates/sdk/follower/src/",
-    "crates/api/gateway/src/",
+    "crates/deploys/deploy-host/src/routes/",
+    "crates/modules/agent/src/",
     "crates/modules/minetest/src/",
     "crates/modules/module-sdk/src/",
-    "crates/modules/module-host/src/",
+    "crates/sdk/bus-nats/src/",
+    "crates/sdk/follower/src/",
+    "projections/policy/src/features/",
 ];
+
+/// Returns the codes of all tables but that of the refusals.
+pub(crate) fn declared() -> impl Iterator<Item = ErrorCode> {
+    charter_http::code_tables(FEATURES).into_iter().flat_map(|table| table.codes).copied()
+}
 
 /// Returns all error codes.
 pub(super) fn surface(tree: &Tree) -> Surface {
     let mut surface = codes_in_source(tree);
+    for code in declared() {
+        surface.offer(code.name());
+    }
     for code in REFUSALS {
         surface.offer_with(code.as_str(), &format!("{:?}", code.class()));
     }
@@ -78,7 +75,7 @@ mod tests {
     #[test]
     fn code_that_only_a_test_names_is_missing() {
         let tree = |text: &str| {
-            let path = "crates/api/http/src/problem.rs".to_owned();
+            let path = "crates/modules/agent/src/connection.rs".to_owned();
             let test = "#[cfg(test)]\nmod tests {\n    const A: &str = \"not_found\";\n}\n";
             Tree { files: vec![File { path, text: format!("{text}\n{test}") }], ..Tree::default() }
         };

@@ -1,52 +1,61 @@
-//! The page of error codes. Refusals of commands are declared with their meanings, so their table is generated. The
-//! other codes are literals in the source: their rows are written by hand, and compared with the source here.
+//! The page of error codes. Its tables of responses are generated from the declared codes. The rows of warnings, of the
+//! reasons against an undo and of the libraries are written by hand, and compared with the source here.
 
-use super::read;
 use crate::{compat::codes, tree::Tree};
-use anyhow::Context;
 use charter_commands::REFUSALS;
+use charter_http::ErrorCode;
+use charter_server::FEATURES;
 use std::collections::BTreeSet;
 
 pub(super) const PAGE: &str = "docs/reference/errors.md";
-const DECLARATIONS: &str = "crates/commands/src/refusal.rs";
-/// The constructors of problems that imply a status, and take the code first.
-const CONSTRUCTORS: &[&str] = &["invalid_member(", "overloaded("];
 
-pub(super) fn refusals() -> anyhow::Result<String> {
-    let source = read(DECLARATIONS)?;
-    let mut refusals = REFUSALS.to_vec();
-    refusals.sort_by_key(|code| (code.class().status(), code.as_str()));
+pub(super) fn refusals() -> String {
+    markdown_table(REFUSALS.iter().map(|code| code.error_code()).collect())
+}
+
+/// Returns a section for each heading of the other declared codes.
+pub(super) fn other_responses() -> String {
+    let tables = charter_http::code_tables(FEATURES);
+    let mut written = BTreeSet::new();
+    let mut sections = Vec::new();
+    for heading in tables.iter().map(|table| table.heading).filter(|heading| written.insert(*heading)) {
+        let under_heading = tables.iter().filter(|table| table.heading == heading);
+        let codes = under_heading.flat_map(|table| table.codes).copied().collect();
+        sections.push(format!("### {heading}\n\n{}", markdown_table(codes)));
+    }
+    sections.join("\n")
+}
+
+fn markdown_table(mut codes: Vec<ErrorCode>) -> String {
+    codes.sort_by_key(|code| (code.status(), code.name()));
     let mut text = "| status | code | meaning |\n|---|---|---|\n".to_owned();
-    for code in refusals {
-        let name = code.as_str();
-        let meaning = comment_above(&source, &format!("{code:?} \"{name}\""));
-        let meaning = meaning.with_context(|| format!("`{DECLARATIONS}` does not describe `{name}`"))?;
-        text += &format!("| {} | `{name}` | {meaning} |\n", code.class().status());
+    for code in codes {
+        text += &format!("| {} | `{}` | {} |\n", code.status(), code.name(), code.meaning());
     }
-    Ok(text)
+    text
 }
 
-/// Returns the doc comment of the line that begins with a text.
-fn comment_above(source: &str, declaration: &str) -> Option<String> {
-    let mut comment = Vec::new();
-    for line in source.lines().map(str::trim) {
-        match line.strip_prefix("/// ") {
-            Some(text) => comment.push(text),
-            None if line.starts_with(declaration) => return (!comment.is_empty()).then(|| comment.join(" ")),
-            None => comment.clear(),
-        }
-    }
-    None
+/// Returns the declared codes that some source names, apart from the row that declares them.
+fn declared_and_used(tree: &Tree) -> BTreeSet<&'static str> {
+    let lines = codes::sources(tree, &["crates/"]).flat_map(str::lines);
+    let is_row = |line: &&str| line.ends_with("\";");
+    let is_separator = |c: char| !c.is_ascii_uppercase() && c != '_';
+    let words = lines.filter(|line| !is_row(line)).flat_map(|line| line.split(is_separator));
+    let constants: BTreeSet<&str> = words.filter(|word| word.len() > 1).collect();
+    let names = codes::declared().map(ErrorCode::name);
+    names.filter(|name| constants.contains(name.to_ascii_uppercase().as_str())).collect()
 }
 
-/// Returns a fault for each code that the page lacks, and for each one that only the page has.
+/// Returns a fault for each code that the page lacks, and for each code that no source uses.
 pub(super) fn check(tree: &Tree, page: &str) -> Vec<String> {
     let documented = documented(page);
-    let literals: BTreeSet<_> = codes::literals(tree, codes::FOLDERS).collect();
+    let mut used: BTreeSet<_> = codes::literals(tree, codes::FOLDERS).collect();
+    used.extend(declared_and_used(tree));
+    used.extend(REFUSALS.iter().map(|code| code.as_str()));
     let mut required = promised(tree);
     required.extend(codes::sources(tree, codes::FOLDERS).flat_map(returned_with_a_status));
     let missing = required.difference(&documented).map(|code| format!("`{PAGE}` lacks `{code}`"));
-    let unused = documented.difference(&literals).map(|code| format!("`{PAGE}` has the unused `{code}`"));
+    let unused = documented.difference(&used).map(|code| format!("`{PAGE}` has the unused `{code}`"));
     missing.chain(unused).collect()
 }
 
@@ -75,7 +84,7 @@ fn returned_with_a_status(source: &str) -> Vec<&str> {
 
 fn ends_with_a_status(source: &str) -> bool {
     let Some(arguments) = source.strip_suffix(',') else {
-        return CONSTRUCTORS.iter().any(|name| source.ends_with(name));
+        return false;
     };
     let last = arguments.rsplit(['(', ' ']).next().unwrap_or_default();
     last.contains("StatusCode::") || last.parse::<u16>().is_ok_and(|status| (400..600).contains(&status))
@@ -87,12 +96,21 @@ mod tests {
     use crate::tree::File;
 
     #[test]
+    fn code_that_is_only_declared_is_unused() {
+        let faults = |text: &str| {
+            let file = File { path: "crates/api/http/src/a.rs".to_owned(), text: text.to_owned() };
+            check(&Tree { files: vec![file], ..Tree::default() }, "| 400 | `malformed` | bad |\n")
+        };
+        assert_eq!(faults("f(codes::MALFORMED)"), Vec::<String>::new());
+        assert_eq!(faults("MALFORMED 400 \"malformed\";"), [format!("`{PAGE}` has the unused `malformed`")]);
+    }
+
+    #[test]
     fn missing_and_unused_codes_are_reported() {
         let file = |path: &str, text: &str| File { path: path.to_owned(), text: text.to_owned() };
-        let source =
-            r#"f(StatusCode::GONE, "gone"); f(409, "busy"); overloaded("slow"); f(7, "field"); "old""#;
+        let source = r#"f(StatusCode::GONE, "gone"); f(409, "busy"); f(503, "slow"); f(7, "field"); "old""#;
         let files = vec![
-            file("crates/api/http/src/problem.rs", source),
+            file("crates/modules/agent/src/connection.rs", source),
             file("tests/compat/a/codes.txt", "# Codes: all\nold: Conflict\n"),
         ];
         let tree = Tree { files, ..Tree::default() };

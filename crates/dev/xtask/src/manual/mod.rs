@@ -37,7 +37,8 @@ fn tables() -> anyhow::Result<Vec<Table>> {
         Table { page: "docs/reference/permissions.md", name: "roles", text: permissions::roles()? },
         Table { page: "docs/reference/permissions.md", name: "permissions", text: permissions::core()? },
         Table { page: "docs/reference/events.md", name: "events", text: events::table()? },
-        Table { page: errors::PAGE, name: "refusals", text: errors::refusals()? },
+        Table { page: errors::PAGE, name: "refusals", text: errors::refusals() },
+        Table { page: errors::PAGE, name: "responses", text: errors::other_responses() },
         Table { page: "docs/reference/limits.md", name: "limits", text: limits::table() },
     ])
 }

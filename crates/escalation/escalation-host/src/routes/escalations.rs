@@ -10,7 +10,7 @@ use charter_events::{EscalationId, ObjectId, Offset, RoleId, Scope};
 use charter_http::views::{access::eligibilities::rules, lists::filters};
 use charter_http_core::{
     body::Body,
-    describe,
+    codes, describe,
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
@@ -230,14 +230,14 @@ fn command(request: &AuthenticatedRequest, new: dto::EscalationCreate) -> Result
         }
         (None, None) => {
             return Err(Problem::invalid_member(
-                "missing_member",
+                codes::MISSING_MEMBER,
                 "role",
                 "name a `role`, or what it `extends`",
             ));
         }
         _ => {
             return Err(Problem::invalid_member(
-                "invalid_value",
+                codes::INVALID_VALUE,
                 "extends",
                 "an extension keeps its role, scope and kind",
             ));

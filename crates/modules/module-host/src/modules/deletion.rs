@@ -34,7 +34,10 @@ pub(crate) async fn require_no_objection(shared: &HostState, object: ObjectId) -
         return Ok(());
     }
     let reason: String = objection.chars().filter(|it| !it.is_control()).take(OBJECTION_CHARS_MAX).collect();
-    Err(ModuleError::new(409, "invalid_state", format!("the module `{name}` objects: {reason}")))
+    Err(ModuleError::new(
+        charter_commands::Code::InvalidState,
+        format!("the module `{name}` objects: {reason}"),
+    ))
 }
 
 async fn forward(

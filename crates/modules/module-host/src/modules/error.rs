@@ -1,31 +1,30 @@
 //! Why a request for a module, or a call of a module, is refused.
 
-use charter_commands::Refusal;
+use crate::codes::{self, ErrorCode};
+use charter_commands::{Code, Refusal};
 use charter_control::{AuthError, CommandError, VersionNotReached};
 use charter_module_protocol::Problem;
-use charter_policy::AccessError;
+use charter_policy::{AccessError, FilterError};
 use std::fmt::Display;
 
 /// A refusal, in the terms of the API. Modules get the same, and can pass it on.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{detail}")]
 pub struct ModuleError {
-    /// The HTTP status.
-    pub status: u16,
-    /// The stable code.
-    pub code: &'static str,
+    /// The stable code, with its HTTP status.
+    pub code: ErrorCode,
     /// The text for people.
     pub detail: String,
 }
 
 impl ModuleError {
-    pub(crate) fn new(status: u16, code: &'static str, detail: impl Display) -> Self {
-        Self { status, code, detail: detail.to_string() }
+    pub(crate) fn new(code: impl Into<ErrorCode>, detail: impl Display) -> Self {
+        Self { code: code.into(), detail: detail.to_string() }
     }
 
     /// The program is not a module that can be run.
     pub(crate) fn invalid_module(detail: impl Display) -> Self {
-        Self::new(422, "invalid_module", detail)
+        Self::new(codes::INVALID_MODULE, detail)
     }
 
     /// Adds what a program printed. That is only for the administrator who ran it, and never for the event log.
@@ -37,19 +36,18 @@ impl ModuleError {
     }
 
     pub(crate) fn invalid_value(detail: impl Display) -> Self {
-        Self::new(422, "invalid_value", detail)
+        Self::new(codes::INVALID_VALUE, detail)
     }
 
     /// The request has not reached the module.
     pub(crate) fn unavailable(detail: impl Display) -> Self {
-        Self::new(503, "module_unavailable", detail)
+        Self::new(codes::MODULE_UNAVAILABLE, detail)
     }
 
     /// The request may have reached the module.
     pub(crate) fn no_answer() -> Self {
         Self::new(
-            502,
-            "module_failed",
+            codes::MODULE_FAILED,
             "the module did not answer; it may have acted: check before you repeat it",
         )
     }
@@ -57,7 +55,7 @@ impl ModuleError {
 
 impl From<Refusal> for ModuleError {
     fn from(refusal: Refusal) -> Self {
-        Self::new(refusal.code.class().status(), refusal.code.as_str(), refusal.detail)
+        Self::new(refusal.code, refusal.detail)
     }
 }
 
@@ -65,40 +63,47 @@ impl From<CommandError> for ModuleError {
     fn from(error: CommandError) -> Self {
         match error {
             CommandError::Refused(refusal) => refusal.into(),
-            other => Self::new(503, other.code(), other),
+            other => Self::new(other.error_code().with_status(503), other),
         }
     }
 }
 
 impl From<AccessError> for ModuleError {
     fn from(error: AccessError) -> Self {
-        let status = match error {
-            AccessError::UnknownPermission(_) => 422,
-            AccessError::Forbidden { .. } | AccessError::TokenTooNarrow { .. } => 403,
-            AccessError::Unavailable(_) => 503,
-        };
-        Self::new(status, error.code(), error)
+        match error {
+            AccessError::UnknownPermission(_) => Self::new(Code::UnknownPermission, error),
+            AccessError::Forbidden { .. } => Self::new(Code::Forbidden, error),
+            AccessError::TokenTooNarrow { .. } => Self::new(Code::TokenTooNarrow, error),
+            AccessError::Unavailable(_) => Self::new(codes::UNAVAILABLE, error),
+        }
+    }
+}
+
+impl From<FilterError> for ModuleError {
+    fn from(error: FilterError) -> Self {
+        let detail = error.to_string();
+        Self::new(charter_http_core::problem::Problem::from(error).error_code(), detail)
     }
 }
 
 impl From<AuthError> for ModuleError {
     fn from(error: AuthError) -> Self {
         match error {
-            AuthError::Unavailable => Self::new(503, "unavailable", error),
-            AuthError::FactorRequired => Self::new(403, "factor_required", error),
-            _ => Self::new(401, "invalid_token", error),
+            AuthError::Unavailable => Self::new(codes::UNAVAILABLE, error),
+            AuthError::FactorRequired => Self::new(codes::FACTOR_REQUIRED, error),
+            _ => Self::new(codes::INVALID_TOKEN, error),
         }
     }
 }
 
 impl From<VersionNotReached> for ModuleError {
     fn from(error: VersionNotReached) -> Self {
-        Self::new(503, "version_not_reached", error)
+        Self::new(codes::VERSION_NOT_REACHED, error)
     }
 }
 
 impl From<ModuleError> for Problem {
     fn from(error: ModuleError) -> Self {
-        Self::new(error.status, error.code, error.detail)
+        Self::new(error.code.status(), error.code.name(), error.detail)
     }
 }

@@ -8,7 +8,9 @@ mod recording;
 
 use crate::modules::error::ModuleError;
 use crate::nodes::Nodes;
-use charter_commands::{Command, CreateObject, DeleteObject, MoveObject, RecordModuleAction, TransferObject};
+use charter_commands::{
+    Code, Command, CreateObject, DeleteObject, MoveObject, RecordModuleAction, TransferObject,
+};
 use charter_control::{ControlPlane, Receipt, Request, RequestMeta};
 use charter_events::{ModuleActed, Namespace, ObjectId, PermissionKey, Scope, UserId, names::FOLDER};
 use charter_module_protocol::{self as wire, GLOBAL, HostReply, host_call::Call};
@@ -99,17 +101,17 @@ impl CallContext<'_> {
         let place = match scope {
             Some(scope) if decision.allowed() => return Ok(scope),
             None if decision.because == DecisionReason::Administrator => {
-                return Err(ModuleError::new(404, "not_found", "no such object"));
+                return Err(ModuleError::new(Code::NotFound, "no such object"));
             }
             Some(Scope::Global) => "platform-wide",
             _ => "on this object, or it does not exist",
         };
-        Err(ModuleError::new(403, "forbidden", format!("you need the permission `{key}` {place}")))
+        Err(ModuleError::new(Code::Forbidden, format!("you need the permission `{key}` {place}")))
     }
 
     fn check_batch(&self, call: &wire::CheckBatch) -> Result<Vec<bool>> {
         if call.scopes.len() > ITEMS_MAX {
-            return Err(ModuleError::new(422, "limit_exceeded", format!("at most {ITEMS_MAX} scopes")));
+            return Err(ModuleError::new(Code::LimitExceeded, format!("at most {ITEMS_MAX} scopes")));
         }
         let found = call.scopes.iter().map(|text| self.scope(text)).collect::<Result<Vec<_>>>()?;
         let scopes: Vec<_> = found.iter().map(|scope| scope.unwrap_or(Scope::Global)).collect();
@@ -137,7 +139,7 @@ impl CallContext<'_> {
         let keys = self.access.policy().permissions_in(self.module).count();
         let scopes_max = ITEMS_MAX.min(DECISIONS_MAX / keys.max(1));
         if scopes.len() > scopes_max {
-            return Err(ModuleError::new(422, "limit_exceeded", format!("at most {scopes_max} scopes")));
+            return Err(ModuleError::new(Code::LimitExceeded, format!("at most {scopes_max} scopes")));
         }
         scopes.iter().map(|text| Ok(wire::PermissionSet { permissions: self.effective(text)? })).collect()
     }
@@ -181,13 +183,12 @@ impl CallContext<'_> {
     fn require_user(&self) -> Result<UserId> {
         self.caller
             .user()
-            .ok_or_else(|| ModuleError::new(403, "forbidden", "a module does this only for a user"))
+            .ok_or_else(|| ModuleError::new(Code::Forbidden, "a module does this only for a user"))
     }
 
     fn foreign(&self) -> ModuleError {
         ModuleError::new(
-            403,
-            "foreign_namespace",
+            Code::ForeignNamespace,
             format!("the module `{}` can use only its own permissions and objects", self.module),
         )
     }

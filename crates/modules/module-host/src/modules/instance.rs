@@ -1,7 +1,10 @@
 //! One process of a module: the requests to it, and its calls back.
 
-use crate::modules::{error::ModuleError, host_calls::CallContext};
 use crate::nodes::Nodes;
+use crate::{
+    codes,
+    modules::{error::ModuleError, host_calls::CallContext},
+};
 use charter_control::{Authenticated, ClientKey, ControlPlane, Freshness, PermitPool, RequestMeta};
 use charter_events::{Namespace, Via};
 use charter_module_protocol::{
@@ -134,7 +137,7 @@ impl Instance {
     async fn answer(&self, call: HostCall) -> Result<HostReply, ModuleError> {
         let (caller, meta) = self.actor(call.actor).await?;
         if matches!(self.control.freshness(), Freshness::TooStale { .. }) {
-            return Err(ModuleError::new(503, "unavailable", "the server is cut off from its database"));
+            return Err(ModuleError::new(codes::UNAVAILABLE, "the server is cut off from its database"));
         }
         let call =
             call.call.ok_or_else(|| ModuleError::invalid_value("this server does not know the call"))?;
@@ -161,7 +164,7 @@ impl Instance {
             None => None,
         };
         let detail = "a module can act only for the caller of a request that it has not answered yet";
-        let (user, meta) = delegation.ok_or_else(|| ModuleError::new(403, "invalid_delegation", detail))?;
+        let (user, meta) = delegation.ok_or_else(|| ModuleError::new(codes::INVALID_DELEGATION, detail))?;
         Ok((user.caller.clone(), self.control.accounts().bind_to_credential(meta, &user).await?))
     }
 }

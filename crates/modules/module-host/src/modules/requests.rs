@@ -1,6 +1,9 @@
 //! The coarse gate before a module, and the delivery of a request on the server that runs it.
 
-use crate::modules::{error::ModuleError, shared::HostState};
+use crate::{
+    codes::Code,
+    modules::{error::ModuleError, shared::HostState},
+};
 use charter_control::{Authenticated, RequestMeta};
 use charter_events::{PermissionKey, Scope, Timestamp, Via};
 use charter_module_protocol::{ForwardedRequest, HttpResponse};
@@ -32,18 +35,17 @@ pub(crate) fn admit(
             .parse()
             .is_ok_and(|key| policy.at(now).require(&user.caller, &key, Scope::Global).is_ok()) =>
         {
-            return Err(ModuleError::new(404, "not_found", "no such module"));
+            return Err(ModuleError::new(Code::NotFound, "no such module"));
         }
         _ => {
             return Err(ModuleError::new(
-                403,
-                "forbidden",
+                Code::Forbidden,
                 "you have no permission of this module, or it does not exist",
             ));
         }
     };
     if module.uninstall.is_under_way() {
-        return Err(ModuleError::new(409, "invalid_state", "the module is being uninstalled"));
+        return Err(ModuleError::new(Code::InvalidState, "the module is being uninstalled"));
     }
     Ok(module.clone())
 }

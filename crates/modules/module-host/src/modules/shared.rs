@@ -1,8 +1,11 @@
 //! The settings of this crate, and the state that its parts share.
 
-use crate::modules::{error::ModuleError, instance::Instance, program::ModuleFolder};
 use crate::nodes::Nodes;
 use crate::peers::Peers;
+use crate::{
+    codes,
+    modules::{error::ModuleError, instance::Instance, program::ModuleFolder},
+};
 use charter_control::ControlPlane;
 use charter_events::{Hash, ModuleHost, Namespace};
 use charter_module_protocol::ScreensDocument;
@@ -74,7 +77,7 @@ impl HostState {
 
     pub(crate) fn folder(&self) -> Result<&Path, ModuleError> {
         let detail = "this server runs no modules: send the request to one that does";
-        self.config.folder.as_deref().ok_or_else(|| ModuleError::new(409, "modules_disabled", detail))
+        self.config.folder.as_deref().ok_or_else(|| ModuleError::new(codes::MODULES_DISABLED, detail))
     }
 
     pub(crate) fn module_folder(&self, name: &Namespace) -> Result<ModuleFolder, ModuleError> {

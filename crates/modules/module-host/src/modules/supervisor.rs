@@ -8,7 +8,7 @@ use crate::modules::{
     screens,
     shared::{HostState, POLL_EVERY},
 };
-use charter_commands::{AssignModule, Command, ContinueUninstall, ModuleReport, ReportModule};
+use charter_commands::{AssignModule, Code, Command, ContinueUninstall, ModuleReport, ReportModule};
 use charter_control::{Freshness, Request, RequestMeta};
 use charter_events::{Namespace, Offset, Via};
 use charter_module_protocol::{Empty, StartRequest};
@@ -198,7 +198,7 @@ impl Supervisor {
     async fn submit(&self, command: impl Into<Command>) -> Result {
         match self.shared.control.submit(Request::by_system(command)).await.map_err(ModuleError::from) {
             // The log has moved on, and the next step follows it.
-            Err(error) if error.code == "stale" => Ok(()),
+            Err(error) if error.code == Code::Stale.error_code() => Ok(()),
             result => result.map(drop),
         }
     }

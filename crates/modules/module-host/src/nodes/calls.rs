@@ -1,6 +1,6 @@
 //! Delivers a call to a node, through the server that holds its connection. No call is sent twice.
 
-use crate::nodes::shared::NodesState;
+use crate::{codes, nodes::shared::NodesState};
 use charter_agent_protocol::{Assignment, ForwardedCall, relay_client::RelayClient, relay_server::Relay};
 use charter_control::ClientKey;
 use charter_events::{AgentConnection, UserId};
@@ -15,15 +15,18 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(20);
 const FORWARD_TIMEOUT: Duration = Duration::from_secs(22);
 
 pub(crate) fn offline() -> Problem {
-    Problem::new(503, "node_unavailable", "the node is not connected, so nothing was done")
+    codes::problem(codes::NODE_UNAVAILABLE, "the node is not connected, so nothing was done")
 }
 
 fn busy() -> Problem {
-    Problem::new(503, "node_unavailable", "the node is busy, so nothing was done")
+    codes::problem(codes::NODE_UNAVAILABLE, "the node is busy, so nothing was done")
 }
 
 fn no_answer() -> Problem {
-    Problem::new(502, "node_failed", "the node did not answer; it may have acted: check before you repeat it")
+    codes::problem(
+        codes::NODE_FAILED,
+        "the node did not answer; it may have acted: check before you repeat it",
+    )
 }
 
 pub(crate) async fn send(

@@ -11,7 +11,10 @@ mod session;
 mod shared;
 
 use self::shared::{NodesState, pseudonym, sha256};
-use crate::peers::Peers;
+use crate::{
+    codes::{self, Code},
+    peers::Peers,
+};
 use charter_agent_protocol::{Assignment, Token, relay_server::RelayServer};
 use charter_control::{ControlPlane, PeriodicWork, SecretText};
 use charter_events::{Hash, Namespace, UserId};
@@ -108,7 +111,7 @@ impl Nodes {
         user: Option<UserId>,
     ) -> Result<Vec<u8>, Problem> {
         if prost::Message::encoded_len(&task) > TASK_BYTES_MAX {
-            return Err(Problem::new(422, "limit_exceeded", "a task has at most 2 MiB"));
+            return Err(codes::problem(Code::LimitExceeded, "a task has at most 2 MiB"));
         }
         let call = Assignment {
             id: Uuid::new_v4().to_string(),
@@ -122,7 +125,7 @@ impl Nodes {
             None => Ok(result.output),
             Some(problem @ Problem { status: 404 | 409 | 422 | 500..=503, .. }) => Err(problem),
             // A node has no say in who is signed in, or allowed.
-            Some(problem) => Err(Problem::new(502, "node_failed", problem.detail)),
+            Some(problem) => Err(codes::problem(codes::NODE_FAILED, problem.detail)),
         }
     }
 }

@@ -6,7 +6,7 @@ mod modules;
 mod problems;
 mod screens;
 
-use crate::modules::Modules;
+use crate::{codes, modules::Modules};
 use charter_events::ObjectId;
 use charter_http_core::{
     feature::{Answer, Feature},
@@ -19,7 +19,11 @@ use charter_http_core::{
 };
 
 /// Its state is [`Modules`].
-pub const FEATURE: Feature = Feature { require_may_delete: Some(ask_module), ..Feature::with_routes(ROUTES) };
+pub const FEATURE: Feature = Feature {
+    codes: &[codes::CODES, codes::CODES_OF_SHIPPED_MODULES],
+    require_may_delete: Some(ask_module),
+    ..Feature::with_routes(ROUTES)
+};
 
 const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/modules", Key("core.module.read"), [], modules::list;

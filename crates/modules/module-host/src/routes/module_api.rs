@@ -2,6 +2,7 @@
 //! caller from the server alone, and can't set cookies or loosen the policy of this origin.
 
 use super::modules_of;
+use crate::codes;
 use axum::{
     extract::Request,
     http::{HeaderValue, StatusCode, header},
@@ -82,8 +83,7 @@ fn secret(context: &AuthenticatedRequest) -> Result<String, Problem> {
 }
 
 fn to_response(given: HttpResponse) -> Result<Response, Problem> {
-    let invalid =
-        || Problem::new(StatusCode::BAD_GATEWAY, "module_failed", "the module's response is invalid");
+    let invalid = || Problem::new(codes::MODULE_FAILED, "the module's response is invalid");
     let status = u16::try_from(given.status).ok().filter(|status| (200..600).contains(status));
     let status = status.and_then(|status| StatusCode::from_u16(status).ok()).ok_or_else(invalid)?;
     let mut response = (status, given.body).into_response();

@@ -1,6 +1,7 @@
 //! The routes that install, upgrade and uninstall modules.
 
 use super::modules_of;
+use crate::codes;
 use charter_api_types::{self as dto, ModuleStatus};
 use charter_commands::{AbandonUninstall, InstallModule, RequestUninstall, UninstallPlan, UpgradeModule};
 use charter_control::Request;
@@ -113,7 +114,7 @@ pub(crate) async fn upgrade(
     let (catalog, release) = modules_of(&request)?.inspect(&request.caller, &body.value.path).await?;
     if catalog.namespace != name {
         let detail = format!("the program is the module `{}`, not `{name}`", catalog.namespace);
-        return Err(Problem::invalid_member("invalid_module", "path", detail));
+        return Err(Problem::invalid_member(codes::INVALID_MODULE, "path", detail));
     }
     let version = request.submit(UpgradeModule { catalog, release }, body.hash).await?.last;
     Ok(ApiResponse::ok(version, module(&request.after_version(version).await?, &name).await?))
@@ -190,7 +191,7 @@ pub(crate) async fn uninstall(
     let module = installed(&request, "core.module.uninstall")?;
     let dto::ModuleUninstall { name, policy_version: previewed_at, force } = body.value;
     if name != module.as_str() {
-        return Err(Problem::invalid_member("invalid_value", "name", "must be the name of the module"));
+        return Err(Problem::invalid_member(codes::INVALID_VALUE, "name", "must be the name of the module"));
     }
     let policy_version =
         request.submit(RequestUninstall { module, previewed_at, force }, body.hash).await?.last;

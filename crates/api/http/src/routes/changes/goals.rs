@@ -11,7 +11,7 @@ use crate::{
 };
 use charter_api_types as dto;
 use charter_commands::{
-    ApplyChanges, ScheduleDeletion,
+    ApplyChanges, Code, ScheduleDeletion,
     changes::{
         AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, SubjectName,
         UserRemoval,
@@ -20,6 +20,7 @@ use charter_commands::{
 use charter_control::{Request, RequestMeta, WantedUser};
 use charter_events::{Reach, RoleId, UserId};
 use charter_http_core::{
+    codes,
     config::DELETION_GRACE_MICROSECONDS,
     feature,
     problem::Problem,
@@ -59,7 +60,7 @@ impl<'a> Goals<'a> {
     pub(super) async fn add(&mut self, item: &ChangeItem) -> Result<(), Problem> {
         let not_one = || {
             let detail = "must have exactly one of `user`, `group`, `member`, `object`, `grant` and `access`";
-            Problem::invalid_member("invalid_value", "", detail)
+            Problem::invalid_member(codes::INVALID_VALUE, "", detail)
         };
         if kinds_of(item).len() > 1 {
             return Err(not_one());
@@ -121,13 +122,17 @@ impl<'a> Goals<'a> {
         if item.objects.is_some() || item.erase {
             let member = if item.erase { "erase" } else { "objects" };
             return Err(Problem::invalid_member(
-                "invalid_value",
+                codes::INVALID_VALUE,
                 member,
                 "is only for an item with `remove`",
             ));
         }
         if self.users_by_key.contains_key(item.external_id.as_str()) {
-            return Err(Problem::invalid_member("duplicate", "external_id", "an earlier item has this user"));
+            return Err(Problem::invalid_member(
+                Code::Duplicate,
+                "external_id",
+                "an earlier item has this user",
+            ));
         }
         let wanted = WantedUser {
             external_id: item.external_id.clone(),
@@ -164,7 +169,7 @@ impl<'a> Goals<'a> {
             None if text == "delete" => Ok(OwnedObjects::Delete),
             None => {
                 let detail = "must be `delete`, or the new owner as `user:<name>`";
-                Err(Problem::invalid_member("invalid_value", "objects", detail))
+                Err(Problem::invalid_member(codes::INVALID_VALUE, "objects", detail))
             }
         }
     }
@@ -207,7 +212,7 @@ impl<'a> Goals<'a> {
             return Ok(Goal::Access(AccessGoal { subject, object, role: None, expires_at: None }));
         }
         let missing =
-            || Problem::invalid_member("missing_member", "role", "is required, except with `remove`");
+            || Problem::invalid_member(codes::MISSING_MEMBER, "role", "is required, except with `remove`");
         let role =
             self.request.resolve_role(item.role.as_deref().ok_or_else(missing)?).unwrap_or(RoleId::UNKNOWN);
         let subject = self.subject(&item.subject)?;
@@ -274,6 +279,6 @@ impl<'a> Goals<'a> {
             })
         });
         let detail = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
-        parsed.ok_or_else(|| Problem::invalid_member("invalid_reference", field, detail))
+        parsed.ok_or_else(|| Problem::invalid_member(codes::INVALID_REFERENCE, field, detail))
     }
 }

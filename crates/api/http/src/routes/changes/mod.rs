@@ -7,7 +7,7 @@ mod problems;
 use super::objects::object_after;
 use charter_api_types as dto;
 use charter_commands::{
-    ApplyChanges,
+    ApplyChanges, Code,
     changes::{CHANGES_MAX, Goal, ItemOutcome, ItemResult},
 };
 use charter_control::{CommandError, PreviewSlot, Request, RequestMeta};
@@ -41,7 +41,7 @@ pub(crate) async fn apply(
     let ChangesRequest { changes, dry_run } = &body.value;
     if changes.len() > CHANGES_MAX {
         let detail = format!("must have at most {CHANGES_MAX} items");
-        return Err(Problem::invalid_member("limit_exceeded", "changes", detail));
+        return Err(Problem::invalid_member(Code::LimitExceeded, "changes", detail));
     }
     let mut goals = Goals::new(&request);
     for (index, item) in changes.iter().enumerate() {

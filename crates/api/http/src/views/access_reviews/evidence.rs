@@ -3,7 +3,7 @@
 use charter_api_types as dto;
 use charter_control::{ProvenEvent, ProvenEvents, TransparencyLog, TreeError};
 use charter_events::{EventJson, Offset};
-use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
+use charter_http_core::{codes, problem::Problem, request_context::AuthenticatedRequest};
 use charter_policy::AccessReview;
 use charter_transparency::VerifierKey;
 use std::time::Duration;
@@ -45,7 +45,10 @@ async fn prove_when_signed(log: &TransparencyLog, offsets: &[Offset]) -> Result<
 }
 
 fn not_signed_yet() -> Problem {
-    Problem::overloaded("checkpoint_not_made", "no current checkpoint has this review yet: try again soon")
+    Problem::overloaded(
+        codes::CHECKPOINT_NOT_MADE,
+        "no current checkpoint has this review yet: try again soon",
+    )
 }
 
 fn step(proven: &ProvenEvent) -> Result<dto::ReviewEvidenceStep, Problem> {

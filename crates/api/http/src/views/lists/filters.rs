@@ -6,6 +6,7 @@
 
 use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
+    codes,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, core_key},
@@ -69,7 +70,7 @@ pub(crate) fn subject(request: &AuthenticatedRequest, text: &str) -> Result<Opti
 /// Returns the problem of a subject that names neither a user nor a group.
 pub(crate) fn invalid_subject() -> Problem {
     let detail = "must be `user:<id, username or external id>` or `group:<id or slug>`";
-    Problem::invalid_member("invalid_reference", "subject", detail)
+    Problem::invalid_member(codes::INVALID_REFERENCE, "subject", detail)
 }
 
 /// Finds the role that a parameter names by id or slug.

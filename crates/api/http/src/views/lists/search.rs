@@ -5,6 +5,7 @@ use super::filters;
 use charter_control::{UserOrder, UserQuery};
 use charter_events::{ObjectId, Scope, UserId, UserKind, unicode::search_key};
 use charter_http_core::{
+    codes,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
@@ -260,7 +261,7 @@ async fn readable(
     })?;
     ids.map_err(|()| {
         let detail = format!("you can read more than {OBJECTS_MAX} objects: choose a `type`");
-        Problem::invalid_member("too_many_objects_to_search", "type", detail)
+        Problem::invalid_member(codes::TOO_MANY_OBJECTS_TO_SEARCH, "type", detail)
     })
 }
 

@@ -15,6 +15,7 @@ use cells::{Cell, Grid};
 use charter_api_types::{self as dto, MapGap};
 use charter_events::{Event, ObjectId, PermissionKey, Scope, Subject, UserId};
 use charter_http_core::{
+    codes::{self, Code},
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     views::require_in_catalog,
@@ -85,7 +86,7 @@ pub(crate) async fn map_of_change(
 }
 
 fn resolve(request: &AuthenticatedRequest, wanted: dto::MapRequest) -> Result<Query, Problem> {
-    let invalid = |field, detail: String| Problem::invalid_member("invalid_value", field, detail);
+    let invalid = |field, detail: String| Problem::invalid_member(codes::INVALID_VALUE, field, detail);
     if wanted.depth.is_some_and(|depth| !(1..=DEPTH_MAX).contains(&depth)) {
         return Err(invalid("depth", format!("must be 1 to {DEPTH_MAX}")));
     }
@@ -114,7 +115,7 @@ fn resolve_root(request: &AuthenticatedRequest, text: &str) -> Result<ObjectId, 
     if request.policy.object(root).is_some_and(|object| object.is_folder) {
         return Ok(root);
     }
-    Err(Problem::invalid_member("not_a_folder", "root", "the map has only folders"))
+    Err(Problem::invalid_member(Code::NotAFolder, "root", "the map has only folders"))
 }
 
 /// An unknown name is like that of a subject without access.

@@ -1,7 +1,6 @@
 //! Answers a module's call for a list filter.
 
 use super::{CallContext, Result};
-use crate::modules::error::ModuleError;
 use charter_events::{ObjectId, Scope};
 use charter_module_protocol as wire;
 use charter_policy::{AccessControl, FilterQuery, FilterReader};
@@ -22,8 +21,7 @@ impl CallContext<'_> {
         let query =
             FilterQuery { user, permission: &permission, object_type: &call.object_type, within: None };
         let filter = policy
-            .list_filter(&query, FilterReader::Caller(&self.caller), self.access.now())
-            .map_err(|error| ModuleError::new(422, error.code(), error))?
+            .list_filter(&query, FilterReader::Caller(&self.caller), self.access.now())?
             .map_ids(|id: ObjectId| id.to_string());
         Ok(wire::ListFilter {
             all: filter.all,

@@ -2,7 +2,7 @@
 //! answer reveals no other object, and no hidden one makes a name ambiguous.
 
 use super::{CallContext, Result};
-use crate::modules::error::ModuleError;
+use crate::{codes, modules::error::ModuleError};
 use charter_events::{ObjectId, Scope, names::FOLDER};
 use charter_module_protocol as wire;
 
@@ -52,7 +52,7 @@ impl CallContext<'_> {
             let ids: Vec<_> = found.iter().map(ToString::to_string).collect();
             let detail =
                 format!("several objects are named `{name}`: use an id, such as {}", ids.join(" or "));
-            return Err(ModuleError::new(409, "ambiguous_name", detail));
+            return Err(ModuleError::new(codes::AMBIGUOUS_NAME, detail));
         }
         Ok(found.pop())
     }

@@ -1,8 +1,8 @@
 //! A module's calls about nodes. It reaches only the runtimes that have its name.
 
 use super::{CallContext, Result, parse};
-use crate::modules::error::ModuleError;
-use charter_commands::QueueJob;
+use crate::{codes, modules::error::ModuleError};
+use charter_commands::{Code, QueueJob};
 use charter_control::Request;
 use charter_events::{Hash, JobOrder, PermissionKey, Scope, Slug};
 use charter_module_protocol::{self as wire, HostReply};
@@ -65,7 +65,7 @@ impl CallContext<'_> {
             .agent(agent)
             .and_then(|agent| agent.jobs.iter().find(|job| Some(job.id.as_uuid()) == receipt.created));
         job.map(|job| describe(job)).ok_or_else(|| {
-            ModuleError::new(409, "invalid_state", "the job has ended, and only the history has it")
+            ModuleError::new(Code::InvalidState, "the job has ended, and only the history has it")
         })
     }
 
@@ -84,7 +84,7 @@ impl CallContext<'_> {
         self.access
             .policy()
             .agent(parse(id)?)
-            .ok_or_else(|| ModuleError::new(410, "node_removed", "the node was removed"))
+            .ok_or_else(|| ModuleError::new(codes::NODE_REMOVED, "the node was removed"))
     }
 }
 
