@@ -1,6 +1,7 @@
 //! Why a server does not start or has ended, in words for its operator.
 
 use charter_bus_nats::BusError;
+pub use charter_store::error_chain;
 use std::fmt::Display;
 
 /// One clear line, and hints on what to do about it.
@@ -52,21 +53,6 @@ impl From<BusError> for ServerError {
     fn from(error: BusError) -> Self {
         Self::new(error_chain(&error))
     }
-}
-
-/// Formats an error and its causes on one line.
-pub fn error_chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        let cause_text = cause.to_string();
-        if !text.ends_with(&cause_text) {
-            text.push_str(": ");
-            text.push_str(&cause_text);
-        }
-        source = cause.source();
-    }
-    text
 }
 
 /// Adds to an error what the server was doing.

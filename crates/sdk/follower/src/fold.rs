@@ -4,7 +4,7 @@
 use crate::{error::StoppedError, freshness::RecentHashes};
 use charter_events::{Event, EventMeta, Hash, Head, Offset, StoredEvent};
 use charter_policy::Policy;
-use charter_store::{Fault, FaultKind, chain::Verifier};
+use charter_store::{Fault, FaultKind, chain::Verifier, error_chain};
 
 /// A policy that is kept up to date from a log.
 pub(crate) struct Fold {
@@ -140,16 +140,4 @@ fn stopped_error(fault: Fault) -> StoppedError {
         Fault { offset, what: FaultKind::BrokenLink } => StoppedError::Fork { offset },
         Fault { offset, what } => StoppedError::Damaged { offset, what: what.to_string() },
     }
-}
-
-/// Formats an error and its causes on one line.
-fn error_chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        text.push_str(": ");
-        text.push_str(&cause.to_string());
-        source = cause.source();
-    }
-    text
 }

@@ -9,16 +9,23 @@ pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 /// Formats an error and its causes in one line for a log message: the first line of each, without repetitions. Errors
 /// of a store contain no secrets.
 pub fn causes(error: &dyn std::error::Error) -> String {
-    let first_line = |text: String| text.lines().next().unwrap_or_default().to_owned();
-    let mut message = first_line(error.to_string());
-    let mut source = error.source();
-    while let Some(cause) = source {
-        let line = first_line(cause.to_string());
-        if !message.ends_with(&line) {
+    join_causes(error, |text| text.lines().next().unwrap_or_default())
+}
+
+/// Formats an error and its causes for a user: the whole text of each, without repetitions.
+pub fn error_chain(error: &dyn std::error::Error) -> String {
+    join_causes(error, |text| text)
+}
+
+fn join_causes(error: &dyn std::error::Error, shown_part: fn(&str) -> &str) -> String {
+    let mut message = shown_part(&error.to_string()).to_owned();
+    for cause in std::iter::successors(error.source(), |&cause| cause.source()) {
+        let text = cause.to_string();
+        let shown = shown_part(&text);
+        if !message.ends_with(shown) {
             message.push_str(": ");
-            message.push_str(&line);
+            message.push_str(shown);
         }
-        source = cause.source();
     }
     message
 }

@@ -33,7 +33,7 @@ pub mod verify;
 pub use as_of::AsOf;
 pub use backoff::Backoff;
 pub use chain::{Chain, ChainError};
-pub use error::{BoxError, Fault, FaultKind, StoreError, causes};
+pub use error::{BoxError, Fault, FaultKind, StoreError, causes, error_chain};
 pub use limits::{
     BATCH_EVENTS_MAX, BATCH_IDEMPOTENCY_RECORDS_MAX, COMMAND_EVENTS_MAX, DELETE_ROWS_MAX,
     IDEMPOTENCY_KEY_BYTES_MAX, PASSWORD_HASH_BYTES_MAX, READ_EVENTS_MAX, READ_HASHES_MAX,
