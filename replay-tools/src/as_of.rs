@@ -1,7 +1,7 @@
 //! The policy at an earlier version, built from the first event of the log without a snapshot. Each event is verified,
 //! so the result depends on the log alone and not on a server.
 
-use crate::{Progress, ToolError};
+use crate::{Progress, ToolError, replay};
 use charter_events::{Head, Offset, Timestamp};
 use charter_policy::Policy;
 use charter_store::{
@@ -59,9 +59,7 @@ pub async fn fold_to(
         };
         for stored in page {
             verifier.next(&stored).map_err(|fault| ToolError::Store(fault.into()))?;
-            let failed = |why: String| ToolError::Fold { offset: stored.offset, why };
-            let event = stored.decode().map_err(|e| failed(e.to_string()))?;
-            policy.apply(&stored.meta(), &event).map_err(|e| failed(e.to_string()))?;
+            replay::apply(&mut policy, &stored)?;
         }
         progress(Progress { at: policy.version(), end: end.offset });
     }

@@ -17,6 +17,7 @@ mod line_format;
 pub mod ndjson;
 pub mod prove;
 pub mod rebuild;
+mod replay;
 pub mod review_evidence;
 pub mod secrets;
 pub mod simulate;

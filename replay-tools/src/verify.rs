@@ -2,7 +2,7 @@
 //! apply all events. [`verify_file`](crate::verify_file) does the same for a file.
 
 pub use crate::checkpoint_check::ReplacedKey;
-use crate::{Progress, ToolError, VerifyError, checkpoint_check::CheckpointVerifier};
+use crate::{Progress, ToolError, VerifyError, checkpoint_check::CheckpointVerifier, replay};
 use charter_events::{Hash, Offset, Timestamp};
 use charter_policy::Policy;
 use charter_store::{
@@ -84,9 +84,7 @@ pub async fn fold(
     let mut pages = Pages::new(log, policy.version(), end);
     while let Some(page) = pages.next().await? {
         for stored in &page {
-            let failed = |why: String| ToolError::Fold { offset: stored.offset, why };
-            let event = stored.decode().map_err(|e| failed(e.to_string()))?;
-            policy.apply(&stored.meta(), &event).map_err(|e| failed(e.to_string()))?;
+            replay::apply(&mut policy, stored)?;
         }
         progress(Progress { at: policy.version(), end });
     }

@@ -5,6 +5,7 @@ use crate::{
     Progress, ToolError, VerifyError,
     checkpoint_check::{CheckpointVerifier, ReplacedKey},
     ndjson::{FORMAT, Header, LINE_BYTES_MAX},
+    replay,
     verify::VerifiedLog,
 };
 use charter_events::{EventJson, Head, Offset, StoredEvent};
@@ -130,9 +131,9 @@ pub fn verify_file(
         verifier.event(&event);
         replaced_keys.extend(ReplacedKey::by(&event));
         // An invalid later line matters more than an event that this build can't apply.
-        if let Some(Err(error)) = policy.as_mut().map(|policy| apply(policy, &event)) {
+        if let Some(Err(error)) = policy.as_mut().map(|policy| replay::apply(policy, &event)) {
             policy = None;
-            fold_error = Some(error);
+            fold_error = Some(ToolError::from(error));
         }
         events = events.saturating_add(1);
         if events.is_multiple_of(PROGRESS_EVERY) {
@@ -156,12 +157,6 @@ pub fn verify_file(
             })
         }
     }
-}
-
-fn apply(policy: &mut Policy, stored: &StoredEvent) -> Result<(), ToolError> {
-    let failed = |why: String| ToolError::Fold { offset: stored.offset, why };
-    let event = stored.decode().map_err(|e| failed(e.to_string()))?;
-    policy.apply(&stored.meta(), &event).map_err(|e| failed(e.to_string()))
 }
 
 struct Lines<'a> {

@@ -5,7 +5,11 @@ use super::{
     BackupError, ProgressCallback,
     format::{BACKUP, Header, LineReader, Row},
 };
-use crate::{Progress, secrets::Hex};
+use crate::{
+    Progress,
+    replay::{self, NotApplied},
+    secrets::Hex,
+};
 use charter_events::{Hash, Head, StoredEvent, Timestamp, UserId};
 use charter_policy::Policy;
 use charter_store::{PasswordHash, Record, RecordKind, chain, chain::Verifier};
@@ -65,9 +69,8 @@ pub fn verify(
     let mut key_records = Vec::new();
     while let Some(entry) = file.next()? {
         if let Entry::Event(stored) = &entry {
-            let failed = |why: String| BackupError::Replay { offset: stored.offset, why };
-            let event = stored.decode().map_err(|e| failed(e.to_string()))?;
-            policy.apply(&stored.meta(), &event).map_err(|e| failed(e.to_string()))?;
+            replay::apply(&mut policy, stored)
+                .map_err(|NotApplied { offset, why }| BackupError::Replay { offset, why })?;
         }
         file.report_progress(&entry, progress)?;
         if let Entry::Record(record) = entry

@@ -10,6 +10,7 @@ mod entities;
 use crate::{
     ToolError,
     line_format::{LineFormat, write_json},
+    replay,
 };
 use charter_events::{
     Actor, CommandId, CommandMeta, Event, EventId, Hash, LogId, Offset, StoredEvent, Timestamp, Via,
@@ -110,11 +111,10 @@ impl Lines {
 
 impl LineFormat for Lines {
     fn write(&mut self, stored: &StoredEvent, out: &mut (dyn Write + Send)) -> Result<(), ToolError> {
-        let failed = |why: String| ToolError::Fold { offset: stored.offset, why };
-        let event = stored.decode().map_err(|error| failed(error.to_string()))?;
-        let classed = class::classify(&self.before, self.log_id, &stored.command.actor, &event);
-        write_json(out, &self.line(stored, classed))?;
-        self.before.apply(&stored.meta(), &event).map_err(|error| failed(error.to_string()))
+        let classified = replay::inspect_and_apply(&mut self.before, stored, |before, event| {
+            Ok::<_, ToolError>(class::classify(before, self.log_id, &stored.command.actor, event))
+        })?;
+        write_json(out, &self.line(stored, classified))
     }
 }
 

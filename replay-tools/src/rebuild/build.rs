@@ -1,7 +1,7 @@
 //! Builds a generation from the log in batches of complete commands, and verifies every hash. The next page is read and
 //! the previous batch is written while the current one is processed.
 
-use crate::{Progress, ToolError};
+use crate::{Progress, ToolError, replay};
 use charter_events::{Event, Head, Offset, StoredEvent, Timestamp};
 use charter_policy::Policy;
 use charter_store::{
@@ -116,33 +116,27 @@ impl GenerationBuilder {
         while let Some(page) = pages.next().await? {
             for stored in page.iter().filter(|stored| stored.type_name == SKIPPED) {
                 let failed = |why: String| ToolError::Fold { offset: stored.offset, why };
-                skips.extend(self.skip_of(&stored.decode().map_err(|error| failed(error.to_string()))?));
+                let event = stored.decode().map_err(|error| failed(error.to_string()))?;
+                skips.extend(skip_of(self.projection.spec().name, &event));
             }
         }
         Ok(skips)
     }
 
-    fn skip_of(&self, event: &Event) -> Option<Offset> {
-        match event {
-            Event::ProjectionSkipped(skip) if skip.projection.as_str() == self.projection.spec().name => {
-                Some(skip.skipped)
-            }
-            _ => None,
-        }
-    }
-
     fn apply(&mut self, stored: &StoredEvent) -> Result<(), ToolError> {
-        let failed = |why: String| ToolError::Fold { offset: stored.offset, why };
         self.verifier.next(stored).map_err(StoreError::from)?;
-        let event = stored.decode().map_err(|error| failed(error.to_string()))?;
-        self.skips.extend(self.skip_of(&event));
-        if !self.skipped.contains(&stored.offset) {
-            let recorded = RecordedEvent { stored, event: &event };
-            let applied = self.projection.apply(&self.policy, recorded, &mut self.current);
-            let name = self.projection.spec().name;
-            applied.map_err(|error| failed(format!("the projection `{name}` can't process it: {error}")))?;
-        }
-        self.policy.apply(&stored.meta(), &event).map_err(|error| failed(error.to_string()))?;
+        let name = self.projection.spec().name;
+        replay::inspect_and_apply(&mut self.policy, stored, |before, event| {
+            self.skips.extend(skip_of(name, event));
+            if self.skipped.contains(&stored.offset) {
+                return Ok(());
+            }
+            let applied = self.projection.apply(before, RecordedEvent { stored, event }, &mut self.current);
+            applied.map_err(|error| ToolError::Fold {
+                offset: stored.offset,
+                why: format!("the projection `{name}` can't process it: {error}"),
+            })
+        })?;
         if stored.ends_command() {
             self.changes.then(std::mem::take(&mut self.current));
             self.end = self.verifier.head();
@@ -180,4 +174,12 @@ async fn poll_write(writing: &mut Option<Writing<'_>>) -> Result<(), ToolError> 
         done?;
     }
     Ok(())
+}
+
+/// Returns the offset that an event tells this projection to skip.
+fn skip_of(projection: &str, event: &Event) -> Option<Offset> {
+    match event {
+        Event::ProjectionSkipped(skip) if skip.projection.as_str() == projection => Some(skip.skipped),
+        _ => None,
+    }
 }
