@@ -4,9 +4,9 @@
 use crate::exit::{Exit, Failure, Outcome, ResultExt};
 use charter_api_types::SessionStarted;
 use charter_client::contexts::ReadError;
+use charter_replace_file::{Access, replace_file};
 use std::{
     fs,
-    io::Write,
     path::{Path, PathBuf},
 };
 
@@ -37,14 +37,7 @@ impl ContextFile for Contexts {
         let text = toml::to_string(self).context(&what)?;
         let directory = path.parent().unwrap_or_else(|| Path::new("."));
         fs::create_dir_all(directory).context(&what)?;
-        let staged = path.with_extension(format!("{}.new", std::process::id()));
-        let written = private_file(&staged)
-            .and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()))
-            .and_then(|()| fs::rename(&staged, path));
-        if written.is_err() {
-            drop(fs::remove_file(&staged));
-        }
-        written.context(&what)
+        replace_file(path, text.as_bytes(), Access::OwnerOnly).context(&what)
     }
 
     fn named(&self, name: &str) -> Outcome<&Context> {
@@ -53,17 +46,6 @@ impl ContextFile for Contexts {
                 .hint("`charter context ls` lists them")
         })
     }
-}
-
-#[cfg(unix)]
-fn private_file(path: &Path) -> std::io::Result<fs::File> {
-    use std::os::unix::fs::OpenOptionsExt;
-    fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)
-}
-
-#[cfg(not(unix))]
-fn private_file(path: &Path) -> std::io::Result<fs::File> {
-    fs::File::create(path)
 }
 
 /// Returns the path of the context file.

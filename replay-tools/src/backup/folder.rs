@@ -8,6 +8,7 @@ use super::{
     write::{Written, write},
 };
 use charter_events::{Hash, Head, LogId, Offset, Timestamp, UserId};
+use charter_replace_file::{Access, Replacement};
 use charter_store::{EXPORT_ROWS_MAX, Store, snapshot_files::make_dir};
 use std::{
     fs::{self, File, OpenOptions, TryLockError},
@@ -83,17 +84,13 @@ impl BackupFolder {
         let log_id = store.head().await?.log_id;
         let _lock = self.lock(log_id)?;
         let unfinished = self.dir.join(format!("charter-{log_id}.backup.new"));
-        let written = match self.write(store, now, &unfinished, progress).await {
-            Ok(written) => written,
-            Err(error) => {
-                // An incomplete backup is useless.
-                drop(fs::remove_file(&unfinished));
-                return Err(error);
-            }
-        };
+        let mut out = begin_file(&unfinished)?;
+        let written = write(store, now, &mut out, progress).await?;
+        out.flush().map_err(|source| at(&unfinished, source))?;
+        require_intact(&unfinished, &written, progress)?;
         let Written { head, digest, bytes } = written;
         let file = self.free_name(&head)?;
-        fs::rename(&unfinished, &file).and_then(|()| sync_folder(&self.dir)).map_err(|e| at(&file, e))?;
+        finish_file(out, &file)?;
         let KeysWritten { keys, .. } = self.replace_keys(store, log_id, now).await?;
         Ok(TakenBackup { head, digest, bytes, file, keys_file: self.keys_file(log_id), keys })
     }
@@ -150,7 +147,7 @@ impl BackupFolder {
             if !left.try_exists().map_err(|source| at(&left, source))? {
                 continue;
             }
-            let file = open_private(&lock, false).map_err(|source| at(&lock, source))?;
+            let file = open_lock(&lock).map_err(|source| at(&lock, source))?;
             match file.try_lock() {
                 Ok(()) => remove_if_exists(&left)?,
                 Err(TryLockError::WouldBlock) => {}
@@ -189,7 +186,7 @@ impl BackupFolder {
         let path = self.keys_file(log_id);
         let lock = with_suffix(&path, ".lock");
         // Waits for a running write, which may contain older keys.
-        let lock_file = open_private(&lock, false).and_then(|file| file.lock().map(|()| file));
+        let lock_file = open_lock(&lock).and_then(|file| file.lock().map(|()| file));
         let _held = lock_file.map_err(|source| at(&lock, source))?;
         // Checked again under the lock, because the file may have been replaced by one of another history.
         if let Some(mut input) = open_if_exists(&path)? {
@@ -197,51 +194,43 @@ impl BackupFolder {
                 read_first(&mut input).map_err(|error| keys_at(&path, error))?;
             require_ours(&path, log_id, head, head_hash, store).await?;
         }
-        let unfinished = with_suffix(&path, ".new");
-        let done = async {
-            let mut out = BufWriter::new(open_private(&unfinished, true).map_err(|e| at(&unfinished, e))?);
-            let written = write_keys(store, now, &mut out).await?;
-            flush_and_sync(out).and_then(|()| fs::rename(&unfinished, &path)).map_err(|e| at(&path, e))?;
-            let folder = path.parent().unwrap_or(&self.dir);
-            sync_folder(folder).map_err(|e| at(folder, e))?;
-            Ok(written)
-        }
-        .await;
-        if done.is_err() {
-            drop(fs::remove_file(&unfinished));
-        }
-        done
-    }
-
-    async fn write(
-        &self,
-        store: &dyn Store,
-        now: Timestamp,
-        path: &Path,
-        progress: ProgressCallback<'_>,
-    ) -> Result<Written, BackupError> {
-        let mut out = BufWriter::new(open_private(path, true).map_err(|e| at(path, e))?);
-        let written = write(store, now, &mut out, progress).await?;
-        flush_and_sync(out).map_err(|e| at(path, e))?;
-        let file = File::open(path).map_err(|e| at(path, e))?;
-        let found = check(&mut BufReader::new(file), progress)?;
-        if (found.head.hash, found.digest, found.bytes) != (written.head.hash, written.digest, written.bytes)
-        {
-            return Err(BackupError::Changed);
-        }
+        let mut out = begin_file(&with_suffix(&path, ".new"))?;
+        let written = write_keys(store, now, &mut out).await?;
+        finish_file(out, &path)?;
         Ok(written)
     }
 
     /// Allows one backup of a log at a time in a folder, across processes.
     fn lock(&self, log_id: LogId) -> Result<File, BackupError> {
         let path = self.dir.join(format!("charter-{log_id}.lock"));
-        let file = open_private(&path, false).map_err(|e| at(&path, e))?;
+        let file = open_lock(&path).map_err(|e| at(&path, e))?;
         match file.try_lock() {
             Ok(()) => Ok(file),
             Err(TryLockError::WouldBlock) => Err(BackupError::Busy(self.dir.clone())),
             Err(TryLockError::Error(source)) => Err(at(&path, source)),
         }
     }
+}
+
+fn begin_file(unfinished: &Path) -> Result<BufWriter<Replacement>, BackupError> {
+    Replacement::begin(unfinished, Access::OwnerOnly)
+        .map(BufWriter::new)
+        .map_err(|source| at(unfinished, source))
+}
+
+fn finish_file(out: BufWriter<Replacement>, path: &Path) -> Result<(), BackupError> {
+    let flushed = out.into_inner().map_err(|error| at(path, error.into_error()))?;
+    flushed.finish(path).map_err(|source| at(path, source))
+}
+
+/// Reads a new backup again, and compares it with what was written.
+fn require_intact(path: &Path, written: &Written, progress: ProgressCallback<'_>) -> Result<(), BackupError> {
+    let file = File::open(path).map_err(|source| at(path, source))?;
+    let found = check(&mut BufReader::new(file), progress)?;
+    let is_same = found.head.hash == written.head.hash
+        && found.digest == written.digest
+        && found.bytes == written.bytes;
+    if is_same { Ok(()) } else { Err(BackupError::Changed) }
 }
 
 /// Opens a file, if it exists.
@@ -299,10 +288,10 @@ fn at(path: &Path, source: io::Error) -> BackupError {
     BackupError::Folder { path: path.to_owned(), source }
 }
 
-/// Opens a file that only its owner can access, and truncates it if `emptied` is set.
-fn open_private(path: &Path, truncated: bool) -> io::Result<File> {
+/// Opens or creates a file to lock, which only its owner can access.
+fn open_lock(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
-    options.write(true).create(true).truncate(truncated);
+    options.write(true).create(true).truncate(false);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     options.open(path)
@@ -313,14 +302,4 @@ fn remove_if_exists(path: &Path) -> Result<(), BackupError> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(at(path, error)),
         _ => Ok(()),
     }
-}
-
-fn flush_and_sync(mut out: BufWriter<File>) -> io::Result<()> {
-    out.flush()?;
-    out.get_ref().sync_all()
-}
-
-/// Syncs a folder, which makes a rename in it durable.
-fn sync_folder(dir: &Path) -> io::Result<()> {
-    if cfg!(unix) { File::open(dir)?.sync_all() } else { Ok(()) }
 }

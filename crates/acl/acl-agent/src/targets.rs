@@ -5,13 +5,14 @@ use charter_acl::{
     remote::{self, Request},
 };
 use charter_acl_windows::{Credential, Settings, WindowsTarget};
+use charter_replace_file::{Access, replace_file};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use std::{
     collections::BTreeMap,
     fs,
-    io::{self, Read, Write},
+    io::{self, Read},
     path::{Path, PathBuf},
 };
 
@@ -125,10 +126,7 @@ fn keep(folder: &Path, plan: &Plan) -> io::Result<String> {
     let bytes = serde_json::to_vec(plan)?;
     let digest = hex::encode(Sha256::digest(&bytes));
     fs::create_dir_all(folder)?;
-    let mut file = tempfile::NamedTempFile::new_in(folder)?;
-    file.write_all(&bytes)?;
-    file.as_file().sync_all()?;
-    file.persist(folder.join(&digest))?;
+    replace_file(&folder.join(&digest), &bytes, Access::OwnerOnly)?;
     // Another request may remove a file at any time.
     let with_time = |entry: fs::DirEntry| Some((entry.metadata().ok()?.modified().ok()?, entry.path()));
     let mut others: Vec<_> = fs::read_dir(folder)?.flatten().filter_map(with_time).collect();

@@ -2,10 +2,11 @@
 
 use crate::abbreviations::is_stand_in;
 use charter_acl::Error;
+use charter_replace_file::{Access, replace_file};
 use charter_security_descriptor::{Descriptor, Sid};
 use std::{
     fs::File,
-    io::{self, Read, Write},
+    io::{self, Read},
     path::Path,
 };
 
@@ -28,15 +29,7 @@ pub(crate) fn write_file(path: &Path, bytes: &[u8]) -> io::Result<()> {
     if bytes.len() as u64 > FILE_BYTES_MAX {
         return Err(io::Error::other(format!("the file would have more than {} MiB", FILE_BYTES_MAX >> 20)));
     }
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let mut file = tempfile::NamedTempFile::new_in(folder)?;
-    file.write_all(bytes)?;
-    if let Ok(existing) = path.metadata() {
-        file.as_file().set_permissions(existing.permissions())?;
-    }
-    file.as_file().sync_all()?;
-    file.persist(path)?;
-    File::open(folder)?.sync_all()
+    replace_file(path, bytes, Access::of_existing(path)?)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

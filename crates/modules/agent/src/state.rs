@@ -1,9 +1,10 @@
 //! The agent's folder. What is written to it survives a power cut, whole or not at all.
 
 use anyhow::{Context, Result, ensure};
+use charter_replace_file::{Access, replace_file};
 use std::{
     fs::{self, DirBuilder, File},
-    io::{self, Write},
+    io,
     os::unix::fs::{DirBuilderExt, MetadataExt},
     path::{Path, PathBuf},
 };
@@ -46,15 +47,9 @@ impl StateFolder {
 
     /// Only the agent's user can read the file.
     pub(crate) fn write(&self, name: &str, bytes: &[u8]) -> Result<()> {
-        let write = || {
-            let mut file = tempfile::NamedTempFile::new_in(&self.0)?;
-            file.write_all(bytes)?;
-            file.as_file().sync_all()?;
-            file.persist(self.0.join(name))?;
-            File::open(&self.0)?.sync_all()
-        };
-        tokio::task::block_in_place(write)
-            .with_context(|| format!("can't write `{}`", self.0.join(name).display()))
+        let path = self.0.join(name);
+        tokio::task::block_in_place(|| replace_file(&path, bytes, Access::OwnerOnly))
+            .with_context(|| format!("can't write `{}`", path.display()))
     }
 
     pub(crate) fn remove(&self, name: &str) -> io::Result<()> {

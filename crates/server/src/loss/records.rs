@@ -8,6 +8,7 @@ use super::{
 use crate::error::{Result, ResultExt, ServerError};
 use charter_control::{Clock, SystemClock};
 use charter_events::{LogId, Offset, Timestamp};
+use charter_replace_file::{Access, replace_file};
 use charter_store::snapshot_files::make_dir;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -164,9 +165,5 @@ fn read_agreement(file: &Path) -> io::Result<Option<Agreement>> {
 /// Replaces a file in a folder, whole or not at all.
 fn write_durably(folder: &Path, file: &Path, content: &impl Serialize) -> io::Result<()> {
     make_dir(folder)?;
-    let mut new = tempfile::NamedTempFile::new_in(folder)?;
-    serde_json::to_writer_pretty(&mut new, content)?;
-    new.as_file().sync_all()?;
-    new.persist(file)?;
-    File::open(folder)?.sync_all()
+    replace_file(file, &serde_json::to_vec_pretty(content)?, Access::OwnerOnly)
 }

@@ -26,6 +26,7 @@ use crate::{
     snapshot_retention::retained,
 };
 use charter_events::{Hash, LogId, Offset};
+use charter_replace_file::{Access, Replacement};
 use std::{
     fs::{self, File, OpenOptions},
     io::{self, BufReader, Read, Write},
@@ -179,18 +180,10 @@ impl SnapshotFiles {
         make_dir(&self.dir)?;
         let number = snapshot.header.offset.get();
         let unfinished = self.dir.join(format!("{number:020}{UNFINISHED}"));
-        let mut file = create_private(&unfinished)?;
-        let written = file
-            .write_all(&header_bytes(snapshot))
-            .and_then(|()| snapshot.body.blocks().try_for_each(|block| file.write_all(block)))
-            .and_then(|()| file.sync_all());
-        if let Err(error) = written {
-            let _ = fs::remove_file(&unfinished);
-            return Err(error);
-        }
-        drop(file);
-        fs::rename(&unfinished, self.dir.join(format!("{number:020}{ENDING}")))?;
-        File::open(&self.dir)?.sync_all()
+        let mut file = Replacement::begin(&unfinished, Access::OwnerOnly)?;
+        file.write_all(&header_bytes(snapshot))?;
+        snapshot.body.blocks().try_for_each(|block| file.write_all(block))?;
+        file.finish(&self.dir.join(format!("{number:020}{ENDING}")))
     }
 
     /// Deletes old and unfinished snapshots. A file that can't be deleted now is deleted next time.

@@ -3,6 +3,7 @@
 use super::unavailable;
 use crate::error::{Error, Result};
 use bytes::Bytes;
+use charter_replace_file::{Access, Replacement};
 use std::{
     fs::{self, File, TryLockError},
     io::{self, Write},
@@ -32,11 +33,9 @@ fn compare_and_write(path: &Path, expected: Option<&[u8]>, bytes: &[u8]) -> io::
     if found.as_deref() != expected {
         return Ok(false);
     }
-    let mut file = File::create(&staged)?;
+    let mut file = Replacement::begin(&staged, Access::Usual)?;
     file.write_all(bytes)?;
-    file.sync_all()?;
-    fs::rename(staged, path)?;
-    File::open(folder)?.sync_all().map(|()| true)
+    file.finish(path).map(|()| true)
 }
 
 fn create_durably(folder: &Path) -> io::Result<()> {

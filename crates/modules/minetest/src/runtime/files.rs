@@ -5,6 +5,7 @@ use crate::{
     tasks::{FolderEntry, Listing, READ_BYTES_MAX},
 };
 use charter_module_sdk::{Error, Result};
+use charter_replace_file::{Access, Replacement};
 use chrono::{DateTime, Utc};
 use std::{
     fs::{self, File},
@@ -12,7 +13,6 @@ use std::{
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
 };
-use tempfile::TempPath;
 
 const LOG_BYTES_MAX: u64 = 64 * 1024;
 const LOG_FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;
@@ -22,11 +22,9 @@ pub(crate) const ENTRY_BYTES_MIN: u64 = 16 * 1024;
 
 pub(crate) fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
-    let unfinished = path.with_file_name(".unfinished");
-    let mut file = File::create(&unfinished)?;
+    let mut file = Replacement::begin(&path.with_file_name(".unfinished"), Access::Usual)?;
     file.write_all(bytes)?;
-    file.sync_all()?;
-    fs::rename(unfinished, path)
+    file.finish(path)
 }
 
 pub(crate) fn names_in(folder: &Path) -> io::Result<Vec<String>> {
@@ -127,13 +125,12 @@ pub(crate) fn back_up(folder: &Path) -> io::Result<String> {
     let world = folder.join("world");
     [&backups, &world].into_iter().try_for_each(fs::create_dir_all)?;
     // It is deleted if it fails, so it leaves no disk full.
-    let unfinished = TempPath::try_from_path(folder.join("unfinished.tar"))?;
-    let mut archive = tar::Builder::new(File::create(&unfinished)?);
+    let unfinished = Replacement::begin(&folder.join("unfinished.tar"), Access::Usual)?;
+    let mut archive = tar::Builder::new(unfinished);
     archive.follow_symlinks(false);
     archive.append_dir_all("world", world)?;
-    archive.into_inner()?.sync_all()?;
     let name = Utc::now().format("%Y%m%dT%H%M%S%.3fZ.tar").to_string();
-    unfinished.persist(backups.join(&name))?;
+    archive.into_inner()?.finish(&backups.join(&name))?;
     // If the clock was set back, the new name is not the last one.
     names_in(&backups)?
         .iter()

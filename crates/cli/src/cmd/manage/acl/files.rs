@@ -7,11 +7,11 @@ use crate::{
     exit::{Exit, Failure, Outcome, ResultExt},
 };
 use charter_acl::{CATALOG_BYTES_MAX, Plan, Set};
+use charter_replace_file::{Access, replace_file};
 use serde::de::IgnoredAny;
 use std::{
     collections::BTreeMap,
     fs,
-    io::Write,
     path::{Path, PathBuf},
 };
 
@@ -151,13 +151,7 @@ pub(super) fn format(app: &App, paths: &[PathBuf], mapping: Option<&Path>, check
 /// Replaces the text of a file in one step, and keeps its permissions and the links to it.
 fn replace(file: &Path, text: &str) -> std::io::Result<()> {
     let file = file.canonicalize()?;
-    let mut temporary = tempfile::NamedTempFile::new_in(file.parent().unwrap_or(&file))?;
-    temporary.write_all(text.as_bytes())?;
-    temporary.as_file().set_permissions(file.metadata()?.permissions())?;
-    // Without this, a crash after the rename could leave an empty file in place of the user's.
-    temporary.as_file().sync_all()?;
-    temporary.persist(&file)?;
-    Ok(())
+    replace_file(&file, text.as_bytes(), Access::of_existing(&file)?)
 }
 
 pub(super) fn read_plan(path: &Path) -> Outcome<Plan> {
