@@ -7,7 +7,7 @@ use charter_commands::{
 };
 use charter_events::{
     Affects, ChildTypes, Content, DisplayName, Effect, ExternalId, GrantId, GroupId, ObjectId, ObjectType,
-    Pattern, PermissionKey, RoleId, RoleScope, Scope, Slug, Subject, Timestamp, UserId,
+    Pattern, PermissionKey, RoleId, RoleScope, Scope, Slug, Subject, SubjectReference, Timestamp, UserId,
 };
 use charter_policy::{Caller, Policy};
 use serde::Deserialize;
@@ -206,22 +206,15 @@ struct Names<'p>(&'p Policy);
 
 impl Names<'_> {
     fn role(&self, text: &str) -> Result<RoleId, String> {
-        let by_id = text.parse().ok().filter(|id| self.0.role(*id).is_some());
-        by_id.or_else(|| self.0.role_by_slug(text)).ok_or_else(|| format!("there is no role `{text}`"))
+        self.0.resolve_role(text).ok_or_else(|| format!("there is no role `{text}`"))
     }
 
     fn group(&self, text: &str) -> Result<GroupId, String> {
-        let by_id = text.parse().ok().filter(|id| self.0.group(*id).is_some());
-        by_id.or_else(|| self.0.group_by_slug(text)).ok_or_else(|| format!("there is no group `{text}`"))
+        self.0.resolve_group(text).ok_or_else(|| format!("there is no group `{text}`"))
     }
 
     fn object(&self, text: &str) -> Result<ObjectId, String> {
-        let found = text.split_once(':').and_then(|(object_type, name)| {
-            let is_of_type =
-                |id: &ObjectId| self.0.object(*id).is_some_and(|o| o.object_type.as_str() == object_type);
-            let by_id = name.parse().ok().filter(is_of_type);
-            by_id.or_else(|| self.0.object_by_external_id(object_type, name))
-        });
+        let found = self.0.resolve_object(text);
         found.ok_or_else(|| format!("there is no object `{text}`; use `<type>:<id or external id>`"))
     }
 
@@ -234,14 +227,14 @@ impl Names<'_> {
     }
 
     fn subject(&self, text: &str) -> Result<Subject, String> {
-        match text.split_once(':') {
-            Some(("user", id)) => {
+        match SubjectReference::parse(text) {
+            Some(SubjectReference::User(id)) => {
                 let id: Option<UserId> = id.parse().ok().filter(|id| self.0.user(*id).is_some());
                 id.map(Subject::User)
                     .ok_or_else(|| format!("there is no user `{text}`: name them by their id"))
             }
-            Some(("group", name)) => self.group(name).map(Subject::Group),
-            _ => Err(format!("`{text}` is neither `user:<id>` nor `group:<id or slug>`")),
+            Some(SubjectReference::Group(name)) => self.group(name).map(Subject::Group),
+            None => Err(format!("`{text}` is neither `user:<id>` nor `group:<id or slug>`")),
         }
     }
 }

@@ -60,7 +60,7 @@ fn denied_access(
     let access = Access {
         user: request.user,
         key: names::permission(request, &resource.kind, &action.name)?,
-        object: request.app.control.resolve_object_of(&request.policy, &resource.kind, &resource.id)?,
+        object: request.policy.resolve_object_of(&resource.kind, &resource.id)?,
     };
     let token: Hash = denial.binding_token.as_ref()?.parse().ok()?;
     let keys = request.app.control.keys().accepted_client_keys();

@@ -58,7 +58,7 @@ pub(crate) async fn route(request: AuthenticatedRequest) -> ApiResult<dto::Gatew
 fn require_visible(request: &AuthenticatedRequest, access: &Access) -> Result<(), Problem> {
     let control = &request.app.control;
     let policy = &request.policy;
-    let scope = scope_of(control, policy, access).unwrap_or(Scope::Global);
+    let scope = scope_of(policy, access).unwrap_or(Scope::Global);
     if is_allowed(control, policy, &request.caller, access, Purpose::Describe)
         || request.has_core_permission(READ_DECISIONS, scope)
     {

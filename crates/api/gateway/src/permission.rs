@@ -29,8 +29,7 @@ pub(crate) fn is_allowed(
             caller.token_permissions().is_none_or(|patterns| patterns.contains(&Pattern::all()))
         }
         Access::Permission { key, .. } => {
-            let scope =
-                scope_of(control, policy, access).filter(|scope| policy.permission_applies(key, *scope));
+            let scope = scope_of(policy, access).filter(|scope| policy.permission_applies(key, *scope));
             scope.is_some_and(|scope| {
                 let at = policy.at(control.now());
                 let decision = match purpose {
@@ -46,22 +45,17 @@ pub(crate) fn is_allowed(
 }
 
 /// Returns the scope that a route is about. `None` if its object does not exist.
-pub(crate) fn scope_of(control: &ControlPlane, policy: &Policy, access: &Access) -> Option<Scope> {
+pub(crate) fn scope_of(policy: &Policy, access: &Access) -> Option<Scope> {
     match access {
         Access::Permission { object: Some((object_type, name)), .. } => {
-            object_scope(control, policy, object_type, name)
+            object_scope(policy, object_type, name)
         }
         _ => Some(Scope::Global),
     }
 }
 
 /// The application knows an object by its external id. Charter's own id counts only for an object without one.
-fn object_scope(
-    control: &ControlPlane,
-    policy: &Policy,
-    object_type: &ObjectType,
-    name: &str,
-) -> Option<Scope> {
-    let object = policy.object(control.resolve_object_of(policy, object_type.as_str(), name)?)?;
+fn object_scope(policy: &Policy, object_type: &ObjectType, name: &str) -> Option<Scope> {
+    let object = policy.object(policy.resolve_object_of(object_type.as_str(), name)?)?;
     object.external_id.is_none_or(|external| external.as_str() == name).then_some(Scope::Object(object.id))
 }

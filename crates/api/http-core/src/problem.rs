@@ -21,6 +21,7 @@ use charter_commands::{Class, Code, Refusal};
 use charter_control::{
     CommandError, INVITATION_PREFIX, RESET_PREFIX, SESSION_PREFIX, TOKEN_PREFIX, VersionNotReached,
 };
+use charter_events::SubjectReference;
 use charter_policy::{AccessError, FilterError};
 use charter_store::{StoreError, causes};
 
@@ -183,6 +184,21 @@ impl Problem {
             return Self::no_such(kind, name).with_field(field);
         }
         self
+    }
+
+    /// Does the same for the member `subject`, which has this text.
+    pub fn naming_subject(self, text: &str) -> Self {
+        match SubjectReference::parse(text) {
+            Some(SubjectReference::User(name)) => self.naming("subject", "user", name),
+            Some(SubjectReference::Group(name)) => self.naming("subject", "group", name),
+            None => self.naming("subject", "subject", text),
+        }
+    }
+
+    /// A member or a parameter does not have the form of a reference to an object.
+    pub fn invalid_reference(field: &str) -> Self {
+        let detail = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
+        Self::invalid_member(codes::INVALID_REFERENCE, field, detail)
     }
 
     /// Whether this is a missing resource whose name the text does not repeat yet.

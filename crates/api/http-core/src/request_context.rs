@@ -1,9 +1,7 @@
 //! One request as use cases see it: the caller, one policy and one time for the whole request, the parameters, and the
 //! checks that every use case needs.
 
-use crate::{
-    app::App, body::IDEMPOTENCY_KEY, codes, problem::Problem, query_params::Params, rule::RouteRule,
-};
+use crate::{app::App, body::IDEMPOTENCY_KEY, problem::Problem, query_params::Params, rule::RouteRule};
 use axum::{
     extract::FromRequestParts,
     http::{HeaderMap, HeaderValue, header, request::Parts},
@@ -14,7 +12,7 @@ use charter_control::{
     SignInOrigin,
 };
 use charter_events::{
-    Hash, Head, ObjectId, Offset, Pattern, PermissionKey, Scope, Timestamp, UserId, Via,
+    Hash, Head, ObjectId, ObjectReference, Offset, Pattern, PermissionKey, Scope, Timestamp, UserId, Via,
     envelope::REASON_BYTES_MAX,
 };
 use charter_policy::{AccessControl, AccessError, Caller, ObjectView, Policy};
@@ -393,12 +391,8 @@ impl AuthenticatedRequest {
         field: &str,
         needs: &RequiredPermission,
     ) -> Result<ObjectId, Problem> {
-        let Some((object_type, name)) = text.split_once(':') else {
-            return Err(Problem::invalid_member(
-                codes::INVALID_REFERENCE,
-                field,
-                "must have the form `<type>:<id or external id>`, such as `folder:eu`",
-            ));
+        let Some(ObjectReference { object_type, name }) = ObjectReference::parse(text) else {
+            return Err(Problem::invalid_reference(field));
         };
         self.object(object_type, name, needs)
             .map(|object| object.id)

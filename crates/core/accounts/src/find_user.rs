@@ -3,23 +3,14 @@
 use crate::accounts::Accounts;
 use charter_events::{
     Identity, NameTag, ObjectId, SealedProfile, UserId,
+    reference::{REFERENCE_BYTES_MAX, parse_id},
     unicode::{composed, decomposed},
 };
 use charter_policy::{Caller, Policy};
-use uuid::Uuid;
-
-/// The longest reference that is looked up, in bytes: a type, a colon and an external id.
-pub const REFERENCE_BYTES_MAX: usize = 128 + 1 + 256;
 
 /// Whether a reference is an id, and not a name.
 pub fn is_id(text: &str) -> bool {
     parse_id(text).is_some()
-}
-
-/// Parses a reference that is an id.
-pub fn parse_id(text: &str) -> Option<Uuid> {
-    // Only the hyphenated form is an id: 32 hexadecimal digits without hyphens may be an external id.
-    (text.len() == 36).then(|| Uuid::try_parse(text).ok()).flatten()
 }
 
 impl Accounts {

@@ -7,7 +7,6 @@ use crate::{
     accounts::Accounts,
     codes,
     error::{IdentityError, no_randomness},
-    find_user::{REFERENCE_BYTES_MAX, parse_id},
     secret::{TOKEN_PREFIX, new_secret},
     tokens::IssuedToken,
     users::PreparedUser,
@@ -16,6 +15,7 @@ use charter_commands::{ApplyCatalog, Code, CreateIntegration};
 use charter_engine::{NewCredential, Request, RequestMeta};
 use charter_events::{
     ExternalId, GroupId, IntegrationCounts, NameTag, Profile, SealedProfile, Slug, TokenId, UserId, UserKind,
+    reference::{REFERENCE_BYTES_MAX, parse_id},
 };
 use charter_policy::{Caller, Integration, Policy};
 use charter_store::{CredentialKind, CredentialRow};

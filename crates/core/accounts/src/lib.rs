@@ -66,7 +66,7 @@ pub use factors::{
     AddedFactor, CodeEnrolment, Enrolment, EnrolmentAnswer, EnrolmentOptions, FactorInfo, FactorProof,
     NewPasskey, PasskeyChallenge, PasskeyEnrolment, PasskeyProof, ProofOptions, ReplacedCodes,
 };
-pub use find_user::{REFERENCE_BYTES_MAX, is_id, parse_id};
+pub use find_user::is_id;
 pub use integrations::NewIntegration;
 pub use invitations::{InvitationAcceptance, IssuedInvitation};
 pub use mail_port::{Email, MailError, Mailer};

@@ -1,11 +1,9 @@
 //! The rules for names that a user is given now. Names that they already have stay valid.
 
-use crate::{
-    accounts::Accounts, codes::Code, error::IdentityError, find_user::parse_id,
-    profile_encryption::check_profile,
-};
+use crate::{accounts::Accounts, codes::Code, error::IdentityError, profile_encryption::check_profile};
 use charter_events::{
     Profile, UserId,
+    reference::parse_id,
     unicode::{composed, decomposed},
 };
 

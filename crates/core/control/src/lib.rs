@@ -21,7 +21,6 @@ pub mod interleaving;
 mod keys;
 mod leak;
 mod replays;
-mod resolve;
 mod start;
 mod state_cache;
 #[cfg(test)]

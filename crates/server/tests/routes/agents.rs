@@ -48,7 +48,7 @@ pub(crate) async fn queue_job(api: &Api, node: &str, object: &str) -> JobId {
     let order = JobOrder {
         module: parsed("idle"),
         permission: parsed("idle.thing.read"),
-        object: api.control.resolve_object(&policy, object).unwrap(),
+        object: policy.resolve_object(object).unwrap(),
         action: parsed("wait"),
         expires_at: api.control.now().saturating_add_micros(3_600 * 1_000_000),
     };

@@ -1,7 +1,7 @@
 //! Queries for Kubernetes clusters. A *place* is `cluster:NAME` or `namespace:CLUSTER/NAME`.
 
 use crate::{Escalation, Policy};
-use charter_events::{NameTag, ObjectId, Scope, UserId};
+use charter_events::{NameTag, ObjectId, ObjectReference, Scope, UserId};
 use uuid::Uuid;
 
 const CATALOG: &str = "kubernetes";
@@ -31,7 +31,7 @@ impl Policy {
 
     /// Returns the object of a place.
     pub fn object_of_place(&self, place: &str) -> Option<ObjectId> {
-        let (object_type, name) = place.split_once(':')?;
+        let ObjectReference { object_type, name } = ObjectReference::parse(place)?;
         self.object_by_external_id(object_type, name)
             .filter(|object| self.is_in_cluster(Scope::Object(*object)))
     }

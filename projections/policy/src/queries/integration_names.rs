@@ -3,7 +3,7 @@
 
 use super::built_in_groups::OWN_USERS;
 use crate::{Caller, Integration, ObjectView, Policy};
-use charter_events::{GroupId, ObjectId, RoleId, Subject, names::FOLDER};
+use charter_events::{GroupId, ObjectId, RoleId, Subject, names::FOLDER, reference::parse_id};
 
 impl Integration {
     /// Returns the external id under which one of its folders is stored: `docs:acme` for `acme`.
@@ -33,7 +33,7 @@ impl Policy {
     pub fn object_by_key(&self, caller: &Caller, object_type: &str, key: &str) -> Option<ObjectId> {
         let object_type = self.object_type_for(caller, object_type)?.definition.name.as_str();
         let has_type = |id: &ObjectId| self.type_of_object(*id).is_some_and(|it| it.as_str() == object_type);
-        let by_id = parse_id::<ObjectId>(key).filter(has_type);
+        let by_id = parse_id(key).map(ObjectId::new).filter(has_type);
         let Some(integration) = self.integration_of_caller(caller) else {
             return by_id.or_else(|| self.object_by_external_id(object_type, key));
         };
@@ -64,9 +64,7 @@ impl Policy {
     /// Finds a group by its id, or by its slug as the caller writes it. The callers of an integration find its own
     /// groups first, and besides only those that it was given.
     pub fn group_by_name(&self, caller: &Caller, name: &str) -> Option<GroupId> {
-        let exists = |id: &GroupId| self.group(*id).is_some() || self.built_in_group(*id).is_some();
-        let by_id = parse_id::<GroupId>(name).filter(exists);
-        let plain = by_id.or_else(|| self.group_by_slug(name));
+        let plain = self.resolve_group(name);
         let Some(integration) = self.integration_of_caller(caller) else { return plain };
         let own = match name {
             OWN_USERS => Some(integration.all_users()),
@@ -78,8 +76,7 @@ impl Policy {
     /// Finds a role by its id, or by its slug as the caller writes it. The callers of an integration find its own roles
     /// first, and besides only those that it may grant.
     pub fn role_by_name(&self, caller: &Caller, name: &str) -> Option<RoleId> {
-        let by_id = parse_id::<RoleId>(name).filter(|id| self.role(*id).is_some());
-        let plain = by_id.or_else(|| self.role_by_slug(name));
+        let plain = self.resolve_role(name);
         let Some(integration) = self.integration_of_caller(caller) else { return plain };
         let own = self.role_by_slug(&integration.stored_slug(name));
         own.into_iter().chain(plain).find(|id| self.is_role_known_to(integration, *id))
@@ -92,9 +89,4 @@ impl Policy {
             None => self.role(role).is_some_and(|role| integration.may_grant(role.permissions)),
         }
     }
-}
-
-/// Only the hyphenated form is an id: 32 hexadecimal digits may be a name.
-fn parse_id<Id: std::str::FromStr>(text: &str) -> Option<Id> {
-    (text.len() == 36).then(|| text.parse().ok()).flatten()
 }

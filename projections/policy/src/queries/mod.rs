@@ -12,4 +12,5 @@ mod integration_names;
 pub(crate) mod integration_types;
 mod objects;
 mod objects_by_name;
+mod references;
 mod users;

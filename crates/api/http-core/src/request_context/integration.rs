@@ -92,7 +92,7 @@ impl AuthenticatedRequest {
     pub fn resolve_object_of(&self, object_type: &str, name: &str) -> Option<ObjectId> {
         match self.integration() {
             Some(_) => self.policy.object_by_key(&self.caller, object_type, name),
-            None => self.app.control.resolve_object_of(&self.policy, object_type, name),
+            None => self.policy.resolve_object_of(object_type, name),
         }
     }
 
@@ -100,7 +100,7 @@ impl AuthenticatedRequest {
     pub fn resolve_group(&self, text: &str) -> Option<GroupId> {
         match self.integration() {
             Some(_) => self.policy.group_by_name(&self.caller, text),
-            None => self.app.control.resolve_group(&self.policy, text),
+            None => self.policy.resolve_group(text),
         }
     }
 
@@ -108,7 +108,7 @@ impl AuthenticatedRequest {
     pub fn resolve_role(&self, text: &str) -> Option<RoleId> {
         match self.integration() {
             Some(_) => self.policy.role_by_name(&self.caller, text),
-            None => self.app.control.resolve_role(&self.policy, text),
+            None => self.policy.resolve_role(text),
         }
     }
 

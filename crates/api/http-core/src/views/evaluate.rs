@@ -12,7 +12,7 @@ use crate::{
 };
 use charter_api_types as dto;
 use charter_control::decision_log::Asker;
-use charter_events::{InvalidName, ObjectId, ObjectType, PermissionKey, Scope, UserId};
+use charter_events::{InvalidName, ObjectId, ObjectReference, ObjectType, PermissionKey, Scope, UserId};
 use charter_policy::{
     AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, PreparedCheck, Verdict,
 };
@@ -90,9 +90,8 @@ pub fn question_type(request: &AuthenticatedRequest, text: &str) -> Result<Objec
 /// # Errors
 /// 404 if it does not exist. 422 if the text is not a reference.
 pub fn question_object(request: &AuthenticatedRequest, text: &str, field: &str) -> Result<ObjectId, Problem> {
-    let Some((object_type, name)) = text.split_once(':') else {
-        let detail = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
-        return Err(Problem::invalid_member(codes::INVALID_REFERENCE, field, detail));
+    let Some(ObjectReference { object_type, name }) = ObjectReference::parse(text) else {
+        return Err(Problem::invalid_reference(field));
     };
     let found = request.resolve_object_of(object_type, name);
     found.ok_or_else(|| Problem::no_such("object", text).with_field(field))

@@ -6,7 +6,7 @@ use charter_api_types as dto;
 use charter_commands::{
     Command, DeclineAccessRequest, GrantAccessRequest, OpenAccessRequest, WithdrawAccessRequest,
 };
-use charter_events::{AccessRequestId, ExternalId, Hash, ObjectType, PermissionKey};
+use charter_events::{AccessRequestId, ExternalId, Hash, ObjectReference, ObjectType, PermissionKey};
 use charter_http_core::{
     body::{Body, NoBody},
     codes, describe,
@@ -205,6 +205,6 @@ fn path_id(request: &AuthenticatedRequest) -> Result<AccessRequestId, Problem> {
 }
 
 fn parse_reference(text: &str) -> Option<(ObjectType, ExternalId)> {
-    let (object_type, name) = text.split_once(':')?;
+    let ObjectReference { object_type, name } = ObjectReference::parse(text)?;
     Some((object_type.parse().ok()?, name.parse().ok()?))
 }

@@ -11,7 +11,10 @@ use crate::views::{
 };
 use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};
-use charter_events::{EVENT_TYPES, GroupId, Namespace, Offset, Profile, Scope, UserId, unicode::search_key};
+use charter_events::{
+    EVENT_TYPES, GroupId, Namespace, ObjectReference, Offset, Profile, Scope, SubjectReference, UserId,
+    unicode::search_key,
+};
 use charter_http_core::{
     codes::error_codes,
     describe,
@@ -187,7 +190,8 @@ fn object_filter(request: &AuthenticatedRequest) -> Result<(Option<Uuid>, bool),
             Ok((Some(id.as_uuid()), may_read_all))
         }
         Err(problem) if may_read_all => {
-            let deleted = text.split_once(':').and_then(|(_, id)| id.parse().ok()).ok_or(problem)?;
+            let deleted =
+                ObjectReference::parse(text).and_then(|object| object.name.parse().ok()).ok_or(problem)?;
             Ok((Some(deleted), may_read_all))
         }
         Err(problem) => Err(problem),
@@ -229,12 +233,12 @@ fn id_value(found: Option<Uuid>) -> Value {
 /// Returns the filter for the affected user or group. A deleted group is named by its id.
 fn subject_filter(request: &AuthenticatedRequest) -> Result<Option<Filter>, Problem> {
     let Some(text) = request.params.text(SUBJECT) else { return Ok(None) };
-    match text.split_once(':') {
-        Some(("user", name)) => Ok(Some(Filter::Is(
+    match SubjectReference::parse(text) {
+        Some(SubjectReference::User(name)) => Ok(Some(Filter::Is(
             "user_id",
             id_value(filters::user(request, SUBJECT.name, name)?.map(UserId::as_uuid)),
         ))),
-        Some(("group", name)) => {
+        Some(SubjectReference::Group(name)) => {
             let deleted = || name.parse::<Uuid>().ok();
             let found = match filters::group(request, "subject", name) {
                 Ok(found) => found.map(GroupId::as_uuid).or_else(deleted),
@@ -242,7 +246,7 @@ fn subject_filter(request: &AuthenticatedRequest) -> Result<Option<Filter>, Prob
             };
             Ok(Some(Filter::Is("group_id", id_value(found))))
         }
-        _ => {
+        None => {
             let rule = "must be `user:<id, username or external id>` or `group:<id or slug>`";
             Err(Problem::invalid_parameter(SUBJECT.name, rule))
         }

@@ -86,7 +86,7 @@ fn answer<T>(
     }
     let questions = Questions::about(request, batch.user)?;
     let objects = batch.checks.iter().filter_map(|item| item.object);
-    request.app.control.preload_objects(&request.policy, objects);
+    request.policy.preload_references(objects);
     Ok(ApiResponse::ok(request.policy.version(), decide(&batch, &questions)?))
 }
 

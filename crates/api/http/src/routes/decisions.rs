@@ -36,7 +36,7 @@ pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> Api
         }
     };
     if let Some((user, object)) = user.zip(object) {
-        request.app.control.preload_check(&request.policy, user, object);
+        request.policy.preload_references_of_check(user, object);
     }
     let questions = Questions::about(&request, user)?;
     let (_, scope, result) = questions.evaluate(permission, object)?;

@@ -100,8 +100,7 @@ pub(crate) async fn issue(
     let Body { value: new, hash } = body;
     let command = to_command(&request, &new)?;
     let receipt = request.submit(command, hash).await.map_err(|problem| {
-        let (kind, name) = new.subject.split_once(':').unwrap_or(("subject", new.subject.as_str()));
-        let problem = problem.naming("subject", kind, name);
+        let problem = problem.naming_subject(&new.subject);
         problem.naming("role", "role", new.role.as_deref().unwrap_or_default())
     })?;
     let id = GrantId::new(receipt.created.ok_or_else(Problem::internal)?);

@@ -11,7 +11,7 @@ use charter_control::{
     AsOfError, HistoricalPolicy,
     decision_log::{Asked, Report, Row, RowFilter},
 };
-use charter_events::{ObjectId, PermissionKey, Scope, UserId};
+use charter_events::{ObjectId, ObjectReference, PermissionKey, Scope, UserId};
 use charter_http_core::{
     codes::error_codes,
     describe,
@@ -104,7 +104,7 @@ fn row_filter(request: &AuthenticatedRequest) -> Result<RowFilter, Problem> {
 /// A deleted object is named by its id.
 fn object_filter(request: &AuthenticatedRequest, text: &str) -> Result<ObjectId, Problem> {
     views::question_object(request, text, "object").or_else(|problem| {
-        let id = text.split_once(':').and_then(|(_, id)| id.parse().ok());
+        let id = ObjectReference::parse(text).and_then(|object| object.name.parse().ok());
         id.filter(|id| request.policy.ever_had_object(*id)).ok_or(problem)
     })
 }

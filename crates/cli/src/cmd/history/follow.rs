@@ -8,7 +8,9 @@ use crate::{
     output::Format,
 };
 use charter_bus_nats::{InvalidNatsUrl, NatsConfig};
-use charter_events::{EventJson, ObjectId, Offset, PermissionKey, Scope, StoredEvent, UserId};
+use charter_events::{
+    EventJson, ObjectId, ObjectReference, Offset, PermissionKey, Scope, StoredEvent, UserId,
+};
 use charter_follower::{Follower, FollowerConfig, FollowerError, StaleError, Status, Token};
 use charter_policy::Decision;
 use charter_server::{input::SecretArg, shutdown_signal};
@@ -121,7 +123,7 @@ async fn id_of(client: &Client, user: &str) -> Outcome<UserId> {
 }
 
 fn parse_object(text: &str) -> Outcome<(String, String)> {
-    let Some((object_type, name)) = text.split_once(':') else {
+    let Some(ObjectReference { object_type, name }) = ObjectReference::parse(text) else {
         return Err(Failure::usage(format!("`{text}` is not the name of an object"))
             .hint("write an object as `type:id`, such as server:s1"));
     };

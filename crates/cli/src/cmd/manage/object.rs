@@ -16,7 +16,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::{InheritanceRequest, MoveRequest, ObjectCreate, ObjectPatch, TransferRequest};
-use charter_events::{DisplayName, ExternalId, ObjectType};
+use charter_events::{DisplayName, ExternalId, ObjectReference, ObjectType};
 use reqwest::Method;
 use serde::Serialize;
 use serde_json::Value;
@@ -319,7 +319,7 @@ async fn access(app: &App, client: &Client, object: &str, as_of: AsOfArgs) -> Ou
 /// Builds the route of an object that is named `type:id`.
 pub(super) async fn object_route(client: &Client, object: &str, more: &[&str]) -> Outcome<String> {
     let object = resolve(client, object).await?;
-    let Some((object_type, id)) = object.split_once(':') else {
+    let Some(ObjectReference { object_type, name: id }) = ObjectReference::parse(&object) else {
         return Err(Failure::usage(format!("`{object}` is not the name of an object"))
             .hint("write an object as `type:id`, such as `server:s1`"));
     };

@@ -11,7 +11,7 @@ use crate::{
 use charter_api_types::{
     AccessRequest, AccessRequestCreate, AccessRequestDecline, AccessRequestGrant, AccessRequestOptions,
 };
-use charter_events::{PermissionKey, duration_text};
+use charter_events::{ObjectReference, PermissionKey, duration_text};
 use charter_server::input::parse_seconds;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -162,8 +162,7 @@ async fn ask(app: &App, client: &Client, args: Ask) -> Outcome<()> {
 }
 
 async fn roles(app: &App, client: &Client, object: &str, permission: Option<PermissionKey>) -> Outcome<()> {
-    let (object_type, name) = object
-        .split_once(':')
+    let ObjectReference { object_type, name } = ObjectReference::parse(object)
         .ok_or_else(|| Failure::usage(format!("write the object as `type:id`, such as server:{object}")))?;
     let query: Vec<_> = permission.map(|key| ("permission", key.to_string())).into_iter().collect();
     let response = client.get(&route(&["objects", object_type, name, "request-options"])?, &query).await?;

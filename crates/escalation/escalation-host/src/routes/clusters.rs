@@ -88,7 +88,7 @@ pub(crate) async fn link(
     body: Body<dto::ClusterLinkCreate>,
 ) -> ApiResult<dto::ClusterLinkState> {
     let control = &request.app.control;
-    let cluster = control.resolve_object(&request.policy, &body.value.cluster).unwrap_or(ObjectId::UNKNOWN);
+    let cluster = request.policy.resolve_object(&body.value.cluster).unwrap_or(ObjectId::UNKNOWN);
     let tag = control.accounts().cluster_name_tag(cluster, request.user, &body.value.name);
     let version = request.submit(LinkCluster { cluster, tag }, body.hash).await?.last;
     let after = request.after_version(version).await?;

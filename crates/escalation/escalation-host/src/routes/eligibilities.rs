@@ -67,19 +67,16 @@ pub(crate) async fn give(
     body: Body<dto::EligibilityCreate>,
 ) -> ApiResult<dto::Eligibility> {
     let Body { value: dto::EligibilityCreate { subject, role, scope, rules }, hash } = body;
-    let control = &request.app.control;
     let command = GiveEligibility {
         scope: request.scope_ref(&scope, "scope", &RequiredPermission::Core(CONFIGURE))?,
         subject: resolve_subject(&request, &subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),
-        role: control.resolve_role(&request.policy, &role).unwrap_or(RoleId::UNKNOWN),
+        role: request.policy.resolve_role(&role).unwrap_or(RoleId::UNKNOWN),
         rules: EscalationRules {
             max_seconds: rules.max_seconds.unwrap_or(HOUR_SECONDS),
             reason_pattern: rules.reason_pattern,
             ticket_required: rules.ticket_required,
             approvers: rules.approvers.as_deref().map(|name| {
-                control
-                    .resolve_group(&request.policy, name.trim_start_matches("group:"))
-                    .unwrap_or(GroupId::UNKNOWN)
+                request.policy.resolve_group(name.trim_start_matches("group:")).unwrap_or(GroupId::UNKNOWN)
             }),
             approvals: rules.approvals.unwrap_or((rules.approvers.is_some() && !rules.break_glass).into()),
             denials: rules.denials.unwrap_or(1),
@@ -92,8 +89,7 @@ pub(crate) async fn give(
         },
     };
     let receipt = request.submit(command, hash).await.map_err(|problem| {
-        let (kind, name) = subject.split_once(':').unwrap_or_default();
-        problem.naming("subject", kind, name).naming("role", "role", &role).naming(
+        problem.naming_subject(&subject).naming("role", "role", &role).naming(
             "approvers",
             "group",
             &rules.approvers.unwrap_or_default(),

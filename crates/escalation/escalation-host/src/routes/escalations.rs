@@ -210,18 +210,17 @@ pub(super) async fn as_of_version(
 
 /// A requester may not see the role or the object yet, so only the command says whether they are eligible.
 fn command(request: &AuthenticatedRequest, new: dto::EscalationCreate) -> Result<RequestEscalation, Problem> {
-    let control = &request.app.control;
     let policy = &request.policy;
     let scope = new.scope.map(|text| {
         if text == "global" {
             Scope::Global
         } else {
-            Scope::Object(control.resolve_object(policy, &text).unwrap_or(ObjectId::UNKNOWN))
+            Scope::Object(policy.resolve_object(&text).unwrap_or(ObjectId::UNKNOWN))
         }
     });
     let target = match (new.role, new.extends) {
         (Some(role), None) => EscalationTarget::Role {
-            role: control.resolve_role(policy, &role).unwrap_or(RoleId::UNKNOWN),
+            role: policy.resolve_role(&role).unwrap_or(RoleId::UNKNOWN),
             scope,
             break_glass: new.break_glass,
         },

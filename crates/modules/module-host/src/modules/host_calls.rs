@@ -12,7 +12,9 @@ use charter_commands::{
     Code, Command, CreateObject, DeleteObject, MoveObject, RecordModuleAction, TransferObject,
 };
 use charter_control::{ControlPlane, Receipt, Request, RequestMeta};
-use charter_events::{ModuleActed, Namespace, ObjectId, PermissionKey, Scope, UserId, names::FOLDER};
+use charter_events::{
+    ModuleActed, Namespace, ObjectId, ObjectReference, PermissionKey, Scope, UserId, names::FOLDER,
+};
 use charter_module_protocol::{self as wire, GLOBAL, HostReply, host_call::Call};
 use charter_policy::{AccessControl, At, Caller, DecisionReason, Page, Policy, Position};
 use std::{fmt::Display, str::FromStr};
@@ -205,13 +207,13 @@ impl CallContext<'_> {
 
     /// Returns `None` for an object that does not exist.
     fn scope(&self, text: &str) -> Result<Option<Scope>> {
-        match text.split_once(':') {
+        match ObjectReference::parse(text).map(|reference| reference.object_type) {
             None if text == GLOBAL => return Ok(Some(Scope::Global)),
             None => return Err(ModuleError::invalid_value("a scope is `TYPE:ID` or `global`")),
-            Some((FOLDER, _)) => {}
-            Some((object_type, _)) => self.require_own_type(object_type)?,
+            Some(FOLDER) => {}
+            Some(object_type) => self.require_own_type(object_type)?,
         }
-        Ok(self.control.resolve_object(self.access.policy(), text).map(Scope::Object))
+        Ok(self.access.policy().resolve_object(text).map(Scope::Object))
     }
 
     /// A missing object gets an id that none has, so that the command refuses it like a hidden one.

@@ -18,7 +18,7 @@ use charter_commands::{
     },
 };
 use charter_control::{Request, RequestMeta, WantedUser};
-use charter_events::{Reach, RoleId, UserId};
+use charter_events::{ObjectReference, Reach, RoleId, SubjectReference, UserId};
 use charter_http_core::{
     codes,
     config::DELETION_GRACE_MICROSECONDS,
@@ -220,10 +220,10 @@ impl<'a> Goals<'a> {
     }
 
     fn subject(&self, text: &str) -> Result<SubjectName, Problem> {
-        match text.split_once(':') {
-            Some(("user", name)) => Ok(SubjectName::User(self.user_id(name))),
-            Some(("group", name)) => Ok(SubjectName::Group(name.to_owned())),
-            _ => Err(invalid_subject()),
+        match SubjectReference::parse(text) {
+            Some(SubjectReference::User(name)) => Ok(SubjectName::User(self.user_id(name))),
+            Some(SubjectReference::Group(name)) => Ok(SubjectName::Group(name.to_owned())),
+            None => Err(invalid_subject()),
         }
     }
 
@@ -272,13 +272,12 @@ impl<'a> Goals<'a> {
     }
 
     fn object_name(&self, text: &str, field: &str) -> Result<ObjectName, Problem> {
-        let parsed = text.split_once(':').and_then(|(object_type, key)| {
+        let parsed = ObjectReference::parse(text).and_then(|ObjectReference { object_type, name: key }| {
             Some(ObjectName {
                 object_type: self.request.stored_type(&object_type.parse().ok()?),
                 key: key.parse().ok()?,
             })
         });
-        let detail = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
-        parsed.ok_or_else(|| Problem::invalid_member(codes::INVALID_REFERENCE, field, detail))
+        parsed.ok_or_else(|| Problem::invalid_reference(field))
     }
 }

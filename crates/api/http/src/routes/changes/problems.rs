@@ -54,7 +54,6 @@ pub(super) fn named_in(mut problem: Problem, item: &ChangeItem) -> Problem {
 }
 
 fn named_in_grant(problem: Problem, subject: &str, scope: &str, role: Option<&str>) -> Problem {
-    let (kind, name) = subject.split_once(':').unwrap_or(("subject", subject));
-    let problem = problem.naming("subject", kind, name).naming("scope", "object", scope);
+    let problem = problem.naming_subject(subject).naming("scope", "object", scope);
     problem.naming("role", "role", role.unwrap_or_default())
 }

@@ -4,7 +4,7 @@
 //! callers who may not know which users, groups or roles exist, such a name looks like one without entries: the list is
 //! empty for both. The functions return `None` then.
 
-use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, Subject, UserId};
+use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, Subject, SubjectReference, UserId};
 use charter_http_core::{
     codes,
     parameter::Parameter,
@@ -51,19 +51,19 @@ pub(crate) fn group(
 
 /// Resolves `user:…` or `group:…`. Returns `None` if no such subject exists.
 pub fn resolve_subject(request: &AuthenticatedRequest, text: &str) -> Result<Option<Subject>, Problem> {
-    match text.split_once(':') {
-        Some(("user", name)) => Ok(request.find_user(name).map(Subject::User)),
-        Some(("group", name)) => Ok(request.resolve_group(name).map(Subject::Group)),
-        _ => Err(invalid_subject()),
+    match SubjectReference::parse(text) {
+        Some(SubjectReference::User(name)) => Ok(request.find_user(name).map(Subject::User)),
+        Some(SubjectReference::Group(name)) => Ok(request.resolve_group(name).map(Subject::Group)),
+        None => Err(invalid_subject()),
     }
 }
 
 /// Finds the user or group that the parameter `subject` names.
 pub(crate) fn subject(request: &AuthenticatedRequest, text: &str) -> Result<Option<Subject>, Problem> {
-    match text.split_once(':') {
-        Some(("user", name)) => Ok(user(request, "subject", name)?.map(Subject::User)),
-        Some(("group", name)) => Ok(group(request, "subject", name)?.map(Subject::Group)),
-        _ => Err(invalid_subject()),
+    match SubjectReference::parse(text) {
+        Some(SubjectReference::User(name)) => Ok(user(request, "subject", name)?.map(Subject::User)),
+        Some(SubjectReference::Group(name)) => Ok(group(request, "subject", name)?.map(Subject::Group)),
+        None => Err(invalid_subject()),
     }
 }
 

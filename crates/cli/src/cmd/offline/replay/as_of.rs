@@ -128,14 +128,8 @@ fn print_version(app: &App, historical: &HistoricalPolicy) -> Outcome<()> {
 
 /// Finds an object by `type:id` or `type:external_id`, as of that version.
 pub(super) fn find_object(policy: &Policy, text: &str) -> Outcome<Scope> {
-    let found = text.split_once(':').and_then(|(object_type, name)| {
-        let by_id = name
-            .parse()
-            .ok()
-            .filter(|id| policy.object(*id).is_some_and(|object| object.object_type.as_str() == object_type));
-        by_id.or_else(|| policy.object_by_external_id(object_type, name))
-    });
-    found
+    policy
+        .resolve_object(text)
         .map(Scope::Object)
         .ok_or_else(|| Failure::error(format!("there was no object `{text}` at this version")))
 }

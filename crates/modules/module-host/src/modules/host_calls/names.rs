@@ -21,7 +21,7 @@ impl CallContext<'_> {
 
     fn find(&self, object_type: &str, path: &str) -> Result<Option<ObjectId>> {
         let policy = self.access.policy();
-        if let Some(id) = self.control.resolve_object_of(policy, object_type, path)
+        if let Some(id) = policy.resolve_object_of(object_type, path)
             && self.knows(object_type, id)?
         {
             return Ok(Some(id));
