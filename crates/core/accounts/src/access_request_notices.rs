@@ -2,11 +2,8 @@
 
 use crate::{
     accounts::Accounts,
-    email_templates::{greeting, installation_name},
-    mail_port::Email,
-    mail_queue::log_dropped_notice,
+    notices::{Notice, QueueShare},
 };
-use charter_engine::ClientKey;
 use charter_events::{AccessRequestEvent, Area, Event, FeatureEvent, Offset, UserId, duration_text};
 use charter_policy::{AccessRequest, Policy};
 use std::sync::Arc;
@@ -21,7 +18,8 @@ pub(crate) const fn as_request_event(event: &Event) -> Option<AccessRequestEvent
     }
 }
 
-struct Notice {
+/// What an event of a request means, and for whom.
+struct News {
     recipients: Vec<UserId>,
     headline: &'static str,
     first_line: String,
@@ -29,14 +27,14 @@ struct Notice {
     object: String,
 }
 
-fn notice(
+fn news(
     policy: &Policy,
     request: &AccessRequest,
     event: AccessRequestEvent<'_>,
     requester: &str,
-) -> Option<Notice> {
+) -> Option<News> {
     let asked = &request.asked;
-    let to_requester = |headline, first_line| Notice {
+    let to_requester = |headline, first_line| News {
         recipients: vec![asked.user],
         headline,
         first_line,
@@ -45,7 +43,7 @@ fn notice(
     match event {
         AccessRequestEvent::Opened(_) => {
             let name = policy.object(asked.object?)?.name;
-            Some(Notice {
+            Some(News {
                 recipients: policy.answerers(request, policy.recorded_at()),
                 headline: "Access requested",
                 first_line: format!(
@@ -83,33 +81,23 @@ impl Accounts {
             let user = request.asked.user;
             let requester =
                 self.profile(user).await.map_or_else(|| user.to_string(), |it| it.username.to_string());
-            let Some(notice) = notice(&policy, request, event, &requester) else { continue };
-            let installation = installation_name(policy.installation());
-            let subject = format!("{}: {requester} on {} at {installation}", notice.headline, notice.object);
-            let text = self.text_of(&policy, request, &notice);
-            for recipient in notice.recipients.into_iter().take(RECIPIENTS_MAX) {
-                let names = self.profile(recipient).await;
-                let Some(to) = names.as_ref().and_then(|names| names.email.clone()) else { continue };
-                let text = format!("{}\n\n{text}", greeting(names.as_ref())).into();
-                match self.mail.reserve_for_notice(ClientKey::User(user)) {
-                    Ok(slot) => {
-                        self.mail.enqueue(slot, recipient, None, Email { to, subject: subject.clone(), text })
-                    }
-                    Err(_) => log_dropped_notice(recipient),
-                }
-            }
+            let Some(news) = news(&policy, request, event, &requester) else { continue };
+            let subject = format!("{}: {requester} on {}", news.headline, news.object);
+            let text = self.text_of(&policy, request, &news);
+            let recipients = news.recipients.into_iter().take(RECIPIENTS_MAX).collect();
+            self.notify(Notice { recipients, subject, text }, QueueShare::User(user)).await;
         }
     }
 
-    fn text_of(&self, policy: &Policy, request: &AccessRequest, notice: &Notice) -> String {
+    fn text_of(&self, policy: &Policy, request: &AccessRequest, news: &News) -> String {
         let asked = &request.asked;
         let id = request.id();
         let link = self.config.public_url.as_deref().map(|url| format!("    {url}/#/access-requests/{id}\n"));
         format!(
             "{}\n\nAccess: {} on {}\nLength: {}\nReason: {}\n\n{}    charter request show {id}\n",
-            notice.first_line,
+            news.first_line,
             policy.content_name(&asked.content),
-            notice.object,
+            news.object,
             asked.seconds.map_or_else(|| "no end".to_owned(), duration_text),
             if asked.reason.is_empty() { "none" } else { &asked.reason },
             link.unwrap_or_default(),

@@ -3,12 +3,9 @@
 
 use crate::{
     accounts::Accounts,
-    email_templates::{greeting, installation_name},
-    mail_port::Email,
-    mail_queue::{QueueSlot, log_dropped_notice},
+    notices::{Notice, QueueShare},
 };
 use charter_commands::access_reviews::{Assignment, Reviewer};
-use charter_engine::ClientKey;
 use charter_events::{AccessReviewId, Event, Offset, UserId};
 use charter_policy::{AccessReview, Caller, Policy, ReviewOutcome};
 use std::{sync::Arc, time::Duration};
@@ -16,7 +13,6 @@ use tokio::time::Instant;
 
 /// How long the e-mails of one occasion wait for room in the queue. A review may have more reviewers than it has slots.
 const WAIT_FOR_QUEUE_MAX: Duration = Duration::from_secs(3_600);
-const WAIT_FOR_QUEUE_STEP: Duration = Duration::from_secs(1);
 
 /// A step of a review that e-mails are sent for.
 #[derive(Debug, Clone, Copy)]
@@ -42,7 +38,7 @@ impl ReviewOccasion {
         }
     }
 
-    fn notices(self, policy: &Policy) -> Vec<Notice> {
+    fn messages(self, policy: &Policy) -> Vec<Message> {
         let Some(review) = policy.access_review(self.review()) else { return Vec::new() };
         match self {
             Self::Started(_) => to_reviewers(policy, review, "Access review"),
@@ -52,22 +48,22 @@ impl ReviewOccasion {
     }
 }
 
-struct Notice {
+struct Message {
     recipient: UserId,
     headline: String,
     text: String,
     command: String,
 }
 
-fn to_reviewers(policy: &Policy, review: &AccessReview, headline: &str) -> Vec<Notice> {
+fn to_reviewers(policy: &Policy, review: &AccessReview, headline: &str) -> Vec<Message> {
     let started = &review.started;
     let consequence = match started.revoke_unanswered {
         true => "Allows that have no answer by then are revoked.",
         false => "What has no answer by then stays, and is reported as unanswered.",
     };
     let open = Assignment::new(policy, review, policy.recorded_at()).open_items();
-    let notices = open.into_iter().filter_map(|(reviewer, count)| {
-        Some(Notice {
+    let messages = open.into_iter().filter_map(|(reviewer, count)| {
+        Some(Message {
             recipient: reviewer?,
             headline: format!("{headline}: {}", started.name),
             text: format!(
@@ -77,15 +73,15 @@ fn to_reviewers(policy: &Policy, review: &AccessReview, headline: &str) -> Vec<N
             command: format!("charter review items {} --mine", review.id()),
         })
     });
-    notices.collect()
+    messages.collect()
 }
 
-fn to_starter(policy: &Policy, review: &AccessReview) -> Option<Notice> {
+fn to_starter(policy: &Policy, review: &AccessReview) -> Option<Message> {
     let starter = review.started.by;
     let outcomes = review.items().iter().filter_map(|item| review.outcome(item.number));
     let stayed = outcomes.clone().filter(|it| matches!(it, ReviewOutcome::Unanswered(_))).count();
     let revoked = outcomes.filter(|it| **it == ReviewOutcome::RevokedUnanswered).count();
-    Reviewer::new(policy, review, Caller::of(starter), policy.recorded_at()).sees_all().then(|| Notice {
+    Reviewer::new(policy, review, Caller::of(starter), policy.recorded_at()).sees_all().then(|| Message {
         recipient: starter,
         headline: format!("Access review closed: {}", review.started.name),
         text: format!(
@@ -103,36 +99,18 @@ impl Accounts {
         let Ok(policy) = self.engine.wait_for_version(version).await else {
             return tracing::warn!(review = %id, "e-mails about an access review were not sent");
         };
-        let installation = installation_name(policy.installation()).to_string();
-        let notices = match tokio::task::spawn_blocking(move || occasion.notices(&policy)).await {
-            Ok(notices) => notices,
+        let messages = match tokio::task::spawn_blocking(move || occasion.messages(&policy)).await {
+            Ok(messages) => messages,
             Err(error) => {
                 return tracing::warn!(review = %id, %error, "e-mails about an access review were not sent");
             }
         };
         let link = self.config.public_url.as_deref().map(|url| format!("    {url}/#/reviews/{id}\n"));
         let link = link.unwrap_or_default();
-        let deadline = Instant::now() + WAIT_FOR_QUEUE_MAX;
-        for Notice { recipient, headline, text, command } in notices {
-            let names = self.profile(recipient).await;
-            let Some(to) = names.as_ref().and_then(|names| names.email.clone()) else { continue };
-            let subject = format!("{headline} at {installation}");
-            let text = format!("{}\n\n{text}\n\n{link}    {command}\n", greeting(names.as_ref())).into();
-            match self.wait_for_slot(deadline).await {
-                Some(slot) => self.mail.enqueue(slot, recipient, None, Email { to, subject, text }),
-                None => log_dropped_notice(recipient),
-            }
-        }
-    }
-
-    /// Uses the server's own share of the queue, so that no user's security notice is crowded out.
-    async fn wait_for_slot(&self, deadline: Instant) -> Option<QueueSlot> {
-        loop {
-            let slot = self.mail.reserve_for_notice(ClientKey::Unidentified).ok();
-            if slot.is_some() || Instant::now() >= deadline {
-                return slot;
-            }
-            self.engine.stop_signal().run_until_cancelled(tokio::time::sleep(WAIT_FOR_QUEUE_STEP)).await?;
+        let share = QueueShare::Server { wait_until: Instant::now() + WAIT_FOR_QUEUE_MAX };
+        for Message { recipient, headline, text, command } in messages {
+            let text = format!("{text}\n\n{link}    {command}\n");
+            self.notify(Notice { recipients: vec![recipient], subject: headline, text }, share).await;
         }
     }
 }

@@ -2,11 +2,8 @@
 
 use crate::{
     accounts::Accounts,
-    email_templates::{greeting, installation_name},
-    mail_port::Email,
-    mail_queue::log_dropped_notice,
+    notices::{Notice, QueueShare},
 };
-use charter_engine::ClientKey;
 use charter_events::{Area, EscalationEvent, Event, Offset, UserId, duration_text};
 use charter_policy::{Escalation, Policy};
 use std::{collections::BTreeSet, sync::Arc};
@@ -70,10 +67,7 @@ impl Accounts {
             let Escalation { id, request, role_name, scope_name, ends_at, .. } = escalation;
             let requester = self.requester_name(escalation).await;
             let kind = if escalation.direct.is_some() { "direct escalation" } else { "escalation" };
-            let subject = format!(
-                "{headline}: {requester} as {role_name} at {}",
-                installation_name(policy.installation())
-            );
+            let subject = format!("{headline}: {requester} as {role_name}");
             let text = format!(
                 "The {kind} of {requester} {}\n\nRole: {role_name} on {scope_name}\nLength: {}\nReason: {}\n\
                  Ticket: {}\nState: {}\nEnd: {ends_at}\n\n    charter escalate {verb} {id}\n",
@@ -83,26 +77,12 @@ impl Accounts {
                 request.ticket.as_deref().unwrap_or("none"),
                 escalation.state(self.engine.now()).as_str()
             );
-            for user in users.into_iter().filter(|user| Some(*user) != actor) {
-                let names = self.profile(user).await;
-                let Some(to) = names.as_ref().and_then(|names| names.email.clone()) else { continue };
-                let email = Email {
-                    to,
-                    subject: subject.clone(),
-                    text: format!("{}\n\n{text}", greeting(names.as_ref())).into(),
-                };
-                // A requester who has used up their share of the queue must not silence the alarm.
-                let slot = match event {
-                    EscalationEvent::AlarmRaised(_) => {
-                        self.mail.reserve_for_alarm(ClientKey::User(request.user))
-                    }
-                    _ => self.mail.reserve_for_notice(ClientKey::User(request.user)),
-                };
-                match slot {
-                    Ok(slot) => self.mail.enqueue(slot, user, None, email),
-                    Err(_) => log_dropped_notice(user),
-                }
-            }
+            let recipients = users.into_iter().filter(|user| Some(*user) != actor).collect();
+            let share = match event {
+                EscalationEvent::AlarmRaised(_) => QueueShare::AlarmAbout(request.user),
+                _ => QueueShare::User(request.user),
+            };
+            self.notify(Notice { recipients, subject, text }, share).await;
         }
     }
 }

@@ -37,11 +37,11 @@ pub use charter_accounts::{
     AccountChange, Accounts, AccountsConfig, AuthError, Authenticated, ChangedPassword, EMAIL_BYTES_MAX,
     Email, EmailStatus, GroupChange, INVITATION_PREFIX, IdentityError, InvitationAcceptance,
     IssuedInvitation, IssuedResetLink, IssuedToken, LOGIN_NAME_CHARS_MAX, MailError, Mailer, MemberChange,
-    NAMED_USERS_MAX, NameSearchError, NewAccount, NewGroup, NewIntegration, NewToken, NewUser, OneTimeLink,
-    PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN, PasswordUsers, PendingLink, ProfilePatch, RECENT_SIGN_IN,
-    RESET_PREFIX, RecoveredAdministrator, RecoveryTarget, SESSION_PREFIX, SecretText, SessionInfo,
-    SignInError, SignInLimits, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder, UserQuery, WantedUser, is_id,
-    is_in_directory, is_invitation_secret, name_tag,
+    NAMED_USERS_MAX, NameSearchError, NewAccount, NewGroup, NewIntegration, NewToken, NewUser, Notice,
+    OneTimeLink, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN, PasswordUsers, PendingLink, ProfilePatch,
+    QueueShare, RECENT_SIGN_IN, RESET_PREFIX, RecoveredAdministrator, RecoveryTarget, SESSION_PREFIX,
+    SecretText, SessionInfo, SignInError, SignInLimits, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder,
+    UserQuery, WantedUser, is_id, is_in_directory, is_invitation_secret, name_tag,
 };
 pub use charter_accounts::{
     AddedFactor, CodeEnrolment, Enrolment, EnrolmentAnswer, EnrolmentOptions, FactorInfo, FactorProof,
