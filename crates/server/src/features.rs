@@ -1,5 +1,4 @@
-//! The features beside the core: modules, apps, the webhook of escalations and the gateway. Their options, their start
-//! and stop, and the routes that they add.
+//! The features beside the core: their options, their start and stop, and the routes that they add.
 
 mod apps;
 mod escalations;
@@ -19,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 /// What the API has beside the core.
 pub const FEATURES: &[Feature] = &[
+    charter_oversight_host::FEATURE,
     charter_module_host::FEATURE,
     charter_deploy_host::FEATURE,
     charter_escalation_host::FEATURE,
@@ -56,6 +56,7 @@ impl Features {
         control: &ControlPlane,
         location: &StoreLocation,
     ) -> Result<Self> {
+        charter_oversight_host::start(control).await;
         if let Some(endpoint) = args.escalations.webhook()? {
             charter_escalation_host::start_delivery(control, endpoint);
         }

@@ -11,6 +11,7 @@
 
 mod access_table;
 mod event_stream;
+pub mod handler_parts;
 mod middleware;
 mod not_ready;
 mod openapi;

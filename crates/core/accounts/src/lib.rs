@@ -4,8 +4,6 @@
 //! (validates, hashes, encrypts, creates ids) and submits it to the engine; the command decides what is allowed.
 //! Secrets are stored as hashes outside the log, in the transaction of the command. Must not know HTTP or SMTP.
 
-mod access_request_notices;
-mod access_review_notices;
 mod accounts;
 mod admin_reset_link;
 mod attempt_limiter;

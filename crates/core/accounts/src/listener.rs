@@ -1,8 +1,6 @@
 //! What accounts add to every command: the limit on changes of one's own account, and security notices by e-mail.
 
 use crate::{
-    access_request_notices::as_request_event,
-    access_review_notices::ReviewOccasion,
     accounts::Accounts,
     email_templates,
     mail_port::Email,
@@ -33,9 +31,6 @@ impl Listener for Accounts {
         let notices = security_notices::for_events(before, caller, events, at);
         let escalation_events: Vec<_> =
             events.iter().filter(|event| matches!(event.area(), Area::Escalation(_))).cloned().collect();
-        let request_events: Vec<_> =
-            events.iter().filter(|event| as_request_event(event).is_some()).cloned().collect();
-        let review_occasions: Vec<_> = events.iter().filter_map(ReviewOccasion::of).collect();
         let version = before.version().plus(events.len() as u64)?;
         let actor = caller.user();
         Some(Box::new(move || {
@@ -45,12 +40,6 @@ impl Listener for Accounts {
                     version,
                     actor,
                 ));
-            }
-            if !request_events.is_empty() {
-                self.engine.spawn(Arc::clone(&self).send_access_request_notices(request_events, version));
-            }
-            for occasion in review_occasions {
-                self.engine.spawn(Arc::clone(&self).send_review_notices(occasion, version));
             }
             for notice in notices {
                 let accounts = Arc::clone(&self);

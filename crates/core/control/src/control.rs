@@ -9,6 +9,7 @@ use charter_projector::Projector;
 use charter_store::{Leadership, Store};
 use std::{
     ops::Deref,
+    pin::Pin,
     sync::{Arc, atomic::AtomicBool},
 };
 use tokio::sync::Mutex;
@@ -41,6 +42,9 @@ impl std::fmt::Debug for Started {
     }
 }
 
+/// A feature's part of a round of housekeeping. Only the server that leads housekeeping runs it.
+pub type LeaderWork = fn(ControlPlane) -> Pin<Box<dyn Future<Output = ()> + Send>>;
+
 /// The parts of a control plane, and the state of its own use cases.
 pub(crate) struct ControlState {
     pub(crate) engine: Engine,
@@ -61,6 +65,7 @@ pub(crate) struct ControlState {
     pub(crate) erasures_wait_since: std::sync::Mutex<Option<Timestamp>>,
     /// Leadership of housekeeping, if held.
     pub(crate) housekeeping_lead: Mutex<Option<Box<dyn Leadership>>>,
+    pub(crate) leader_work: Mutex<Vec<LeaderWork>>,
     /// How many erasures this server had seen when it last renewed the key file. None at the start, because a user may
     /// have been erased while no server was running.
     pub(crate) key_file_erasures: Mutex<Option<u64>>,

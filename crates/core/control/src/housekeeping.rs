@@ -4,13 +4,10 @@
 
 use crate::{
     backup,
-    control::{ControlPlane, ControlState},
+    control::{ControlPlane, ControlState, LeaderWork},
     erasures,
 };
-use charter_commands::{
-    Command, EraseUser, ExpireEscalations, ExpireGrants, LapseAccessRequests, RemindReviewers,
-    SettleAccessReview, UpsertCoreCatalog, access_reviews::is_reminder_due,
-};
+use charter_commands::{Command, EraseUser, ExpireEscalations, ExpireGrants, UpsertCoreCatalog};
 use charter_engine::{CommandError, Request};
 use charter_events::{Timestamp, UserId};
 use charter_policy::UserStatus;
@@ -39,6 +36,11 @@ pub(crate) async fn run(control: ControlPlane) {
 }
 
 impl ControlPlane {
+    /// Adds a feature's deadlines to each later round.
+    pub async fn add_leader_work(&self, work: LeaderWork) {
+        self.inner.leader_work.lock().await.push(work);
+    }
+
     /// Runs one round of housekeeping. The background task does this regularly.
     pub async fn housekeeping(&self, delete_old_rows: bool) {
         let inner = &self.inner;
@@ -61,10 +63,10 @@ impl ControlPlane {
                 // A failure is logged, and the next round tries again.
                 drop(self.submit_as_system(ExpireEscalations {}.into(), Vec::new()).await);
             }
-            if self.policy().unfinished_access_requests().any(|it| it.asked.lapses_at <= self.now()) {
-                drop(self.submit_as_system(LapseAccessRequests {}.into(), Vec::new()).await);
+            let of_features = inner.leader_work.lock().await.clone();
+            for work in of_features {
+                work(self.clone()).await;
             }
-            self.advance_reviews().await;
         }
         // A server whose erasures wait looks in each round, because the clock may be confirmed at another one.
         if delete_old_rows || self.erasures_wait_since().is_some() {
@@ -97,26 +99,6 @@ impl ControlPlane {
             // If a command recorded nothing, the next one would not either.
             if result.is_err() || self.head().offset == before {
                 return;
-            }
-        }
-    }
-
-    /// Reminds reviewers, and closes the reviews whose date has passed, in commands of limited size.
-    async fn advance_reviews(&self) {
-        let policy = self.policy();
-        let unclosed: Vec<_> = policy.access_reviews().filter(|it| it.closed.is_none()).collect();
-        for known in unclosed {
-            let review = known.id();
-            if self.accounts().sends_mail() && is_reminder_due(&policy, known, self.now()) {
-                // A failure is logged, and the next round tries again.
-                drop(self.submit_as_system(RemindReviewers { review }.into(), Vec::new()).await);
-            }
-            while self.policy().access_review(review).is_some_and(|it| it.is_due(self.now())) {
-                let before = self.head().offset;
-                let result = self.submit_as_system(SettleAccessReview { review }.into(), Vec::new()).await;
-                if result.is_err() || self.head().offset == before {
-                    break;
-                }
             }
         }
     }
@@ -156,7 +138,8 @@ impl ControlPlane {
         metrics::gauge!("charter_erasures_overdue").set(f64::from(overdue));
     }
 
-    async fn submit_as_system(
+    /// Submits a command of housekeeping, and logs a failure.
+    pub async fn submit_as_system(
         &self,
         command: Command,
         secrets: Vec<SecretWrite>,

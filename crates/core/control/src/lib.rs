@@ -54,12 +54,12 @@ pub use charter_decision_log as decision_log;
 #[cfg(any(test, feature = "failpoints"))]
 pub use charter_engine::failpoints;
 pub use charter_engine::{
-    ClientKey, Clock, ClockFault, ClockStatus, CommandError, Credential, CredentialCheck, Engine,
-    EngineConfig, Folded, Freshness, JUMP_MICROS_MAX, LoadError, NotReady, OperationCancelled,
-    OperationError, OperationHandle, Operations, PeriodicWork, PermitPool, Permits, Precondition, Preview,
-    PreviewSlot, Readiness, Receipt, Request, RequestMeta, ServerInfo, StartError, StartProgress,
-    StartProgressFn, StreamFault, SystemClock, TRACES, VersionNotReached, client_network, fold_log,
-    operation_state,
+    AfterCommit, ClientKey, Clock, ClockFault, ClockStatus, CommandError, Credential, CredentialCheck,
+    Engine, EngineConfig, Folded, Freshness, JUMP_MICROS_MAX, Listener, LoadError, NotReady,
+    OperationCancelled, OperationError, OperationHandle, Operations, PeriodicWork, PermitPool, Permits,
+    Precondition, Preview, PreviewSlot, Readiness, Receipt, Request, RequestMeta, ServerInfo, StartError,
+    StartProgress, StartProgressFn, StreamFault, SystemClock, TRACES, VersionNotReached, client_network,
+    fold_log, operation_state,
 };
 pub use charter_policy::CODE_VERSION;
 pub use charter_projector::{
@@ -68,7 +68,7 @@ pub use charter_projector::{
 };
 pub use charter_store::{SignInMethod, SignInOrigin};
 pub use config::Config;
-pub use control::{ControlPlane, Started};
+pub use control::{ControlPlane, LeaderWork, Started};
 pub use diff::{DIFF_STEPS_MAX, DiffError, PolicyAt, SUMMARY_STEPS_MAX};
 pub use keys::{
     InstallationKey, InvalidWrappingKeys, KeyHistory, KeyRing, KeyState, KeyUnavailable, Keys, Overlap,

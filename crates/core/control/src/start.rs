@@ -75,6 +75,7 @@ async fn assemble(engine: &Engine, config: Config) -> Result<ControlPlane, Start
         catalog_due: AtomicBool::new(true),
         erasures_wait_since: std::sync::Mutex::default(),
         housekeeping_lead: Mutex::default(),
+        leader_work: Mutex::default(),
         key_file_erasures: Mutex::default(),
         engine: engine.clone(),
         operations,

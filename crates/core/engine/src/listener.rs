@@ -14,7 +14,9 @@ pub trait Listener: Send + Sync {
     ///
     /// # Errors
     /// Why the command is not queued.
-    fn admit(&self, policy: &Policy, request: &Request) -> Result<(), CommandError>;
+    fn admit(&self, _policy: &Policy, _request: &Request) -> Result<(), CommandError> {
+        Ok(())
+    }
 
     /// Is called when this server has decided a command on the policy `before`. It must have no effect itself: the
     /// result is dropped if the command was a preview, or its commit fails.
@@ -27,7 +29,7 @@ pub trait Listener: Send + Sync {
     ) -> Option<AfterCommit>;
 
     /// Is called when this server reads from the log that a user was erased.
-    fn user_erased(&self, user: UserId);
+    fn user_erased(&self, _user: UserId) {}
 }
 
 /// The listeners of an engine. They hold the engine, so strong references would keep both, and the store, for ever.

@@ -62,7 +62,15 @@ const SEPARATIONS: &[Separation] = &[
         because: "it runs outside the server",
     },
     Separation {
-        crates: &["control", "http", "replay-tools", "deploy-host", "escalation-host", "module-host"],
+        crates: &[
+            "control",
+            "http",
+            "replay-tools",
+            "deploy-host",
+            "escalation-host",
+            "module-host",
+            "oversight-host",
+        ],
         from: &["store-sqlite", "store-postgres", "bus-nats"],
         because: "it knows only the ports",
     },

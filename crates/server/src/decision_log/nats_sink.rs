@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use charter_bus_nats::DecisionStream;
 use charter_control::decision_log::{DecisionSink, Row};
-use charter_http::views::usage::recorded_decisions::with_ids_only;
+use charter_oversight_host::with_ids_only;
 use charter_store::{BoxError, causes};
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;

@@ -31,7 +31,7 @@ const PANIC_TARGET: &str = "charter::panic";
 /// Targets that stand for several crates: operators name a part of the server, not the crates it consists of.
 const PARTS: [(&str, &[&str]); 2] = [
     ("charter_control", &["charter_engine", "charter_accounts", "charter_projector"]),
-    ("charter_http", &["charter_scim", "charter_authzen"]),
+    ("charter_http", &["charter_scim", "charter_authzen", "charter_oversight_host"]),
 ];
 
 /// Repeats each directive about a part of the server for the crates of that part.

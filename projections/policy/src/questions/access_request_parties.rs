@@ -27,6 +27,11 @@ impl Policy {
             })
     }
 
+    /// Whether the caller may see a request, as its requester or as a reader.
+    pub fn can_see_access_request(&self, caller: &Caller, request: &AccessRequest, now: Timestamp) -> bool {
+        self.is_requester(caller, request) || self.can_read_access_request(caller, request, now)
+    }
+
     /// Whether a request is the caller's own. An integration knows only those that it sent, and a limited token none.
     pub fn is_requester(&self, caller: &Caller, request: &AccessRequest) -> bool {
         caller.user() == Some(request.asked.user)

@@ -19,6 +19,6 @@ pub use lists::{
 pub use object_search::{FoundObjects, ObjectSearch};
 pub use resources::{
     UserNames, as_user, can_see_grant, denies, external_id, grant, grants, group, group_ref, object,
-    object_path, object_ref, parse_grant_id, permission, role, scope_ref, subject_ref, user, user_ref,
-    user_without_profile,
+    object_path, object_ref, parse_grant_id, permission, role, role_ref, scope_ref, subject_ref, user,
+    user_ref, user_without_profile,
 };

@@ -151,6 +151,11 @@ pub fn group(view: &GroupView<'_>) -> dto::Group {
     }
 }
 
+/// Converts a role to the short form in which other resources name it.
+pub fn role_ref(role: &RoleView<'_>) -> dto::RoleRef {
+    dto::RoleRef { id: role.id, slug: role.slug.to_string(), name: role.name.to_string() }
+}
+
 /// Names a group in another resource.
 pub fn group_ref(view: &GroupView<'_>) -> dto::GroupRef {
     dto::GroupRef { id: view.id, slug: view.reference.to_owned(), name: view.name.to_string() }

@@ -268,7 +268,7 @@ pub(super) fn content(request: &AuthenticatedRequest, new: &dto::GrantCreate) ->
     content_of(request, new.role.as_deref(), new.permissions.as_deref())
 }
 
-pub(super) fn content_of(
+pub fn content_of(
     request: &AuthenticatedRequest,
     role: Option<&str>,
     permissions: Option<&[charter_events::PermissionKey]>,

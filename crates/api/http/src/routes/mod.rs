@@ -1,8 +1,6 @@
 //! The access table of the core, and its handlers, one file for each area. A handler parses the request, calls a use
 //! case, and builds the response.
 
-mod access_requests;
-mod access_reviews;
 mod audit;
 mod backups;
 mod changes;
@@ -14,8 +12,7 @@ mod demo;
 mod diff;
 mod factors;
 mod filter;
-mod findings;
-mod grants;
+pub(crate) mod grants;
 mod groups;
 mod health;
 mod history;
@@ -36,7 +33,6 @@ mod projections;
 mod proof_input;
 mod proofs;
 mod provider_sign_out;
-mod recorded_decisions;
 mod revision;
 mod roles;
 mod running_sessions;
@@ -238,28 +234,6 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/grants/{id}", SignedIn, [AS_OF], grants::get + ForUsers + Names("grant");
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke + ForUsers + Names("grant");
 
-    // Asking needs no permission, and the grant of a yes is checked like any other.
-    read   GET    "/api/v1/objects/{type}/{id}/request-options", SignedIn,
-           [access_requests::PERMISSION], access_requests::options + ForUsers;
-    read   GET    "/api/v1/access-requests", SignedIn,
-           [LIMIT, CURSOR, access_requests::STATE, access_requests::VIEW], access_requests::list + ForUsers;
-    write  POST   "/api/v1/access-requests", SignedIn, [], access_requests::create + ForUsers;
-    read   GET    "/api/v1/access-requests/{id}", SignedIn, [], access_requests::get + ForUsers;
-    write  POST   "/api/v1/access-requests/{id}/grant", SignedIn, [], access_requests::grant + ForUsers;
-    write  POST   "/api/v1/access-requests/{id}/decline", SignedIn, [], access_requests::decline + ForUsers;
-    write  POST   "/api/v1/access-requests/{id}/withdraw", SignedIn, [], access_requests::withdraw + ForUsers;
-
-    // Starting and closing also take an administrator. An answer takes what revoking its item takes.
-    read   GET    "/api/v1/access-reviews", SignedIn, [LIMIT, CURSOR, access_reviews::STATE], access_reviews::list;
-    write  POST   "/api/v1/access-reviews", Key("core.audit.read"), [], access_reviews::start;
-    read   GET    "/api/v1/access-reviews/{id}", SignedIn, [], access_reviews::get;
-    read   GET    "/api/v1/access-reviews/{id}/items", SignedIn,
-           [LIMIT, CURSOR, access_reviews::ITEM_VIEW, access_reviews::ITEM_STATE, access_reviews::ITEM_KIND],
-           access_reviews::items;
-    write  POST   "/api/v1/access-reviews/{id}/answers", SignedIn, [], access_reviews::answer;
-    write  POST   "/api/v1/access-reviews/{id}/close", Key("core.audit.read"), [], access_reviews::close;
-    read   GET    "/api/v1/access-reviews/{id}/evidence", Key("core.audit.read"), [], access_reviews::evidence;
-
     write  POST   "/api/v1/changes", SignedIn, [], changes::apply + ForUsers;
 
     check  POST   "/api/v1/check", SignedIn, [AS_OF], decisions::check + ForUsers + RecordsCaller;
@@ -286,14 +260,6 @@ pub(crate) const ROUTES: &[Route] = routes! {
            audit::list;
     read   GET    "/api/v1/sign-ins", Key("core.audit.read"),
            [LIMIT, CURSOR, sign_ins::USER, sign_ins::OUTCOME, sign_ins::FROM], sign_ins::list;
-    read   GET    "/api/v1/decisions", Key("core.audit.read"),
-           [LIMIT, CURSOR, recorded_decisions::USER, recorded_decisions::CALLER, recorded_decisions::OBJECT,
-            recorded_decisions::PERMISSION, recorded_decisions::GRANT, recorded_decisions::VERDICT,
-            recorded_decisions::FROM, recorded_decisions::TO],
-           recorded_decisions::list;
-    read   GET    "/api/v1/decisions/{id}", Key("core.audit.read"), [], recorded_decisions::explain;
-    read   GET    "/api/v1/findings", Key("core.audit.read"),
-           [LIMIT, CURSOR, findings::DAYS, findings::KIND, findings::ID, findings::APPROVERS], findings::list;
     read   GET    "/api/v1/events", Key("core.audit.read"), [history::AFTER, LIMIT], history::events + Followed;
     write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
     read   GET    "/api/v1/log", Key("core.audit.read"), [history::DIGEST], history::log + Monitored + Followed;
@@ -320,4 +286,4 @@ pub(crate) const ROUTES: &[Route] = routes! {
 
 /// The error codes that are declared beside their handlers.
 pub(crate) const CODES: &[CodeTable] =
-    &[audit::CODES, diff::CODES, grants::CODES, oidc::CODES, projections::CODES, recorded_decisions::CODES];
+    &[audit::CODES, diff::CODES, grants::CODES, oidc::CODES, projections::CODES];

@@ -1,14 +1,12 @@
 //! The views that only the native API has, beside those that all protocols share. Features use the public ones.
 
 pub mod access;
-pub(crate) mod access_requests;
-pub(crate) mod access_reviews;
 pub(crate) mod changes;
+pub mod decision_coverage;
 pub(crate) mod history;
 pub mod lists;
 pub(crate) mod map;
 mod operations;
-pub mod usage;
 
 pub(crate) use access::access_changes::BeforeAndAfter;
 pub(crate) use access::object_access::object_access;

@@ -8,17 +8,17 @@ use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{Decision, DecisionReason};
 
 /// A check that was evaluated on the policy of the request.
-pub(crate) struct Evaluated<'a> {
-    pub(crate) subject: QuestionSubject,
-    pub(crate) permission: &'a PermissionKey,
-    pub(crate) scope: Scope,
-    pub(crate) decision: &'a Decision,
+pub struct Evaluated<'a> {
+    pub subject: QuestionSubject,
+    pub permission: &'a PermissionKey,
+    pub scope: Scope,
+    pub decision: &'a Decision,
     /// The decision without the limits of a token, if only these deny it.
-    pub(crate) without_token: Option<Decision>,
+    pub without_token: Option<Decision>,
 }
 
 /// `shown` is the decision as the caller may see it.
-pub(crate) async fn explanation(
+pub async fn explanation(
     request: &AuthenticatedRequest,
     evaluated: Evaluated<'_>,
     shown: dto::Decision,

@@ -3,7 +3,7 @@
 pub(super) mod access_changes;
 pub mod eligibilities;
 pub mod eligible_access;
-pub(crate) mod explanation;
+pub mod explanation;
 mod inactive_grants;
 pub(super) mod object_access;
 pub(crate) mod own_access;

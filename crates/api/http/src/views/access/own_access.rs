@@ -1,6 +1,6 @@
 //! What the caller has: the grants to them and to their groups, each with what it comes to.
 
-use crate::views::{access_requests::role_ref, can_see_grant, denies, group_ref, permission, scope_ref};
+use crate::views::{can_see_grant, denies, group_ref, permission, role_ref, scope_ref};
 use charter_api_types as dto;
 use charter_events::{ObjectId, Pattern, PermissionKey, Scope, Subject, Timestamp};
 use charter_http_core::{

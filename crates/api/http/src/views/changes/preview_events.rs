@@ -1,7 +1,7 @@
 //! The events of a preview, as far as the caller may see them. Callers see the effects that their request names. They
 //! see side effects, such as grants or memberships that end, only if they may read those or the whole log.
 
-use crate::views::{BeforeAndAfter, access_requests, can_see_grant};
+use crate::views::{BeforeAndAfter, can_see_grant};
 use charter_api_types as dto;
 use charter_events::{
     AccessRequestEvent, Area, CredentialEvent, EscalationEvent, EscalationId, Event, FeatureEvent,
@@ -132,7 +132,11 @@ impl<'s> Reader<'s> {
             Area::Feature(FeatureEvent::AccessRequest(AccessRequestEvent::Lapsed(e))) => {
                 let before = &self.sides.before;
                 let request = before.policy.access_request(e.request);
-                Visibility::all_if(request.is_some_and(|it| access_requests::can_see(before, it)))
+                Visibility::all_if(
+                    request.is_some_and(|it| {
+                        before.policy.can_see_access_request(&before.caller, it, before.now)
+                    }),
+                )
             }
             // Effects that the request itself names.
             Area::Escalation(EscalationEvent::Revoked(e)) => self.escalation(e.escalation),

@@ -1,6 +1,6 @@
 //! The part of a preview that says which recorded checks would be refused.
 
-use crate::views::{BeforeAndAfter, usage::recorded_decisions::coverage};
+use crate::views::{BeforeAndAfter, decision_coverage::coverage};
 use charter_api_types as dto;
 use charter_control::decision_log::{RefusedQuestion, Report, Trial};
 use charter_events::Scope;

@@ -40,7 +40,7 @@ pub fn user(request: &AuthenticatedRequest, parameter: &str, name: &str) -> Resu
 }
 
 /// Finds the group that a parameter names by id or slug.
-pub(crate) fn group(
+pub fn group(
     request: &AuthenticatedRequest,
     parameter: &str,
     name: &str,

@@ -1,16 +1,10 @@
 //! The route that lists findings.
 
-use crate::views::{
-    UserNames,
-    lists::filters,
-    usage::{
-        findings::{describe, id_of, kind_of},
-        recorded_decisions::coverage,
-    },
-};
+use super::views::{describe, id_of, kind_of};
 use charter_api_types::{self as dto, FindingKind};
 use charter_control::decision_log::{Finding, FindingsReport, Report, Usage};
 use charter_events::Scope;
+use charter_http::views::{decision_coverage::coverage, lists::filters};
 use charter_http_core::{
     describe, names_of,
     parameter::Parameter,
@@ -18,6 +12,7 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
     rule::READ_HISTORY,
+    views::UserNames,
 };
 use std::sync::Arc;
 
@@ -25,16 +20,16 @@ const DAYS_DEFAULT: u16 = 30;
 const DAYS_MAX: u16 = 3_650;
 const LOG_READERS_LISTED_MAX: usize = 20;
 
-pub(super) const DAYS: Parameter = Parameter::number(
+pub(crate) const DAYS: Parameter = Parameter::number(
     "days",
     1,
     Some(DAYS_MAX as i64),
     "The number of days whose use is examined. The default is 30",
 );
-pub(super) const KIND: Parameter =
+pub(crate) const KIND: Parameter =
     Parameter::one_of("kind", names_of!(FindingKind::ALL), "Only findings of this kind");
-pub(super) const ID: Parameter = Parameter::text("id", "Only the finding with this id");
-pub(super) const APPROVERS: Parameter =
+pub(crate) const ID: Parameter = Parameter::text("id", "Only the finding with this id");
+pub(crate) const APPROVERS: Parameter =
     Parameter::text("approvers", "The group that approves, for the fixes that need one: its id or slug");
 
 /// Lists access that is probably not needed as it is, with the requests that would fix it.

@@ -2,16 +2,20 @@
 
 mod evidence;
 mod items;
+mod last_use;
 mod standing;
 
 pub(crate) use evidence::evidence;
 pub(crate) use items::{ItemFilter, ItemView, items};
 pub(crate) use standing::{on_blocking_thread, reviewer};
 
-use super::UserNames;
 use charter_api_types as dto;
 use charter_events::AccessReviewId;
-use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest, views::scope_ref};
+use charter_http_core::{
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    views::{UserNames, scope_ref},
+};
 use charter_policy::AccessReview;
 use standing::Standings;
 

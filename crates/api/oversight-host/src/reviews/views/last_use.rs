@@ -1,9 +1,9 @@
 //! When a grant, a membership or an eligibility was last used, as far as that is known.
 
-use super::recorded_decisions::coverage;
 use charter_api_types::{self as dto, UnknownUseCause, UseState};
 use charter_control::decision_log::{DAY_MICROS, Use, UseReport};
 use charter_events::{EligibilityId, GrantId, GroupId, Timestamp, UserId};
+use charter_http::views::decision_coverage::coverage;
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 use charter_store::causes;
 use std::{collections::HashMap, sync::Arc, time::Duration};

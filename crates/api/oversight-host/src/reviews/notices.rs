@@ -1,14 +1,11 @@
 //! E-mails about access reviews: to reviewers at the start and as reminders, and to the starter at the close. They have
 //! numbers, and name no item.
 
-use crate::{
-    accounts::Accounts,
-    notices::{Notice, QueueShare},
-};
 use charter_commands::access_reviews::{Assignment, Reviewer};
+use charter_control::{ControlPlane, Notice, QueueShare};
 use charter_events::{AccessReviewId, Event, Offset, UserId};
 use charter_policy::{AccessReview, Caller, Policy, ReviewOutcome};
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// How long the e-mails of one occasion wait for room in the queue. A review may have more reviewers than it has slots.
@@ -93,24 +90,25 @@ fn to_starter(policy: &Policy, review: &AccessReview) -> Option<Message> {
     })
 }
 
-impl Accounts {
-    pub(crate) async fn send_review_notices(self: Arc<Self>, occasion: ReviewOccasion, version: Offset) {
-        let id = occasion.review();
-        let Ok(policy) = self.engine.wait_for_version(version).await else {
-            return tracing::warn!(review = %id, "e-mails about an access review were not sent");
-        };
-        let messages = match tokio::task::spawn_blocking(move || occasion.messages(&policy)).await {
-            Ok(messages) => messages,
-            Err(error) => {
-                return tracing::warn!(review = %id, %error, "e-mails about an access review were not sent");
-            }
-        };
-        let link = self.config.public_url.as_deref().map(|url| format!("    {url}/#/reviews/{id}\n"));
-        let link = link.unwrap_or_default();
-        let share = QueueShare::Server { wait_until: Instant::now() + WAIT_FOR_QUEUE_MAX };
-        for Message { recipient, headline, text, command } in messages {
-            let text = format!("{text}\n\n{link}    {command}\n");
-            self.notify(Notice { recipients: vec![recipient], subject: headline, text }, share).await;
+pub(crate) async fn send(control: ControlPlane, occasion: ReviewOccasion, version: Offset) {
+    let id = occasion.review();
+    let Ok(policy) = control.wait_for_version(version).await else {
+        return tracing::warn!(review = %id, "e-mails about an access review were not sent");
+    };
+    let messages = match tokio::task::spawn_blocking(move || occasion.messages(&policy)).await {
+        Ok(messages) => messages,
+        Err(error) => {
+            return tracing::warn!(review = %id, %error, "e-mails about an access review were not sent");
         }
+    };
+    let link = control.accounts().public_url().map(|url| format!("    {url}/#/reviews/{id}\n"));
+    let link = link.unwrap_or_default();
+    let share = QueueShare::Server { wait_until: Instant::now() + WAIT_FOR_QUEUE_MAX };
+    for Message { recipient, headline, text, command } in messages {
+        let text = format!("{text}\n\n{link}    {command}\n");
+        control
+            .accounts()
+            .notify(Notice { recipients: vec![recipient], subject: headline, text }, share)
+            .await;
     }
 }

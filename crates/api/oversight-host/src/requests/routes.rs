@@ -1,12 +1,12 @@
 //! The routes with which users ask for access, and answer.
 
-use super::grants::content_of;
-use crate::views::access_requests as views;
+use super::views;
 use charter_api_types as dto;
 use charter_commands::{
     Command, DeclineAccessRequest, GrantAccessRequest, OpenAccessRequest, WithdrawAccessRequest,
 };
 use charter_events::{AccessRequestId, ExternalId, Hash, ObjectReference, ObjectType, PermissionKey};
+use charter_http::handler_parts::content_of;
 use charter_http_core::{
     body::{Body, NoBody},
     codes, describe,
@@ -21,14 +21,14 @@ use uuid::Uuid;
 
 const REFERENCE_FORM: &str = "must have the form `<type>:<id or external id>`, such as `folder:eu`";
 
-pub(super) const PERMISSION: Parameter =
+pub(crate) const PERMISSION: Parameter =
     Parameter::text("permission", "Only roles that give this permission");
-pub(super) const STATE: Parameter = Parameter::one_of(
+pub(crate) const STATE: Parameter = Parameter::one_of(
     "state",
     &["pending", "granted", "declined", "withdrawn", "lapsed"],
     "Only those in this state, as the caller knows it",
 );
-pub(super) const VIEW: Parameter = Parameter::one_of(
+pub(crate) const VIEW: Parameter = Parameter::one_of(
     "view",
     &["own", "to_answer"],
     "Only the caller's own, or only those that wait for an answer that the caller can give",

@@ -1,9 +1,9 @@
 //! A finding as the API shows it, with the requests that would fix it.
 
-use crate::views::access::eligibilities;
 use charter_api_types::{self as dto, FindingKind};
 use charter_control::decision_log::{Finding, makes_last_administrators};
 use charter_events::{Eligibility, GrantId, Pattern, RoleId, Scope, Subject};
+use charter_http::views::access::eligibilities;
 use charter_http_core::{request_context::AuthenticatedRequest, views};
 use charter_policy::{ContentView, GrantView, Policy, RoleView};
 use serde_json::json;

@@ -1,9 +1,8 @@
 //! A page of the items of a review, with their names and their last use.
 
-use super::standing::{Standing, Standings, on_blocking_thread, reviewer};
-use crate::views::{
-    access_requests::role_ref,
-    usage::last_use::{UseIndex, Used},
+use super::{
+    last_use::{UseIndex, Used},
+    standing::{Standing, Standings, on_blocking_thread, reviewer},
 };
 use charter_api_types as dto;
 use charter_events::{
@@ -13,7 +12,7 @@ use charter_events::{
 use charter_http_core::{
     problem::Problem,
     request_context::AuthenticatedRequest,
-    views::{UserNames, as_user, can_see_grant, group_ref, object_ref, subject_ref},
+    views::{UserNames, as_user, can_see_grant, group_ref, object_ref, role_ref, subject_ref},
 };
 use charter_policy::{AccessReview, ReviewOutcome};
 

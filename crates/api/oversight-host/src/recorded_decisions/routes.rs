@@ -1,17 +1,17 @@
 //! The routes that list recorded decisions, and explain one as it was decided.
 
-use crate::views::{
-    self, QuestionSubject,
-    access::explanation::{Evaluated, explanation},
-    lists::filters,
-    usage::recorded_decisions::{coverage, with_names},
-};
+use super::views::with_names;
 use charter_api_types as dto;
 use charter_control::{
     AsOfError, HistoricalPolicy,
     decision_log::{Asked, Report, Row, RowFilter},
 };
 use charter_events::{ObjectId, ObjectReference, PermissionKey, Scope, UserId};
+use charter_http::views::{
+    access::explanation::{Evaluated, explanation},
+    decision_coverage::coverage,
+    lists::filters,
+};
 use charter_http_core::{
     codes::error_codes,
     describe,
@@ -20,12 +20,13 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
     rule::READ_HISTORY,
+    views::{self, QuestionSubject},
 };
 use charter_policy::{Decision, DecisionReason, GrantView, Policy, Verdict};
 use charter_store::AsOf;
 
 error_codes! {
-    pub(super) CODES under "Earlier versions";
+    pub(crate) CODES under "Earlier versions";
 
     /// A [recorded decision](../audit/decisions.md#what-is-recorded) was made at a version that this log does not have.
     OTHER_HISTORY 409 "other_history";
@@ -33,20 +34,20 @@ error_codes! {
 
 const GRANTS_LISTED_MAX: usize = 100;
 
-pub(super) const USER: Parameter =
+pub(crate) const USER: Parameter =
     Parameter::text("user", "Only those about this user: id, username or external id");
-pub(super) const CALLER: Parameter =
+pub(crate) const CALLER: Parameter =
     Parameter::text("caller", "Only those that this user asked for: id, username or external id");
-pub(super) const OBJECT: Parameter =
+pub(crate) const OBJECT: Parameter =
     Parameter::text("object", "Only those on this object, as `<type>:<id or external id>`");
-pub(super) const PERMISSION: Parameter = Parameter::text("permission", "Only this permission");
-pub(super) const GRANT: Parameter =
+pub(crate) const PERMISSION: Parameter = Parameter::text("permission", "Only this permission");
+pub(crate) const GRANT: Parameter =
     Parameter::text("grant", "Only those that the grant with this id decided");
-pub(super) const VERDICT: Parameter =
+pub(crate) const VERDICT: Parameter =
     Parameter::one_of("verdict", &["allow", "deny"], "Only checks with this verdict");
-pub(super) const FROM: Parameter =
+pub(crate) const FROM: Parameter =
     Parameter::text("from", "Only those that were asked at this RFC 3339 time or later");
-pub(super) const TO: Parameter =
+pub(crate) const TO: Parameter =
     Parameter::text("to", "Only those that were asked at this RFC 3339 time or earlier");
 
 /// Lists recorded decisions, the newest period first.

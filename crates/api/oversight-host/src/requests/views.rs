@@ -1,9 +1,11 @@
 //! Access requests as the API shows them, and what can be asked for.
 
-use super::{UserNames, object_ref, permission};
 use charter_api_types as dto;
 use charter_events::{Content, ObjectType, Pattern, PermissionKey, Scope};
-use charter_http_core::request_context::AuthenticatedRequest;
+use charter_http_core::{
+    request_context::AuthenticatedRequest,
+    views::{UserNames, object_ref, permission, role_ref},
+};
 use charter_policy::{
     AccessRequest, AccessRequestAnswer, AccessRequestState, ObjectView, PermissionView, RoleView,
 };
@@ -12,9 +14,7 @@ const ROLES_MAX: usize = 100;
 
 /// Whether the caller may see a request.
 pub(crate) fn can_see(request: &AuthenticatedRequest, it: &AccessRequest) -> bool {
-    let policy = &request.policy;
-    policy.is_requester(&request.caller, it)
-        || policy.can_read_access_request(&request.caller, it, request.now)
+    request.policy.can_see_access_request(&request.caller, it, request.now)
 }
 
 /// Returns the state of a request as the caller may know it.
@@ -127,10 +127,6 @@ fn matching<'a>(
     catalog.filter(|known| {
         known.applies_to_type(object_type) && items.iter().any(|item| item.matches(known.key))
     })
-}
-
-pub(crate) fn role_ref(role: &RoleView<'_>) -> dto::RoleRef {
-    dto::RoleRef { id: role.id, slug: role.slug.to_string(), name: role.name.to_string() }
 }
 
 /// What a caller wants to know before they ask.

@@ -1,12 +1,8 @@
 //! E-mails about access requests: to those who can answer one, and to its requester when it has ended.
 
-use crate::{
-    accounts::Accounts,
-    notices::{Notice, QueueShare},
-};
+use charter_control::{ControlPlane, Notice, QueueShare};
 use charter_events::{AccessRequestEvent, Area, Event, FeatureEvent, Offset, UserId, duration_text};
 use charter_policy::{AccessRequest, Policy};
-use std::sync::Arc;
 
 const RECIPIENTS_MAX: usize = 50;
 
@@ -71,36 +67,37 @@ fn news(
     }
 }
 
-impl Accounts {
-    pub(crate) async fn send_access_request_notices(self: Arc<Self>, events: Vec<Event>, version: Offset) {
-        let Ok(policy) = self.engine.wait_for_version(version).await else {
-            return tracing::warn!("e-mails about an access request were not sent");
-        };
-        for event in events.iter().filter_map(as_request_event) {
-            let Some(request) = policy.access_request(event.request()) else { continue };
-            let user = request.asked.user;
-            let requester =
-                self.profile(user).await.map_or_else(|| user.to_string(), |it| it.username.to_string());
-            let Some(news) = news(&policy, request, event, &requester) else { continue };
-            let subject = format!("{}: {requester} on {}", news.headline, news.object);
-            let text = self.text_of(&policy, request, &news);
-            let recipients = news.recipients.into_iter().take(RECIPIENTS_MAX).collect();
-            self.notify(Notice { recipients, subject, text }, QueueShare::User(user)).await;
-        }
+pub(crate) async fn send(control: ControlPlane, events: Vec<Event>, version: Offset) {
+    let Ok(policy) = control.wait_for_version(version).await else {
+        return tracing::warn!("e-mails about an access request were not sent");
+    };
+    for event in events.iter().filter_map(as_request_event) {
+        let Some(request) = policy.access_request(event.request()) else { continue };
+        let user = request.asked.user;
+        let requester = control
+            .accounts()
+            .profile(user)
+            .await
+            .map_or_else(|| user.to_string(), |it| it.username.to_string());
+        let Some(news) = news(&policy, request, event, &requester) else { continue };
+        let subject = format!("{}: {requester} on {}", news.headline, news.object);
+        let text = text_of(&control, &policy, request, &news);
+        let recipients = news.recipients.into_iter().take(RECIPIENTS_MAX).collect();
+        control.accounts().notify(Notice { recipients, subject, text }, QueueShare::User(user)).await;
     }
+}
 
-    fn text_of(&self, policy: &Policy, request: &AccessRequest, news: &News) -> String {
-        let asked = &request.asked;
-        let id = request.id();
-        let link = self.config.public_url.as_deref().map(|url| format!("    {url}/#/access-requests/{id}\n"));
-        format!(
-            "{}\n\nAccess: {} on {}\nLength: {}\nReason: {}\n\n{}    charter request show {id}\n",
-            news.first_line,
-            policy.content_name(&asked.content),
-            news.object,
-            asked.seconds.map_or_else(|| "no end".to_owned(), duration_text),
-            if asked.reason.is_empty() { "none" } else { &asked.reason },
-            link.unwrap_or_default(),
-        )
-    }
+fn text_of(control: &ControlPlane, policy: &Policy, request: &AccessRequest, news: &News) -> String {
+    let asked = &request.asked;
+    let id = request.id();
+    let link = control.accounts().public_url().map(|url| format!("    {url}/#/access-requests/{id}\n"));
+    format!(
+        "{}\n\nAccess: {} on {}\nLength: {}\nReason: {}\n\n{}    charter request show {id}\n",
+        news.first_line,
+        policy.content_name(&asked.content),
+        news.object,
+        asked.seconds.map_or_else(|| "no end".to_owned(), duration_text),
+        if asked.reason.is_empty() { "none" } else { &asked.reason },
+        link.unwrap_or_default(),
+    )
 }

@@ -1,6 +1,6 @@
 //! The routes of access reviews.
 
-use crate::views::access_reviews::{self as views, ItemFilter, ItemView};
+use super::views::{self, ItemFilter, ItemView};
 use charter_api_types::{self as dto, ReviewItemKind, ReviewItemState};
 use charter_commands::{AnswerAccessReview, CloseAccessReview, Code, Command, Refusal, StartAccessReview};
 use charter_events::{AccessReviewId, Hash, Scope};
@@ -34,16 +34,16 @@ const KINDS: [(&str, ReviewItemKind); 3] = [
     ("eligibility", ReviewItemKind::Eligibility),
 ];
 
-pub(super) const STATE: Parameter =
+pub(crate) const STATE: Parameter =
     Parameter::one_of("state", &["open", "closed"], "Only those that are closed, or only the others");
-pub(super) const ITEM_VIEW: Parameter = Parameter::one_of(
+pub(crate) const ITEM_VIEW: Parameter = Parameter::one_of(
     "view",
     names_of!(VIEWS, |(name, _)| name),
     "Only those that wait for the caller or have their answer, that they can answer, or that have no reviewer",
 );
-pub(super) const ITEM_STATE: Parameter =
+pub(crate) const ITEM_STATE: Parameter =
     Parameter::one_of("state", names_of!(STATES, |(name, _)| name), "Only items in this state");
-pub(super) const ITEM_KIND: Parameter =
+pub(crate) const ITEM_KIND: Parameter =
     Parameter::one_of("kind", names_of!(KINDS, |(name, _)| name), "Only items of this kind");
 
 /// Lists access reviews, newest first.

@@ -1,0 +1,3 @@
+//! What the handlers of other crates share with the handlers of the core.
+
+pub use crate::routes::grants::content_of;

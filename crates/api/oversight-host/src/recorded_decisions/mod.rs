@@ -1,0 +1,4 @@
+//! The decision log, as auditors read it.
+
+pub(crate) mod routes;
+pub(crate) mod views;
