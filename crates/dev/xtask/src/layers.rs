@@ -65,6 +65,7 @@ const SEPARATIONS: &[Separation] = &[
         crates: &[
             "control",
             "http",
+            "http-admin",
             "replay-tools",
             "deploy-host",
             "escalation-host",

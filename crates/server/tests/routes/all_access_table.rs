@@ -234,8 +234,8 @@ fn public_routes_that_write_are_the_expected_ones() {
         "session/oidc/sign-out",
         "session/device",
         "session/device/token",
-        "invitations/accept",
         "invitations/oidc",
+        "invitations/accept",
         "password/forgotten",
         "password/reset",
     ];

@@ -1,9 +1,6 @@
 //! Routes for operators: health, readiness, metrics, the list of servers, and the OpenAPI document.
 
-use crate::{
-    openmetrics::{OPENMETRICS_TYPE, to_openmetrics},
-    views,
-};
+use crate::openmetrics::{OPENMETRICS_TYPE, to_openmetrics};
 use axum::{
     http::header,
     response::{IntoResponse, Response},
@@ -68,7 +65,7 @@ pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, P
     responses((status = 200, description = "All running servers, oldest first", body = dto::List<dto::Server>)))]
 pub(crate) async fn servers(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Server>> {
     request.require("core.projection.read", Scope::Global)?;
-    let mut items: Vec<dto::Server> = request.app.control.servers().into_iter().map(views::server).collect();
+    let mut items: Vec<dto::Server> = request.app.control.servers().into_iter().map(server_of).collect();
     items.sort_by_key(|server| (server.started_at, server.id));
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
 }
@@ -78,4 +75,15 @@ pub(crate) async fn servers(request: AuthenticatedRequest) -> ApiResult<dto::Lis
     responses((status = 200, description = "The OpenAPI 3.1 document", body = serde_json::Value)))]
 pub(crate) async fn openapi_json(request: PublicRequest) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], request.app.openapi_json.to_string()).into_response()
+}
+
+/// Converts the lease of a running server.
+fn server_of(lease: charter_store::Lease) -> dto::Server {
+    dto::Server {
+        id: lease.server,
+        build: lease.build,
+        version: lease.version,
+        started_at: lease.started_at,
+        expires_at: lease.expires_at,
+    }
 }

@@ -1,49 +1,36 @@
 //! The access table of the core, and its handlers, one file for each area. A handler parses the request, calls a use
 //! case, and builds the response.
 
-mod audit;
-mod backups;
 mod changes;
 mod check_batches;
 mod check_bodies;
-mod clock;
 mod decisions;
 mod demo;
 mod diff;
-mod factors;
 mod filter;
 pub(crate) mod grants;
 mod groups;
 mod health;
 mod history;
 mod integrations;
-mod invitations;
-mod keys;
 mod map;
 mod me;
 mod object_access;
 mod objects;
-mod offboarding;
-mod oidc;
-mod operations;
+pub(crate) mod oidc;
 mod own_resources;
 mod permissions;
 mod preview;
-mod projections;
-mod proof_input;
-mod proofs;
+pub(crate) mod proof_input;
+pub(crate) mod proofs;
 mod provider_sign_out;
 mod revision;
 mod roles;
-mod running_sessions;
 mod session;
 mod setup;
 mod sharing;
-mod sign_ins;
 mod tokens;
-mod transparency_log;
-mod undo;
-mod users;
+pub(crate) mod users;
 
 pub(crate) use preview::PREVIEW_PATH;
 
@@ -91,7 +78,6 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/session/challenge", Public, [], proofs::sign_in_options;
     read   POST   "/api/v1/session/step-up/challenge", SignedIn, [], proofs::step_up_options + BeforeFactor;
     read   POST   "/api/v1/session/step-up", SignedIn, [], proofs::step_up + BeforeFactor;
-    read   GET    "/api/v1/sign-in/protection", Key("core.user.read"), [], factors::protection;
     read   GET    "/api/v1/session/oidc", Public, [oidc::RETURN_TO, oidc::FRESH], oidc::begin;
     read   GET    "/api/v1/session/oidc/callback", Public,
            [oidc::CODE, oidc::STATE, oidc::ISS, oidc::ERROR, OTHERS], oidc::callback + AtProvider;
@@ -101,21 +87,11 @@ pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/user/me", SignedIn, [], me::me + ForIntegrations + BeforeFactor;
     read   GET    "/api/v1/user/me/access", SignedIn, [LIMIT, CURSOR], me::access;
     write  PUT    "/api/v1/user/me/password", SignedIn, [], me::change_password + BeforeFactor;
-    read   GET    "/api/v1/user/me/sessions", SignedIn, [], running_sessions::list_own;
-    write  DELETE "/api/v1/user/me/sessions", SignedIn, [], running_sessions::end_all_own;
-    write  DELETE "/api/v1/user/me/sessions/{id}", SignedIn, [], running_sessions::end_own;
-    read   GET    "/api/v1/user/me/sign-ins", SignedIn,
-           [LIMIT, CURSOR, sign_ins::OUTCOME, sign_ins::FROM], sign_ins::list_own;
     read   GET    "/api/v1/user/me/tokens", SignedIn, [], tokens::list_own;
     write  POST   "/api/v1/user/me/tokens", SignedIn, [], tokens::issue_own;
     write  POST   "/api/v1/user/me/tokens/renew", SignedIn, [], tokens::renew + ForIntegrations;
     write  DELETE "/api/v1/user/me/tokens/{id}", SignedIn, [], tokens::revoke_own;
     write  POST   "/api/v1/user/me/identity/confirm", SignedIn, [], me::confirm_identity;
-    read   GET    "/api/v1/user/me/factors", SignedIn, [], factors::list_own + BeforeFactor;
-    read   POST   "/api/v1/user/me/factors/enrolments", SignedIn, [], factors::begin_enrolment + BeforeFactor;
-    write  POST   "/api/v1/user/me/factors", SignedIn, [], factors::add + BeforeFactor;
-    write  POST   "/api/v1/user/me/factors/recovery-codes", SignedIn, [], factors::replace_recovery_codes;
-    write  DELETE "/api/v1/user/me/factors/{id}", SignedIn, [], factors::remove_own;
 
     read   GET    "/api/v1/users", Key("core.user.read"),
            [LIMIT, CURSOR, search::TEXT, search::SORT_USERS, search::KIND, search::STATUS, search::GROUP,
@@ -132,9 +108,6 @@ pub(crate) const ROUTES: &[Route] = routes! {
            users::schedule_deletion + ForIntegrations + Names("user");
     write  POST   "/api/v1/users/{id}/restore", Key("core.user.delete"), [],
            users::restore + ForIntegrations + Names("user");
-    read   GET    "/api/v1/users/{id}/belongings", Key("core.user.read"), [], offboarding::belongings + Names("user");
-    write  POST   "/api/v1/users/{id}/offboard", Key("core.user.read"), [], offboarding::offboard + Names("user");
-    write  POST   "/api/v1/users/{id}/copy-access", Key("core.user.read"), [], offboarding::copy_access + Names("user");
     write  POST   "/api/v1/users/{id}/credential-reset", Key("core.user.edit"), [],
            users::credential_reset + Names("user");
     write  PUT    "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::link_identity + Names("user");
@@ -146,26 +119,8 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::issue_for_user + Names("user");
     // It has no `Names`, because the user or the token may be missing.
     write  DELETE "/api/v1/users/{id}/tokens/{token}", Key("core.user.edit"), [], tokens::revoke_for_user;
-    read   GET    "/api/v1/users/{id}/sessions", Key("core.user.edit"), [],
-           running_sessions::list_for_user + Names("user");
-    write  DELETE "/api/v1/users/{id}/sessions", Key("core.user.edit"), [],
-           running_sessions::end_all_for_user + Names("user");
-    write  DELETE "/api/v1/users/{id}/sessions/{session}", Key("core.user.edit"), [],
-           running_sessions::end_for_user + Names("user");
-    read   GET    "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::list_for_user + Names("user");
-    write  DELETE "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::remove_all_for_user + Names("user");
-    write  DELETE "/api/v1/sessions", Key("core.user.edit"), [], running_sessions::end_for_everyone;
 
-    read   GET    "/api/v1/invitations", Key("core.user.read"), [LIMIT, CURSOR], invitations::list;
-    write  POST   "/api/v1/invitations", Key("core.user.create"), [], invitations::invite;
-    read   POST   "/api/v1/invitations/accept", Public, [], invitations::accept;
     read   POST   "/api/v1/invitations/oidc", Public, [], oidc::begin_invitation;
-    write  POST   "/api/v1/invitations/{id}/resend", Key("core.user.create"), [],
-           invitations::resend + Names("invited user");
-    write  DELETE "/api/v1/invitations/{id}", Key("core.user.delete"), [],
-           invitations::withdraw + Names("invited user");
-    read   POST   "/api/v1/password/forgotten", Public, [], invitations::forgot_password;
-    read   POST   "/api/v1/password/reset", Public, [], invitations::reset_password;
 
     read   GET    "/api/v1/permissions", Key("core.permission.read"),
            [LIMIT, CURSOR, permissions::SHAPE, permissions::NAMESPACE, permissions::OBJECT_TYPE, permissions::SCOPE,
@@ -254,36 +209,10 @@ pub(crate) const ROUTES: &[Route] = routes! {
            diff::diff;
     read   GET    "/api/v1/history/activity", Key("core.audit.read"), [], map::activity;
 
-    read   GET    "/api/v1/audit", Key("core.audit.read"),
-           [LIMIT, CURSOR, audit::ACTOR, audit::SUBJECT, audit::OBJECT, audit::TYPE, audit::FROM, audit::TO,
-            search::TEXT, audit::INHERITED],
-           audit::list;
-    read   GET    "/api/v1/sign-ins", Key("core.audit.read"),
-           [LIMIT, CURSOR, sign_ins::USER, sign_ins::OUTCOME, sign_ins::FROM], sign_ins::list;
     read   GET    "/api/v1/events", Key("core.audit.read"), [history::AFTER, LIMIT], history::events + Followed;
-    write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
     read   GET    "/api/v1/log", Key("core.audit.read"), [history::DIGEST], history::log + Monitored + Followed;
-    read   GET    "/api/v1/log/checkpoint", Key("core.audit.read"), [], transparency_log::checkpoint;
-    read   GET    "/api/v1/log/proof", Key("core.audit.read"), [transparency_log::OFFSET], transparency_log::proof;
-    read   GET    "/api/v1/log/tile/{*tile}", Key("core.audit.read"), [], transparency_log::tile;
     read   GET    "/api/v1/servers", Key("core.projection.read"), [], health::servers;
-    read   GET    "/api/v1/clock", Key("core.projection.read"), [], clock::get;
-    write  POST   "/api/v1/clock/confirm", Key("core.clock.confirm"), [], clock::confirm;
-    read   GET    "/api/v1/keys", Key("core.backup.create"), [], keys::list;
-    write  POST   "/api/v1/keys/rotate", Key("core.backup.create"), [], keys::rotate;
-
-    read   GET    "/api/v1/projections", Key("core.projection.read"), [], projections::list;
-    read   POST   "/api/v1/projections/{name}/rebuild", Key("core.projection.rebuild"), [], projections::rebuild;
-    read   POST   "/api/v1/projections/{name}/switch", Key("core.projection.rebuild"), [], projections::switch;
-    read   POST   "/api/v1/projections/{name}/rollback", Key("core.projection.rebuild"), [], projections::rollback;
-    write  POST   "/api/v1/projections/{name}/skip", Key("core.projection.rebuild"), [], projections::skip;
-    read   POST   "/api/v1/backups", Key("core.backup.create"), [], backups::create;
-    read   GET    "/api/v1/operations", SignedIn, [], operations::list;
-    read   GET    "/api/v1/operations/{id}", SignedIn, [], operations::get + Names("operation");
-    read   POST   "/api/v1/operations/{id}/cancel", SignedIn, [], operations::cancel + Names("operation");
-    read   POST   "/api/v1/operations/{id}/resume", SignedIn, [], operations::resume + Names("operation");
 };
 
 /// The error codes that are declared beside their handlers.
-pub(crate) const CODES: &[CodeTable] =
-    &[audit::CODES, diff::CODES, grants::CODES, oidc::CODES, projections::CODES];
+pub(crate) const CODES: &[CodeTable] = &[diff::CODES, grants::CODES, oidc::CODES];

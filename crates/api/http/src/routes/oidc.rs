@@ -1,13 +1,13 @@
 //! Sign-in at an identity provider: by redirect for browsers, and by device code for clients without a browser.
 
 use crate::{
-    routes::{invitations, session},
+    routes::session,
     sign_in_attempt::{Attempt, Claim},
 };
 use axum::http::Method;
 use charter_api_types as dto;
 use charter_control::{
-    IdentityError, SecretText, SignInMethod, SignInOrigin, SignedIn, is_invitation_secret,
+    IdentityError, RequestMeta, SecretText, SignInMethod, SignInOrigin, SignedIn, is_invitation_secret,
 };
 use charter_events::{Hash, Timestamp};
 use charter_http_core::{
@@ -190,7 +190,7 @@ async fn handle_callback(request: &PublicRequest, attempt: &mut Attempt<'_>) -> 
     if let Some(invited) = browser_flow.invitation {
         let secret = invited.secret();
         let name = invited.display_name;
-        let meta = invitations::link_request_meta(request, Hash::new(id))?;
+        let meta = link_request_meta(request, Hash::new(id))?;
         control.accounts().accept_invitation_with_identity(&secret, identity.clone(), name, meta).await?;
     }
     let session = control
@@ -293,4 +293,10 @@ async fn sign_in_by_code(
     let accounts = request.app.control.accounts();
     let signed_in = accounts.sign_in_with_identity_from(Some(origin), &identity).await;
     signed_in.map_err(Problem::from_identity_sign_in)
+}
+
+/// Returns the metadata of a request that is authenticated by a one-time link. It has no idempotency key: anonymous
+/// clients must not share idempotency records, and a link works only once anyway.
+pub fn link_request_meta(request: &PublicRequest, body: Hash) -> Result<RequestMeta, Problem> {
+    Ok(RequestMeta { idempotency: None, ..request.meta(body)? })
 }

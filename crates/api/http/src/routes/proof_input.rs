@@ -38,6 +38,6 @@ pub(super) fn proof(given: dto::Proof) -> Result<Proof, Problem> {
     }
 }
 
-pub(super) fn secret_text(secret: dto::Secret) -> SecretText {
+pub fn secret_text(secret: dto::Secret) -> SecretText {
     SecretText::new(secret.into_inner())
 }

@@ -68,12 +68,12 @@ pub(crate) async fn step_up(
 }
 
 /// A session that replaces the caller's. Its secret is in the cookie or in the body, as the old one came.
-pub(super) struct Handover {
-    pub(super) session: dto::SessionStarted,
-    pub(super) cookie: Option<HeaderValue>,
+pub struct Handover {
+    pub session: dto::SessionStarted,
+    pub cookie: Option<HeaderValue>,
 }
 
-pub(super) async fn hand_over(request: &AuthenticatedRequest, session: SignedIn) -> Handover {
+pub async fn hand_over(request: &AuthenticatedRequest, session: SignedIn) -> Handover {
     let app = &request.app;
     let by_cookie = !request.headers.contains_key(header::AUTHORIZATION);
     let set =

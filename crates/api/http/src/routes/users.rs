@@ -264,7 +264,7 @@ pub(crate) async fn send_reset_link(
 }
 
 /// Returns the user of the path. Without the permission the result is 403, whether or not the user exists.
-pub(super) fn path_user(request: &AuthenticatedRequest, key: &str) -> Result<UserId, Problem> {
+pub fn path_user(request: &AuthenticatedRequest, key: &str) -> Result<UserId, Problem> {
     request.require_for_directory(key)?;
     request.find_user(request.path_param("id")).ok_or_else(Problem::not_found)
 }
@@ -288,7 +288,7 @@ async fn submit_change(
     respond_with_user(request, receipt.last, user).await
 }
 
-pub(super) async fn respond_with_user(
+pub async fn respond_with_user(
     request: &AuthenticatedRequest,
     version: Offset,
     id: UserId,

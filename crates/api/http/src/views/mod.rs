@@ -3,10 +3,8 @@
 pub mod access;
 pub(crate) mod changes;
 pub mod decision_coverage;
-pub(crate) mod history;
 pub mod lists;
 pub(crate) mod map;
-mod operations;
 
 pub(crate) use access::access_changes::BeforeAndAfter;
 pub(crate) use access::object_access::object_access;
@@ -19,5 +17,3 @@ pub(crate) use changes::access_summary::{
 pub(crate) use changes::later_gains::later_gains;
 pub(crate) use changes::preview_events::{VisibleEvents, decode_all};
 pub(crate) use charter_http_core::views::*;
-pub(crate) use history::audit::entries as audit_entries;
-pub(crate) use operations::{operation, projection, server};

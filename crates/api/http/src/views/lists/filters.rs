@@ -96,7 +96,7 @@ pub(crate) fn object_type(
 }
 
 /// Refuses a namespace that has registered nothing. Every caller may know the namespaces of the catalog.
-pub(crate) fn require_namespace(
+pub fn require_namespace(
     request: &AuthenticatedRequest,
     parameter: &str,
     namespace: &Namespace,

@@ -2,4 +2,4 @@
 
 pub mod filters;
 pub(crate) mod object_words;
-pub(crate) mod search;
+pub mod search;

@@ -22,7 +22,7 @@ const OBJECTS_MAX: usize = 1_000_000;
 /// The most candidates for a text that the table looks up by id. With more, it reads its rows in order.
 const CANDIDATES_MAX: usize = 5_000;
 
-pub(crate) const TEXT: Parameter =
+pub const TEXT: Parameter =
     Parameter::text("q", "Only entries that contain this text, in any case, with or without accents");
 pub(crate) const SORT_USERS: Parameter =
     SORT.described("The order: `name`, `created` or `changed`. A `-` before it reverses the order");

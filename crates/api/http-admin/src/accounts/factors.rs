@@ -1,16 +1,12 @@
 //! The routes that list, add and remove second factors.
 
-use super::{
-    proof_input::secret_text,
-    proofs::{Handover, hand_over},
-    users::path_user,
-};
 use charter_api_types as dto;
 use charter_commands::{FactorChoice, RemoveFactors};
 use charter_control::{
     EnrolmentAnswer, EnrolmentOptions, FactorInfo, NewPasskey, PasskeyEnrolment, SecretText,
 };
 use charter_events::{FactorKind, Scope, UserId};
+use charter_http::handler_parts::{Handover, hand_over, path_user, secret_text};
 use charter_http_core::{
     body::{Body, NoBody},
     codes, describe,

@@ -1,10 +1,10 @@
 //! Invitations and password resets. Both use one-time links.
 
 use super::offboarding::Access;
-use crate::views::{self, UserNames};
 use charter_api_types as dto;
-use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, RequestMeta, SecretText};
-use charter_events::{Hash, Profile, Scope, UserId};
+use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, SecretText};
+use charter_events::{Profile, Scope, UserId};
+use charter_http::handler_parts::link_request_meta;
 use charter_http_core::{
     body::{Body, NoBody},
     codes::Code,
@@ -12,6 +12,7 @@ use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest},
     response::{ApiResponse, ApiResult},
+    views::{self, UserNames},
 };
 use charter_policy::UserStatus;
 
@@ -186,12 +187,6 @@ pub(crate) async fn reset_password(request: PublicRequest, body: Body<dto::Reset
     let (_, receipt) =
         request.app.control.accounts().reset_password_with_link(&secret, &password, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
-}
-
-/// Returns the metadata of a request that is authenticated by a one-time link. It has no idempotency key: anonymous
-/// clients must not share idempotency records, and a link works only once anyway.
-pub(crate) fn link_request_meta(request: &PublicRequest, body: Hash) -> Result<RequestMeta, Problem> {
-    Ok(RequestMeta { idempotency: None, ..request.meta(body)? })
 }
 
 /// Returns the user of the path. Without the permission the result is 403, whether or not the user exists.

@@ -3,7 +3,7 @@
 //! records. So the result is the same after a move or a deletion.
 
 use super::{
-    audit::Cells,
+    audit_entries::Cells,
     audit_rows::{Selection, area_filters, int},
 };
 use charter_events::{Reach, RoleId};

@@ -1,7 +1,7 @@
 //! Long-running operations. Callers who may see an operation can read its state. Callers who may start such an
 //! operation can also cancel and resume it.
 
-use crate::views;
+use super::views;
 use charter_api_types as dto;
 use charter_control::BACKUP_OPERATION;
 use charter_events::Scope;

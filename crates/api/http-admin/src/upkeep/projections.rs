@@ -1,6 +1,6 @@
 //! The routes for projections: their state, and the commands to rebuild, switch, roll back and skip an event.
 
-use crate::views;
+use super::views;
 use charter_api_types as dto;
 use charter_control::{OnBuilt, ProjectionError};
 use charter_events::Scope;
@@ -15,7 +15,7 @@ use charter_http_core::{
 use charter_store::Operation;
 
 error_codes! {
-    pub(super) CODES under "Backups and projections";
+    pub(crate) CODES under "Backups and projections";
 
     /// A rebuild can't both accept a difference and hold the switch.
     NOT_WITH_HOLD 422 "not_with_hold";

@@ -1,13 +1,10 @@
 //! The audit history: readable entries for all changes, newest first.
 
-use crate::views::{
-    self,
-    history::{
-        audit_rows::{Selection, area_filters, int},
-        inherited_history::InheritedHistory,
-        undo_offers,
-    },
-    lists::{filters, search::TEXT},
+use super::{
+    audit_entries::entries,
+    audit_rows::{Selection, area_filters, int},
+    inherited_history::InheritedHistory,
+    undo_offers,
 };
 use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};
@@ -15,6 +12,7 @@ use charter_events::{
     EVENT_TYPES, GroupId, Namespace, ObjectReference, Offset, Profile, Scope, SubjectReference, UserId,
     unicode::search_key,
 };
+use charter_http::views::lists::{filters, search::TEXT};
 use charter_http_core::{
     codes::error_codes,
     describe,
@@ -33,7 +31,7 @@ use charter_tables::{Row, Value};
 use uuid::Uuid;
 
 error_codes! {
-    pub(super) CODES under "Requests";
+    pub(crate) CODES under "Requests";
 
     /// The value of `from` is after the value of `to`.
     INVALID_RANGE 422 "invalid_range";
@@ -49,24 +47,24 @@ const SEARCH_CHARS_MAX: usize = 200;
 /// is empty and not an error.
 const UNKNOWN_ID: Uuid = Uuid::nil();
 
-pub(super) const ACTOR: Parameter = Parameter::text(
+pub(crate) const ACTOR: Parameter = Parameter::text(
     "actor",
     "Only changes by this user (id, username or external id), by `module:<name>` or by `system`",
 );
-pub(super) const SUBJECT: Parameter = Parameter::text(
+pub(crate) const SUBJECT: Parameter = Parameter::text(
     "subject",
     "Only changes that concern this subject: `user:<id, username or external id>` or `group:<id or slug>`",
 );
-pub(super) const OBJECT: Parameter =
+pub(crate) const OBJECT: Parameter =
     Parameter::text("object", "Only changes that concern this object, as `<type>:<id or external id>`");
-pub(super) const TYPE: Parameter = Parameter::text(
+pub(crate) const TYPE: Parameter = Parameter::text(
     "type",
     "Only events of this type, such as `grant.issued`, or of this area, such as `grant`",
 );
-pub(super) const FROM: Parameter =
+pub(crate) const FROM: Parameter =
     Parameter::text("from", "Only changes from this offset or RFC 3339 time on");
-pub(super) const TO: Parameter = Parameter::text("to", "Only changes up to this offset or RFC 3339 time");
-pub(super) const INHERITED: Parameter = Parameter::flag(
+pub(crate) const TO: Parameter = Parameter::text("to", "Only changes up to this offset or RFC 3339 time");
+pub(crate) const INHERITED: Parameter = Parameter::flag(
     "inherited",
     "With `object`: whether to add the changes on its folders, groups and roles",
 );
@@ -109,7 +107,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
         Some(history) => read_inherited(&request, &page, &history.narrow(selection), &history).await?,
         None => read_page(&request, &page, &selection).await?,
     };
-    let mut items = views::audit_entries(&request, &found.rows, may_read_all).await;
+    let mut items = entries(&request, &found.rows, may_read_all).await;
     undo_offers::mark(&request, &mut items);
     let next = found.continues_before.map(|offset| page.next_cursor(Position::new(offset)));
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))

@@ -1,10 +1,12 @@
 //! Converts rows of the audit history to API responses. Names are the current ones. An erased user has no name.
 
-use crate::views::{UserNames, external_id, object_path};
 use charter_api_types as dto;
 use charter_commands::{Purpose, RecordedReason};
 use charter_events::{CommandId, GrantId, GroupId, ObjectId, Offset, RoleId, Timestamp, UserId};
-use charter_http_core::request_context::AuthenticatedRequest;
+use charter_http_core::{
+    request_context::AuthenticatedRequest,
+    views::{UserNames, external_id, object_path},
+};
 use charter_tables::{AUDIT_HISTORY, Row, Value};
 use serde_json::{Map, Value as Json};
 use uuid::Uuid;

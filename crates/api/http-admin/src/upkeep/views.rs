@@ -1,4 +1,4 @@
-//! Projections, operations and servers in responses.
+//! Projections and operations in responses.
 
 use charter_api_types as dto;
 use charter_control::{GenerationState, ProjectionState, ProjectionStatus, operation_state};
@@ -56,16 +56,5 @@ pub(crate) fn operation(operation: charter_store::Operation) -> dto::Operation {
         asked_by: operation.requested_by,
         started_at: operation.started_at,
         updated_at: operation.updated_at,
-    }
-}
-
-/// Converts the lease of a running server.
-pub(crate) fn server(lease: charter_store::Lease) -> dto::Server {
-    dto::Server {
-        id: lease.server,
-        build: lease.build,
-        version: lease.version,
-        started_at: lease.started_at,
-        expires_at: lease.expires_at,
     }
 }

@@ -1,7 +1,7 @@
 //! The route that starts a backup. Its progress is an operation. The backup stays in the folder of the server and is
 //! never sent to a client.
 
-use crate::views;
+use super::views;
 use charter_api_types as dto;
 use charter_control::ProofDemand;
 use charter_events::Scope;

@@ -1,12 +1,10 @@
 //! The routes that list sign-ins and failures: the caller's own, and everyone's.
 
-use crate::{
-    routes::running_sessions::began_by,
-    views::{UserNames, lists::filters},
-};
+use super::running_sessions::began_by;
 use charter_api_types as dto;
 use charter_control::{SignInEntry, SignInOutcome, SignInQuery};
 use charter_events::{Scope, UserId};
+use charter_http::views::lists::filters;
 use charter_http_core::{
     describe, names_of,
     parameter::Parameter,
@@ -14,12 +12,13 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
     rule::READ_HISTORY,
+    views::UserNames,
 };
 
-pub(super) const OUTCOME: Parameter =
+pub(crate) const OUTCOME: Parameter =
     Parameter::one_of("outcome", names_of!(SignInOutcome::ALL), "Only sign-ins that ended like this");
-pub(super) const FROM: Parameter = Parameter::text("from", "Only those from this RFC 3339 time on");
-pub(super) const USER: Parameter =
+pub(crate) const FROM: Parameter = Parameter::text("from", "Only those from this RFC 3339 time on");
+pub(crate) const USER: Parameter =
     Parameter::text("user", "Only those to the account of this user: id, username or external id");
 
 /// Lists sign-ins and failures, newest first.

@@ -15,7 +15,7 @@ use charter_transparency::TileId;
 
 const TEXT: &str = "text/plain; charset=utf-8";
 
-pub(super) const OFFSET: Parameter = Parameter::number("offset", 1, None, "The offset of the event");
+pub(crate) const OFFSET: Parameter = Parameter::number("offset", 1, None, "The offset of the event");
 
 fn respond(request: &AuthenticatedRequest, kind: &'static str, body: impl IntoResponse) -> Response {
     let headers =

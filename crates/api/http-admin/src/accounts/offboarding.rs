@@ -1,13 +1,15 @@
 //! Many changes for one user at once: the access of a colleague, and the end of all access.
 
-use super::users::{path_user, respond_with_user};
-use crate::views::{self, UserNames, access::eligible_access};
 use charter_api_types as dto;
 use charter_commands::{
     AddMember, Command, CommandBatch, IssueGrant, OffboardUser,
     offboarding::{AccountEnd, Belongings},
 };
 use charter_events::{Content, GroupId, Scope, Subject, TokenId, UserId};
+use charter_http::{
+    handler_parts::{path_user, respond_with_user},
+    views::access::eligible_access,
+};
 use charter_http_core::{
     body::Body,
     config::DELETION_GRACE_MICROSECONDS,
@@ -15,6 +17,7 @@ use charter_http_core::{
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
+    views::{self, UserNames},
 };
 use charter_policy::{ContentView, GrantView, UserStatus};
 
@@ -54,14 +57,14 @@ pub(crate) async fn copy_access(
 
 /// Groups and grants for a user who may have no id yet.
 #[derive(Default)]
-pub(super) struct Access {
-    pub(super) groups: Vec<GroupId>,
+pub(crate) struct Access {
+    pub(crate) groups: Vec<GroupId>,
     grants: Vec<IssueGrant>,
 }
 
 impl Access {
     /// A copy without the denies that the caller can't read would give more than the colleague has. So it is refused.
-    pub(super) fn of_colleague(
+    pub(crate) fn of_colleague(
         request: &AuthenticatedRequest,
         name: &str,
         field: &str,
@@ -87,7 +90,7 @@ impl Access {
         })
     }
 
-    pub(super) fn commands_for(self, user: UserId) -> Vec<Command> {
+    pub(crate) fn commands_for(self, user: UserId) -> Vec<Command> {
         let members = self.groups.into_iter().map(|group| AddMember { group, user }.into());
         let subject = Subject::User(user);
         members.chain(self.grants.into_iter().map(|grant| IssueGrant { subject, ..grant }.into())).collect()

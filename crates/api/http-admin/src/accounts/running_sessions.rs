@@ -111,7 +111,7 @@ async fn list(request: &AuthenticatedRequest, user: UserId) -> ApiResult<dto::Li
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
 }
 
-pub(super) const fn began_by(method: SignInMethod) -> dto::BeganBy {
+pub(crate) const fn began_by(method: SignInMethod) -> dto::BeganBy {
     match method {
         SignInMethod::Password => dto::BeganBy::Password,
         SignInMethod::IdentityProvider => dto::BeganBy::IdentityProvider,
