@@ -5,6 +5,7 @@ use crate::{
     support::{Api, Reply},
 };
 use charter_control::Config;
+use charter_test_installation::eventually;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -33,14 +34,7 @@ fn permitted_question() -> Value {
 
 /// Repeats an evaluation until the response is as expected.
 async fn wait_until(gateway: &Gateway, expected: impl Fn(&Reply) -> bool) -> Reply {
-    for _ in 0..1_000 {
-        let reply = gateway.post("evaluation", permitted_question()).await;
-        if expected(&reply) {
-            return reply;
-        }
-        tokio::time::sleep(SHORT).await;
-    }
-    panic!("the response was never as expected")
+    eventually("an evaluation", || gateway.post("evaluation", permitted_question()), expected).await
 }
 
 #[tokio::test]

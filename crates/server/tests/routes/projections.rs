@@ -7,6 +7,7 @@ use charter_policy::Policy;
 use charter_tables::{
     ApplyError, Changes, Column, Kind, Projection, RecordedEvent, Spec, TableSpec, Value as Cell,
 };
+use charter_test_installation::eventually;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -62,14 +63,7 @@ async fn api() -> Api {
 
 /// Repeats a request until the response is as expected.
 async fn wait_until(api: &Api, path: &str, expected: impl Fn(&Reply) -> bool) -> Reply {
-    for _ in 0..5_000 {
-        let reply = api.admin("GET", path, Value::Null).await;
-        if expected(&reply) {
-            return reply;
-        }
-        tokio::time::sleep(Duration::from_millis(1)).await;
-    }
-    panic!("the response of {path} was never as expected: {}", api.admin("GET", path, Value::Null).await.text)
+    eventually(path, || api.admin("GET", path, Value::Null), expected).await
 }
 
 async fn wait_for_operation(api: &Api, begun: Reply) -> Value {

@@ -2,13 +2,13 @@
 //! permitted caller. Each request is well-formed and concerns a resource of its own, so that a refusal is never caused
 //! by the request itself. The tests of rules for every route send these requests.
 
-use crate::protocol_bodies::{authzen_body, documented_body, scim_body};
 use crate::{
     agents, apps, decision_log,
     endless_backups::EndlessBackups,
     integrations,
     invitations::RecordingMailer,
     projections::GROUPS,
+    protocol_bodies::{authzen_body, documented_body, scim_body},
     scim::USER,
     support::{Api, Call, PASSWORD, catalog},
 };
@@ -16,6 +16,7 @@ use charter_control::{Clock, Config, NewToken, RequestMeta};
 use charter_events::{Timestamp, UserId, Via};
 use charter_http::RouteRule;
 use charter_policy::Caller;
+use charter_test_installation::eventually;
 use serde_json::{Value, json};
 use std::{
     sync::{
@@ -437,16 +438,8 @@ impl RouteFixture {
     }
 
     async fn wait_for_projections(&self, expected: impl Fn(&[Value]) -> bool) {
-        let mut projections = Value::Null;
-        for _ in 0..5_000 {
-            projections =
-                self.api.admin("GET", "/projections", Value::Null).await.ok(200).body["items"].take();
-            if expected(projections.as_array().unwrap()) {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-        panic!("the projections are never as expected: {projections}")
+        let list = || async { self.api.admin("GET", "/projections", Value::Null).await.ok(200) };
+        eventually("the projections", list, |reply| expected(reply.body["items"].as_array().unwrap())).await;
     }
 
     /// Returns the id of a running backup.

@@ -2,6 +2,7 @@
 
 use crate::support::{Api, Reply};
 use charter_control::Config;
+use charter_test_installation::eventually;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -33,14 +34,7 @@ async fn without_store(stale_decisions: Duration) -> Api {
 
 /// Repeats a request until the response is as expected.
 async fn wait_until(api: &Api, path: &str, expected: impl Fn(&Reply) -> bool) -> Reply {
-    for _ in 0..1_000 {
-        let reply = api.admin("GET", path, Value::Null).await;
-        if expected(&reply) {
-            return reply;
-        }
-        tokio::time::sleep(SHORT).await;
-    }
-    panic!("the response of {path} was never as expected")
+    eventually(path, || api.admin("GET", path, Value::Null), expected).await
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! Lists: filters, order and pages.
 
-use super::{GROUP, Provider, SEARCH, USER, percent_encode};
+use super::{GROUP, Provider, SEARCH, ScimReply, USER, percent_encode};
 use crate::support::Api;
 use serde_json::{Value, json};
 

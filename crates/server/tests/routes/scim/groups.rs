@@ -1,6 +1,6 @@
 //! Groups through `/scim/v2/Groups`.
 
-use super::{GROUP, Provider};
+use super::{GROUP, Provider, ScimReply};
 use crate::support::Api;
 use serde_json::{Value, json};
 

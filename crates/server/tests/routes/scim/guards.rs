@@ -1,7 +1,7 @@
 //! An identity provider is a user like any other: the guards are those of the other routes, and a request succeeds as a
 //! whole or not at all.
 
-use super::{GROUP, Provider, USER};
+use super::{GROUP, Provider, ScimReply, USER};
 use crate::support::Api;
 use charter_commands::EraseUser;
 use charter_control::{Request, RequestMeta};

@@ -1,6 +1,6 @@
 //! The format of messages: what is accepted, what is refused, and discovery.
 
-use super::{GROUP, PATCH, Provider, SEARCH, USER, scim_path};
+use super::{GROUP, PATCH, Provider, SEARCH, ScimReply, USER, scim_path};
 use crate::support::{Api, access_table};
 use charter_http::{BODY_BYTES_MAX, RouteRule};
 use serde_json::{Value, json};

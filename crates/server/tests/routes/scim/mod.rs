@@ -86,10 +86,17 @@ impl<'a> Provider<'a> {
     }
 }
 
-impl Reply {
+pub(crate) trait ScimReply {
     /// Asserts that the request was refused with a SCIM error.
+    fn scim_error(self, status: u16, scim_type: Option<&str>) -> Self;
+
+    /// Returns the ids of a group's members, sorted.
+    fn members(&self) -> Vec<String>;
+}
+
+impl ScimReply for Reply {
     #[track_caller]
-    pub(crate) fn scim_error(self, status: u16, scim_type: Option<&str>) -> Self {
+    fn scim_error(self, status: u16, scim_type: Option<&str>) -> Self {
         assert_eq!(self.status, status, "{}", self.text);
         assert_eq!(self.body["scimType"].as_str(), scim_type, "{}", self.text);
         assert_eq!(self.body["schemas"], json!([ERROR]), "{}", self.text);
@@ -99,8 +106,7 @@ impl Reply {
         self
     }
 
-    /// Returns the ids of a group's members, sorted.
-    pub(crate) fn members(&self) -> Vec<String> {
+    fn members(&self) -> Vec<String> {
         let members = self.body["members"].as_array().cloned().unwrap_or_default();
         let mut ids: Vec<String> =
             members.iter().map(|member| member["value"].as_str().unwrap().to_owned()).collect();

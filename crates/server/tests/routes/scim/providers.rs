@@ -1,6 +1,6 @@
 //! The requests that identity providers document or are known to send, where they go beyond the standard.
 
-use super::{Provider, USER, percent_encode};
+use super::{Provider, ScimReply, USER, percent_encode};
 use crate::support::Api;
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! Users through `/scim/v2/Users`.
 
-use super::{PATCH, Provider, USER, percent_encode, scim_path};
+use super::{PATCH, Provider, ScimReply, USER, percent_encode, scim_path};
 use crate::support::{Api, PASSWORD};
 use serde_json::{Value, json};
 
