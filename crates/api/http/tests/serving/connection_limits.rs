@@ -1,10 +1,8 @@
 //! Many connections at once: how many an address may open, and what happens to silent ones.
 
-use crate::{Server, read_all, serve_with_options};
-use charter_control::{Config, ControlPlane};
+use crate::{read_all, server_with};
 use charter_http::ServerOptions;
-use charter_store::MemoryStore;
-use std::{num::NonZeroUsize, sync::Arc, time::Duration};
+use std::{num::NonZeroUsize, time::Duration};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -33,12 +31,6 @@ fn with_connection_limit(count: usize, trusted: &[&str]) -> ServerOptions {
     }
 }
 
-async fn start_server(options: ServerOptions) -> Server {
-    let control =
-        ControlPlane::start(Arc::new(MemoryStore::default()), Config::default()).await.unwrap().control;
-    serve_with_options(control, options).await
-}
-
 #[tokio::test]
 async fn connection_over_address_limit_is_closed_and_counted() {
     let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
@@ -49,7 +41,7 @@ async fn connection_over_address_limit_is_closed_and_counted() {
         let line = text.lines().find(|line| line.starts_with("charter_http_connections_refused_total "));
         line.and_then(|line| line.rsplit(' ').next()?.parse::<u64>().ok())
     };
-    let server = start_server(with_connection_limit(8, &[])).await;
+    let server = server_with(with_connection_limit(8, &[])).await;
     let mut open = Vec::new();
     for _ in 0..8 {
         let mut stream = server.open_from("127.0.0.2").await;
@@ -79,7 +71,7 @@ async fn connection_over_address_limit_is_closed_and_counted() {
 
 #[tokio::test]
 async fn trusted_proxy_has_no_connection_limit() {
-    let server = start_server(with_connection_limit(2, &["127.0.0.2/32"])).await;
+    let server = server_with(with_connection_limit(2, &["127.0.0.2/32"])).await;
     let mut open = Vec::new();
     for _ in 0..20 {
         let mut stream = server.open_from("127.0.0.2").await;
@@ -95,7 +87,7 @@ async fn trusted_proxy_has_no_connection_limit() {
 
 #[tokio::test]
 async fn silent_connections_are_closed_and_block_no_other_client() {
-    let server = start_server(with_connection_limit(1_000, &[])).await;
+    let server = server_with(with_connection_limit(1_000, &[])).await;
     let mut stalled = Vec::new();
     for number in 0..1_000 {
         let mut stream = server.open_from("127.0.0.2").await;

@@ -25,8 +25,9 @@ struct Installation {
 
 impl Installation {
     async fn new() -> Self {
-        let (control, admin) = set_up().await;
-        let server = serve(control.clone()).await;
+        let installation = set_up().await;
+        let admin = installation.admin.clone();
+        let server = serve(&installation).await;
         let mut new = Self { server, admin, gateway: String::new(), sender: String::new() };
         let names = ["gateway", "sender"];
         for name in names {
@@ -36,7 +37,8 @@ impl Installation {
             let password = SecretText::new(password_of(name));
             // As if the user had chosen it, so that it is valid for any number of sign-ins.
             let meta = RequestMeta::new(Via::Cli);
-            control
+            installation
+                .control
                 .accounts()
                 .reset_password(Caller::System, user.parse().unwrap(), &password, meta)
                 .await

@@ -7,81 +7,48 @@ mod http2;
 mod request_limits;
 mod tls_and_proxies;
 
-use axum::{body::Body, http::Request};
-use charter_control::{Config, ControlPlane};
-use charter_http::{BODY_BYTES_MAX, HttpConfig, ServerOptions, router, serve_with};
-use charter_store::MemoryStore;
-use std::{net::SocketAddr, sync::Arc, time::Duration};
+use charter_http::{BODY_BYTES_MAX, ServerOptions};
+use charter_test_installation::{Installation, Listening, Options};
+use std::time::Duration;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
-    net::{TcpListener, TcpSocket, TcpStream},
-    sync::oneshot,
-    task::JoinHandle,
+    net::{TcpSocket, TcpStream},
 };
-use tower::ServiceExt;
 
 struct Server {
-    at: SocketAddr,
-    stop: Option<oneshot::Sender<()>>,
-    served: JoinHandle<()>,
+    listening: Listening,
 }
 
 async fn server() -> Server {
-    serve(ControlPlane::start(Arc::new(MemoryStore::default()), Config::default()).await.unwrap().control)
-        .await
+    server_with(ServerOptions::default()).await
 }
 
-/// Returns an installation, and the secret of its administrator's session.
-async fn set_up() -> (ControlPlane, String) {
-    let started = ControlPlane::start(Arc::new(MemoryStore::default()), Config::default()).await.unwrap();
-    let router = router(started.control.clone(), HttpConfig::default());
-    let mut secret = String::new();
-    for (path, body) in [
-        (
-            "/api/v1/setup",
-            format!(
-                r#"{{"code":"{}","username":"ada","password":"correct horse battery"}}"#,
-                started.setup_code.unwrap().expose()
-            ),
-        ),
-        ("/api/v1/session", r#"{"username":"ada","password":"correct horse battery"}"#.to_owned()),
-    ] {
-        let request =
-            Request::post(path).header("content-type", "application/json").body(Body::from(body)).unwrap();
-        let response = router.clone().oneshot(request).await.unwrap();
-        assert_eq!(response.status(), 201);
-        let bytes = axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap();
-        let body: serde_json::Value = serde_json::from_slice(&bytes).unwrap();
-        secret = body.get("secret").and_then(serde_json::Value::as_str).unwrap_or_default().to_owned();
-    }
-    (started.control, secret)
+async fn server_with(options: ServerOptions) -> Server {
+    let installation = Installation::start(Options::default()).await;
+    Server { listening: installation.listen(options).await }
 }
 
-async fn serve(control: ControlPlane) -> Server {
-    serve_with_options(control, ServerOptions::default()).await
+/// Returns an installation with its administrator.
+async fn set_up() -> Installation {
+    let mut installation = Installation::start(Options::default()).await;
+    installation.set_up().await;
+    installation
 }
 
-async fn serve_with_options(control: ControlPlane, options: ServerOptions) -> Server {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let at = listener.local_addr().unwrap();
-    let (stop, stopped) = oneshot::channel::<()>();
-    let served = tokio::spawn(async move {
-        let stopped = async move { drop(stopped.await) };
-        serve_with(listener, options, router(control, HttpConfig::default()), stopped).await.unwrap();
-    });
-    Server { at, stop: Some(stop), served }
+async fn serve(installation: &Installation) -> Server {
+    Server { listening: installation.listen(ServerOptions::default()).await }
 }
 
 impl Server {
     async fn open(&self) -> TcpStream {
-        TcpStream::connect(self.at).await.unwrap()
+        TcpStream::connect(self.listening.at).await.unwrap()
     }
 
     /// Connects from another address of this machine.
     async fn open_from(&self, from: &str) -> TcpStream {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind(format!("{from}:0").parse().unwrap()).unwrap();
-        socket.connect(self.at).await.unwrap()
+        socket.connect(self.listening.at).await.unwrap()
     }
 
     /// Sends a request, and returns the response, read until the server closes the connection.
@@ -108,9 +75,9 @@ async fn read_all(stream: &mut TcpStream) -> String {
 async fn server_responds_and_stops_on_request() {
     let mut server = server().await;
     server.assert_responsive().await;
-    server.stop.take().unwrap().send(()).unwrap();
-    server.served.await.unwrap();
-    assert!(TcpStream::connect(server.at).await.is_err());
+    server.listening.stop();
+    server.listening.stopped().await;
+    assert!(TcpStream::connect(server.listening.at).await.is_err());
 }
 
 #[tokio::test]
@@ -121,18 +88,19 @@ async fn running_request_is_completed_at_shutdown() {
         content-type: application/json\r\ncontent-length: 2\r\n\r\n{";
     stream.write_all(head).await.unwrap();
     server.assert_responsive().await;
-    server.stop.take().unwrap().send(()).unwrap();
+    server.listening.stop();
     stream.write_all(b"}").await.unwrap();
     let reply = read_all(&mut stream).await;
     assert!(reply.starts_with("HTTP/1.1 422"), "{reply}");
     assert!(reply.contains("missing_member"), "{reply}");
-    server.served.await.unwrap();
+    server.listening.stopped().await;
 }
 
 #[tokio::test]
 async fn event_stream_does_not_delay_shutdown() {
-    let (control, secret) = set_up().await;
-    let mut server = serve(control).await;
+    let installation = set_up().await;
+    let secret = installation.admin.clone();
+    let mut server = serve(&installation).await;
     let mut streams = Vec::new();
     for _ in 0..3 {
         let mut stream = server.open().await;
@@ -147,13 +115,13 @@ async fn event_stream_does_not_delay_shutdown() {
         }
         streams.push(stream);
     }
-    server.stop.take().unwrap().send(()).unwrap();
+    server.listening.stop();
     for stream in &mut streams {
         let rest = read_all(stream).await;
         assert!(rest.contains(": the server is stopping"), "{rest}");
     }
     // Far below the time that running requests have to complete.
-    tokio::time::timeout(Duration::from_secs(10), server.served).await.unwrap().unwrap();
+    tokio::time::timeout(Duration::from_secs(10), server.listening.stopped()).await.unwrap();
 }
 
 #[tokio::test]

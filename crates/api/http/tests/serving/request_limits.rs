@@ -95,8 +95,9 @@ async fn million_empty_frames_use_no_memory_and_block_no_client() {
 
 #[tokio::test]
 async fn incomplete_bodies_are_408_and_block_no_other_client() {
-    let (control, secret) = set_up().await;
-    let server = serve(control).await;
+    let installation = set_up().await;
+    let secret = installation.admin.clone();
+    let server = serve(&installation).await;
     let memory_before = resident();
     let mut slow = Vec::new();
     for _ in 0..100 {

@@ -2,25 +2,21 @@
 //! run time, behind proxies, and with rate limits.
 #![expect(clippy::unwrap_used, reason = "tests")]
 
-use charter_control::{Config, ControlPlane};
-use charter_http::{HttpConfig, RateLimit, ServerOptions, Tls, router, serve_with};
-use charter_store::MemoryStore;
+use charter_http::{HttpConfig, RateLimit, ServerOptions, Tls};
+use charter_test_installation::{Installation, Listening, Options};
 use rustls::{
     ClientConfig, RootCertStore,
     crypto::aws_lc_rs,
     pki_types::{CertificateDer, ServerName, pem::PemObject},
 };
 use std::{
-    net::SocketAddr,
     path::PathBuf,
     sync::Arc,
     time::{Duration, Instant},
 };
 use tokio::{
     io::{AsyncRead, AsyncReadExt, AsyncWriteExt},
-    net::{TcpListener, TcpStream},
-    sync::oneshot,
-    task::JoinHandle,
+    net::TcpStream,
 };
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
@@ -67,28 +63,17 @@ impl CertificateFiles {
 }
 
 struct Server {
-    at: SocketAddr,
-    stop: Option<oneshot::Sender<()>>,
-    served: JoinHandle<()>,
+    listening: Listening,
 }
 
-async fn server(tls: Option<Tls>, config: HttpConfig) -> Server {
-    let control =
-        ControlPlane::start(Arc::new(MemoryStore::default()), Config::default()).await.unwrap().control;
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let at = listener.local_addr().unwrap();
-    let (stop, stopped) = oneshot::channel::<()>();
-    let served = tokio::spawn(async move {
-        let stopped = async move { drop(stopped.await) };
-        let options = ServerOptions { tls, ..ServerOptions::default() };
-        serve_with(listener, options, router(control, config), stopped).await.unwrap();
-    });
-    Server { at, stop: Some(stop), served }
+async fn server(tls: Option<Tls>, http: HttpConfig) -> Server {
+    let installation = Installation::start(Options { http, ..Options::default() }).await;
+    Server { listening: installation.listen(ServerOptions { tls, ..ServerOptions::default() }).await }
 }
 
 impl Server {
     async fn open(&self, files: &CertificateFiles, protocol: &str) -> std::io::Result<TlsStream<TcpStream>> {
-        let stream = TcpStream::connect(self.at).await?;
+        let stream = TcpStream::connect(self.listening.at).await?;
         files.client(protocol).connect(ServerName::try_from("localhost").unwrap(), stream).await
     }
 
@@ -101,7 +86,7 @@ impl Server {
 
     /// Sends a request in plain text.
     async fn exchange_plain(&self, request: &str) -> String {
-        let mut stream = TcpStream::connect(self.at).await.unwrap();
+        let mut stream = TcpStream::connect(self.listening.at).await.unwrap();
         let _ = stream.write_all(request.as_bytes()).await;
         read_all(&mut stream).await
     }
@@ -171,7 +156,7 @@ async fn stalled_tls_handshakes_are_closed_and_block_no_other_client() {
     let server = server(Some(files.tls()), HttpConfig::default()).await;
     let mut stalled = Vec::new();
     for number in 0..200 {
-        let mut stream = TcpStream::connect(server.at).await.unwrap();
+        let mut stream = TcpStream::connect(server.listening.at).await.unwrap();
         if number % 2 == 0 {
             // The first bytes of a ClientHello, and no more.
             stream.write_all(&[0x16, 0x03, 0x01, 0x02]).await.unwrap();
@@ -195,11 +180,11 @@ async fn running_request_over_tls_is_completed_at_shutdown() {
         content-type: application/json\r\ncontent-length: 2\r\n\r\n{";
     stream.write_all(head).await.unwrap();
     assert!(server.exchange_tls(&files, &get("/healthz", "")).await.starts_with("HTTP/1.1 200"));
-    server.stop.take().unwrap().send(()).unwrap();
+    server.listening.stop();
     stream.write_all(b"}").await.unwrap();
     let reply = read_all(&mut stream).await;
     assert!(reply.starts_with("HTTP/1.1 422"), "{reply}");
-    tokio::time::timeout(Duration::from_secs(15), server.served).await.unwrap().unwrap();
+    tokio::time::timeout(Duration::from_secs(15), server.listening.stopped()).await.unwrap();
 }
 
 #[tokio::test]

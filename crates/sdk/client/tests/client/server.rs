@@ -1,26 +1,23 @@
 //! The real API on a loopback port, on a store in memory.
 
-use charter_client::{
-    Client,
-    types::{Secret, SessionStarted},
-};
-use charter_control::{Config, ControlPlane};
-use charter_http::{HttpConfig, router, serve};
+use charter_client::{Client, types::Secret};
+use charter_control::Config;
+use charter_http::ServerOptions;
 use charter_store::MemoryStore;
-use serde_json::{Value, json};
-use std::{sync::Arc, time::Duration};
-use tokio::net::TcpListener;
+use charter_test_installation::{Installation, Listening, Options};
+use serde_json::Value;
+use std::time::Duration;
 
 pub(crate) const SOON: Duration = Duration::from_millis(10);
-const PASSWORD: &str = "correct horse battery";
 
-/// A new installation. It runs until the test ends.
+/// A new installation. It is served until it is dropped.
 pub(crate) struct Server {
     pub(crate) store: MemoryStore,
     pub(crate) url: String,
     /// The session of the administrator `ada`.
     pub(crate) secret: Option<Secret>,
     pub(crate) admin: Client,
+    _listening: Listening,
 }
 
 impl Server {
@@ -30,19 +27,14 @@ impl Server {
             config.engine.follow_every = Some(SOON);
             config.engine.stale_decisions = Duration::from_secs(1_000);
         });
-        let started = ControlPlane::start(Arc::new(store.clone()), config).await.unwrap();
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let url = format!("http://{}", listener.local_addr().unwrap());
-        let routes = router(started.control, HttpConfig::default());
-        tokio::spawn(async move { serve(listener, routes, std::future::pending()).await.unwrap() });
-
-        let anonymous = Client::builder(&url).build().unwrap();
-        let code = started.setup_code.unwrap();
-        let setup = json!({"code": code.expose(), "username": "ada", "password": PASSWORD});
-        anonymous.post::<Value>("/setup", &setup).await.unwrap();
-        let sign_in = json!({"username": "ada", "password": PASSWORD});
-        let session: SessionStarted = anonymous.post("/session", &sign_in).await.unwrap();
-        Self { store, url, admin: anonymous.with_secret(session.secret.clone()), secret: session.secret }
+        let mut installation =
+            Installation::start(Options { store: store.clone(), config, ..Options::default() }).await;
+        installation.set_up().await;
+        let listening = installation.listen(ServerOptions::default()).await;
+        let url = format!("http://{}", listening.at);
+        let secret = Some(Secret::new(installation.admin));
+        let admin = Client::builder(&url).build().unwrap().with_secret(secret.clone());
+        Self { store, url, secret, admin, _listening: listening }
     }
 
     /// Creates a resource as the administrator.

@@ -193,7 +193,7 @@ async fn following_resumes_after_a_server_restart() {
     assert!(follower.status().last_error.is_some());
     assert!(follower.wait_for_version(version.plus(1).unwrap(), SOON).await.is_err());
     let server = Server::on(&store, at, Some(token)).await;
-    assert_eq!(server.send(reqwest::Method::POST, "/groups", json!({"slug": "ops"})).await, 201);
+    assert_eq!(server.send("POST", "/groups", json!({"slug": "ops"})).await, 201);
     until("the stream brings it", || follower.version() == server.control.head().offset).await;
     assert_same_state(&follower, &server).await;
     until("nothing is wrong", || follower.status().last_error.is_none()).await;
@@ -209,7 +209,7 @@ async fn missing_permission_is_reported_until_it_is_restored() {
     let follower = Follower::start(short_pauses(&server.base(), &token)).await.unwrap();
     until("it is connected", || follower.status().connected).await;
     let grant = server.control.policy().grants_of(charter_events::Subject::User(bob)).next().unwrap().id;
-    assert_eq!(server.send(reqwest::Method::DELETE, &format!("/grants/{grant}"), Value::Null).await, 204);
+    assert_eq!(server.send("DELETE", &format!("/grants/{grant}"), Value::Null).await, 204);
     let names_it = |text: String| text.contains("`core.audit.read`");
     until("the permission is named", || follower.status().last_error.is_some_and(names_it)).await;
     assert_eq!(follower.status().stopped, None);

@@ -1,26 +1,23 @@
 //! The real API on a loopback port, on a store in memory that outlives it.
 
 use crate::wait::SOON;
-use charter_control::{Config, ControlPlane, NewToken, NewUser, RequestMeta};
-use charter_events::{Profile, UserId, UserKind, Via};
+use charter_control::ControlPlane;
+use charter_events::UserId;
 use charter_follower::{Follower, FollowerConfig, Token};
-use charter_http::{HttpConfig, router, serve};
-use charter_policy::Caller;
+use charter_http::{HttpConfig, ServerOptions};
 use charter_store::MemoryStore;
+use charter_test_installation::{Installation, Listening, Options};
 use charter_testkit::rng::Rng;
 use serde_json::{Value, json};
-use std::{net::SocketAddr, sync::Arc};
-use tokio::{net::TcpListener, sync::oneshot, task::JoinHandle};
-
-const PASSWORD: &str = "correct horse battery";
+use std::net::SocketAddr;
+use tokio::net::TcpListener;
 
 /// A running server.
 pub(crate) struct Server {
     pub(crate) control: ControlPlane,
     pub(crate) at: SocketAddr,
-    http: reqwest::Client,
-    stop: oneshot::Sender<()>,
-    served: JoinHandle<()>,
+    installation: Installation,
+    listening: Listening,
     /// A token of the administrator.
     pub(crate) token: String,
 }
@@ -33,25 +30,18 @@ impl Server {
 
     /// Starts a server on a store and an address. Without a token it sets up a new installation.
     pub(crate) async fn on(store: &MemoryStore, at: SocketAddr, token: Option<String>) -> Self {
-        let started = ControlPlane::start(Arc::new(store.clone()), Config::default()).await.unwrap();
-        let control = started.control;
-        let listener = bind(at).await;
-        let at = listener.local_addr().unwrap();
-        let (stop, stopped) = oneshot::channel::<()>();
-        let router = router(control.clone(), HttpConfig { heartbeat_every: SOON, ..HttpConfig::default() });
-        let served = tokio::spawn(async move {
-            serve(listener, router, async { drop(stopped.await) }).await.unwrap();
-        });
-        drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
-        let http = reqwest::Client::builder().no_proxy().build().unwrap();
-        let mut server = Self { control, at, http, stop, served, token: token.unwrap_or_default() };
-        if let Some(code) = started.setup_code.filter(|_| server.token.is_empty()) {
-            let first = json!({"code": code.expose(), "username": "ada", "password": PASSWORD});
-            assert_eq!(server.post("/setup", first).await, 201);
-            let ada = server.control.accounts().resolve_user(&server.control.policy(), "ada").unwrap();
-            server.token = server.token_of(ada).await;
-        }
-        server
+        let http = HttpConfig { heartbeat_every: SOON, ..HttpConfig::default() };
+        let mut installation =
+            Installation::start(Options { store: store.clone(), http, ..Options::default() }).await;
+        let token = match token {
+            Some(token) => token,
+            None => {
+                installation.set_up().await;
+                installation.token(installation.id_of("ada"), None).await
+            }
+        };
+        let listening = installation.listen_on(bind(at).await, ServerOptions::default());
+        Self { control: installation.control.clone(), at: listening.at, installation, listening, token }
     }
 
     pub(crate) async fn stop(self) {
@@ -61,9 +51,9 @@ impl Server {
     }
 
     /// Stops the API. The control plane continues.
-    pub(crate) async fn stop_api(self) {
-        self.stop.send(()).unwrap();
-        self.served.await.unwrap();
+    pub(crate) async fn stop_api(mut self) {
+        self.listening.stop();
+        self.listening.stopped().await;
     }
 
     pub(crate) fn base(&self) -> String {
@@ -81,44 +71,19 @@ impl Server {
 
     /// Sends a request as the administrator, and returns the status code.
     pub(crate) async fn post(&self, path: &str, body: Value) -> u16 {
-        self.send(reqwest::Method::POST, path, body).await
+        self.send("POST", path, body).await
     }
 
-    pub(crate) async fn send(&self, method: reqwest::Method, path: &str, body: Value) -> u16 {
-        let request = self.http.request(method, format!("{}/api/v1{path}", self.base()));
-        let request = request.bearer_auth(&self.token).header("if-match", "*");
-        let request = if body.is_null() { request } else { request.json(&body) };
-        request.send().await.unwrap().status().as_u16()
+    pub(crate) async fn send(&self, method: &str, path: &str, body: Value) -> u16 {
+        self.installation.by(&self.token, method, path, body).await.status
     }
 
     pub(crate) async fn user(&self, name: &str) -> UserId {
-        let profile = Profile {
-            username: name.parse().unwrap(),
-            display_name: None,
-            email: None,
-            login_name: None,
-            external_id: None,
-            identity: None,
-        };
-        let new = NewUser { kind: UserKind::Person, profile, password: None };
-        let receipt = self
-            .control
-            .accounts()
-            .register_user(Caller::System, new, RequestMeta::new(Via::Cli))
-            .await
-            .unwrap();
-        UserId::new(receipt.created.unwrap())
+        self.installation.user_without_token(name).await
     }
 
     pub(crate) async fn token_of(&self, user: UserId) -> String {
-        let new = NewToken { user, name: "test".parse().unwrap(), expires_at: None, permissions: None };
-        let receipt = self
-            .control
-            .accounts()
-            .issue_token(Caller::of(user), new, RequestMeta::new(Via::Cli))
-            .await
-            .unwrap();
-        receipt.secret.expose().to_owned()
+        self.installation.token(user, None).await
     }
 
     /// Sends random commands, some of which are rejected.
@@ -150,7 +115,7 @@ impl Server {
                     }),
                 ),
             };
-            self.send(method.parse().unwrap(), &path, body).await;
+            self.send(method, &path, body).await;
         }
     }
 }

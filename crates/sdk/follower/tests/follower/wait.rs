@@ -1,5 +1,6 @@
 //! Waits for conditions.
 
+use charter_test_installation::eventually;
 use std::time::Duration;
 
 /// Longer than any wait of a passing test.
@@ -10,13 +11,8 @@ pub(crate) const SOON: Duration = Duration::from_millis(10);
 /// Polls a condition until it holds.
 #[track_caller]
 pub(crate) fn until(what: &str, condition: impl Fn() -> bool) -> impl Future<Output = ()> {
-    let caller = std::panic::Location::caller();
-    let what = what.to_owned();
+    let waiting = eventually(what, move || std::future::ready(condition()), |holds| *holds);
     async move {
-        let started = std::time::Instant::now();
-        while !condition() {
-            assert!(started.elapsed() < LONG, "the condition never held: {what} ({caller})");
-            tokio::time::sleep(SOON).await;
-        }
+        waiting.await;
     }
 }
