@@ -26,7 +26,7 @@ mod summary;
 mod views;
 
 pub use caller::Caller;
-pub use diff::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffRow, DiffScope};
+pub use diff::{Diff, DiffBounds, DiffRow, DiffScope};
 pub use error::{FoldError, SnapshotError};
 pub use features::access_requests::{
     AccessRequest, AccessRequestAnswer, AccessRequestEnd, AccessRequestState,
@@ -55,8 +55,8 @@ pub use state::makers::MakerLimit;
 pub use state::name_index::INDEXED_TEXT_BYTES_MIN;
 pub use state::users::UserStatus;
 pub use summary::{
-    Cause, CauseKind, Completeness, ExceptionView, Extent, GroupOfLine, LineKind, LineView, PlaceView,
-    Summary, SummaryOptions, Totals,
+    Cause, CauseKind, Completeness, DiffBound, DiffChange, DiffFilter, ExceptionView, Extent, GroupOfLine,
+    LineKind, LineView, PlaceView, Summary, SummaryOptions, Totals,
 };
 pub use views::{
     ContentView, GrantView, GroupView, ObjectTypeView, ObjectView, PermissionView, RoleView, TokenView,

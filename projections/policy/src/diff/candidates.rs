@@ -5,10 +5,6 @@
 //! give the key, on the chain and among the administrators' entries. If a decision differs, one of these differs. For
 //! each difference the entries behind it are followed, in the state where they are active.
 
-use super::{
-    Budget, DiffBound, PolicyPair, ResolvedFilter, Side,
-    changed::{ChangedObject, by_role},
-};
 use crate::{
     containers::{
         index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
@@ -19,6 +15,7 @@ use crate::{
         entries::{Entry, GrantFlags},
         grants::Grant,
     },
+    summary::{Budget, ChangedObject, DiffBound, PolicyPair, ResolvedFilter, Side, by_role},
 };
 use charter_events::Affects;
 use std::{

@@ -1,37 +1,19 @@
 //! Who gained and who lost which permissions between two states of one log.
 //!
 //! The result depends on decisions, not on event types. What differs between the two states, and which grants began or
-//! ended between the two times, only selects which decisions to compare ([`changed`], [`candidates`]). Each candidate
+//! ended between the two times, only selects which decisions to compare ([`candidates`]). Each candidate
 //! is evaluated in both states ([`rows`]), and becomes a row if the verdict changed.
 
 mod candidates;
-mod changed;
 mod rows;
 
 use crate::{
     Decision, Policy,
-    containers::index::{KeyIx, ObjectIx, UserIx},
+    summary::{Budget, DiffBound, DiffChange, DiffFilter, PolicyAt, PolicyPair},
 };
 use candidates::CandidateSearch;
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
 use rows::DiffRows;
-
-pub(crate) use changed::by_role;
-
-/// Which decisions are compared. A filter that is absent does not restrict them.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct DiffFilter {
-    /// Compares only this user.
-    pub user: Option<UserId>,
-    /// Compares only this scope.
-    pub scope: Option<Scope>,
-    /// Compares only this key.
-    pub key: Option<PermissionKey>,
-    /// An administrator has their permissions on every scope. If `false`, a single row ([`DiffScope::Everywhere`])
-    /// shows that a user became an administrator or ceased to be one, and objects that were created or deleted cause no
-    /// rows for administrators. If `true`, there is a row for each scope instead.
-    pub every_place: bool,
-}
 
 /// The limits of a comparison.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,15 +25,6 @@ pub struct DiffBounds {
     pub steps_max: u64,
 }
 
-/// Which limit ended a comparison early.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum DiffBound {
-    /// There are more rows.
-    Rows,
-    /// There was more to compare.
-    Steps,
-}
-
 /// The scope on which a user gained or lost a permission.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum DiffScope {
@@ -60,25 +33,6 @@ pub enum DiffScope {
     Everywhere,
     /// The whole platform, or one object.
     At(Scope),
-}
-
-/// Whether a permission was gained or lost.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum DiffChange {
-    /// The permission was denied and is now allowed.
-    Gained,
-    /// The permission was allowed and is now denied.
-    Lost,
-}
-
-impl DiffChange {
-    /// Returns the name used in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Gained => "gained",
-            Self::Lost => "lost",
-        }
-    }
 }
 
 /// One decision that changed.
@@ -149,109 +103,7 @@ impl Policy {
             rows::compare(states, filter, &candidates, &mut budget, &mut rows)
         });
         diff.ended_by = ended.err();
-        diff.steps = budget.spent;
+        diff.steps = budget.spent();
         diff
-    }
-}
-
-/// One of the two states, with the time it is evaluated at.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct PolicyAt<'p> {
-    pub(crate) policy: &'p Policy,
-    pub(crate) now: Timestamp,
-}
-
-/// Both states. Dense indexes mean the same in both, because they are given in order of creation and never reused.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct PolicyPair<'p> {
-    pub(crate) before: PolicyAt<'p>,
-    pub(crate) after: PolicyAt<'p>,
-}
-
-/// Selects one of the two states.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) enum Side {
-    Before,
-    After,
-}
-
-impl Side {
-    pub(crate) const fn other(self) -> Self {
-        match self {
-            Self::Before => Self::After,
-            Self::After => Self::Before,
-        }
-    }
-}
-
-/// The filter in dense indexes. The scope [`ObjectIx::NONE`] is the global one.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct ResolvedFilter {
-    pub(crate) user: Option<UserIx>,
-    pub(crate) scope: Option<ObjectIx>,
-    pub(crate) key: Option<KeyIx>,
-    /// Whether a change of an administrator is one row.
-    pub(crate) merges_administrators: bool,
-}
-
-impl<'p> PolicyPair<'p> {
-    pub(crate) const BOTH: [Side; 2] = [Side::Before, Side::After];
-
-    pub(crate) const fn get(self, side: Side) -> PolicyAt<'p> {
-        match side {
-            Side::Before => self.before,
-            Side::After => self.after,
-        }
-    }
-
-    /// Returns the later state, which knows every id of the other.
-    pub(crate) fn later(self) -> &'p Policy {
-        if self.before.policy.version() > self.after.policy.version() {
-            self.before.policy
-        } else {
-            self.after.policy
-        }
-    }
-
-    /// Resolves the ids of a filter. Returns `None` if one of them never existed: then nothing about it changed.
-    pub(crate) fn resolve(self, filter: &DiffFilter) -> Option<ResolvedFilter> {
-        let known = self.later();
-        let user = filter.user.map(|id| known.user_ix(id).ok_or(())).transpose().ok()?;
-        let scope = match filter.scope {
-            None => None,
-            Some(Scope::Global) => Some(ObjectIx::NONE),
-            Some(Scope::Object(id)) => Some(known.objects.ids.get(id.as_uuid()).map(ObjectIx)?),
-        };
-        let key =
-            filter.key.as_ref().map(|key| known.catalog.key(key.as_str()).ok_or(())).transpose().ok()?;
-        Some(ResolvedFilter {
-            user,
-            scope,
-            key,
-            merges_administrators: scope.is_none() && !filter.every_place,
-        })
-    }
-}
-
-/// The number of steps taken, and their limit.
-#[derive(Debug)]
-pub(crate) struct Budget {
-    spent: u64,
-    max: u64,
-}
-
-impl Budget {
-    pub(crate) const fn new(max: u64) -> Self {
-        Self { spent: 0, max }
-    }
-
-    pub(crate) const fn spent(&self) -> u64 {
-        self.spent
-    }
-
-    /// Counts steps. Returns an error if they exceed the limit.
-    pub(crate) fn spend(&mut self, steps: usize) -> Result<(), DiffBound> {
-        self.spent = self.spent.saturating_add(steps as u64);
-        if self.spent > self.max { Err(DiffBound::Steps) } else { Ok(()) }
     }
 }

@@ -1,13 +1,11 @@
 //! Evaluates the candidates in both states and keeps the decisions that differ.
 
-use super::{
-    Budget, Diff, DiffBound, DiffChange, DiffRow, DiffScope, PolicyAt, PolicyPair, ResolvedFilter,
-    candidates::Candidates,
-};
+use super::{Diff, DiffRow, DiffScope, candidates::Candidates};
 use crate::{
     Decision, DecisionReason, Policy, Verdict,
     containers::index::{KeyIx, ObjectIx, UserIx},
     questions::evaluator::{Evaluator, Principal, Target},
+    summary::{Budget, DiffBound, DiffChange, PolicyAt, PolicyPair, ResolvedFilter},
 };
 use charter_events::PermissionKey;
 use std::collections::BTreeMap;

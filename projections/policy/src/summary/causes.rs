@@ -1,9 +1,11 @@
 //! Says what changed a decision, from the grants that decide it in the two states.
 
-use super::states::States;
+use super::{
+    pair::{PolicyPair, Side},
+    states::States,
+};
 use crate::{
     containers::index::{GrantIx, KeyIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
-    diff::{PolicyPair, Side},
     questions::evaluator::{Evaluation, Ruling},
 };
 use charter_events::GrantId;

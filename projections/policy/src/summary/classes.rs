@@ -3,11 +3,11 @@
 
 use super::{
     key_set::KeySet,
+    pair::PolicyPair,
     states::{IndexMap, States},
 };
 use crate::{
     containers::index::{SubjectIx, UserIx, UserOrGroup},
-    diff::PolicyPair,
     state::entries::Entries,
 };
 use smallvec::SmallVec;

@@ -1,15 +1,16 @@
 //! Compares the decisions of one user at one scope, once for each class of keys that the same grants match.
 
 use super::{
+    budget::Budget,
     causes::{CauseIx, ChangedDecision},
     key_set::{KeySet, split},
+    pair::{PolicyPair, Side},
     states::States,
     timeline::{Difference, Extent, Level, Timeline},
 };
 use crate::{
     DiffBound,
     containers::index::{KeyIx, ObjectIx, RoleOrKeys, UserIx},
-    diff::{Budget, PolicyPair, Side},
     questions::evaluator::{Evaluation, Evaluator, Principal, Target, subjects_of},
     state::entries::{Entries, Entry},
 };

@@ -1,8 +1,10 @@
 //! The lines of eligibilities: who can ask for more than before, or for less.
 
 use super::{
+    budget::Budget,
     key_set::KeySet,
     lines::{Line, LineKind, Place},
+    pair::{PolicyPair, Side},
     sources::changed_users,
     states::States,
     timeline::{Extent, Span},
@@ -11,7 +13,6 @@ use super::{
 use crate::{
     DiffBound, DiffChange,
     containers::index::{ContentIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
-    diff::{Budget, PolicyPair, Side},
 };
 use charter_events::{Eligibility, EligibilityId, Scope};
 use std::collections::BTreeSet;

@@ -6,12 +6,12 @@ use super::{
     findings::Exception,
     key_set::KeySet,
     lines::{Line, LineKind, Place},
+    pair::{PolicyPair, Side},
     timeline::Extent,
 };
 use crate::{
     DiffChange, Policy,
     containers::index::{GroupIx, RoleOrKeys, UserIx},
-    diff::{PolicyPair, Side},
 };
 use charter_events::{GroupId, ObjectId, PermissionKey, RoleId, Scope, Timestamp, UserId};
 

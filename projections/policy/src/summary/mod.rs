@@ -10,7 +10,9 @@
 //!    and a new one begins.
 //! 4. [`lines`] joins what has the same users and keys, and [`eligibilities`] adds who could ask for more or less.
 
+mod budget;
 mod causes;
+mod changed;
 mod classes;
 mod compare;
 mod eligibilities;
@@ -18,21 +20,25 @@ mod findings;
 mod key_set;
 mod line_view;
 mod lines;
+mod pair;
 mod sources;
 mod states;
 mod timeline;
 mod tree;
 mod walk;
 
+pub use budget::DiffBound;
 pub use causes::{Cause, CauseKind};
 pub use line_view::{ExceptionView, GroupOfLine, LineView, PlaceView};
 pub use lines::LineKind;
-pub use timeline::Extent;
+pub use pair::DiffFilter;
+pub use timeline::{DiffChange, Extent};
 
-use crate::{
-    DiffChange, DiffFilter, Policy,
-    diff::{Budget, PolicyAt, PolicyPair},
-};
+pub(crate) use budget::Budget;
+pub(crate) use changed::{ChangedObject, by_role};
+pub(crate) use pair::{PolicyAt, PolicyPair, ResolvedFilter, Side};
+
+use crate::Policy;
 use charter_events::Timestamp;
 use lines::Line;
 use states::States;

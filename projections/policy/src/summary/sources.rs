@@ -4,7 +4,10 @@
 //! on it. For each difference in these, the grants behind it are followed in the state in which they count.
 
 use super::{
+    budget::Budget,
+    changed::by_role,
     key_set::KeySet,
+    pair::{PolicyPair, Side},
     states::{IndexMap, States},
     tree::Tree,
 };
@@ -14,7 +17,6 @@ use crate::{
         index::{GrantIx, GroupIx, ObjectIx, SubjectIx, UserIx, UserOrGroup},
         persistent_set::PersistentSet,
     },
-    diff::{Budget, PolicyPair, Side, by_role},
     state::entries::Entries,
 };
 use std::collections::BTreeSet;

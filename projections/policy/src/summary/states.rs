@@ -1,10 +1,13 @@
 //! The two states as a summary reads them: who counts as a user, which grants matter, and sets of keys.
 
-use super::{SummaryOptions, key_set::KeySet};
+use super::{
+    SummaryOptions,
+    key_set::KeySet,
+    pair::{PolicyPair, ResolvedFilter, Side},
+};
 use crate::{
     Policy, UserStatus,
     containers::index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleIx, RoleOrKeys, TypeIx, UserIx},
-    diff::{PolicyPair, ResolvedFilter, Side},
     questions::evaluator::{Evaluator, Principal},
     state::{
         grants::Grant,

@@ -1,8 +1,26 @@
 //! How the decisions on an object and below it differ between the states: where, and from when to when.
 
-use crate::DiffChange;
 use charter_events::Timestamp;
 use smallvec::SmallVec;
+
+/// Whether a permission was gained or lost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum DiffChange {
+    /// The permission was denied and is now allowed.
+    Gained,
+    /// The permission was allowed and is now denied.
+    Lost,
+}
+
+impl DiffChange {
+    /// Returns the name used in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Gained => "gained",
+            Self::Lost => "lost",
+        }
+    }
+}
 
 /// Which places a change covers: an object itself, and the folders and the other objects one and more levels below it.
 /// No grant tells any other places apart.

@@ -1,12 +1,11 @@
 //! The one tree in which a summary names places: that of the second state, with the objects that it lacks in the
 //! folders that they had in the first. [`ObjectIx::NONE`] is the global scope, and its root.
 
-use super::states::{IndexMap, States};
-use crate::{
-    containers::index::ObjectIx,
-    diff::{PolicyPair, Side},
-    state::ancestry::Ancestry,
+use super::{
+    pair::{PolicyPair, Side},
+    states::{IndexMap, States},
 };
+use crate::{containers::index::ObjectIx, state::ancestry::Ancestry};
 use std::collections::BTreeSet;
 
 pub(super) struct Tree<'s, 'p> {

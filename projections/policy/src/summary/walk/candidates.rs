@@ -4,10 +4,10 @@ use super::Walk;
 use crate::{
     DiffBound,
     containers::index::{ObjectIx, UserIx},
-    diff::Side,
     summary::{
         classes::Candidate,
         key_set::KeySet,
+        pair::Side,
         sources::{Audience, Candidates},
     },
 };

@@ -4,19 +4,16 @@ mod candidates;
 mod record;
 
 use super::{
+    budget::Budget,
     classes::{self, ChainSubjects},
     compare::ComparedScope,
     findings::{Finding, Inheritances},
+    pair::PolicyPair,
     sources::{self, Sources},
     states::{IndexMap, States},
     tree::Tree,
 };
-use crate::{
-    DiffBound,
-    containers::index::ObjectIx,
-    diff::{Budget, PolicyPair},
-    state::entries::Entries,
-};
+use crate::{DiffBound, containers::index::ObjectIx, state::entries::Entries};
 use record::ScopeRecord;
 use std::collections::BTreeSet;
 

@@ -3,13 +3,13 @@
 use super::{Purpose, Visited, Walk};
 use crate::{
     containers::index::UserIx,
-    diff::PolicyPair,
     summary::{
         causes::CauseIx,
         classes::UserClass,
         compare::{ComparedScope, Comparison, Outcome},
         findings::{Finding, Held, Inheritance, Unproven},
         key_set::{KeySet, split},
+        pair::PolicyPair,
         states::IndexMap,
         timeline::{Level, Span, Timeline},
     },

@@ -1,7 +1,7 @@
 //! What differs between two states as far as decisions depend on it: users, active grants, rows of the catalog,
 //! objects. Pages that both states share are not read.
 
-use super::{PolicyPair, Side};
+use super::pair::{PolicyPair, Side};
 use crate::{
     containers::index::{GrantIx, KeyIx, ObjectIx, RoleIx, UserIx},
     state::{grants::Grant, keys::KeyRow, objects::Node},
@@ -26,7 +26,7 @@ pub(crate) struct ChangedObject {
 
 impl<'p> PolicyPair<'p> {
     /// Returns users who are active in only one of the states, or whose groups differ.
-    pub(super) fn changed_users(self) -> impl Iterator<Item = UserIx> {
+    pub(crate) fn changed_users(self) -> impl Iterator<Item = UserIx> {
         let before = &self.before.policy.users.nodes;
         let after = &self.after.policy.users.nodes;
         before.unshared_indexes(after).map(|at| UserIx(at as u32)).filter(move |ix| {
@@ -39,13 +39,13 @@ impl<'p> PolicyPair<'p> {
     }
 
     /// Returns a grant if it exists in a state and is active at that state's time.
-    pub(super) fn active_grant(self, side: Side, ix: GrantIx) -> Option<&'p Grant> {
+    pub(crate) fn active_grant(self, side: Side, ix: GrantIx) -> Option<&'p Grant> {
         let state = self.get(side);
         state.policy.grants.get(ix).filter(|grant| grant.is_active(state.now))
     }
 
     /// Returns grants that are active in only one of the states, or differ.
-    pub(super) fn changed_grants(self) -> Vec<GrantIx> {
+    pub(crate) fn changed_grants(self) -> Vec<GrantIx> {
         let [before, after] = PolicyPair::BOTH.map(|side| &self.get(side).policy.grants);
         let mut changed: Vec<GrantIx> =
             before.hot.unshared_indexes(&after.hot).map(|at| GrantIx(at as u32)).collect();

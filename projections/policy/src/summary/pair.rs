@@ -1,0 +1,101 @@
+//! The two states that are compared, and the filter that selects a part of their decisions.
+
+use crate::{
+    Policy,
+    containers::index::{KeyIx, ObjectIx, UserIx},
+};
+use charter_events::{PermissionKey, Scope, Timestamp, UserId};
+
+/// Which decisions are compared. A filter that is absent does not restrict them.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct DiffFilter {
+    /// Compares only this user.
+    pub user: Option<UserId>,
+    /// Compares only this scope.
+    pub scope: Option<Scope>,
+    /// Compares only this key.
+    pub key: Option<PermissionKey>,
+    /// An administrator has their permissions on every scope. If `false`, a single row ([`DiffScope::Everywhere`])
+    /// shows that a user became an administrator or ceased to be one, and objects that were created or deleted cause no
+    /// rows for administrators. If `true`, there is a row for each scope instead.
+    pub every_place: bool,
+}
+
+/// One of the two states, with the time it is evaluated at.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PolicyAt<'p> {
+    pub(crate) policy: &'p Policy,
+    pub(crate) now: Timestamp,
+}
+
+/// Both states. Dense indexes mean the same in both, because they are given in order of creation and never reused.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct PolicyPair<'p> {
+    pub(crate) before: PolicyAt<'p>,
+    pub(crate) after: PolicyAt<'p>,
+}
+
+/// Selects one of the two states.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Side {
+    Before,
+    After,
+}
+
+impl Side {
+    pub(crate) const fn other(self) -> Self {
+        match self {
+            Self::Before => Self::After,
+            Self::After => Self::Before,
+        }
+    }
+}
+
+/// The filter in dense indexes. The scope [`ObjectIx::NONE`] is the global one.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ResolvedFilter {
+    pub(crate) user: Option<UserIx>,
+    pub(crate) scope: Option<ObjectIx>,
+    pub(crate) key: Option<KeyIx>,
+    /// Whether a change of an administrator is one row.
+    pub(crate) merges_administrators: bool,
+}
+
+impl<'p> PolicyPair<'p> {
+    pub(crate) const BOTH: [Side; 2] = [Side::Before, Side::After];
+
+    pub(crate) const fn get(self, side: Side) -> PolicyAt<'p> {
+        match side {
+            Side::Before => self.before,
+            Side::After => self.after,
+        }
+    }
+
+    /// Returns the later state, which knows every id of the other.
+    pub(crate) fn later(self) -> &'p Policy {
+        if self.before.policy.version() > self.after.policy.version() {
+            self.before.policy
+        } else {
+            self.after.policy
+        }
+    }
+
+    /// Resolves the ids of a filter. Returns `None` if one of them never existed: then nothing about it changed.
+    pub(crate) fn resolve(self, filter: &DiffFilter) -> Option<ResolvedFilter> {
+        let known = self.later();
+        let user = filter.user.map(|id| known.user_ix(id).ok_or(())).transpose().ok()?;
+        let scope = match filter.scope {
+            None => None,
+            Some(Scope::Global) => Some(ObjectIx::NONE),
+            Some(Scope::Object(id)) => Some(known.objects.ids.get(id.as_uuid()).map(ObjectIx)?),
+        };
+        let key =
+            filter.key.as_ref().map(|key| known.catalog.key(key.as_str()).ok_or(())).transpose().ok()?;
+        Some(ResolvedFilter {
+            user,
+            scope,
+            key,
+            merges_administrators: scope.is_none() && !filter.every_place,
+        })
+    }
+}
