@@ -1,17 +1,14 @@
 //! Who gained and who lost which permissions between two states of one log.
 //!
-//! The result depends on decisions, not on event types. What differs between the two states, and which grants began or
-//! ended between the two times, only selects which decisions to compare ([`candidates`]). Each candidate
-//! is evaluated in both states ([`rows`]), and becomes a row if the verdict changed.
+//! The result depends on decisions, not on event types. The summary's search finds the regions in which decisions
+//! differ. Each decision in them is evaluated in both states ([`rows`]), and becomes a row if the verdict changed.
 
-mod candidates;
 mod rows;
 
 use crate::{
     Decision, Policy,
-    summary::{Budget, DiffBound, DiffChange, DiffFilter, PolicyAt, PolicyPair},
+    summary::{Budget, DiffBound, DiffChange, DiffFilter, PolicyAt, PolicyPair, with_regions},
 };
-use candidates::CandidateSearch;
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
 use rows::DiffRows;
 
@@ -94,13 +91,12 @@ impl Policy {
             before: PolicyAt { policy: self, now: at_before },
             after: PolicyAt { policy: after, now: at_after },
         };
-        let Some(filter) = states.resolve(filter) else { return Diff::default() };
+        let Some(resolved) = states.resolve(filter) else { return Diff::default() };
         let mut budget = Budget::new(bounds.steps_max);
         let mut diff = Diff::default();
-        let found = CandidateSearch::new(states, filter, &mut budget).run();
-        let ended = found.and_then(|candidates| {
+        let ended = with_regions(states, filter, &mut budget, |regions, scopes, budget| {
             let mut rows = DiffRows { rows: &mut diff.rows, rows_max: bounds.rows_max, keep };
-            rows::compare(states, filter, &candidates, &mut budget, &mut rows)
+            rows::compare(states, resolved, regions, scopes, budget, &mut rows)
         });
         diff.ended_by = ended.err();
         diff.steps = budget.spent();

@@ -1,11 +1,13 @@
-//! Evaluates the candidates in both states and keeps the decisions that differ.
+//! Evaluates the decisions of the regions in both states, and keeps the decisions that differ.
 
-use super::{Diff, DiffRow, DiffScope, candidates::Candidates};
+use super::{Diff, DiffRow, DiffScope};
 use crate::{
     Decision, DecisionReason, Policy, Verdict,
     containers::index::{KeyIx, ObjectIx, UserIx},
     questions::evaluator::{Evaluator, Principal, Target},
-    summary::{Budget, DiffBound, DiffChange, PolicyAt, PolicyPair, ResolvedFilter},
+    summary::{
+        Budget, DiffBound, DiffChange, IndexMap, PolicyAt, PolicyPair, Region, RegionScopes, ResolvedFilter,
+    },
 };
 use charter_events::PermissionKey;
 use std::collections::BTreeMap;
@@ -36,22 +38,27 @@ impl DiffRows<'_> {
     }
 }
 
-/// Compares the candidates user by user and scope by scope, and adds the rows. Returns an error if a limit ended it
+/// Compares the regions user by user and scope by scope, and adds the rows. Returns an error if a limit ended it
 /// early.
 pub(super) fn compare(
     states: PolicyPair<'_>,
     filter: ResolvedFilter,
-    candidates: &Candidates,
+    regions: &[Region],
+    scopes: &mut RegionScopes<'_, '_>,
     budget: &mut Budget,
     rows: &mut DiffRows<'_>,
 ) -> Compared {
-    for (user, sets) in &candidates.by_user {
-        let mut comparison = UserComparison::new(states, filter, *user, budget);
+    let mut by_user = IndexMap::<UserIx, Vec<&Region>>::default();
+    for region in regions {
+        region.users.iter().for_each(|user| by_user.entry(*user).or_default().push(region));
+    }
+    for (user, regions) in BTreeMap::from_iter(by_user) {
+        let mut comparison = UserComparison::new(states, filter, user, budget);
         if comparison.before.principal.is_none() && comparison.after.principal.is_none() {
             continue;
         }
-        for set in sets.iter().filter_map(|at| candidates.sets.get(*at)) {
-            comparison.add_pairs(&set.keys, &set.scopes)?;
+        for region in regions {
+            comparison.add_pairs(region, scopes)?;
         }
         comparison.add_every_scope()?;
         comparison.write_rows(rows)?;
@@ -59,18 +66,13 @@ pub(super) fn compare(
     Ok(())
 }
 
-/// In which states a user is an administrator for a key. That is the same on every scope, so it is evaluated once for
-/// each key.
+/// In how many of the two states a user is an administrator for a key. That is the same on every scope, so it is
+/// evaluated once for each key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum AdministratorOn {
-    /// In neither state; the key is registered in at least one of them.
     Neither,
-    /// In one of the states.
     One,
-    /// In both states.
     Both,
-    /// The key is registered in neither state.
-    Unknown,
 }
 
 /// One user in both states.
@@ -144,17 +146,17 @@ impl<'p, 'b> UserComparison<'p, 'b> {
         }
     }
 
-    /// Adds each of these keys on each of these scopes as a candidate, except those that an administrator's rows cover.
-    fn add_pairs(&mut self, keys: &[KeyIx], scopes: &[ObjectIx]) -> Compared {
-        for key in keys {
+    /// Adds each key of a region on each of its scopes as a candidate, except those that an administrator's rows cover.
+    fn add_pairs(&mut self, region: &Region, scopes: &mut RegionScopes<'_, '_>) -> Compared {
+        for key in &region.keys {
             self.budget.spend(1)?;
             let is_covered = match self.administrator_on(*key) {
-                AdministratorOn::Unknown => true,
                 AdministratorOn::One => self.filter.scope.is_none(),
                 AdministratorOn::Both => self.filter.merges_administrators,
                 AdministratorOn::Neither => false,
             };
             if !is_covered {
+                let scopes = scopes.of(region, self.budget)?;
                 self.budget.spend(scopes.len().saturating_mul(COMPARISON_STEPS))?;
                 self.pairs.extend(scopes.iter().map(|scope| (scope.to_option().is_some(), *scope, *key)));
             }
@@ -163,22 +165,12 @@ impl<'p, 'b> UserComparison<'p, 'b> {
     }
 
     fn administrator_on(&mut self, key: KeyIx) -> AdministratorOn {
-        if let Some(known) = self.administrator_on.get(&key) {
-            return *known;
-        }
-        let registered =
-            |user: &UserInState<'_>| user.evaluator.policy.registered_permission_by_ix(key).is_some();
-        let found = if !registered(&self.before) && !registered(&self.after) {
-            AdministratorOn::Unknown
-        } else {
-            match (self.before.is_administrator(key), self.after.is_administrator(key)) {
-                (true, true) => AdministratorOn::Both,
-                (false, false) => AdministratorOn::Neither,
-                _ => AdministratorOn::One,
-            }
+        let evaluate = || match (self.before.is_administrator(key), self.after.is_administrator(key)) {
+            (true, true) => AdministratorOn::Both,
+            (false, false) => AdministratorOn::Neither,
+            _ => AdministratorOn::One,
         };
-        self.administrator_on.insert(key, found);
-        found
+        *self.administrator_on.entry(key).or_insert_with(evaluate)
     }
 
     fn keys_administered_on_one(&self) -> impl Iterator<Item = KeyIx> {

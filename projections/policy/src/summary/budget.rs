@@ -21,6 +21,10 @@ impl Budget {
         Self { spent: 0, max }
     }
 
+    pub(super) const fn max(&self) -> u64 {
+        self.max
+    }
+
     pub(crate) const fn spent(&self) -> u64 {
         self.spent
     }

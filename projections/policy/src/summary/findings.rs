@@ -3,9 +3,9 @@
 use super::{
     causes::CauseIx,
     key_set::KeySet,
-    timeline::{Span, Timeline},
+    timeline::{Extent, Span, Timeline},
 };
-use crate::containers::index::{ObjectIx, UserIx};
+use crate::containers::index::{KeyIx, ObjectIx, UserIx};
 
 /// A difference for some users and keys that begins at a scope, and holds below it but for its exceptions.
 #[derive(Debug)]
@@ -21,6 +21,23 @@ pub(super) struct Finding {
     pub(super) exceptions: Vec<Exception>,
     /// The spans that leave out the scope itself. A folder may be empty, or all in it may be an exception.
     pub(super) unproven: Vec<Unproven>,
+}
+
+/// The decisions of some users for some keys may differ on a scope, or below it.
+///
+/// A user who is an administrator for a key in only one state is in a region with that key. Their decisions may differ
+/// on any scope, also outside the region.
+pub(crate) struct Region {
+    pub(crate) users: Vec<UserIx>,
+    pub(crate) keys: Vec<KeyIx>,
+    pub(super) subtree: Subtree,
+}
+
+/// A scope, with a part of its contents.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct Subtree {
+    pub(super) top: ObjectIx,
+    pub(super) extent: Extent,
 }
 
 /// An object on which, and below which, a finding does not hold for some of its users and keys.

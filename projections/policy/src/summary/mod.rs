@@ -9,6 +9,8 @@
 //!    each, in both states. Where the [`timeline`] is not what the folder says, the line from above gets an exception,
 //!    and a new one begins.
 //! 4. [`lines`] joins what has the same users and keys, and [`eligibilities`] adds who could ask for more or less.
+//!
+//! The single rows of [`Policy::diff`] come from the same walk, through [`regions`].
 
 mod budget;
 mod causes;
@@ -21,6 +23,7 @@ mod key_set;
 mod line_view;
 mod lines;
 mod pair;
+mod regions;
 mod sources;
 mod states;
 mod timeline;
@@ -35,13 +38,16 @@ pub use pair::DiffFilter;
 pub use timeline::{DiffChange, Extent};
 
 pub(crate) use budget::Budget;
-pub(crate) use changed::{ChangedObject, by_role};
-pub(crate) use pair::{PolicyAt, PolicyPair, ResolvedFilter, Side};
+pub(crate) use findings::Region;
+pub(crate) use pair::{PolicyAt, PolicyPair, ResolvedFilter};
+pub(crate) use regions::{RegionScopes, with_regions};
+pub(crate) use states::IndexMap;
 
 use crate::Policy;
 use charter_events::Timestamp;
 use lines::Line;
 use states::States;
+use tree::Tree;
 use walk::{Purpose, Walk};
 
 /// What a summary covers.
@@ -121,9 +127,10 @@ impl Policy {
             lines: Vec::new(),
         };
         let Some(states) = States::new(pair, options) else { return summary };
+        let tree = Tree::new(&states);
 
         let mut budget = Budget::new(options.steps_max);
-        let walked = Walk::run(&states, Purpose::Lines, &mut budget);
+        let walked = Walk::run(&states, &tree, Purpose::Lines, &mut budget);
         summary.lines = lines::of_findings(walked.findings);
         summary.totals = totals(&summary.lines);
         summary.steps = budget.spent();
@@ -133,7 +140,7 @@ impl Policy {
             summary.completeness = Completeness::NumbersOnly;
         }
         if !walked.is_complete {
-            let counted = Walk::run(&states, Purpose::Numbers, &mut budget);
+            let counted = Walk::run(&states, &tree, Purpose::Numbers, &mut budget);
             let recounted = totals(&lines::of_findings(counted.findings));
             summary.totals.gaining = summary.totals.gaining.max(recounted.gaining);
             summary.totals.losing = summary.totals.losing.max(recounted.losing);

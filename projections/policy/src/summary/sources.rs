@@ -35,6 +35,15 @@ impl Audience {
             UserOrGroup::Group(group) => Self::Members(side, group),
         }
     }
+
+    pub(super) fn includes(self, states: &States<'_>, user: UserIx) -> bool {
+        match self {
+            Self::User(named) => named == user,
+            Self::Members(side, group) => {
+                states.policy(side).users.node(user).is_some_and(|node| node.groups.contains(&group))
+            }
+        }
+    }
 }
 
 /// Decisions that may differ at a scope.
@@ -58,7 +67,13 @@ pub(super) fn find(
     search.add_changed_users()?;
     search.add_changed_grants()?;
     search.add_changed_keys()?;
-    tree.displaced.iter().try_for_each(|object| search.add_displaced(*object))?;
+    for object in &tree.displaced {
+        let is_compared =
+            states.filter.scope.is_none_or(|only| tree.path(only).any(|above| above == *object));
+        if is_compared {
+            search.add_displaced(*object)?;
+        }
+    }
     Ok(search.sources)
 }
 
@@ -172,7 +187,8 @@ impl Search<'_, '_> {
 
     fn add(&mut self, scope: ObjectIx, audience: Audience, keys: KeySet) -> Searched {
         self.budget.spend(1)?;
-        if !keys.is_empty() {
+        let is_compared = self.states.filter.user.is_none_or(|only| audience.includes(self.states, only));
+        if is_compared && !keys.is_empty() {
             self.sources.entry(scope).or_default().push(Candidates { audience, keys });
         }
         Ok(())

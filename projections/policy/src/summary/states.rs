@@ -18,7 +18,7 @@ use crate::{
 use std::{cell::RefCell, collections::HashMap, hash::BuildHasherDefault};
 
 /// A map whose keys are made of dense indexes, which clients can't choose.
-pub(super) type IndexMap<K, V> = HashMap<K, V, BuildHasherDefault<KeyHasher>>;
+pub(crate) type IndexMap<K, V> = HashMap<K, V, BuildHasherDefault<KeyHasher>>;
 
 /// What a set of keys is looked up by.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -71,7 +71,7 @@ impl Extent {
     }
 
     /// Returns the same places, as an object further down has them. One without contents has all of them or none.
-    fn seen_from(self, object: Level) -> Self {
+    pub(super) fn seen_from(self, object: Level) -> Self {
         if !object.is_folder {
             return if self.covers(object.below, false) { Self::ALL } else { Self::NOTHING };
         }

@@ -67,10 +67,10 @@ impl Walk<'_, '_> {
         Ok(found)
     }
 
-    fn users_of(&mut self, audience: Audience) -> Result<Vec<UserIx>, DiffBound> {
+    pub(super) fn users_of(&mut self, audience: Audience) -> Result<Vec<UserIx>, DiffBound> {
         let only = self.states.filter.user;
         let users: Vec<UserIx> = match (audience, only) {
-            (_, Some(only)) => self.is_in(only, audience).then_some(only).into_iter().collect(),
+            (_, Some(only)) => audience.includes(self.states, only).then_some(only).into_iter().collect(),
             (Audience::User(user), None) => vec![user],
             (Audience::Members(side, group), None) => self
                 .states
@@ -97,18 +97,14 @@ impl Walk<'_, '_> {
             self.users_of(audience)?
         } else {
             self.budget.spend(self.inheritances.users.len())?;
-            self.inheritances.users.iter().copied().filter(|user| self.is_in(*user, audience)).collect()
+            self.inheritances
+                .users
+                .iter()
+                .copied()
+                .filter(|user| audience.includes(self.states, *user))
+                .collect()
         };
         users.retain(|user| self.inheritances.watches(*user, keys));
         Ok(users)
-    }
-
-    fn is_in(&self, user: UserIx, audience: Audience) -> bool {
-        match audience {
-            Audience::User(named) => named == user,
-            Audience::Members(side, group) => {
-                self.states.policy(side).users.node(user).is_some_and(|node| node.groups.contains(&group))
-            }
-        }
     }
 }

@@ -2,12 +2,13 @@
 
 mod candidates;
 mod record;
+mod regions;
 
 use super::{
     budget::Budget,
     classes::{self, ChainSubjects},
     compare::ComparedScope,
-    findings::{Finding, Inheritances},
+    findings::{Finding, Inheritances, Region},
     pair::PolicyPair,
     sources::{self, Sources},
     states::{IndexMap, States},
@@ -23,10 +24,14 @@ pub(super) enum Purpose {
     Lines,
     /// Only the users of the findings are exact. Exceptions, which are most of the work, are not looked for.
     Numbers,
+    /// The result is regions in place of findings. Only the sources are visited, because unchanged entries further down
+    /// can only hide a difference.
+    Regions,
 }
 
 pub(super) struct Walked {
     pub(super) findings: Vec<Finding>,
+    pub(super) regions: Vec<Region>,
     /// Whether the steps were enough.
     pub(super) is_complete: bool,
 }
@@ -44,19 +49,24 @@ pub(super) struct Walk<'s, 'p> {
     chain: ChainSubjects,
     inheritances: Inheritances,
     findings: Vec<Finding>,
+    regions: Vec<Region>,
     /// The findings above with users for whom no covered object is known yet.
     unproven: Vec<usize>,
 }
 
 impl<'p> Walk<'_, 'p> {
-    pub(super) fn run(states: &States<'p>, purpose: Purpose, budget: &mut Budget) -> Walked {
-        let tree = Tree::new(states);
-        let Ok(sources) = sources::find(states, &tree, budget) else {
-            return Walked { findings: Vec::new(), is_complete: false };
+    pub(super) fn run(
+        states: &States<'p>,
+        tree: &Tree<'_, 'p>,
+        purpose: Purpose,
+        budget: &mut Budget,
+    ) -> Walked {
+        let Ok(sources) = sources::find(states, tree, budget) else {
+            return Walked { findings: Vec::new(), regions: Vec::new(), is_complete: false };
         };
         let mut walk = Walk {
             states,
-            tree: &tree,
+            tree,
             purpose,
             budget,
             ways: tree.ways_to(sources.keys().copied()),
@@ -64,13 +74,14 @@ impl<'p> Walk<'_, 'p> {
             chain: ChainSubjects::default(),
             inheritances: Inheritances::default(),
             findings: Vec::new(),
+            regions: Vec::new(),
             unproven: Vec::new(),
         };
         let visited = match states.filter.scope {
             Some(scope) => walk.visit_alone(scope),
             None => walk.visit(ComparedScope { object: ObjectIx::NONE, is_folder: true, is_alone: false }, 0),
         };
-        Walked { findings: walk.findings, is_complete: visited.is_ok() }
+        Walked { findings: walk.findings, regions: walk.regions, is_complete: visited.is_ok() }
     }
 
     /// Compares one scope, for all sources on it and above it.
@@ -88,8 +99,11 @@ impl<'p> Walk<'_, 'p> {
     /// The depth of folders is limited, and so is that of this recursion.
     fn visit(&mut self, site: ComparedScope, depth: usize) -> Visited {
         self.budget.spend(1)?;
-        let found = self.candidates(site.object)?;
         let has_contents = site.is_folder && !site.is_alone;
+        if self.purpose == Purpose::Regions && !has_contents {
+            return self.add_regions_of_sources(site.object);
+        }
+        let found = self.candidates(site.object)?;
         if found.candidates.is_empty() && !has_contents {
             return self.prove(site, depth);
         }
@@ -105,7 +119,10 @@ impl<'p> Walk<'_, 'p> {
             classes::of_candidates(self.states, &self.chain, found.candidates, &found.key_sets, from_above);
         let mut record = ScopeRecord::new(site, depth, self.findings.len());
         for class in &classes {
-            self.compare_class(class, &mut record)?;
+            match self.purpose {
+                Purpose::Lines | Purpose::Numbers => self.compare_class(class, &mut record)?,
+                Purpose::Regions => self.add_regions_of_class(class, site)?,
+            }
         }
         self.prove(site, depth)?;
         self.unproven.extend(record.unproven_findings(&self.findings));
