@@ -103,6 +103,11 @@ async fn preview_lists_gains_that_begin_later() {
         .ok(201);
     assert_only_later(preview(&api, "POST", "/grants", grant("user:nina", json!({}))).await, "nina");
     assert_eq!(preview(&api, "POST", "/grants", grant("user:lea", json!({}))).await["later"], Value::Null);
+
+    // No event of this command names a grant or a group.
+    api.admin("POST", "/users/lea/suspend", Value::Null).await.ok(200);
+    let reactivated = preview(&api, "POST", "/users/lea/reactivate", Value::Null).await;
+    assert_eq!(reactivated["later"]["items"][0]["changes"][0]["permission"], RESTART, "{reactivated}");
 }
 
 #[tokio::test]

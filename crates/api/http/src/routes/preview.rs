@@ -4,8 +4,8 @@ use super::diff::{DIFF_ROWS_MAX, to_access_changes};
 use crate::{
     preview_router::PreviewRouter,
     views::{
-        BeforeAndAfter, SummaryPage, SummaryRequest, VisibleEvents, access::warnings, access_summary,
-        decode_all, later_gains, map::map_of_change,
+        BeforeAndAfter, LaterStarts, Summarized, SummaryPage, SummaryRequest, VisibleEvents,
+        access::warnings, access_summary, decode_all, later_gains, map::map_of_change,
     },
 };
 use axum::{
@@ -168,7 +168,7 @@ async fn to_preview_response(
     let filter = if leaves_others_out { own_filter.clone() } else { options.filter.clone() };
     let of_summary =
         SummaryRequest { filter, looks_ahead: true, hides_others: others_hidden, page: options.page };
-    let mut summary = access_summary(&sides, of_summary).await?;
+    let Summarized { mut summary, later_starts } = access_summary(&sides, of_summary).await?;
     summary.exact &= !leaves_others_out;
     summary.complete &= !leaves_others_out;
 
@@ -193,7 +193,7 @@ async fn to_preview_response(
     }
     if options.rows_max > 0 {
         let filter = if others_hidden { own_filter } else { options.filter };
-        add_rows(&mut answer, &sides, &all, filter, options.rows_max).await?;
+        add_rows(&mut answer, &sides, later_starts, filter, options.rows_max).await?;
     }
     Ok(ApiResponse::ok(version, answer))
 }
@@ -202,7 +202,7 @@ async fn to_preview_response(
 async fn add_rows(
     answer: &mut dto::PreviewResponse,
     sides: &Arc<BeforeAndAfter>,
-    events: &[Event],
+    later_starts: LaterStarts,
     filter: DiffFilter,
     rows_max: usize,
 ) -> Result<(), Problem> {
@@ -216,7 +216,7 @@ async fn add_rows(
     answer.complete &= found.ended_by.is_none();
     answer.changes = to_access_changes(request, sides, &found.rows).await;
     if !is_about_caller {
-        answer.later = later_gains(sides, events, &found.rows, rows_max).await?;
+        answer.later = later_gains(sides, later_starts, &found.rows, rows_max).await?;
     }
     Ok(())
 }

@@ -12,8 +12,8 @@ pub(crate) use access::reach::evaluated_scopes;
 pub(crate) use access::why_not_set::why_not_set;
 pub use changes::access_summary::summary_of_change;
 pub(crate) use changes::access_summary::{
-    FIRST_LINE_MAX, LINES_MAX, NAMES_MAX, SummaryPage, SummaryRequest, access_summary,
+    FIRST_LINE_MAX, LINES_MAX, NAMES_MAX, Summarized, SummaryPage, SummaryRequest, access_summary,
 };
-pub(crate) use changes::later_gains::later_gains;
+pub(crate) use changes::later_gains::{LaterStarts, later_gains};
 pub(crate) use changes::preview_events::{VisibleEvents, decode_all};
 pub(crate) use charter_http_core::views::*;

@@ -7,6 +7,7 @@ mod select;
 
 pub(crate) use page::{FIRST_LINE_MAX, LINES_MAX, NAMES_MAX, SummaryPage};
 
+use super::later_gains::LaterStarts;
 use crate::views::BeforeAndAfter;
 use charter_api_types as dto;
 use charter_control::SUMMARY_STEPS_MAX;
@@ -25,11 +26,17 @@ pub(crate) struct SummaryRequest {
     pub(crate) page: SummaryPage,
 }
 
+/// One page of a summary, with what the single rows of a preview need from all of its pages.
+pub(crate) struct Summarized {
+    pub(crate) summary: dto::AccessSummary,
+    pub(crate) later_starts: LaterStarts,
+}
+
 /// Compares the two states on a blocking thread, and returns one page.
 pub(crate) async fn access_summary(
     sides: &Arc<BeforeAndAfter>,
     wanted: SummaryRequest,
-) -> Result<dto::AccessSummary, Problem> {
+) -> Result<Summarized, Problem> {
     let options = SummaryOptions {
         filter: wanted.filter.clone(),
         looks_ahead: wanted.looks_ahead,
@@ -42,14 +49,15 @@ pub(crate) async fn access_summary(
     let select = move || {
         let BeforeAndAfter { before, after } = &*states;
         let summary = before.policy.summarize(before.now, &after.policy, after.now, &options);
-        Selector::new(&states, &wanted).select(&summary)
+        (Selector::new(&states, &wanted).select(&summary), LaterStarts::of(&summary))
     };
-    let selected = sides.before.app.control.run_comparison(sides.before.share, select).await?;
+    let (selected, later_starts) =
+        sides.before.app.control.run_comparison(sides.before.share, select).await?;
     let mut summary = describe::with_names(sides, selected).await;
     if tries_requests {
         summary.refused_requests = super::refused_requests::refused_requests(sides, only_own).await;
     }
-    Ok(summary)
+    Ok(Summarized { summary, later_starts })
 }
 
 /// Returns the first page of who would gain and lose if the policy became `after`. It hides no user, so it is for
@@ -63,5 +71,5 @@ pub async fn summary_of_change(
     let page = SummaryPage::default();
     let wanted =
         SummaryRequest { filter: DiffFilter::default(), looks_ahead: true, hides_others: false, page };
-    access_summary(&Arc::new(sides), wanted).await
+    Ok(access_summary(&Arc::new(sides), wanted).await?.summary)
 }
