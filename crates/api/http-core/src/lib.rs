@@ -10,7 +10,6 @@ pub mod concurrency_limit;
 pub mod config;
 pub mod cookies;
 pub mod cursor;
-pub mod decision_json;
 pub mod digest;
 pub mod feature;
 pub mod oidc;

@@ -300,7 +300,7 @@ impl AuthenticatedRequest {
     }
 
     /// Whether the caller has a permission at the scope. A token is also limited by its own permissions.
-    pub(crate) fn has_permission(&self, key: &PermissionKey, scope: Scope) -> bool {
+    pub fn has_permission(&self, key: &PermissionKey, scope: Scope) -> bool {
         let at = self.policy.at(self.now);
         self.as_of.is_some()
             || match at.prepare(&self.caller, key) {

@@ -95,7 +95,7 @@ impl ApiResponse<()> {
 }
 
 /// A body that is written already.
-pub struct JsonText(pub(crate) Vec<u8>);
+pub struct JsonText(pub Vec<u8>);
 
 impl<T: Serialize> IntoResponse for ApiResponse<T> {
     fn into_response(self) -> Response {

@@ -7,7 +7,7 @@ use serde::{
 };
 
 /// A value whose renamed members are serialized under the old and the new name.
-pub struct WithBothNames<'a, T: ?Sized>(pub(crate) &'a T);
+pub struct WithBothNames<'a, T: ?Sized>(pub &'a T);
 
 impl<T: Serialize + ?Sized> Serialize for WithBothNames<'_, T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

@@ -189,7 +189,7 @@ pub fn grants<'a>(
 
 /// Returns a page of the rows that match. The number of rows it checks is limited. If the page is not full by then, it
 /// is returned as it is, with a cursor that continues after the last checked row.
-pub(super) fn scan<T>(
+pub fn scan<T>(
     page: &PageRequest,
     rows: impl Iterator<Item = T>,
     position: impl Fn(&T) -> Position,

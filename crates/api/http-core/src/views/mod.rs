@@ -3,7 +3,6 @@
 mod decisions;
 mod evaluate;
 mod lists;
-mod object_search;
 mod resources;
 
 pub use decisions::{
@@ -14,9 +13,8 @@ pub use evaluate::{
     question_type, require_in_catalog,
 };
 pub use lists::{
-    AllowedObjectsPage, GrantFilter, allowed_objects, grants as list_grants, objects, objects_in,
+    AllowedObjectsPage, GrantFilter, allowed_objects, grants as list_grants, objects, objects_in, scan,
 };
-pub use object_search::{FoundObjects, ObjectSearch};
 pub use resources::{
     UserNames, as_user, can_see_grant, denies, external_id, grant, grants, group, group_ref, object,
     object_path, object_ref, parse_grant_id, permission, role, role_ref, scope_ref, subject_ref, user,

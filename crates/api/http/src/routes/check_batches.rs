@@ -1,13 +1,12 @@
 //! Several checks for one user at one policy version, with their reasons or without.
 
 use super::check_bodies::{Batch, Check};
-use crate::views::{self, Questions};
+use crate::views::{self, Questions, access::decision_json::batch_json};
 use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
     body::{JsonBytes, parse},
     codes::Code,
-    decision_json::batch_json,
     describe,
     problem::Problem,
     request_context::AuthenticatedRequest,

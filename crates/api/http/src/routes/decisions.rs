@@ -4,6 +4,7 @@ use super::check_bodies::Question;
 use crate::views::{
     self, Questions, UserNames,
     access::{
+        decision_json::decision_json,
         eligible_access,
         explanation::{Evaluated, explanation},
         question_details, who_can_details,
@@ -13,7 +14,6 @@ use charter_api_types as dto;
 use charter_events::Scope;
 use charter_http_core::{
     body::{Body, JsonBytes, parse},
-    decision_json::decision_json,
     describe,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult, JsonText},

@@ -1,10 +1,10 @@
 //! Reads the parameters of a search for objects by words, or with folders first, and runs it.
 
+use super::object_search::{FoundObjects, ObjectSearch};
 use super::{
     filters,
     search::{OWNER, PARENT, SEARCH_CHARS_MAX, SORT, TEXT},
 };
-use crate::views::{FoundObjects, ObjectSearch};
 use charter_events::{ObjectType, Scope, unicode::search_key};
 use charter_http_core::{
     parameter::Parameter,

@@ -1,11 +1,13 @@
 //! Finds objects by words of their names and paths, and sorts them with folders first. The tables know neither the
 //! names above an object nor the past, so this reads the policy.
 
-use super::lists::scan;
-use crate::request_context::{AuthenticatedRequest, PageRequest};
 use charter_events::{
     ExternalId, ObjectId, ObjectType, Scope, UserId,
     unicode::{search_key, set_search_key},
+};
+use charter_http_core::{
+    request_context::{AuthenticatedRequest, PageRequest},
+    views::scan,
 };
 use charter_policy::{INDEXED_TEXT_BYTES_MIN, ObjectView, Position, PreparedCheck};
 use std::collections::{BTreeMap, HashMap};
@@ -15,27 +17,27 @@ const SORTED_OBJECTS_MAX: usize = 20_000;
 
 /// Selects objects among those that the caller may read.
 #[derive(Debug, Default)]
-pub struct ObjectSearch {
+pub(crate) struct ObjectSearch {
     /// Search keys. Each has to be in the object's name or external id, or in the name of a folder above it that the
     /// caller can see, and at least one in the object's own.
-    pub words: Vec<String>,
+    pub(crate) words: Vec<String>,
     /// Selects the objects of this type.
-    pub object_type: Option<ObjectType>,
+    pub(crate) object_type: Option<ObjectType>,
     /// Selects the objects directly in this scope. `Global` is the top level.
-    pub parent: Option<Scope>,
+    pub(crate) parent: Option<Scope>,
     /// Selects the objects of this owner.
-    pub owner: Option<UserId>,
+    pub(crate) owner: Option<UserId>,
 }
 
 /// One page of a search.
 #[derive(Debug, Default)]
-pub struct FoundObjects {
+pub(crate) struct FoundObjects {
     /// The objects of the page.
-    pub ids: Vec<ObjectId>,
+    pub(crate) ids: Vec<ObjectId>,
     /// The cursor of the next page.
-    pub next: Option<String>,
+    pub(crate) next: Option<String>,
     /// The number of objects on all pages, unless there were too many to sort.
-    pub total: Option<u64>,
+    pub(crate) total: Option<u64>,
 }
 
 /// The search keys of the folders that were looked at. A folder that the caller can't see has an empty one.
@@ -50,7 +52,7 @@ struct OwnKeys {
 
 impl ObjectSearch {
     /// Returns one page. This may look at every object, so call it on a blocking thread.
-    pub fn page(&self, request: &AuthenticatedRequest, page: &PageRequest) -> FoundObjects {
+    pub(crate) fn page(&self, request: &AuthenticatedRequest, page: &PageRequest) -> FoundObjects {
         if self.words.is_empty() && self.candidates(request, None).nth(SORTED_OBJECTS_MAX).is_some() {
             let fits = |view: &ObjectView<'_>| self.selects(view) && may_read(request, view);
             let (views, next) =

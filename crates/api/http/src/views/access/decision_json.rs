@@ -1,9 +1,9 @@
 //! Writes decisions as JSON, byte for byte as their types do. A general serializer looks for characters to escape in
 //! every name, id and time, which takes longer than to decide.
 
-use crate::{problem::Problem, response::JsonText};
 use charter_api_types as dto;
 use charter_events::{Offset, Timestamp};
+use charter_http_core::{problem::Problem, response::JsonText};
 use serde::Serialize;
 use uuid::Uuid;
 
@@ -14,7 +14,7 @@ const DECISION_BYTES: usize = 448;
 ///
 /// # Errors
 /// 500, if it can't be written.
-pub fn decision_json(decision: &dto::Decision) -> Result<JsonText, Problem> {
+pub(crate) fn decision_json(decision: &dto::Decision) -> Result<JsonText, Problem> {
     let mut writer = Writer::for_decisions(1);
     writer.decision(decision)?;
     Ok(JsonText(writer.text))
@@ -24,7 +24,7 @@ pub fn decision_json(decision: &dto::Decision) -> Result<JsonText, Problem> {
 ///
 /// # Errors
 /// The first problem among the results.
-pub fn batch_json(
+pub(crate) fn batch_json(
     results: impl ExactSizeIterator<Item = Result<dto::Decision, Problem>>,
     policy_version: Offset,
 ) -> Result<JsonText, Problem> {
@@ -164,7 +164,7 @@ impl Writer {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::renamed::WithBothNames;
+    use charter_http_core::renamed::WithBothNames;
     use serde_json::json;
 
     const ID: &str = "0190e9a0-0000-7000-8000-0000000000af";
