@@ -1,22 +1,21 @@
-// Creates and uses passkeys, with the browser's WebAuthn. The API has its bytes in base64url.
+// Creates and uses passkeys. A library converts between JSON and the browser's WebAuthn, because the oldest browsers
+// that the dashboard supports can't do that themselves.
 
+import {
+  browserSupportsWebAuthn,
+  type PublicKeyCredentialCreationOptionsJSON,
+  type PublicKeyCredentialRequestOptionsJSON,
+  startAuthentication,
+  startRegistration,
+} from "@simplewebauthn/browser";
 import type { Schema } from "../../api/types";
 import { t } from "../../i18n/texts";
 
-function toBytes(text: string) {
-  return Uint8Array.from(atob(text.replaceAll("-", "+").replaceAll("_", "/")), (it) => it.charCodeAt(0));
-}
-
-function toText(bytes: ArrayBuffer): string {
-  const base64 = btoa(Array.from(new Uint8Array(bytes), (it) => String.fromCharCode(it)).join(""));
-  return base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
-}
-
-const descriptor = (id: string) => ({ type: "public-key" as const, id: toBytes(id) });
+const descriptor = (id: string) => ({ type: "public-key" as const, id });
 
 /** The browser's own messages cite its specification. */
 function explain(error: unknown, host: string): unknown {
-  if (!(error instanceof DOMException)) return error;
+  if (!(error instanceof Error)) return error;
   const messages: Partial<Record<string, string>> = {
     NotAllowedError: t("No passkey was used: it was cancelled, took too long, or this device has none that fits."),
     InvalidStateError: t("This device has a passkey for your account already."),
@@ -26,48 +25,44 @@ function explain(error: unknown, host: string): unknown {
   return message ? new Error(message, { cause: error }) : error;
 }
 
-async function askBrowser(host: string, ask: () => Promise<Credential | null>): Promise<PublicKeyCredential> {
-  if (!("PublicKeyCredential" in window)) throw new Error(t("This browser offers no passkeys on this page."));
-  const credential = await ask().catch((error: unknown) => {
+async function askBrowser<Answer>(host: string, ask: () => Promise<Answer>): Promise<Answer> {
+  if (!browserSupportsWebAuthn()) throw new Error(t("This browser offers no passkeys on this page."));
+  return ask().catch((error: unknown) => {
     throw explain(error, host);
   });
-  if (!(credential instanceof PublicKeyCredential)) throw new Error(t("This browser offers no passkeys on this page."));
-  return credential;
 }
 
 export async function createPasskey(enrolment: Schema<"PasskeyEnrolment">): Promise<Schema<"NewPasskey">> {
-  const publicKey: PublicKeyCredentialCreationOptions = {
-    challenge: toBytes(enrolment.challenge),
+  const optionsJSON: PublicKeyCredentialCreationOptionsJSON = {
+    challenge: enrolment.challenge,
     rp: { id: enrolment.rp_id, name: enrolment.rp_name },
-    user: { id: toBytes(enrolment.user_handle), name: enrolment.user_name, displayName: enrolment.user_name },
+    user: { id: enrolment.user_handle, name: enrolment.user_name, displayName: enrolment.user_name },
     pubKeyCredParams: enrolment.algorithms.map((alg) => ({ type: "public-key", alg })),
     excludeCredentials: enrolment.excluded_ids.map(descriptor),
     authenticatorSelection: { residentKey: "preferred", userVerification: "required" },
     attestation: "none",
   };
-  const credential = await askBrowser(enrolment.rp_id, () => navigator.credentials.create({ publicKey }));
-  const response = credential.response as AuthenticatorAttestationResponse;
+  const { rawId, response } = await askBrowser(enrolment.rp_id, () => startRegistration({ optionsJSON }));
   return {
-    id: toText(credential.rawId),
-    client_data_json: toText(response.clientDataJSON),
-    attestation_object: toText(response.attestationObject),
+    id: rawId,
+    client_data_json: response.clientDataJSON,
+    attestation_object: response.attestationObject,
   };
 }
 
 export async function signWithPasskey(challenge: Schema<"PasskeyChallenge">): Promise<Schema<"PasskeyProof">> {
-  const publicKey: PublicKeyCredentialRequestOptions = {
-    challenge: toBytes(challenge.challenge),
+  const optionsJSON: PublicKeyCredentialRequestOptionsJSON = {
+    challenge: challenge.challenge,
     rpId: challenge.rp_id,
     allowCredentials: challenge.credential_ids.map(descriptor),
     userVerification: "required",
   };
-  const credential = await askBrowser(challenge.rp_id, () => navigator.credentials.get({ publicKey }));
-  const response = credential.response as AuthenticatorAssertionResponse;
+  const { rawId, response } = await askBrowser(challenge.rp_id, () => startAuthentication({ optionsJSON }));
   return {
     challenge_id: challenge.challenge_id,
-    id: toText(credential.rawId),
-    client_data_json: toText(response.clientDataJSON),
-    authenticator_data: toText(response.authenticatorData),
-    signature: toText(response.signature),
+    id: rawId,
+    client_data_json: response.clientDataJSON,
+    authenticator_data: response.authenticatorData,
+    signature: response.signature,
   };
 }
