@@ -17,6 +17,13 @@ fn file_is_read_as_editors_save_it() {
 }
 
 #[test]
+fn map_whose_entries_are_commented_out_is_empty() {
+    let plain = "cluster: prod\ncluster_roles: [view]\n";
+    let commented = format!("{plain}namespaces:\n#  payments: [edit]\n");
+    assert_eq!(Settings::parse(commented.as_bytes()).unwrap(), Settings::parse(plain.as_bytes()).unwrap());
+}
+
+#[test]
 fn wrong_settings_are_refused_with_their_cause() {
     for (text, cause) in [
         ("", "name no role"),
