@@ -1,5 +1,8 @@
 """Writes what the programs in a tree are made of to its share/doc/NAME, as CycloneDX.
 
+cargo-cyclonedx can't do this. It reads `cargo metadata`, which also names crates that no program contains, such as ring
+and a driver for MySQL. It knows neither the dashboard's libraries nor the packages of an image.
+
 Usage: bill_of_materials.py NAME TREE
 """
 
