@@ -152,6 +152,22 @@ impl StagedPolicy {
         require_event_limit(ctx, self.events.len())?;
         Ok(decided.created)
     }
+
+    /// Like [`Self::decide_next`], but leaves out a command that is refused, or whose events would be too many.
+    pub(crate) fn decide_next_unless_refused(
+        &mut self,
+        command: &Command,
+        ctx: &mut Context<'_>,
+    ) -> Result<(), Refusal> {
+        let Ok(decided) = crate::decide(&self.state, command, &mut ctx.for_next_command()) else {
+            return Ok(());
+        };
+        if self.events.len() + decided.events.len() < ctx.limits.command_events {
+            apply_events(&mut self.state, &decided.events, ctx)?;
+            self.events.extend(decided.events);
+        }
+        Ok(())
+    }
 }
 
 /// Adds to a refusal which command was refused.

@@ -135,7 +135,7 @@ pub struct CommandEvents {
     pub events: Vec<Event>,
     /// The id of the main resource that the command created, if any.
     pub created: Option<Uuid>,
-    /// How many credentials the command ends because they would give their issuers more than they hold.
+    /// How many passwords and tokens the command ends because the account passes into other hands.
     pub ended_credentials: usize,
     /// What became of each item, if the command states goals.
     pub items: Vec<ItemResult>,

@@ -10,9 +10,11 @@ use charter_events::{
 };
 use std::str::FromStr;
 
+pub use charter_policy::PRIVILEGED_KEYS;
+
 /// The revision of this catalog. Raise it by one with every change below, so that an older build never overwrites a
 /// newer catalog.
-pub const REVISION: u32 = 6;
+pub const REVISION: u32 = 7;
 
 /// The scopes besides the platform where a key can be granted directly.
 #[derive(Clone, Copy)]
@@ -75,9 +77,10 @@ const PERMISSIONS: &[(&str, On, &str)] = &[
     ("core.user.create", On::Platform, "Create and invite users"),
     ("core.user.delete", On::Platform, "Delete and restore users"),
     ("core.user.edit", On::Platform, "Edit users and reset their credentials"),
+    ("core.user.protected", On::Platform, "Count as a privileged account. It allows nothing"),
     ("core.user.read", On::Platform, "See users"),
     ("core.user.suspend", On::Platform, "Suspend and reactivate users"),
-    ("core.user.vouch", On::Platform, "Set identities and addresses without confirmation, also for administrators"),
+    ("core.user.vouch", On::Platform, "Open privileged accounts and hand them over, as an administrator can"),
 ];
 
 /// The permissions of the operator besides those to read.
@@ -204,6 +207,16 @@ mod tests {
         let all = permissions().unwrap();
         assert!(all.is_sorted_by(|a, b| a.key < b.key));
         assert!(all.iter().all(|permission| permission.key.namespace() == "core"));
+    }
+
+    #[test]
+    fn permissions_that_change_who_may_do_what_are_privileged() {
+        let resources =
+            ["agent", "backup", "clock", "escalation", "grant", "group", "module", "role", "user"];
+        let changes_one =
+            |key: &&str| resources.contains(&key.split('.').nth(1).unwrap()) && !key.ends_with(".read");
+        let expected: Vec<&str> = PERMISSIONS.iter().map(|(key, ..)| *key).filter(changes_one).collect();
+        assert_eq!(PRIVILEGED_KEYS, expected);
     }
 
     #[test]

@@ -4,12 +4,12 @@ use crate::{
     Command, CommandEvents, Context, Guard,
     access_request_lapses::lapse_dependent_requests,
     agents::end_work_of_revoked_tokens,
-    confinement::{decide_confined, record_of_acting},
+    confinement::{decide_confined, has_steps, record_of_acting},
     context::require_event_limit,
     escalations::end_dependent_escalations,
     factors::require_no_way_past_factors,
-    issuer_limit::end_exceeding_credentials,
     last_administrator::require_lasting_administrator,
+    privilege::{require_confirmed_gainers, require_trusted_opener},
     purpose::require_purpose,
     refusal::{Code, Refusal},
     step_up::require_demanded_proof,
@@ -28,10 +28,15 @@ pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Resu
     require_active_caller(policy, ctx)?;
     let stated_purpose = require_purpose(policy, command, ctx)?;
     let mut decided = decide_confined(policy, command, ctx)?;
-    require_no_way_past_factors(policy, command, &decided.events, ctx)?;
+    // Each step of a command with steps has passed here, on the policy that the steps before it left.
+    let is_one_step = !has_steps(command);
+    if is_one_step {
+        require_no_way_past_factors(policy, &decided.events, ctx)?;
+        require_trusted_opener(policy, command, &decided.events, ctx)?;
+        require_confirmed_gainers(policy, &decided.events, ctx)?;
+    }
     end_dependent_escalations(policy, &mut decided.events, ctx)?;
     lapse_dependent_requests(policy, &mut decided.events, ctx);
-    decided.ended_credentials += end_exceeding_credentials(policy, &mut decided.events, ctx)?;
     end_work_of_revoked_tokens(policy, &mut decided.events, ctx)?;
     if !decided.events.is_empty() {
         decided.events.splice(0..0, record_of_acting(ctx).into_iter().chain(stated_purpose));
@@ -39,7 +44,9 @@ pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Resu
     require_within_limits(&decided.events, ctx)?;
     require_lasting_administrator(policy, &decided.events, ctx)?;
     // Last, so that no caller is asked for a proof in vain.
-    require_demanded_proof(policy, command, &decided.events, ctx)?;
+    if is_one_step {
+        require_demanded_proof(policy, command, &decided.events, ctx)?;
+    }
     Ok(decided)
 }
 

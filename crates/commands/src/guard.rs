@@ -107,8 +107,8 @@ guards! {
     HoldToLink,
     /// To link or unlink themselves, the caller is a permanent administrator.
     OwnIdentity,
-    /// No link replaces the password of a present or future administrator.
-    NoLinkToAdministrator,
+    /// No link replaces the password of a privileged account.
+    NoLinkToPrivileged,
     /// The caller's own token does not outlast the grants of the caller.
     OwnTokenWithinGrants,
     /// A token with limited permissions grants nothing beyond them.
@@ -117,10 +117,18 @@ guards! {
     TokenIssuesNoToken,
     /// Users issue their own tokens. Other callers issue tokens for services only.
     UsersIssueOwnTokens,
-    /// A credential that another user issued ends when its account gains permissions that this user does not hold.
-    CredentialWithinIssuer,
-    /// A user whose identity another user set becomes an administrator only after the identity was confirmed.
-    IdentityConfirmed,
+    /// Only a trusted user opens a privileged account.
+    TrustedToOpen,
+    /// Only an account whose keepers are all trusted gains or prolongs a privileged permission.
+    ConfirmedToGain,
+    /// A link that was made earlier does not open an account that has become privileged.
+    LinkStillUsable,
+    /// An offboarding ends the passwords and invitations that the leaver made for others.
+    OffboardingEndsWaysIn,
+    /// The tokens of a service end when it becomes a person.
+    TokensEndWithService,
+    /// An eligibility's demand for a proof binds all eligibilities for its role and scope.
+    DemandBindsRole,
     /// Only an administrator suspends, deletes or edits a present or future administrator.
     ChangeAdministrator,
     /// Only a permanent administrator reactivates or restores a present or future administrator.
@@ -155,10 +163,6 @@ guards! {
     EligibilityEndsForItsGiver,
     /// An eligibility on a folder counts for a namespace only while the folder's grant would give the whole role there.
     EligibilityReachesNamespace,
-    /// A password or token that inherits a maker ends when its account comes to administer Charter.
-    InheritedCredentialEnds,
-    /// A token that inherits a maker ends when the password or identity that it was issued with is replaced.
-    TokenEndsWithItsSignIn,
     /// To issue a service's token, the caller holds each permission of the service for as long as the service has it.
     HoldAsLongAsService,
     /// To make a credential of another account, or to bring an account back, the caller has the permission for as long
@@ -185,8 +189,6 @@ guards! {
     RequestLapsesWithItsRole,
     /// Only a user who may vouch removes another's factors, or gives a user with a factor an identity or a token.
     NoWayPastFactor,
-    /// A factor that another user may have added ends when its account comes to administer Charter.
-    InheritedFactorEnds,
     /// The caller has a fresh proof if the effect of the command demands one.
     FreshProof,
     /// Only an administrator starts an access review, or closes one early.

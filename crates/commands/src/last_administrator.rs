@@ -7,7 +7,7 @@ use crate::{
     Context, Guard,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, EventMeta, GrantId, Pattern, Scope};
+use charter_events::{Event, EventMeta, GrantId, Pattern, Scope, UserId};
 use charter_policy::Policy;
 
 /// Refuses events that would leave the installation without an administrator. If there was none before, nothing is
@@ -24,7 +24,8 @@ pub(crate) fn require_lasting_administrator(
     }
     let staged = policy_after(policy, events, ctx)?;
     ctx.guard(Guard::LastAdministrator, || {
-        if staged.permanent_administrators(ctx.now).is_empty() {
+        let mut remaining = staged.permanent_administrators(ctx.now).into_iter();
+        if remaining.all(|user| is_locked_out_by_caller(&staged, user, ctx)) {
             let detail =
                 "no permanent administrator who can sign in would be left: appoint one with a password first";
             return Err(Refusal::new(Code::LastAdministrator, detail));
@@ -33,8 +34,17 @@ pub(crate) fn require_lasting_administrator(
     })
 }
 
+/// A temporary password stops working when the user who set it steps down. Only that user is refused for it: otherwise
+/// an administrator could block their own demotion by setting the passwords of the others.
+fn is_locked_out_by_caller(after: &Policy, user: UserId, ctx: &Context<'_>) -> bool {
+    let has_identity = after.user(user).and_then(|user| user.profile?.identity).is_some();
+    !has_identity
+        && after.password_set_by(user) == ctx.caller.user()
+        && after.has_untrusted_password(user, ctx.now)
+}
+
 /// Returns a copy of the policy with the events applied.
-fn policy_after(policy: &Policy, events: &[Event], ctx: &Context<'_>) -> Result<Policy, Refusal> {
+pub(crate) fn policy_after(policy: &Policy, events: &[Event], ctx: &Context<'_>) -> Result<Policy, Refusal> {
     let mut staged = policy.clone();
     apply_events(&mut staged, events, ctx)?;
     Ok(staged)

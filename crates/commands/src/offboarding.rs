@@ -1,13 +1,17 @@
 //! Takes everything from a user who leaves, in one command. Each step is an ordinary command with every guard, and all
 //! are accepted or none. Denies stay, because they give nothing.
 //!
+//! Passwords and invitations are the exception: each ends if the caller may end it, and holds nothing up otherwise. A
+//! leaver could block their offboarding by setting a colleague's password. They remain a keeper of such accounts.
+//!
 //! Refusals: `forbidden` without `core.user.read` and the permission for the account's end; `not_found`;
 //! `invalid_state` for the caller's own account, or as successor; `owns_objects` without a successor; `limit_exceeded`;
 //! every refusal of a step.
 
 use crate::{
-    Code, Command, CommandEvents, Context, Refusal, RemoveMember, RevokeGrant, RevokeToken, ScheduleDeletion,
-    SuspendUser, TransferObject, WithdrawEligibility, WithdrawInvitation,
+    ChangePassword, Code, Command, CommandEvents, Context, EndSessions, Guard, Refusal, RemoveMember,
+    RevokeGrant, RevokeToken, ScheduleDeletion, SuspendUser, TransferObject, WithdrawEligibility,
+    WithdrawInvitation,
     authorize::require_global,
     batch::StagedPolicy,
     command::Decide,
@@ -16,7 +20,7 @@ use crate::{
 use charter_events::{
     Effect, EligibilityId, GrantId, GroupId, ObjectId, Subject, Timestamp, TokenId, UserId,
 };
-use charter_policy::Policy;
+use charter_policy::{Policy, UserStatus};
 
 /// The most objects, grants, memberships, eligibilities and tokens of one offboarding.
 pub const OFFBOARDING_STEPS_MAX: usize = 10_000;
@@ -60,6 +64,8 @@ pub struct Belongings {
     pub tokens: Vec<TokenId>,
     /// The API tokens that they issued for other accounts.
     pub issued_tokens: Vec<TokenId>,
+    /// The accounts that they keep. Only a handover takes an account from them for certain.
+    pub kept_accounts: Vec<UserId>,
 }
 
 impl Belongings {
@@ -81,6 +87,7 @@ impl Belongings {
             eligibilities: eligibilities.map(|it| it.id).collect(),
             tokens: policy.tokens_of(user).map(|token| token.id).collect(),
             issued_tokens: issued.map(|token| token.id).collect(),
+            kept_accounts: policy.accounts_kept_by(user, now).collect(),
         }
     }
 }
@@ -107,6 +114,9 @@ impl Decide for OffboardUser {
             if has_target(staged.policy(), step) {
                 staged.decide_next(step, ctx).map_err(|refusal| in_step(step, refusal))?;
             }
+        }
+        if ctx.is_guard_enabled(Guard::OffboardingEndsWaysIn) {
+            self.end_ways_in(&mut staged, ctx)?;
         }
         Ok(CommandEvents::new(staged.events))
     }
@@ -136,7 +146,25 @@ impl OffboardUser {
         }
     }
 
-    /// Tokens come first: later steps would end some of them as a side effect.
+    /// Ends the leaver's password, and the passwords and invitations that they made for others. The reset links that
+    /// they were shown stop working with their account.
+    fn end_ways_in(&self, staged: &mut StagedPolicy, ctx: &mut Context<'_>) -> Result<(), Refusal> {
+        let policy = staged.policy();
+        let mut steps: Vec<Command> = vec![ChangePassword { user: self.user, has_password: false }.into()];
+        for account in policy.users() {
+            let user = account.id;
+            if policy.password_set_by(user) == Some(self.user) {
+                steps.push(ChangePassword { user, has_password: false }.into());
+            } else if account.status == UserStatus::Invited && policy.links_made_by(user) == Some(self.user) {
+                steps.push(EndSessions { user }.into());
+            }
+        }
+        steps
+            .iter()
+            .take(OFFBOARDING_STEPS_MAX)
+            .try_for_each(|step| staged.decide_next_unless_refused(step, ctx))
+    }
+
     fn steps(&self, has: Belongings) -> Vec<Command> {
         let issued_tokens = if self.keeps_issued_tokens { Vec::new() } else { has.issued_tokens };
         let mut steps: Vec<Command> = Vec::new();
@@ -162,11 +190,10 @@ impl OffboardUser {
     }
 }
 
-/// An earlier step may have ended a grant or a token, with the escalation that it rested on.
+/// An earlier step may have ended a grant, with the escalation that it rested on.
 fn has_target(policy: &Policy, step: &Command) -> bool {
     match step {
         Command::RevokeGrant(it) => policy.grant(it.grant).is_some(),
-        Command::RevokeToken(it) => policy.token(it.token).is_some(),
         _ => true,
     }
 }

@@ -8,7 +8,7 @@ pub const FRESH_PROOF_SECONDS: u32 = 300;
 /// A step for which the operator can demand a fresh proof.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ProofDemand {
-    /// Making an administrator. Every other demand includes it: a new administrator could take the step.
+    /// Giving a privileged permission, or opening a privileged account. Every other demand includes it.
     Administrator,
     /// Installing or upgrading a module.
     Module,
@@ -42,25 +42,13 @@ impl ProofDemand {
     /// Returns the refusal for a caller who takes this step without a fresh proof.
     pub fn refusal(self) -> Refusal {
         needs_proof(match self {
-            Self::Administrator => "to make an administrator, or a credential of one",
+            Self::Administrator => "to give a privileged permission, or to open a privileged account",
             Self::Module => "to install or upgrade a module",
-            Self::Node => "to enroll a node, or to let another user do it",
-            Self::Backup => "to take a backup, or to let another user do it",
+            Self::Node => "to enroll a node",
+            Self::Backup => "to take a backup",
             Self::Keys => "to rotate a key",
-            Self::Weakening => {
-                "to remove a user's factors or an eligibility's demand, or to let another user do it"
-            }
+            Self::Weakening => "to remove a user's factors or an eligibility's demand",
         })
-    }
-
-    /// Returns the permission for the step, if other users than administrators can take it.
-    pub(crate) const fn permission(self) -> Option<&'static str> {
-        match self {
-            Self::Node => Some("core.agent.enroll"),
-            Self::Backup => Some("core.backup.create"),
-            Self::Weakening => Some("core.user.vouch"),
-            Self::Administrator | Self::Module | Self::Keys => None,
-        }
     }
 }
 

@@ -99,6 +99,8 @@ codes! {
     IntegrationBoundary "integration_boundary" Forbidden;
     /// The user has a second factor, and the change would be a way past it.
     ProtectedByFactor "protected_by_factor" Forbidden;
+    /// Only a permanent administrator or a user with `core.user.vouch` opens a privileged account, or hands one over.
+    NotTrusted "not_trusted" Forbidden;
 
     /// The resource does not exist, or the caller may not see it.
     NotFound "not_found" NotFound;
@@ -138,7 +140,7 @@ codes! {
     InvalidState "invalid_state" Conflict;
     /// Another resource depends on the target.
     InUse "in_use" Conflict;
-    /// The user would become an administrator, but their identity was set by another user and not confirmed.
+    /// An account would gain a privileged permission, but a user who is not trusted has opened it. Hand it over first.
     IdentityNotConfirmed "identity_not_confirmed" Conflict;
     /// A logged command can't be undone; the detail contains the event and the reason.
     NotUndoable "not_undoable" Conflict;

@@ -3,13 +3,11 @@
 
 use crate::{
     Command, Context, Guard, Refusal,
-    authorize::core_key,
-    delegation::{content, reachable_grants},
-    issuer_limit::{administers, gains_platform_wide},
+    privilege::{opened_accounts, subjects_given_privileges},
     proof_demand::{ProofDemand, needs_proof, own_factors_refusal},
 };
-use charter_events::{Effect, Eligibility, EscalationId, Event, ProfileField, Scope, UserId};
-use charter_policy::{Caller, Policy};
+use charter_events::{Content, Effect, Eligibility, EscalationId, Event, Pattern, Scope, Subject};
+use charter_policy::{Caller, GrantView, Policy, privileged_keys_in};
 use std::collections::BTreeSet;
 
 /// Refuses a command whose effect demands a fresh proof that the caller does not have.
@@ -25,10 +23,13 @@ pub(crate) fn require_demanded_proof(
     ctx.guard(Guard::FreshProof, || {
         let demands = &ctx.limits.proof_demands;
         let of_event = |event| refusal_for_event(policy, event, ctx.caller, demands);
-        let refusal = events.iter().find_map(of_event);
-        let refusal =
-            refusal.or_else(|| power_passed_on(policy, command, events, ctx).map(ProofDemand::refusal));
-        refusal.map_or(Ok(()), Err)
+        if let Some(refusal) = events.iter().find_map(of_event) {
+            return Err(refusal);
+        }
+        if !demands.is_empty() && passes_privilege_on(policy, command, events, ctx) {
+            return Err(ProofDemand::Administrator.refusal());
+        }
+        Ok(())
     })
 }
 
@@ -72,61 +73,35 @@ fn avoids_a_demand(policy: &Policy, given: &Eligibility) -> bool {
         && policy.eligibilities().any(|known| known.role == given.role && known.rules.requires_proof)
 }
 
-/// Returns the demand whose step the command lets another account take. A caller could otherwise make an account, give
-/// it the permission, and sign in to it for a fresh proof.
-fn power_passed_on(
-    policy: &Policy,
-    command: &Command,
-    events: &[Event],
-    ctx: &Context<'_>,
-) -> Option<ProofDemand> {
-    let demands = &ctx.limits.proof_demands;
-    if demands.is_empty() {
-        return None;
-    }
-    let gained = gains_platform_wide(policy, events, ctx.now);
-    let opened: Vec<UserId> = opened_accounts(policy, command, events, ctx.caller);
-    if gained.iter().any(administers)
-        || opened.iter().any(|user| policy.is_or_will_be_administrator(*user, ctx.now))
-    {
-        return Some(ProofDemand::Administrator);
-    }
-    demands.iter().copied().find(|demand| {
-        let Some(key) = demand.permission() else { return false };
-        gained.iter().any(|item| item.as_str() == key)
-            || opened.iter().any(|user| is_granted(policy, *user, key, ctx))
-    })
-}
-
-/// Returns the accounts of others for which the command makes a credential, or which it brings back.
-fn opened_accounts(policy: &Policy, command: &Command, events: &[Event], caller: &Caller) -> Vec<UserId> {
-    // The events of a new link are those of any end of sessions.
-    let with_link = match command {
-        Command::SendResetLink(command) => Some(command.user),
-        Command::RenewInvitation(command) => Some(command.user),
-        _ => None,
+/// Every demand covers this, because a caller could otherwise make an account, give it the permission for the step, and
+/// sign in to it for a fresh proof.
+fn passes_privilege_on(policy: &Policy, command: &Command, events: &[Event], ctx: &Context<'_>) -> bool {
+    let is_privileged = |user| policy.is_privileged(user, ctx.now);
+    let denies_privilege = |grant: GrantView<'_>| {
+        grant.effect == Effect::Deny
+            && !grant.has_ended(ctx.now)
+            && !policy.privileged_keys_of(&grant).is_empty()
     };
-    let opened = events.iter().filter_map(|event| match event {
-        Event::CredentialPasswordChanged(e) if e.has_password => Some(e.user),
-        Event::CredentialTokenIssued(e) => Some(e.user),
-        Event::UserReactivated(e) => Some(e.user),
-        Event::UserDeletionCancelled(e) => Some(e.user),
-        Event::UserProfileChanged(e) => {
-            let before = policy.user(e.user)?.profile?.identity;
-            let is_new_way_in = e.profile.identity != before || e.changed.contains(&ProfileField::Email);
-            is_new_way_in.then_some(e.user)
+    let puts_privilege_in_force = |event: &Event| match event {
+        Event::UserReactivated(e) => is_privileged(e.user),
+        Event::UserDeletionCancelled(e) => is_privileged(e.user),
+        Event::GrantRevoked(e) => policy.grant(e.grant).is_some_and(denies_privilege),
+        Event::GrantEnded(e) => policy.grant(e.grant).is_some_and(denies_privilege),
+        Event::GroupMemberRemoved(e) => {
+            policy.grants_at_for(Scope::Global, Subject::Group(e.group)).any(denies_privilege)
         }
-        _ => None,
-    });
-    opened.chain(with_link).filter(|user| caller.user() != Some(*user)).collect()
+        Event::GrantIssued(e) => e.scope == Scope::Global && has_privileged_wildcard(policy, &e.content),
+        _ => false,
+    };
+    events.iter().any(puts_privilege_in_force)
+        || !subjects_given_privileges(policy, events, ctx.now).is_empty()
+        || opened_accounts(policy, command, events, ctx.caller).into_iter().any(is_privileged)
 }
 
-/// Looks at grants, not at a decision, because the account may be suspended or invited.
-fn is_granted(policy: &Policy, user: UserId, key: &'static str, ctx: &Context<'_>) -> bool {
-    let Ok(key) = core_key(key) else { return true };
-    reachable_grants(policy, user)
-        .filter(|grant| {
-            grant.effect == Effect::Allow && grant.scope == Scope::Global && !grant.has_ended(ctx.now)
-        })
-        .any(|grant| content(policy, &grant).iter().any(|item| item.matches(&key)))
+/// Using an eligibility is no gain, but an escalation to a role with such a wildcard still needs a proof.
+fn has_privileged_wildcard(policy: &Policy, content: &Content) -> bool {
+    let Content::Role(role) = content else { return false };
+    let is_privileged_wildcard =
+        |item: &Pattern| item.is_wildcard() && privileged_keys_in(item).next().is_some();
+    policy.role(*role).is_some_and(|role| role.permissions.iter().any(is_privileged_wildcard))
 }

@@ -39,9 +39,10 @@ pub use features::integrations::{FOLDER_PERMISSIONS, Integration};
 pub use features::modules::{InstalledModule, ModuleConnection, UninstallStage};
 pub use list_filter::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
 pub use queries::built_in_groups::BuiltInGroup;
-pub use queries::credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker};
+pub use queries::credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit};
 pub use queries::escalations::{escalation_grant, potential_grants};
 pub use queries::integration_types::long_type_name;
+pub use queries::privileges::{PRIVILEGED_KEYS, Privilege, privileged_keys_in};
 pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,
     MissingPermissions, Page, Position, RequiredDuration, SubjectKind, Verdict, WhoCan,
@@ -51,7 +52,6 @@ pub use questions::access_map::{AccessMap, CellPart, MapRow};
 pub use questions::prepared_check::PreparedCheck;
 pub use state::clock_corrections::ClockCorrection;
 pub use state::escalations::{DirectUse, Escalation, EscalationNote, EscalationState};
-pub use state::makers::MakerLimit;
 pub use state::name_index::INDEXED_TEXT_BYTES_MIN;
 pub use state::users::UserStatus;
 pub use summary::{

@@ -42,8 +42,8 @@ async fn is_signed_in(server: &Server, secret: &str) -> bool {
     caller.get("/api/v1/user/me").await.unwrap().status == 200
 }
 
-/// `helper` may edit users, and creates credentials for accounts without permissions. They end when the accounts get
-/// permissions that `helper` does not have.
+/// `helper` may edit users, and creates credentials for accounts without permissions. The accounts become
+/// administrators only after a handover, which ends those credentials.
 async fn check_credentials_created_by_others(server: &Server, ada: &Caller) {
     create(ada, "/api/v1/users", json!({"username": "helper", "password": PASSWORD})).await;
     let keys = json!(["core.user.read", "core.user.create", "core.user.edit"]);
@@ -71,9 +71,11 @@ async fn check_credentials_created_by_others(server: &Server, ada: &Caller) {
     let session = secret(&sessions[0]);
     assert!(is_signed_in(server, &session).await && is_signed_in(server, &token).await);
 
-    for user in ["carol", "robot"] {
+    for (user, ways_in) in [("carol", json!({"password": "for one sign-in only"})), ("robot", json!({}))] {
         let everything =
             json!({"subject": format!("user:{user}"), "role": "administrator", "scope": "global"});
+        assert_eq!(ada.post("/api/v1/grants", &everything).await.unwrap().code(), "identity_not_confirmed");
+        ada.post(&format!("/api/v1/users/{user}/handover"), &ways_in).await.unwrap().expect(200).unwrap();
         create(ada, "/api/v1/grants", everything).await;
     }
     assert!(!is_signed_in(server, &session).await && !is_signed_in(server, &token).await);

@@ -129,7 +129,9 @@ pub use modules::{
 pub use objects::{
     InheritanceRequest, MoveRequest, ObjectCreate, ObjectList, ObjectPatch, ObjectRow, TransferRequest,
 };
-pub use offboarding::{Belongings, CopiedAccess, CopyAccessRequest, IssuedToken, OffboardRequest};
+pub use offboarding::{
+    Belongings, CopiedAccess, CopyAccessRequest, IssuedToken, KeptAccount, KeptAccounts, OffboardRequest,
+};
 pub use oidc::{
     DeviceAuthorization, DeviceTokenRequest, OidcInvitationRequest, OidcRedirect, ProviderSignOut,
     SignInMethods, SignInProvider,
@@ -167,6 +169,6 @@ pub use summary::{
 };
 pub use undo::{UndoBlocker, UndoRequest, UndoResponse};
 pub use users::{
-    CredentialResetRequest, Identity, ScheduleDeletionRequest, SetBy, User, UserCreate, UserList, UserPatch,
-    UserStatus,
+    CredentialResetRequest, HandoverRequest, Identity, Keeper, ScheduleDeletionRequest, SetBy, User,
+    UserCreate, UserList, UserPatch, UserStatus,
 };

@@ -77,4 +77,28 @@ pub struct Belongings {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub issued_tokens: Option<Vec<IssuedToken>>,
+    /// The accounts that they keep. An offboarding does not take these from them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub kept_accounts: Option<KeptAccounts>,
+}
+
+/// The accounts that a user has opened, and may be able to use until each is handed over.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct KeptAccounts {
+    /// The number of these accounts.
+    pub count: u64,
+    /// How many of them are privileged. An offboarding is incomplete while there are any.
+    pub privileged_count: u64,
+    /// The first 100 accounts, beginning with the privileged accounts.
+    pub items: Vec<KeptAccount>,
+}
+
+/// An account that another user keeps.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct KeptAccount {
+    /// The account.
+    pub user: UserRef,
+    /// Whether the account is privileged.
+    pub privileged: bool,
 }

@@ -79,6 +79,14 @@ pub struct User {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub set_by: Option<SetBy>,
+    /// Whether the user has, will have, may request or may approve a privileged permission. Absent in lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub privileged: Option<bool>,
+    /// The other users who have opened the account, and so may be able to use it. Absent in lists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub keepers: Option<Vec<Keeper>>,
     /// The policy version of the last change. It is also the `ETag`.
     #[schema(value_type = u64)]
     pub changed_at: Offset,
@@ -88,16 +96,40 @@ pub struct User {
     pub integration: Option<String>,
 }
 
-/// The other users who set a user's password, identity and e-mail address. What the user set or confirmed themselves is
-/// left out.
+/// Another user who has opened an account since its last handover, or has issued one of its valid tokens.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Keeper {
+    /// The other user.
+    pub user: UserRef,
+    /// Whether they are a permanent administrator or permanently have `core.user.vouch`. An account gains a privileged
+    /// permission only while all of its keepers are trusted.
+    pub trusted: bool,
+}
+
+/// All ways into an account after its handover. An address or an identity that is left out is removed.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HandoverRequest {
+    /// The e-mail address, which the caller knows to be the user's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub email: Option<String>,
+    /// The identity at the provider, which the caller knows to be the user's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub identity: Option<Identity>,
+    /// A password for one sign-in. A person needs it or an identity, unless they are only invited.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub password: Option<Secret>,
+}
+
+/// The other users who set a user's password, identity and e-mail address. What the user set themselves is left out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SetBy {
-    /// The user who set the password. It works for one sign-in, and ends as soon as its user has a permission that this
-    /// user lacks.
+    /// The user who set the password. It works for one sign-in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub password: Option<UserRef>,
-    /// The user who linked the identity. It must be confirmed before the linked user can become an administrator.
+    /// The user who linked the identity.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub identity: Option<UserRef>,

@@ -1,7 +1,7 @@
 //! The access table of the routes that are called rarely.
 
 use crate::{
-    accounts::{factors, invitations, offboarding, running_sessions, sign_ins},
+    accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins},
     history::{audit, transparency_log, undo},
     upkeep::{backups, clock, keys, operations, projections},
 };
@@ -56,6 +56,7 @@ const ROUTES: &[Route] = routes! {
 
     read   GET    "/api/v1/users/{id}/belongings", Key("core.user.read"), [], offboarding::belongings + Names("user");
     write  POST   "/api/v1/users/{id}/offboard", Key("core.user.read"), [], offboarding::offboard + Names("user");
+    write  POST   "/api/v1/users/{id}/handover", Key("core.user.edit"), [], handover::hand_over + Names("user");
     write  POST   "/api/v1/users/{id}/copy-access", Key("core.user.read"), [], offboarding::copy_access + Names("user");
 
     read   GET    "/api/v1/audit", Key("core.audit.read"),

@@ -76,7 +76,7 @@ pub struct RequestContext {
     pub headers: HeaderMap,
     /// Receives the preview, if the command is only previewed.
     pub preview: Option<PreviewSlot>,
-    /// How many credentials ended with the command, because their user would hold permissions that their maker lacks.
+    /// How many credentials ended with the command, because their account passed into other hands.
     pub credentials_ended: Arc<AtomicUsize>,
 }
 

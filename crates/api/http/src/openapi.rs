@@ -223,8 +223,8 @@ fn common_headers() -> [(&'static str, Header); 6] {
                  there is none";
     let policy =
         "The rate limits that apply: `\"<name>\";q=<requests>;w=<seconds until all are available again>`";
-    let ended = "The number of tokens and passwords that ended with the change, because their user now has a \
-                 permission that the user who created them lacks. Absent if there are none";
+    let ended = "The number of tokens and passwords that ended with the change, because their account was \
+                 handed over or became a person. Absent if there are none";
     let retry =
         "The number of seconds to wait before the next attempt. Present with 429 and most 503 responses";
     [

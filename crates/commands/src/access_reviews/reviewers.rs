@@ -25,15 +25,13 @@ pub struct Reviewer<'a> {
 
 impl<'a> Reviewer<'a> {
     pub fn new(policy: &'a Policy, review: &'a AccessReview, caller: Caller, now: Timestamp) -> Self {
-        // As for approvals, a permanent administrator does not count: they set up most accounts.
-        let makers = caller.user().into_iter().flat_map(|user| policy.makers_in_force(user, now));
-        let makers = makers.filter(|maker| !policy.holds_everything(*maker, now));
+        let keepers = caller.user().into_iter().flat_map(|user| policy.untrusted_keepers(user, now));
         Self {
             policy,
             review,
             now,
             sees_all: has(policy, &caller, "core.audit.read", Scope::Global, now),
-            users_behind: makers.chain(caller.user()).collect(),
+            users_behind: keepers.chain(caller.user()).collect(),
             caller,
             is_own: BTreeMap::new(),
             may_remove_from: BTreeMap::new(),
@@ -86,7 +84,7 @@ impl<'a> Reviewer<'a> {
         // No user could review what is shared with all people, if that were their own.
         let is_everyone =
             matches!(subject, Subject::Group(group) if self.policy.built_in_group(group).is_some());
-        let is_own = !is_everyone && (self.is_among(subject) || self.knows_a_secret_of(subject));
+        let is_own = !is_everyone && (self.is_among(subject) || self.keeps_an_account_of(subject));
         self.is_own.insert(subject, is_own);
         is_own
     }
@@ -102,13 +100,12 @@ impl<'a> Reviewer<'a> {
         })
     }
 
-    fn knows_a_secret_of(&self, subject: Subject) -> bool {
+    fn keeps_an_account_of(&self, subject: Subject) -> bool {
         let policy = self.policy;
-        let Some(user) = self.caller.user().filter(|user| !policy.holds_everything(*user, self.now)) else {
+        let Some(user) = self.caller.user().filter(|user| !policy.is_trusted(*user, self.now)) else {
             return false;
         };
-        let mut accounts = policy.users_with_credentials_made_by_others(subject).into_iter();
-        accounts.any(|account| policy.credentials_made_by_others(account).any(|(_, maker)| maker == user))
+        policy.users_of(subject).into_iter().any(|account| policy.keepers(account, self.now).contains(&user))
     }
 
     pub(super) fn require_independent(&mut self, item: &ReviewItem) -> Result<(), Refusal> {
@@ -119,8 +116,8 @@ impl<'a> Reviewer<'a> {
             return Err(Refusal::new(Code::SeparationOfDuties, "only a person can review access"));
         }
         if self.is_own(item) {
-            let detail = "you can't review access of your own, of a group of yours, or of a user with whom you share \
-                          a credential";
+            let detail = "you can't review access of your own, of a group of yours, or of a user who keeps your \
+                          account or whose account you keep";
             return Err(Refusal::new(Code::SeparationOfDuties, detail));
         }
         Ok(())

@@ -13,12 +13,11 @@ use crate::{
     authorize::require_unrestricted_token,
     command::Decide,
     delegation::{require_holds_all_of_user, require_lasting_way_in},
-    issuer_limit::makers_other_than_administrators,
     refusal::{Code, Refusal},
     users::find_existing_user,
 };
 use charter_events::{CredentialPasswordChanged, CredentialSessionsEnded, Event, UserId, UserKind};
-use charter_policy::{AccountCredential, Policy};
+use charter_policy::Policy;
 
 /// Sets, changes or removes the password of the caller or of another user. Ends the sessions of that user.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,10 +31,9 @@ pub struct ChangePassword {
 impl Decide for ChangePassword {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let mut events = self.events(policy, ctx)?;
-        // A new password inherits the makers of a pending link, unless that has ended.
         if ctx.caller.user() == Some(self.user)
             && self.has_password
-            && self.has_link_of_other_maker(policy, ctx)
+            && self.link_would_add_keeper(policy, ctx)
         {
             events.insert(0, CredentialSessionsEnded { user: self.user }.into());
         }
@@ -44,10 +42,11 @@ impl Decide for ChangePassword {
 }
 
 impl ChangePassword {
-    fn has_link_of_other_maker(&self, policy: &Policy, ctx: &Context<'_>) -> bool {
-        let makers = |credential| makers_other_than_administrators(policy, self.user, credential, ctx.now);
-        makers(AccountCredential::Link)
-            .any(|maker| !makers(AccountCredential::Password).any(|known| known == maker))
+    /// The fold takes a new password for the use of the pending link, unless that link has ended before.
+    fn link_would_add_keeper(&self, policy: &Policy, ctx: &Context<'_>) -> bool {
+        policy
+            .links_made_by(self.user)
+            .is_some_and(|maker| !policy.keepers(self.user, ctx.now).contains(&maker))
     }
 
     /// Applies the guards, and returns the change itself.

@@ -2,8 +2,8 @@
 //! to the caller. Sessions and links created earlier end.
 //!
 //! Refusals: `forbidden` without `core.user.edit`; `token_too_narrow` for the caller's own link through a token with
-//! limited permissions; `not_found`; `invalid_state` unless the user is active, and for a present or future
-//! administrator, whose password can't be replaced by a link; `invalid_credential` for a service. `not_held` or
+//! limited permissions; `not_found`; `invalid_state` unless the user is active, and for a privileged
+//! account, whose password can't be replaced by a link; `invalid_credential` for a service. `not_held` or
 //! `outlives_holder` unless the caller permanently holds every present and future permission of the user: this applies
 //! if the link is shown to the caller, or if the user is an administrator. A link is shown only to a caller who has
 //! `core.user.edit` permanently.
@@ -53,10 +53,10 @@ impl Decide for SendResetLink {
         if user.status != UserStatus::Active {
             return Err(invalid_state(&user));
         }
-        ctx.guard(Guard::NoLinkToAdministrator, || {
-            if administrator {
+        ctx.guard(Guard::NoLinkToPrivileged, || {
+            if policy.is_privileged(user.id, ctx.now) {
                 let detail =
-                    "an administrator's password can't be reset by link: set it, or use `charter recover-admin`";
+                    "a privileged account gets no reset link: set a password with `charter user reset-password`";
                 return Err(Refusal::for_field(Code::InvalidState, "user", detail));
             }
             Ok(())

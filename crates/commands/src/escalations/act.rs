@@ -24,7 +24,7 @@ use charter_policy::{Escalation, EscalationState as State, Policy, RequiredDurat
 const APPROVE: &str = "core.escalation.approve";
 const REVOKE: &str = "core.escalation.revoke";
 const NOT_INDEPENDENT: &str =
-    "only independent people decide: no service, and no two users of whom one made the other's credential";
+    "only independent people decide: no service, and no two users of whom one keeps the other's account";
 
 /// What a user does with an escalation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -132,7 +132,7 @@ impl ActOnEscalation {
                 })
             }
             EscalationAction::Approve | EscalationAction::Deny | EscalationAction::Review => {
-                require_independent(policy, ctx, request, by, request.user)?;
+                require_independent(policy, ctx, by, request.user)?;
                 if is_approver {
                     return require_token_permission(ctx, &core_key(APPROVE)?);
                 }
@@ -163,7 +163,7 @@ impl ActOnEscalation {
                     "you have already decided on this request; you can still revoke it",
                 ));
             }
-            require_independent(policy, ctx, &known.request, by, other)?;
+            require_independent(policy, ctx, by, other)?;
         }
         if self.action == EscalationAction::Deny {
             let is_final = known.denials.len() + 1 >= rules.denials as usize;
@@ -204,15 +204,9 @@ fn has_approvals(policy: &Policy, ctx: &Context<'_>, known: &Escalation, new: Op
     ) >= known.request.rules.approvals
 }
 
-fn require_independent(
-    policy: &Policy,
-    ctx: &Context<'_>,
-    request: &EscalationRequest,
-    by: UserId,
-    other: UserId,
-) -> Result<(), Refusal> {
+fn require_independent(policy: &Policy, ctx: &Context<'_>, by: UserId, other: UserId) -> Result<(), Refusal> {
     ctx.guard(Guard::SeparationOfDuties, || {
-        if policy.is_independent(request, by, other, ctx.now) {
+        if policy.is_other_person(by, other, ctx.now) {
             return Ok(());
         }
         let detail = if by == other { "you can't decide on your own escalation" } else { NOT_INDEPENDENT };

@@ -18,7 +18,7 @@ pub(super) fn independent_approvers(
     for count in 0..request.rules.approvals {
         let counts = |user: &UserId| {
             policy.is_approver(request, *user)
-                && counted.iter().all(|other| policy.is_independent(request, *user, *other, now))
+                && counted.iter().all(|other| policy.is_other_person(*user, *other, now))
         };
         let Some(next) = users.find(counts) else { return count };
         counted.push(next);

@@ -6,8 +6,8 @@ use crate::{
     Context, Guard, Refusal, authorize::core_key, delegation::content, last_administrator::apply_events,
 };
 use charter_events::{
-    Actor, CredentialTokenRevoked, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationRevoked,
-    Event, GrantId, GrantRevoked, Scope, TokenId,
+    Actor, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationRevoked, Event, GrantId,
+    GrantRevoked, Scope,
 };
 use charter_policy::{Caller, Escalation, EscalationState, GrantView, Policy, RequiredDuration};
 use std::collections::BTreeSet;
@@ -69,15 +69,9 @@ pub(crate) fn end_dependent_escalations(
             .is_some_and(|escalation| escalation.state(ctx.now) == EscalationState::Revoked)
     };
     let revoked: Vec<&Escalation> = before.unfinished_escalations().filter(is_revoked).collect();
-    let tokens: BTreeSet<TokenId> =
-        revoked.iter().flat_map(|escalation| before.derived_from(escalation.id)).map(TokenId::new).collect();
     let grants =
         resting_grants(before, &revoked, ctx)?.into_iter().filter(|id| outcome.after.grant(*id).is_some());
-    let tokens = tokens.into_iter().filter(|id| outcome.after.token(*id).is_some());
-    let ended = grants
-        .map(|grant| GrantRevoked { grant }.into())
-        .chain(tokens.map(|token| CredentialTokenRevoked { token }.into()))
-        .collect();
+    let ended = grants.map(|grant| GrantRevoked { grant }.into()).collect();
     outcome.add(ended, ctx)
 }
 
@@ -135,7 +129,7 @@ fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
 }
 
 fn is_self_given(policy: &Policy, escalation: &Escalation) -> bool {
-    policy.eligibility_giver(escalation.request.eligibility) == Some(escalation.request.user)
+    policy.eligibility_givers(escalation.request.eligibility).any(|giver| giver == escalation.request.user)
 }
 
 fn lost_basis(

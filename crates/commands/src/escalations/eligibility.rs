@@ -98,7 +98,7 @@ impl Decide for GiveEligibility {
 /// Whether the user who gave an eligibility is among its users. When another user gives it again, it no longer depends
 /// on the first one's holding.
 fn relieves_giver(policy: &Policy, ctx: &Context<'_>, known: &Eligibility) -> bool {
-    policy.eligibility_giver(known.id).is_some_and(|giver| {
+    policy.eligibility_givers(known.id).any(|giver| {
         known.rules.approvals == 0
             && ctx.caller.user() != Some(giver)
             && policy.subjects_of(giver).any(|subject| subject == known.subject)

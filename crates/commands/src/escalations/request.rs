@@ -6,7 +6,7 @@
 use super::{
     REASON_CHARS_MAX,
     activation::{activate, end_if_activated, independent_approvers},
-    below_folder::levels_below,
+    below_folder::{chain, levels_below},
     reason_pattern, require_token_covers, single_line, visible,
 };
 use crate::{Code, CommandEvents, Context, Guard, Limits, Refusal, command::Decide};
@@ -72,7 +72,7 @@ struct Basis<'p> {
 }
 
 /// Returns the eligibility that counts if a user has several like this one: that with the most approvals. Its rules get
-/// the lowest ceiling of them all, and demand a proof if any does.
+/// the lowest ceiling of them all, and demand a proof if any eligibility for the role and scope does.
 pub fn effective_rules(
     policy: &Policy,
     user: UserId,
@@ -93,8 +93,21 @@ pub fn effective_rules(
         .unwrap_or(one);
     let max_seconds =
         alike().map(|eligibility| eligibility.rules.max_seconds).fold(limits.escalation_seconds, u32::min);
-    let requires_proof = strictest.rules.requires_proof || alike().any(|other| other.rules.requires_proof);
+    let requires_proof = is_proof_demanded(policy, one.role, one.scope);
     (strictest.id, EscalationRules { max_seconds, requires_proof, ..strictest.rules.clone() })
+}
+
+/// The eligibilities of all users count, also those for emergencies, so that leaving a group avoids no demand.
+fn is_proof_demanded(policy: &Policy, role: RoleId, scope: Scope) -> bool {
+    policy.eligibilities_at(scope).any(|other| other.role == role && other.rules.requires_proof)
+}
+
+/// An eligibility on a folder is also bound by the demands on the way down to the requested namespace.
+fn is_proof_demanded_below(policy: &Policy, eligible: &Eligibility, scope: Scope) -> bool {
+    let upwards = scope.object().into_iter().flat_map(|object| chain(policy, object)).map(Scope::Object);
+    upwards
+        .take_while(|place| *place != eligible.scope)
+        .any(|place| is_proof_demanded(policy, eligible.role, place))
 }
 
 impl RequestEscalation {
@@ -114,7 +127,12 @@ impl RequestEscalation {
         }
         let Basis { eligible, scope, earlier } = self.basis(policy, ctx, user)?;
         require_token_covers(policy, ctx, eligible.role)?;
-        let (eligibility, rules) = effective_rules(policy, user, eligible, ctx.limits, ctx.now);
+        let (eligibility, mut rules) = effective_rules(policy, user, eligible, ctx.limits, ctx.now);
+        rules.requires_proof = if ctx.is_guard_enabled(Guard::DemandBindsRole) {
+            rules.requires_proof || is_proof_demanded_below(policy, eligible, scope)
+        } else {
+            eligible.rules.requires_proof
+        };
         let ticket = self
             .ticket
             .as_deref()
@@ -182,7 +200,8 @@ impl RequestEscalation {
                 ));
             }
             None if !ended.is_empty() => {
-                "you gave this eligibility yourself, and no longer have its role: another user has to give it again"
+                "you gave this eligibility, or keep the account that gave it, and you don't have its role: another \
+                 user has to give it again"
             }
             None if others.is_empty() => "you are not eligible for this role there, or it does not exist",
             None if break_glass => "you are eligible for this role, but not by break-glass",

@@ -4,13 +4,9 @@
 //! Refusals: `forbidden` for a caller who is no person; `session_required`; `insufficient_user_authentication`;
 //! `invalid_state`; `stale`; `limit_exceeded`.
 
-use crate::{
-    Code, CommandEvents, Context, Refusal, command::Decide, factor_removals::removals,
-    issuer_limit::makers_other_than_administrators,
-};
+use crate::{Code, CommandEvents, Context, Refusal, command::Decide, factor_removals::removals};
 use charter_events::{CredentialSessionsEnded, Event, FactorAdded, FactorId, FactorKind, UserId, UserKind};
-use charter_policy::{AccountCredential, Caller, Policy};
-use std::collections::BTreeSet;
+use charter_policy::{Caller, Policy};
 
 /// How many factors a user can have, with their recovery codes.
 pub const FACTORS_PER_USER_MAX: usize = 20;
@@ -46,7 +42,7 @@ impl Decide for AddFactor {
         if known.len() - events.len() >= FACTORS_PER_USER_MAX {
             return Err(Refusal::limit("factor", "factors for one user", FACTORS_PER_USER_MAX));
         }
-        let creators = makers(policy, user, ctx);
+        let creators: Vec<UserId> = policy.untrusted_keepers(user, ctx.now).collect();
         let added =
             |factor, kind| Event::from(FactorAdded { factor, user, kind, creators: creators.clone() });
         events.push(added(self.factor, self.kind));
@@ -67,14 +63,4 @@ fn signed_in_person(policy: &Policy, ctx: &Context<'_>) -> Result<UserId, Refusa
         Caller::User { id, .. } if is_person(*id) => Ok(*id),
         _ => Err(Refusal::new(Code::Forbidden, "only a person adds a factor, to their own account")),
     }
-}
-
-/// A factor is added in a session. So it inherits from the password and the identity, and from the factors that can
-/// give the proof for it.
-fn makers(policy: &Policy, user: UserId, ctx: &Context<'_>) -> Vec<UserId> {
-    let of_sign_in = [AccountCredential::Password, AccountCredential::Identity]
-        .into_iter()
-        .flat_map(|credential| makers_other_than_administrators(policy, user, credential, ctx.now));
-    let of_factors = policy.factors_of(user).iter().flat_map(|factor| factor.makers.iter().copied());
-    of_sign_in.chain(of_factors).collect::<BTreeSet<_>>().into_iter().collect()
 }

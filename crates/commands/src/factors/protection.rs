@@ -1,30 +1,21 @@
 //! A help desk can't get past a second factor. A new password leaves the factors in place, so what remains is to remove
 //! them, or to make a credential that is used without them: an identity or a token.
 
-use crate::{Code, Command, Context, Guard, Refusal, issuer_limit::may_vouch};
+use crate::{Code, Context, Guard, Refusal, privilege::is_trusted_caller};
 use charter_events::{Event, UserId};
-use charter_policy::{Caller, Policy};
+use charter_policy::Policy;
 
-/// Refuses the events of a command that open an account with a factor to another user, unless that user is trusted with
-/// the accounts of administrators.
+/// Refuses the events of a command that open an account with a factor to another user, unless that user is trusted.
 pub(crate) fn require_no_way_past_factors(
     policy: &Policy,
-    command: &Command,
     events: &[Event],
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     ctx.guard(Guard::NoWayPastFactor, || {
         let caller = ctx.caller.user();
-        // Factors also end as a consequence of a gain, which opens nothing.
-        let bared = match command {
-            Command::RemoveFactors(command) => Some(command.user),
-            _ => None,
-        };
-        let mut opened = events.iter().filter_map(|event| opened_account(policy, event)).chain(bared);
+        let mut opened = events.iter().filter_map(|event| opened_account(policy, event));
         let opens_one = opened.any(|user| caller != Some(user) && policy.has_factor(user));
-        let is_trusted =
-            || *ctx.caller == Caller::System || caller.is_some_and(|user| may_vouch(policy, user, ctx.now));
-        if !opens_one || is_trusted() {
+        if !opens_one || is_trusted_caller(policy, ctx) {
             return Ok(());
         }
         Err(Refusal::new(
@@ -37,6 +28,7 @@ pub(crate) fn require_no_way_past_factors(
 
 fn opened_account(policy: &Policy, event: &Event) -> Option<UserId> {
     match event {
+        Event::FactorRemoved(e) => Some(e.user),
         Event::CredentialTokenIssued(e) => Some(e.user),
         Event::UserProfileChanged(e) => {
             let before = policy.user(e.user)?.profile?.identity;

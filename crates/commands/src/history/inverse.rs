@@ -1,7 +1,7 @@
 //! Reads the state before a command to find what undoing its events restores.
 
 use super::not_undoable::NotUndoableReason;
-use crate::{CreateGroup, CreateRole, IssueGrant, issuer_limit::may_widen_access};
+use crate::{CreateGroup, CreateRole, IssueGrant};
 use charter_events::{
     Area, Content, CredentialEvent, DisplayName, EndedBy, Event, ExternalId, FeatureEvent, GrantEvent,
     GrantId, GrantIssued, GroupEvent, GroupId, IntegrationEvent, ObjectEvent, ObjectId, Pattern,
@@ -147,8 +147,8 @@ pub(super) struct CommandEffects {
     transferred: BTreeSet<ObjectId>,
     /// The grants that the command issued.
     pub(super) issued: BTreeMap<GrantId, GrantPlace>,
-    /// Whether the command may have widened a user's access.
-    widens_access: bool,
+    /// Whether the command changes more than credentials and profiles.
+    changes_access: bool,
     revokes_escalation: bool,
 }
 
@@ -156,7 +156,15 @@ impl CommandEffects {
     pub(super) fn of(events: &[Event]) -> Self {
         let mut effects = Self::default();
         for event in events {
-            effects.widens_access |= may_widen_access(event);
+            effects.changes_access |= matches!(
+                event.area(),
+                Area::Role(_)
+                    | Area::Group(_)
+                    | Area::Grant(_)
+                    | Area::Object(_)
+                    | Area::Escalation(_)
+                    | Area::User(UserEvent::Suspended(_) | UserEvent::DeletionScheduled(_))
+            );
             effects.revokes_escalation |= matches!(event, Event::EscalationRevoked(_));
             match event {
                 Event::RoleCreated(created) => drop(effects.created.insert(created.role.as_uuid())),
@@ -227,10 +235,10 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Grant(GrantEvent::Expired(_)) => Undoability::Impossible(NotUndoableReason::Passed),
         Area::Object(event) => object_undoability(before, event)?,
         Area::User(event) => user_undoability(before, event)?,
-        // Credentials that ended because a user gained permissions are not restored. The rest of the command can be
-        // undone.
+        // An offboarding also ends credentials, and so did a grant before release 0.4.0. They are not restored, but the
+        // rest of the command can be undone.
         Area::Credential(CredentialEvent::PasswordChanged(_) | CredentialEvent::TokenRevoked(_))
-            if effects.widens_access =>
+            if effects.changes_access =>
         {
             Undoability::NotUndone(NotUndoableReason::Secret)
         }
@@ -410,6 +418,10 @@ fn user_undoability(before: &Policy, event: UserEvent<'_>) -> Option<Undoability
             return Some(Undoability::Impossible(NotUndoableReason::Account));
         }
         UserEvent::Erased(_) => return Some(Undoability::Impossible(NotUndoableReason::Erased)),
+        // The earlier address and identity would return, but not the keepers who had set them.
+        UserEvent::ProfileChanged(changed) if before.is_handover(changed) => {
+            return Some(Undoability::Impossible(NotUndoableReason::Secret));
+        }
         UserEvent::ProfileChanged(changed) => {
             let user = before.user(changed.user)?;
             Inverse::Profile {

@@ -5,8 +5,8 @@
 
 use super::inverse::Inverse;
 use charter_events::{
-    Area, Event, GrantEvent, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, RoleEvent, RoleId, Scope,
-    Slug, Subject, UserEvent, UserId,
+    Area, Event, GrantEvent, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, ProfileField, RoleEvent,
+    RoleId, Scope, Slug, Subject, UserEvent, UserId,
 };
 use std::collections::BTreeSet;
 
@@ -147,7 +147,11 @@ impl LaterChanges {
                 // Only the values that the command changed are compared. Later commands may have changed others and
                 // changed them back.
                 let kind_again = kind.before != kind.after && e.kind != kind.after;
-                kind_again || (profile.before != profile.after && e.profile != profile.after)
+                // A handover decides the address and the identity again, even if both stay.
+                let is_restated = [ProfileField::Email, ProfileField::Identity]
+                    .iter()
+                    .all(|field| e.changed.contains(field));
+                kind_again || is_restated || (profile.before != profile.after && e.profile != profile.after)
             }
             (Inverse::DeletionScheduled { erase_at, .. }, Event::UserDeletionScheduled(e)) => {
                 e.erase_at != *erase_at

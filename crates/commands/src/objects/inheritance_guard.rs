@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The folders above an object whose grants it inherits.
 #[derive(Debug, Default)]
-pub(crate) struct InheritedGrants {
+pub(super) struct InheritedGrants {
     /// Each inherited folder with its distance from the object, starting at 1.
     distances: BTreeMap<ObjectId, usize>,
     /// Whether the object also inherits global grants.
@@ -24,20 +24,12 @@ pub(crate) struct InheritedGrants {
 
 impl InheritedGrants {
     /// The object inherits nothing, because its inheritance is off.
-    pub(crate) fn none() -> Self {
+    pub(super) fn none() -> Self {
         Self::default()
     }
 
-    /// Returns what an object inherits at present.
-    pub(crate) fn of_object(policy: &Policy, object: ObjectId) -> Self {
-        match policy.object(object) {
-            Some(object) if object.inherits => Self::from_parent(policy, object.parent),
-            _ => Self::none(),
-        }
-    }
-
     /// Returns what an object with inheritance would inherit in this folder, or at the top.
-    pub(crate) fn from_parent(policy: &Policy, parent: Option<ObjectId>) -> Self {
+    pub(super) fn from_parent(policy: &Policy, parent: Option<ObjectId>) -> Self {
         let mut above = Self::default();
         let mut next = parent;
         while let Some(folder) = next.and_then(|id| policy.object(id)) {
@@ -91,7 +83,7 @@ pub(super) fn require_widening_held(
 
 /// Returns the allows that start to apply to an object and the denies that stop applying, each with the affected
 /// patterns.
-pub(crate) fn widening_grants<'p>(
+fn widening_grants<'p>(
     policy: &'p Policy,
     now: Timestamp,
     object: &ObjectView<'_>,

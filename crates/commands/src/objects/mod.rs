@@ -11,7 +11,6 @@ mod set_inheritance;
 mod transfer;
 
 pub(crate) use app_names::{DEPLOY, require_may_claim};
-pub(crate) use inheritance_guard::{InheritedGrants, widening_grants};
 
 pub use create::CreateObject;
 pub use delete::DeleteObject;

@@ -8,6 +8,7 @@ use crate::{
     CommandEvents, Context,
     authorize::require_system,
     command::Decide,
+    privilege::require_usable_link,
     refusal::{Code, Refusal},
 };
 use charter_events::{CredentialPasswordChanged, Event, SealedProfile, UserId, UserRegistered};
@@ -30,6 +31,10 @@ impl Decide for AcceptInvitation {
         let user = find_user(policy, self.user)?;
         if user.status != UserStatus::Invited {
             return Err(invalid_state(&user));
+        }
+        // The control plane knows whether the link was shown, and has checked the rest.
+        if policy.is_privileged(user.id, ctx.now) {
+            require_usable_link(policy, ctx, user.id, true)?;
         }
         require_password_fits(user.kind, self.has_password)?;
         require_identity_fits(user.kind, &self.profile)?;

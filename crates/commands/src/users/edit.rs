@@ -26,8 +26,8 @@ use crate::{
     refusal::Refusal,
 };
 use charter_events::{
-    CredentialPasswordChanged, CredentialSessionsEnded, Event, ProfileField, SealedProfile, UserId, UserKind,
-    UserProfileChanged,
+    CredentialPasswordChanged, CredentialSessionsEnded, CredentialTokenRevoked, Event, ProfileField,
+    SealedProfile, UserId, UserKind, UserProfileChanged,
 };
 use charter_policy::{Policy, RequiredDuration, UserView};
 use std::collections::BTreeSet;
@@ -90,7 +90,12 @@ impl Decide for EditUser {
         if loses_password || relinked {
             events.push(CredentialSessionsEnded { user: user.id }.into());
         }
-        Ok(CommandEvents::new(events))
+        // Whoever holds a token of the service would approve and review as the person.
+        let becomes_person = kind == UserKind::Person && user.kind == UserKind::Service;
+        let ends_tokens = becomes_person && ctx.is_guard_enabled(Guard::TokensEndWithService);
+        let tokens: Vec<_> = policy.tokens_of(user.id).filter(|_| ends_tokens).collect();
+        events.extend(tokens.iter().map(|token| Event::from(CredentialTokenRevoked { token: token.id })));
+        Ok(CommandEvents { ended_credentials: tokens.len(), ..CommandEvents::new(events) })
     }
 }
 
@@ -130,7 +135,7 @@ const fn identifies_user(field: &ProfileField) -> bool {
     }
 }
 
-/// A person loses their password as a service. A service approves escalations as a person, for its token's holder.
+/// A person loses their password as a service, and a service loses its tokens as a person.
 fn require_may_change_kind(policy: &Policy, ctx: &Context<'_>, user: UserId) -> Result<(), Refusal> {
     ctx.guard(Guard::HoldToChangeKind, || {
         if ctx.caller.user() == Some(user) {

@@ -2,7 +2,6 @@
 
 mod accept_invitation;
 mod cancel_deletion;
-mod confirm_identity;
 mod edit;
 mod erase;
 mod invite;
@@ -16,7 +15,6 @@ mod withdraw_invitation;
 
 pub use accept_invitation::AcceptInvitation;
 pub use cancel_deletion::CancelDeletion;
-pub use confirm_identity::ConfirmIdentity;
 pub use edit::EditUser;
 pub use erase::EraseUser;
 pub use invite::InviteUser;

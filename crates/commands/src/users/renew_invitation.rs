@@ -1,7 +1,7 @@
 //! Replaces the link of an invitation. The earlier link becomes invalid.
 //!
 //! Refusals: `forbidden` without `core.user.create`; `not_found`; `invalid_state` unless the user is invited;
-//! `invalid_state` for a link that would be sent to a future administrator at an address that another user set.
+//! `invalid_state` for a link that would be sent to a privileged account at an address that an untrusted user set.
 //! `not_held` or `outlives_holder` unless the caller permanently holds the permissions of the account: this applies if
 //! the link is shown to the caller, who could sign in with it, or if the account will be an administrator.
 //! `outlives_holder` unless the caller has `core.user.create` permanently.
@@ -12,7 +12,6 @@ use crate::{
     authorize::require_global,
     command::Decide,
     delegation::{require_holds_all_of_user, require_lasting_way_in},
-    link_exceeds_issuer,
     refusal::{Code, Refusal},
 };
 use charter_events::{CredentialSessionsEnded, UserId};
@@ -41,9 +40,10 @@ impl Decide for RenewInvitation {
             Ok(())
         })?;
         ctx.guard(Guard::HoldToReset, || {
-            if !self.show_link && link_exceeds_issuer(policy, user.id, false, ctx.now) {
+            let is_doubtful = policy.address_set_by(user.id).is_some_and(|setter| !policy.is_trusted(setter, ctx.now));
+            if !self.show_link && is_doubtful && policy.is_privileged(user.id, ctx.now) {
                 let detail =
-                    "another user set the e-mail address of this future administrator: set it yourself first";
+                    "a user who is not trusted set the address of this privileged account: hand it over first";
                 return Err(Refusal::for_field(Code::InvalidState, "user", detail));
             }
             Ok(())

@@ -181,6 +181,7 @@ cases! {
         w.accepts("x", review.keep(&w, of_a));
 
         w.ok("a", reset("d"));
+        w.ok("d", reset("d"));
         w.ok("root", turn_into("x", UserKind::Service));
 
         w.refused("d", review.keep(&w, of_a), Code::SeparationOfDuties);

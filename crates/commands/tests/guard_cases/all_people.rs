@@ -91,13 +91,10 @@ cases! {
         w.refused("root", approved, Code::BuiltInGroup);
     }
 
-    fn grants_to_all_people_neither_stop_a_help_desk_nor_end_a_credential() {
+    fn grants_to_all_people_do_not_stop_a_help_desk() {
         let mut w = shared(|h| allow(h, "a", &["core.user.edit"]));
         w.ok("root", deny("a", &[READ, "srv.server.start"], on_server("o")));
         w.ok("a", reset("c"));
-        let more = w.ok("root", to_all(issue("", &["srv.server.start"], on_server("o"))));
-        assert_eq!(more.ended_credentials, 0);
-        assert_eq!(w.ok("root", issue("c", &["srv.server.delete"], on_server("o"))).ended_credentials, 1);
     }
 
     fn undo_of_the_first_grant_to_all_people_revokes_it() {

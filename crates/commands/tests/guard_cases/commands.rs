@@ -97,6 +97,11 @@ pub(crate) fn reset(who: &str) -> ChangePassword {
     ChangePassword { user: user(who), has_password: true }
 }
 
+/// Hands an account over with a temporary password, and without an identity.
+pub(crate) fn hand_over(who: &str) -> HandOver {
+    HandOver { user: user(who), profile: Some(ids::profile(who)), has_password: true }
+}
+
 pub(crate) fn token(who: &str, expires_at: Option<Timestamp>, permissions: Option<&[&str]>) -> IssueToken {
     IssueToken {
         token: ids::token(&format!("token of {who}")),

@@ -28,9 +28,9 @@ fn join(group: &str, name: &str) -> AddMember {
     AddMember { group: ids::group(group), user: user(name) }
 }
 
-/// The maker sets a password, and then changes it in the account's own name.
-fn take_over(w: &mut World, maker: &str, account: &str) {
-    for by in [maker, account] {
+/// The keeper sets a password, and then changes it in the account's own name.
+fn take_over(w: &mut World, keeper: &str, account: &str) {
+    for by in [keeper, account] {
         w.apply_by(&password(account).into(), &Actor::User(user(by)));
     }
 }
@@ -50,7 +50,7 @@ cases! {
         for who in ["a", "bot", "b", "c"] {
             w.refused(who, act(id, Approve), Code::SeparationOfDuties);
         }
-        take_over(&mut w, "root", "b");
+        w.ok("root", crate::commands::hand_over("b"));
         w.accepts("b", act(id, Approve));
         w.given(|h| allow(h, "a", &["core.user.suspend"]));
         w.ok("a", SuspendUser { user: user("b") });
@@ -103,7 +103,7 @@ cases! {
         let id = w.request(ask(60));
         w.refused("x", act(id, Revoke), Code::NotHeld);
         w.ok("x", reset("d"));
-        assert_eq!(w.ok("root", join("ops", "d")).ended_credentials, 1);
+        w.refused("root", join("ops", "d"), Code::IdentityNotConfirmed);
     }
 
     fn eligibility_is_no_way_back_for_whoever_gave_it() {
@@ -218,7 +218,7 @@ cases! {
         w.ok("root", SuspendUser { user: user("a") });
         w.ok("root", ReactivateUser { user: user("a") });
         assert!(!w.can("a", START, Scope::Global) && !w.can("x", START, Scope::Global));
-        assert!(w.can("x", "srv.server.read", Scope::Global) && w.policy.token(token).is_none());
+        assert!(w.can("x", "srv.server.read", Scope::Global) && w.policy.token(token).is_some());
         assert!(w.policy.grant(deny).is_none());
     }
 

@@ -2,9 +2,7 @@
 
 use crate::{commands::*, fixture::*};
 use charter_commands::{AddFactor, Code, EraseUser, FactorChoice, RecoverAdministrator, RemoveFactors};
-use charter_events::{
-    CredentialSessionsEnded, Event, FactorId, FactorKind, Scope, UserDeletionScheduled, UserKind,
-};
+use charter_events::{CredentialSessionsEnded, Event, FactorId, FactorKind, UserDeletionScheduled, UserKind};
 use charter_testkit::{at, ids};
 
 pub(crate) fn first_factor(number: u128) -> AddFactor {
@@ -92,22 +90,17 @@ cases! {
         w.refused("b", remove_all("root"), Code::NotHeld);
     }
 
-    fn factor_that_a_helpdesk_may_have_added_ends_when_its_account_administers() {
-        let mut w = World::with(|h| allow(h, "a", &["core.user.edit"]));
-        w.ok("a", reset("c"));
+    fn joining_a_privileged_group_removes_no_factor() {
+        let mut w = World::with(|h| {
+            let h = h.role("desk", "global", ["core.group.*", "core.user.edit"]).group("desk", ["a"]);
+            allow(h, "b", &["core.user.edit"]).grant("desk", charter_testkit::to_group("desk").role("desk"))
+        });
+        w.ok("b", reset("c"));
         w.ok("c", reset("c"));
         w.ok("c", first_factor(1));
         w.ok("d", first_factor(2));
-        // The user takes the account back, and doesn't notice the factor.
-        w.ok("root", reset("c"));
-        w.ok("c", reset("c"));
-        w.ok("root", issue("c", &["srv.server.start"], Scope::Global));
-        assert!(w.policy.has_factor(user("c")));
-        for who in ["c", "d"] {
-            w.ok("root", issue_role(who, "administrator", Scope::Global));
-        }
-        assert!(!w.policy.has_factor(user("c")));
-        assert!(w.policy.has_factor(user("d")));
+        w.refused("a", join("desk", "c"), Code::IdentityNotConfirmed);
+        assert_eq!(w.ok("a", join("desk", "d")).events.len(), 1);
     }
 
     fn recovery_and_erasure_remove_the_factors() {

@@ -2,7 +2,7 @@
 
 use crate::{commands::*, fixture::*, integration_fixture::*};
 use charter_commands::*;
-use charter_events::{Event, ObjectId, Scope, Subject};
+use charter_events::{ObjectId, Scope, Subject};
 use charter_testkit::to_group;
 
 const GRANTS: usize = 50;
@@ -46,17 +46,6 @@ fn other_callers_and_limited_tokens_must_hold_every_grant() {
     w.refused_as(&limited_token("root", &["core.*"]), join("large", "b"), Code::NotHeld);
     w.given(|h| allow_in(h, "a", &format!("f{GRANTS}"), &[START]));
     assert!(examined_grants(&mut w, "a", join("large", "b")) >= GRANTS);
-}
-
-#[test]
-fn one_grant_on_an_object_ends_the_token_of_a_maker_who_lacks_it() {
-    let mut w = world();
-    w.ok("a", token("robot", None, None));
-    let events = w.ok("root", join("large", "robot")).events;
-    assert!(
-        matches!(events[..], [Event::GroupMemberAdded(_), Event::CredentialTokenRevoked(_)]),
-        "{events:?}"
-    );
 }
 
 #[test]

@@ -28,13 +28,12 @@ mod goals;
 mod grants;
 mod groups;
 mod identity;
-mod inherited_credentials;
 mod integration_fixture;
 mod integration_goals;
 mod integration_groups;
 mod integration_lifecycle;
 mod integrations;
-mod issuer_limit;
+mod keepers;
 #[cfg(feature = "mutants")]
 mod large_groups;
 mod last_administrator;
@@ -50,6 +49,7 @@ mod rules_grants_and_roles;
 mod rules_objects;
 mod step_up;
 mod temporary_admin;
+mod tokens_of_services;
 mod transfer;
 mod undo;
 mod undo_later_changes;
@@ -71,11 +71,11 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         grants::CASES,
         groups::CASES,
         identity::CASES,
-        inherited_credentials::CASES,
+        keepers::CASES,
         integration_groups::CASES,
         integration_lifecycle::CASES,
         integrations::CASES,
-        issuer_limit::CASES,
+        tokens_of_services::CASES,
         last_administrator::CASES,
         modules::CASES,
         escalation::CASES,

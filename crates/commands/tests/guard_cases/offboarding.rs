@@ -43,6 +43,28 @@ cases! {
         assert!(!w.can("b", START, on_server("o")));
     }
 
+    fn offboarded_administrator_has_no_password_left_and_is_still_named_as_a_keeper() {
+        let mut w = World::with(|h| h.administrator("a").administrator("b").event(password("b")));
+        w.ok("b", reset("a"));
+        w.ok("b", reset("c"));
+        w.ok("c", reset("c"));
+        w.ok("b", SendResetLink { user: user("d"), show_link: true });
+
+        w.ok("root", offboard("b", None));
+
+        let has_password = |name| w.policy.user(user(name)).unwrap().has_password;
+        assert_eq!(["a", "b", "c"].map(has_password), [false, false, true]);
+        assert_eq!(Belongings::of(&w.policy, user("b"), w.now).kept_accounts, [user("a"), user("c")]);
+        w.refused("d", UseResetLink { user: user("d"), was_shown: true }, Code::InvalidState);
+    }
+
+    fn leaver_blocks_no_offboarding_by_setting_the_last_password() {
+        let mut w = World::with(|h| h.administrator("b"));
+        w.ok("b", reset("root"));
+        w.ok("root", offboard("b", None));
+        assert!(w.policy.has_untrusted_password(user("root"), w.now));
+    }
+
     fn help_desk_takes_over_no_object_by_an_offboarding() {
         let mut w = world();
         w.given(|h| allow(h, "d", &["core.user.suspend", "core.user.read", "core.user.edit"]));

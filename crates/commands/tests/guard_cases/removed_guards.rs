@@ -32,33 +32,29 @@ fn every_disabled_guard_fails_a_case() {
 ///
 /// Each guard has the seed of a world that exposes it. The search tries that world first, and goes through the others
 /// only if a change of the commands has made the seed outdated. It prints the new seed then.
-const ESCALATION_GUARDS: [(Guard, u64); 27] = [
-    (Guard::ActiveCaller, 3),
+const ESCALATION_GUARDS: [(Guard, u64); 23] = [
+    (Guard::ActiveCaller, 32),
     (Guard::SystemOnly, 0),
     (Guard::HoldToIssue, 1),
     (Guard::ShareWithAllPeople, 13),
-    (Guard::HoldToRevoke, 0),
+    (Guard::HoldToRevoke, 24),
     (Guard::HoldPermanentlyToLiftDeny, 76),
-    (Guard::HoldRoleAtGrants, 31),
+    (Guard::HoldRoleAtGrants, 2),
     (Guard::HoldToAddMember, 0),
     (Guard::HoldToRemoveMember, 8),
     (Guard::LeaveWithDeny, 13),
     (Guard::HoldToDeleteGroup, 12),
     (Guard::HoldGainedAllows, 2),
-    (Guard::HoldLostDenies, 84),
-    (Guard::HoldToTransfer, 4),
+    (Guard::HoldLostDenies, 115),
+    (Guard::HoldToTransfer, 8),
     (Guard::HoldToRename, 12),
     (Guard::HoldToReset, 0),
-    (Guard::HoldToLink, 2),
-    (Guard::WithinTokenPermissions, 149),
-    (Guard::CredentialWithinIssuer, 3),
-    (Guard::RestoreAdministrator, 20),
-    (Guard::LastAdministrator, 0),
-    (Guard::InheritedCredentialEnds, 15),
-    (Guard::TokenEndsWithItsSignIn, 1),
-    (Guard::HoldAsLongAsService, 31),
+    (Guard::HoldToLink, 1),
+    (Guard::WithinTokenPermissions, 18),
+    (Guard::RestoreAdministrator, 21),
+    (Guard::LastAdministrator, 14),
     (Guard::EligibilityEndsForItsGiver, 51),
-    (Guard::EligibilityReachesNamespace, 10),
+    (Guard::EligibilityReachesNamespace, 138),
     (Guard::LastingWayIn, 28),
 ];
 
@@ -81,18 +77,27 @@ fn random_commands_detect_every_escalation_guard() {
 #[test]
 fn random_commands_detect_the_guards_of_integrations() {
     let guards = [
-        Guard::AdministratorForIntegration,
-        Guard::IntegrationCommands,
-        Guard::IntegrationResourcesStayInside,
-        Guard::HoldToIssue,
-        Guard::HoldToTransfer,
-        Guard::BuiltInGroupTakesAllows,
-        Guard::ShareWithAllPeople,
+        (Guard::AdministratorForIntegration, 82),
+        (Guard::IntegrationCommands, 1),
+        (Guard::IntegrationResourcesStayInside, 0),
+        (Guard::HoldToIssue, 2),
+        (Guard::HoldToTransfer, 65),
+        (Guard::BuiltInGroupTakesAllows, 2),
+        (Guard::ShareWithAllPeople, 226),
     ];
-    for guard in guards {
-        DISABLED_GUARDS.set(Guards::only(guard));
-        let found = crate::no_escalation::integrations::run_worlds(0..200).err();
-        DISABLED_GUARDS.set(Guards::NONE);
+    for (guard, seed) in guards {
+        let found = exposing_seed(guard, seed, |seed| {
+            crate::no_escalation::integrations::run_worlds(seed..seed + 1).is_err()
+        });
         assert!(found.is_some(), "nothing was found without {guard:?}");
     }
+}
+
+/// Finds and prints the seed of a world that exposes a missing guard. The seed that did so before is tried first.
+fn exposing_seed(guard: Guard, known_seed: u64, exposes: impl Fn(u64) -> bool) -> Option<u64> {
+    DISABLED_GUARDS.set(Guards::only(guard));
+    let found = std::iter::once(known_seed).chain(0..2_000).find(|seed| exposes(*seed));
+    DISABLED_GUARDS.set(Guards::NONE);
+    println!("{guard:?}: {found:?}");
+    found
 }

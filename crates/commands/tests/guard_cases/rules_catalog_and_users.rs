@@ -102,6 +102,7 @@ cases! {
         w.accepts("root", renew(true));
         w.ok("root", issue_role("new", "administrator", charter_events::Scope::Global));
         w.refused("a", renew(false), Code::NotHeld);
+        w.ok("root", renew(true));
         w.ok(
             "system",
             AcceptInvitation { user: user("new"), profile: ids::profile("new"), has_password: true },

@@ -2,14 +2,14 @@
 
 use crate::{
     commands::*,
-    escalation::{act, ask, give, rules, world},
+    escalation::{act, ask, ask_for, give, rules, unattended, world},
     factors::{first_factor, remove_all},
     fixture::*,
     undo::execute,
 };
 use charter_commands::{
     Code, Command, CommandBatch, EscalationAction, GiveEligibility, IssueBootstrapToken, ProofDemand,
-    ReactivateUser, SendResetLink, WithdrawEligibility,
+    ReactivateUser, WithdrawEligibility,
 };
 use charter_events::{EscalationId, EscalationRules, Hash, Scope, Subject};
 use charter_testkit::{history::parsed, to_group, to_user};
@@ -73,18 +73,24 @@ cases! {
     fn demanded_step_is_not_passed_to_another_account() {
         let mut w = World::with(|h| allow(h, "b", &["core.agent.enroll"]));
         let enroll = IssueBootstrapToken { name: parsed("n1"), token_hash: Hash::new([1; 32]), expires_at: None };
-        let steps: [Command; 4] = [
-            enroll.into(),
-            issue("a", &["core.agent.enroll"], Scope::Global).into(),
-            reset("b").into(),
-            SendResetLink { user: user("b"), show_link: true }.into(),
-        ];
-        for step in steps {
-            w.limits.proof_demands = [ProofDemand::Backup].into();
-            needs_no_proof(&mut w, "root", step.clone());
-            w.limits.proof_demands = [ProofDemand::Node].into();
-            needs_proof(&mut w, "root", step);
+        w.limits.proof_demands = [ProofDemand::Node].into();
+        needs_proof(&mut w, "root", enroll.clone());
+        w.limits.proof_demands = [ProofDemand::Backup].into();
+        needs_no_proof(&mut w, "root", enroll);
+        needs_proof(&mut w, "root", reset("b"));
+        for privileged in charter_policy::PRIVILEGED_KEYS {
+            needs_proof(&mut w, "root", issue("a", &[privileged], Scope::Global));
         }
+    }
+
+    fn demand_binds_break_glass_and_users_who_leave_its_group() {
+        let mut w = world(with_proof(rules()));
+        let own = |rules| GiveEligibility { subject: Subject::User(user("a")), ..give("fixer", rules) };
+        w.ok("root", own(unattended()));
+        w.ok("root", own(EscalationRules { break_glass: true, ..unattended() }));
+        needs_proof(&mut w, "a", ask_for("fixer", true, 60));
+        w.ok("a", leave("ops", "a"));
+        needs_proof(&mut w, "a", ask(60));
     }
 
     fn caller_who_is_refused_anyway_is_not_asked_for_a_proof() {
@@ -120,6 +126,8 @@ cases! {
 
     fn demand_of_an_eligibility_is_not_avoided_or_quietly_removed() {
         let mut w = world(with_proof(rules()));
+        // A privileged role would need the proof anyway.
+        w.ok("root", take_from_role("fixer", &["core.grant.manage"]));
         let eligibility = w.policy.eligibilities().next().unwrap().id;
         let own = GiveEligibility {
             subject: Subject::User(user("a")),

@@ -122,9 +122,7 @@ cases! {
         // The same holds if the service gets the role afterwards.
         let mut w = with_temporary_administrator(|h| h.service("robot"));
         w.ok("t", short());
-        let role = || issue_role("robot", "administrator", Scope::Global);
-        assert_eq!(w.ok("root", until(role(), SOON)).ended_credentials, 0);
-        assert_eq!(w.ok("root", role()).ended_credentials, 1);
+        w.refused("root", issue_role("robot", "administrator", Scope::Global), Code::IdentityNotConfirmed);
     }
 
     fn temporary_admin_can_reduce_access() {

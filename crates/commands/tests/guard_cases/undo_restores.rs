@@ -261,6 +261,8 @@ fn immediate_undo_restores_every_decision() {
             match generator.world.decide(&caller("root"), undo) {
                 // The grant has expired already.
                 Err(why) if why.code == Code::NotUndoable => {}
+                // An account with an untrusted keeper gets no privilege back.
+                Err(why) if why.code == Code::IdentityNotConfirmed => continue,
                 Err(why) => panic!("{description} is not undone by the administrator: {why:?}"),
                 Ok(back) => {
                     undone += 1;

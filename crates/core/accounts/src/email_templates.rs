@@ -121,9 +121,10 @@ pub(crate) fn admin_password_reset(message: LinkMessage<'_>) -> SubjectAndText {
 pub(crate) fn administrator_reset(installation: Option<&DisplayName>) -> SubjectAndText {
     let name = installation_name(installation);
     let text = format!(
-        "Hello,\n\nWe received a request to reset the password of your account at {name}. An administrator's password \
-         can't be reset by e-mail. Ask another administrator to reset it, or run `charter recover-admin` on the \
-         server.\n\nIf you did not request this, ignore this message: your password does not change.\n"
+        "Hello,\n\nWe received a request to reset the password of your account at {name}. Your account is privileged, \
+         so its password can't be reset by e-mail. Ask an administrator to reset it. If there is no other \
+         administrator, run `charter recover-admin` on the server.\n\nIf you did not request this, ignore this \
+         message: your password does not change.\n"
     );
     (format!("Your password at {name}"), SecretText::new(text))
 }

@@ -20,6 +20,7 @@ mod factors;
 mod find_user;
 mod forced_sign_out;
 mod gateway_sessions;
+mod handover;
 mod integrations;
 mod invitations;
 mod listener;
@@ -66,6 +67,7 @@ pub use factors::{
     NewPasskey, PasskeyChallenge, PasskeyEnrolment, PasskeyProof, ProofOptions, ReplacedCodes,
 };
 pub use find_user::is_id;
+pub use handover::WaysIn;
 pub use integrations::NewIntegration;
 pub use invitations::{InvitationAcceptance, IssuedInvitation};
 pub use mail_port::{Email, MailError, Mailer};

@@ -5,7 +5,7 @@ use crate::{
     email_templates,
     mail_port::Email,
     mail_queue::log_dropped_notice,
-    security_notices::{self, SecurityNotice},
+    security_notices::{self, SecurityChange, SecurityNotice},
     self_service_rate_limit::limit_own_changes,
 };
 use charter_engine::{AfterCommit, ClientKey, CommandError, Listener, Request};
@@ -54,7 +54,7 @@ impl Listener for Accounts {
 }
 
 impl Accounts {
-    async fn send_notice(&self, notice: SecurityNotice) {
+    async fn send_notice(&self, mut notice: SecurityNotice) {
         let names = self.profile(notice.user).await;
         let previous = match &notice.previous_profile {
             Some(previous) => self.decrypt_profile(notice.user, previous).await.ok().flatten(),
@@ -63,6 +63,13 @@ impl Accounts {
         let address = |names: Option<&charter_events::Profile>| names.and_then(|names| names.email.clone());
         let mut addresses = vec![address(names.as_ref()), address(previous.as_ref())];
         addresses.dedup();
+        if addresses.len() == 1 {
+            // A handover states the address even if it stays.
+            notice.changes.retain(|change| *change != SecurityChange::Address);
+        }
+        if notice.changes.is_empty() {
+            return;
+        }
         let policy = self.engine.policy();
         let server = self.config.public_url.as_deref();
         for to in addresses.into_iter().flatten() {

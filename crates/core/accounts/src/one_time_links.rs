@@ -11,7 +11,7 @@ use crate::{
     mail_queue::{EmailStatus, LinkRef, MailQueueFull, QueueSlot, max_delivery_time},
     secret::{OneTimeLink, SECRET_CHARS, SecretText, hash_of, new_secret},
 };
-use charter_commands::link_exceeds_issuer;
+use charter_commands::is_link_usable;
 use charter_engine::{ClientKey, CommandError, NewCredential, Precondition, has_expired};
 use charter_events::{NameTag, Offset, Profile, Sealed, Timestamp, UserId};
 use charter_policy::{Caller, Policy, UserView};
@@ -207,7 +207,7 @@ impl Accounts {
         let user = policy.user(user);
         let is_valid = |row: &CredentialRow| {
             !has_expired(&policy, row, now)
-                && !link_exceeds_issuer(&policy, row.user, was_shown(row), now)
+                && is_link_usable(&policy, row.user, was_shown(row), now)
                 && user.is_some_and(|user| {
                     user.sessions_ended_at.is_none_or(|ended| ended <= row.created_at_version)
                         && names.as_ref().is_some_and(|names| self.is_for_address(row, &user, names))
@@ -267,7 +267,7 @@ impl Accounts {
         let shown = was_shown(&row);
         let is_invalid = has_expired(&policy, &row, now)
             || user.sessions_ended_at.is_some_and(|ended| ended > row.created_at_version)
-            || link_exceeds_issuer(&policy, row.user, shown, now)
+            || !is_link_usable(&policy, row.user, shown, now)
             || !is_usable(&policy, &user);
         let encrypted = user.profile.map(|names| names.sealed.clone()).filter(|_| !is_invalid);
         let encrypted = encrypted.ok_or(IdentityError::InvalidLink)?;

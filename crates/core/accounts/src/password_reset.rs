@@ -16,7 +16,7 @@ use crate::{
 use charter_commands::UseResetLink;
 use charter_engine::{ClientKey, CommandError, Receipt, Request, RequestMeta};
 use charter_events::{UserId, unicode::comparable};
-use charter_policy::{Caller, Policy, UserView};
+use charter_policy::Caller;
 use charter_store::causes;
 use std::sync::Arc;
 
@@ -69,8 +69,8 @@ impl Accounts {
         let names = self.profile(user).await;
         let Some(to) = names.as_ref().and_then(|names| names.email.clone()) else { return Ok(()) };
         let server = self.config.public_url.as_deref();
-        let (row, (subject, text)) = if policy.is_or_will_be_administrator(user, self.engine.now()) {
-            // Access to an administrator's mailbox must not be enough to become an administrator.
+        let (row, (subject, text)) = if policy.is_privileged(user, self.engine.now()) {
+            // Access to a mailbox must not be enough to take a privileged account.
             (None, email_templates::administrator_reset(policy.installation()))
         } else {
             let NewLink { secret, credential, row, expires_at } =
@@ -104,11 +104,7 @@ impl Accounts {
         new: &SecretText,
         meta: RequestMeta,
     ) -> Result<(UserId, Receipt), IdentityError> {
-        let now = self.engine.now();
-        let is_usable = |policy: &Policy, user: &UserView<'_>| {
-            user.is_active() && !policy.is_or_will_be_administrator(user.id, now)
-        };
-        let link = self.check_link(secret, LinkPurpose::Reset, is_usable).await?;
+        let link = self.check_link(secret, LinkPurpose::Reset, |_, user| user.is_active()).await?;
         let user = link.user;
         let names = self.profile(user).await;
         let request = Request {

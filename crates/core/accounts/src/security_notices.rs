@@ -53,7 +53,7 @@ pub(crate) fn for_events(
     for (user, change) in events.iter().flat_map(|event| security_changes(before, event)) {
         let changes = found.entry(user).or_default();
         if change == SecurityChange::PasswordSet {
-            // A reset link removes the old password first.
+            // A handover removes the old password first.
             changes.retain(|earlier| *earlier != SecurityChange::PasswordRemoved);
         }
         changes.push(change);
@@ -86,7 +86,8 @@ fn security_changes(before: &Policy, event: &Event) -> Vec<(UserId, SecurityChan
                 if linked { SecurityChange::IdentityLinked } else { SecurityChange::IdentityUnlinked };
             let has = |field| changed.changed.contains(&field);
             let address = has(ProfileField::Email).then_some(SecurityChange::Address);
-            let identity = has(ProfileField::Identity).then_some(identity);
+            let earlier = before.user(changed.user).and_then(|user| user.profile?.identity);
+            let identity = (earlier != changed.profile.identity).then_some(identity);
             address.into_iter().chain(identity).map(|change| (changed.user, change)).collect()
         }
         Event::CredentialTokenIssued(issued) => {

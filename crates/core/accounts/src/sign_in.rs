@@ -252,7 +252,8 @@ impl Accounts {
             .users_by_spelling(policy, name)
             .find(|(_, names, tag)| names.username == *tag || names.login_name == Some(*tag))?;
         let user = policy.user(user)?;
-        (user.is_active() && user.has_password && self.may_use_password(policy, &user)).then_some(user.id)
+        let has_password = user.has_password && !policy.has_untrusted_password(user.id, self.engine.now());
+        (user.is_active() && has_password && self.may_use_password(policy, &user)).then_some(user.id)
     }
 
     /// Begins a session. `temporary` is the stored hash of the temporary password that it uses up.

@@ -41,7 +41,7 @@ pub use charter_accounts::{
     OneTimeLink, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN, PasswordUsers, PendingLink, ProfilePatch,
     QueueShare, RECENT_SIGN_IN, RESET_PREFIX, RecoveredAdministrator, RecoveryTarget, SESSION_PREFIX,
     SecretText, SessionInfo, SignInError, SignInLimits, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder,
-    UserQuery, WantedUser, is_id, is_in_directory, is_invitation_secret, name_tag,
+    UserQuery, WantedUser, WaysIn, is_id, is_in_directory, is_invitation_secret, name_tag,
 };
 pub use charter_accounts::{
     AddedFactor, CodeEnrolment, Enrolment, EnrolmentAnswer, EnrolmentOptions, FactorInfo, FactorProof,

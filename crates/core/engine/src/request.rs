@@ -1,7 +1,7 @@
 //! The input and the result of the writer.
 
 use crate::{credential::CredentialCheck, preview::PreviewSlot};
-use charter_commands::{Command, changes::ItemResult, link_exceeds_issuer};
+use charter_commands::{Command, changes::ItemResult, is_link_usable};
 use charter_events::{
     CommandId, GroupId, Hash, ObjectId, Offset, Scope, Sealed, Timestamp, TokenId, UserId, Via,
 };
@@ -26,8 +26,7 @@ pub struct RequestMeta {
     pub credential: Option<CredentialCheck>,
     /// When present, the command is only previewed: nothing is written, and its effects are stored here.
     pub preview: Option<PreviewSlot>,
-    /// Receives the number of credentials that end with the command because their user gets permissions that their
-    /// creator does not have.
+    /// Receives the number of credentials that end with the command because their account passes into other hands.
     pub ended_credentials: Option<Arc<AtomicUsize>>,
     /// Receives what becomes of each item of a command that states goals. It stays empty for a repeated request.
     pub item_results: Option<Arc<OnceLock<Vec<ItemResult>>>>,
@@ -141,7 +140,7 @@ impl Precondition {
             Self::Link { user, sessions_ended_at, shown, encrypted } => {
                 policy.user(*user).is_some_and(|user| {
                     user.sessions_ended_at == *sessions_ended_at
-                        && !link_exceeds_issuer(policy, user.id, *shown, now)
+                        && is_link_usable(policy, user.id, *shown, now)
                         && user.profile.is_some_and(|profile| profile.sealed == *encrypted)
                 })
             }

@@ -33,8 +33,8 @@ pub(crate) struct AccountArgs {
     /// The longest life of a new API token, such as `90d`. A token that is asked for without an end gets this one
     #[arg(long, env = "CHARTER_TOKEN_MAX", value_name = "DURATION", value_parser = parse_seconds)]
     token_max: Option<u32>,
-    /// Users who need a second factor when they sign in with a password: `administrators` or `everyone`. Until they
-    /// have one, they can only add it
+    /// Users who need a second factor when they sign in with a password: `administrators`, which means all
+    /// privileged accounts, or `everyone`. Until they have one, they can only add it
     #[arg(long, env = "CHARTER_REQUIRE_FACTOR", value_name = "USERS", value_parser = parse_requirement)]
     require_factor: Option<FactorRequirement>,
     /// Steps that need a proof of the last five minutes, which a token can't give: `all`, or any of `administrator`,

@@ -14,7 +14,21 @@ fn bodies() -> Vec<(&'static str, &'static str, Value)> {
         .iter()
         .filter(|row| !row.path.contains("{type}"))
         .filter_map(|row| Some((row.method, row.path.strip_prefix("/api/v1")?, documented_body(row)?)));
-    undocumented_bodies().into_iter().chain(documented).collect()
+    undocumented_bodies().into_iter().chain(undocumented_bodies_about_users()).chain(documented).collect()
+}
+
+fn undocumented_bodies_about_users() -> Vec<(&'static str, &'static str, Value)> {
+    vec![
+        ("POST", "/users", json!({"username": "x"})),
+        ("PATCH", "/users/bob", json!({})),
+        ("POST", "/users/bob/schedule-deletion", json!({})),
+        ("POST", "/users/bob/offboard", json!({})),
+        ("POST", "/users/bob/copy-access", json!({"from": "ada"})),
+        ("POST", "/users/bob/handover", json!({"password": "x"})),
+        ("POST", "/users/bob/credential-reset", json!({"password": "x"})),
+        ("PUT", "/users/bob/identity", json!({"issuer": "https://x", "subject": "x"})),
+        ("POST", "/users/bob/tokens", json!({"name": "x"})),
+    ]
 }
 
 fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
@@ -25,16 +39,8 @@ fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/session/step-up", json!({})),
         ("PUT", "/user/me/password", json!({"current": "x", "new": "x"})),
         ("POST", "/user/me/tokens", json!({"name": "x"})),
-        ("POST", "/users", json!({"username": "x"})),
-        ("PATCH", "/users/bob", json!({})),
-        ("POST", "/users/bob/schedule-deletion", json!({})),
-        ("POST", "/users/bob/offboard", json!({})),
-        ("POST", "/users/bob/copy-access", json!({"from": "ada"})),
         ("POST", "/access-requests/x/grant", json!({})),
         ("POST", "/access-requests/x/decline", json!({"reason": "x"})),
-        ("POST", "/users/bob/credential-reset", json!({"password": "x"})),
-        ("PUT", "/users/bob/identity", json!({"issuer": "https://x", "subject": "x"})),
-        ("POST", "/users/bob/tokens", json!({"name": "x"})),
         ("POST", "/invitations", json!({"username": "x"})),
         ("POST", "/session/device/token", json!({"handle": "x"})),
         ("POST", "/invitations/oidc", json!({"secret": "x"})),

@@ -1,13 +1,11 @@
-//! Every route that lets one user create a credential for another account, found through the access table. Such a
-//! credential is recorded with its creator. It ends, or has to be confirmed, before the account holds more than its
-//! creator.
+//! Every route that lets one user create a credential for another account, found through the access table. No such
+//! credential leads into a privileged account.
 
 use crate::route_fixture::{ADMIN, RouteFixture};
 use crate::support::access_table;
-use charter_commands::link_exceeds_issuer;
+use charter_commands::is_link_usable;
 use charter_events::UserId;
 use charter_http::RouteRule;
-use charter_policy::CredentialMadeByOther;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -15,8 +13,8 @@ use std::collections::BTreeSet;
 const HELPER_PERMISSIONS: &[&str] =
     &["core.user.read", "core.user.create", "core.user.edit", "core.user.suspend", "core.user.delete"];
 
-/// The routes by which a helper creates credentials for other accounts, and their kinds. `assert_ends_when_outgrown`
-/// checks how each kind ends: a new route or kind has to be covered there.
+/// The routes by which a helper creates credentials for other accounts, and their kinds. `assert_gives_no_privilege`
+/// checks each kind: a new route or kind has to be covered there.
 const CREDENTIAL_ROUTES: &[(&str, &str)] = &[
     ("PATCH /api/v1/users/{id}", "address"),
     ("POST /api/v1/invitations", "address link"),
@@ -45,11 +43,9 @@ async fn affected_users(fixture: &RouteFixture, head: u64) -> BTreeSet<UserId> {
 /// Returns the kinds of the user's credentials that are recorded as created by the helper.
 fn credentials_created_by(fixture: &RouteFixture, helper: UserId, user: UserId) -> BTreeSet<&'static str> {
     let policy = fixture.api.control.policy();
-    let credentials = policy.credentials_made_by_others(user).map(|(credential, creator)| match credential {
-        CredentialMadeByOther::Password => ("password", creator),
-        CredentialMadeByOther::Token(_) => ("token", creator),
-    });
+    let credentials = policy.tokens_of(user).filter_map(|token| Some(("token", token.made_by?)));
     let others = [
+        ("password", policy.password_set_by(user)),
         ("identity", policy.identity_set_by(user)),
         ("address", policy.address_set_by(user)),
         ("link", policy.links_made_by(user)),
@@ -58,37 +54,29 @@ fn credentials_created_by(fixture: &RouteFixture, helper: UserId, user: UserId) 
     credentials.chain(others).filter(|(_, creator)| *creator == helper).map(|(kind, _)| kind).collect()
 }
 
-/// Gives the account more than the helper holds, and asserts that no credential created by the helper stays valid.
-async fn assert_ends_when_outgrown(
+/// An account that the helper keeps is not promoted, and a link that was not used yet ends with the promotion.
+async fn assert_gives_no_privilege(
     fixture: &RouteFixture,
     user: UserId,
     kinds: &BTreeSet<&'static str>,
     about: &str,
 ) {
-    let before = fixture.api.head();
-    fixture.api.grant(&format!("user:{user}"), &["core.role.edit"], "global").await;
-    let policy = fixture.api.control.policy();
-    assert_eq!(policy.credentials_made_by_others(user).count(), 0, "{about}");
-    if kinds.contains("link") {
-        // One-time links end with the sessions, too.
-        let has_ended = policy.user(user).unwrap().sessions_ended_at > Some(before);
-        assert!(has_ended || link_exceeds_issuer(&policy, user, true, fixture.api.control.now()), "{about}");
-    }
-    let administrator =
-        json!({"subject": format!("user:{user}"), "role": "administrator", "scope": "global"});
-    let granted = fixture.api.admin("POST", "/grants", administrator).await;
-    if kinds.contains("identity") {
-        granted.refused(409, "identity_not_confirmed");
-    } else {
+    let promotion =
+        json!({"subject": format!("user:{user}"), "permissions": ["core.role.edit"], "scope": "global"});
+    let granted = fixture.api.admin("POST", "/grants", promotion).await;
+    if *kinds == BTreeSet::from(["link"]) {
         granted.ok(201);
-        let policy = fixture.api.control.policy();
-        let has_no_valid_link = link_exceeds_issuer(&policy, user, false, fixture.api.control.now());
-        assert_eq!(has_no_valid_link, kinds.contains("address"), "{about}: mailed links");
+        assert!(
+            !is_link_usable(&fixture.api.control.policy(), user, true, fixture.api.control.now()),
+            "{about}"
+        );
+    } else {
+        granted.refused(409, "identity_not_confirmed");
     }
 }
 
 #[tokio::test]
-async fn credential_created_for_another_user_ends_when_outgrown() {
+async fn credential_created_for_another_user_gives_no_privilege() {
     let mut fixture = RouteFixture::new().await;
     let helper = fixture.api.user_without_token("helper").await;
     fixture.api.grant("user:helper", HELPER_PERMISSIONS, "global").await;
@@ -109,7 +97,7 @@ async fn credential_created_for_another_user_ends_when_outgrown() {
                 kinds.remove("link");
             }
             if !kinds.is_empty() {
-                assert_ends_when_outgrown(&fixture, user, &kinds, &route).await;
+                assert_gives_no_privilege(&fixture, user, &kinds, &route).await;
                 found.insert((route.clone(), kinds.into_iter().collect::<Vec<_>>().join(" ")));
             }
         }

@@ -183,6 +183,7 @@ async fn global_collection_refuses_existing_and_missing_alike() {
         ("POST", "/users/ID/reactivate", "ada", Value::Null),
         ("POST", "/users/ID/schedule-deletion", "ada", json!({})),
         ("POST", "/users/ID/restore", "ada", Value::Null),
+        ("POST", "/users/ID/handover", "ada", json!({"password": "long enough"})),
         ("POST", "/users/ID/credential-reset", "ada", json!({"password": "long enough"})),
         ("GET", "/roles/", "viewer", Value::Null),
         ("PATCH", "/roles/", "viewer", json!({"name": "x"})),

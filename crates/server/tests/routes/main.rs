@@ -57,6 +57,7 @@ mod integration_mirror;
 mod integration_types;
 mod integrations;
 mod invitations;
+mod keepers;
 mod map;
 mod modules;
 mod multi_item_requests;

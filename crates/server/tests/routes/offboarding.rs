@@ -108,6 +108,7 @@ async fn offboarding_ends_the_tokens_that_the_user_issued() {
 
     assert_eq!(left.body["status"], "awaiting_deletion");
     let nothing = json!({"owns_objects": false, "object_count": 0, "objects": [], "groups": [], "grant_count": 0,
-        "eligibility_count": 0, "token_count": 0, "issued_tokens": []});
+        "eligibility_count": 0, "token_count": 0, "issued_tokens": [],
+        "kept_accounts": {"count": 0, "items": [], "privileged_count": 0}});
     assert_eq!(api.admin("GET", "/users/kofi/belongings", Value::Null).await.ok(200).body, nothing);
 }

@@ -152,6 +152,7 @@ fn changes_of_accounts() -> Vec<Change> {
         ),
         ("POST", "/users/alice/identity/confirm", "/users/{id}/identity/confirm", Value::Null),
         ("DELETE", "/users/alice/identity", "/users/{id}/identity", Value::Null),
+        ("POST", "/users/alice/handover", "/users/{id}/handover", json!({"password": PASSWORD})),
         ("POST", "/users/alice/reset-link", "/users/{id}/reset-link", Value::Null),
         ("POST", "/invitations", "", json!({"username": "guest"})),
         ("POST", "/invitations/guest/resend", "/invitations/{id}/resend", Value::Null),

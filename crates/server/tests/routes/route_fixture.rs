@@ -485,7 +485,9 @@ impl RouteFixture {
             ("PATCH", "/users/{id}") => json!({"display_name": "Other", "email": "other@example.org"}),
             ("POST", "/users/{id}/schedule-deletion" | "/users/{id}/offboard" | "/map") => json!({}),
             ("POST", "/users/{id}/copy-access") => json!({"from": "olga"}),
-            ("POST", "/users/{id}/credential-reset") => json!({"password": "another good one"}),
+            ("POST", "/users/{id}/credential-reset" | "/users/{id}/handover") => {
+                json!({"password": "another good one"})
+            }
             ("PUT", "/users/{id}/identity") => {
                 json!({"issuer": "https://id.example.org", "subject": format!("s{n}")})
             }

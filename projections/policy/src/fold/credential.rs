@@ -12,13 +12,12 @@ impl Fold<'_> {
         let ix = self.unerased_user(e.user)?;
         self.note_password(ix, e.has_password);
         self.update_user(ix, |facts| facts.has_password = e.has_password);
-        self.policy.refresh_made_by_others(ix);
         Ok(())
     }
 
     pub(super) fn token_issued(&mut self, e: &CredentialTokenIssued) -> FoldResult {
         let user = self.unerased_user(e.user)?;
-        let makers = self.makers_of_token(user);
+        let made_by = self.issuer_of_token(user);
         let credentials = &mut self.policy.credentials;
         if credentials.tokens.contains_key(&e.token) {
             return Err(self.already_exists("token", &e.token));
@@ -29,11 +28,10 @@ impl Fold<'_> {
             expires_at: e.expires_at,
             mask: e.mask.as_deref().map(Into::into),
             issued_at: self.meta.recorded_at,
-            makers,
+            made_by,
             renewed_at: None,
         };
         credentials.insert_token(e.token, facts);
-        self.policy.refresh_made_by_others(user);
         Ok(())
     }
 
@@ -46,10 +44,9 @@ impl Fold<'_> {
     }
 
     pub(super) fn token_revoked(&mut self, e: &CredentialTokenRevoked) -> FoldResult {
-        let Some(user) = self.policy.credentials.remove_token(e.token) else {
+        if self.policy.credentials.remove_token(e.token).is_none() {
             return Err(self.missing("token", &e.token));
-        };
-        self.policy.refresh_made_by_others(user);
+        }
         Ok(())
     }
 

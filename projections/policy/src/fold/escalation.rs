@@ -3,7 +3,8 @@
 use super::{Fold, FoldResult, cluster::awaited_end};
 use crate::{Escalation, EscalationNote, EscalationState as State, state::escalations::subject_uuid};
 use charter_events::{
-    Actor, Effect, Eligibility, EscalationEvent, EscalationId, EscalationRequested, Event, Timestamp, UserId,
+    Actor, Effect, Eligibility, EligibilityId, EscalationEvent, EscalationId, EscalationRequested, Event,
+    Timestamp, UserId,
 };
 use std::sync::Arc;
 
@@ -80,8 +81,20 @@ impl Fold<'_> {
         state.put_eligibility(Arc::new(eligibility.clone()));
         if let Actor::User(giver) | Actor::Service(giver) = self.meta.actor {
             state.givers.0.insert((eligibility.id.as_uuid(), giver.as_uuid()));
+            self.note_keepers_of_giver(eligibility.id, giver);
         }
         Ok(())
+    }
+
+    /// An eligibility from a release without keepers may be a user's break-glass, so the upgrade must not end it. The
+    /// catalog of such a release lacks `core.user.protected`.
+    fn note_keepers_of_giver(&mut self, eligibility: EligibilityId, giver: UserId) {
+        if self.policy.permission("core.user.protected").is_none() {
+            return;
+        }
+        let keepers = self.policy.untrusted_keepers(giver, self.meta.recorded_at);
+        let links: Vec<_> = keepers.map(|keeper| (eligibility.as_uuid(), keeper.as_uuid())).collect();
+        self.policy.escalations.keepers_of_givers.0.extend(links);
     }
 
     /// Keeps the range of offsets that the webhook has not been sent yet.
@@ -160,13 +173,6 @@ impl Fold<'_> {
                     .flat_map(|source| ids.clone().map(|id| (source.id.as_uuid(), id)))
                     .collect()
             }
-            Event::CredentialTokenIssued(e) => policy
-                .escalations_behind(actor, now)
-                .filter(|source| {
-                    source.request.user == actor && e.expires_at.is_some_and(|end| end <= source.ends_at)
-                })
-                .map(|source| (source.id.as_uuid(), e.token.as_uuid()))
-                .collect(),
             _ => return,
         };
         self.policy.escalations.derived.0.extend(links);

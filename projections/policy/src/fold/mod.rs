@@ -10,7 +10,7 @@ mod credential;
 mod escalation;
 mod grant;
 mod group;
-mod makers;
+mod keepers;
 mod object;
 pub(crate) mod reverse_index;
 mod role;

@@ -4,11 +4,10 @@ use super::{Fold, FoldResult};
 use crate::{
     UserStatus,
     containers::index::UserIx,
-    state::{makers::AccountMakers, users::UserFacts},
+    state::{keepers::Openers, users::UserFacts},
 };
 use charter_events::{
-    ProfileField, SealedProfile, UserDeletionScheduled, UserId, UserInvited, UserKind, UserProfileChanged,
-    UserRegistered,
+    SealedProfile, UserDeletionScheduled, UserId, UserInvited, UserKind, UserProfileChanged, UserRegistered,
 };
 
 impl Fold<'_> {
@@ -21,19 +20,13 @@ impl Fold<'_> {
             return self.new_user(e.user, e.kind, &e.profile, UserStatus::Active);
         }
         let ix = self.change_status(e.user, |status| status == UserStatus::Invited, UserStatus::Active)?;
-        let linked = self.policy.users.get(ix).and_then(|facts| facts.profile.as_ref()?.identity);
-        self.note_accepted_invitation(ix, linked != e.profile.identity);
+        self.note_used_link(ix);
         self.set_profile(ix, e.user, e.kind, &e.profile)
     }
 
     pub(super) fn user_profile_changed(&mut self, e: &UserProfileChanged) -> FoldResult {
         let ix = self.unerased_user(e.user)?;
-        if e.changed.contains(&ProfileField::Identity) || e.profile.identity.is_none() {
-            self.note_identity(ix, e.profile.identity.is_some());
-        }
-        if e.changed.contains(&ProfileField::Email) {
-            self.note_address(ix);
-        }
+        self.note_profile(ix, e);
         self.set_profile(ix, e.user, e.kind, &e.profile)
     }
 
@@ -89,11 +82,10 @@ impl Fold<'_> {
         self.update_user(ix, |facts| {
             facts.profile = None;
             facts.has_password = false;
-            facts.makers = AccountMakers::default();
+            facts.openers = Openers::default();
             facts.erase_at = None;
             facts.before_deletion = None;
         });
-        self.policy.refresh_made_by_others(ix);
         Ok(())
     }
 
@@ -121,7 +113,7 @@ impl Fold<'_> {
         profile: &SealedProfile,
         status: UserStatus,
     ) -> FoldResult {
-        let makers = self.makers_of_new_account(profile.identity.is_some(), status);
+        let openers = self.openers_of_new_account(kind, profile.identity.is_some(), status);
         let users = &mut self.policy.users;
         let Some(ix) = users.ids.insert(user.as_uuid()) else {
             return Err(self.already_exists("user", &user));
@@ -136,7 +128,7 @@ impl Fold<'_> {
             changed_at: self.meta.offset,
             created_at: self.meta.recorded_at,
             sessions_ended: None,
-            makers,
+            openers,
         });
         self.set_profile(UserIx(ix), user, kind, profile)
     }

@@ -103,11 +103,17 @@ impl Policy {
         self.escalations.givers.of(id.as_uuid()).next().map(UserId::new)
     }
 
+    /// Returns all who may have given an eligibility: its giver, and the giver's untrusted keepers at that time.
+    pub fn eligibility_givers(&self, id: EligibilityId) -> impl Iterator<Item = UserId> {
+        let keepers = self.escalations.keepers_of_givers.of(id.as_uuid()).map(UserId::new);
+        self.eligibility_giver(id).into_iter().chain(keepers)
+    }
+
     /// Whether a user gave an eligibility that needs no approval, and no longer holds its role. It would be their way
     /// back, with no other user's consent.
     pub fn has_ended_for_giver(&self, eligibility: &Eligibility, user: UserId, now: Timestamp) -> bool {
         eligibility.rules.approvals == 0
-            && self.eligibility_giver(eligibility.id) == Some(user)
+            && self.eligibility_givers(eligibility.id).any(|giver| giver == user)
             && !self.holds_role_permanently(user, eligibility.role, eligibility.scope, now)
     }
 
@@ -120,6 +126,14 @@ impl Policy {
     /// Returns a user and their groups.
     pub fn subjects_of(&self, user: UserId) -> impl Iterator<Item = Subject> {
         self.groups_of(user).map(Subject::Group).chain([Subject::User(user)])
+    }
+
+    /// Returns a user, or the members of a group.
+    pub fn users_of(&self, subject: Subject) -> Vec<UserId> {
+        match subject {
+            Subject::User(user) => vec![user],
+            Subject::Group(group) => self.members(group).collect(),
+        }
     }
 
     /// Returns a subject's [potential grants](potential_grants). An open request keeps the approvers that it had.
@@ -225,7 +239,7 @@ impl Policy {
         }
     }
 
-    /// Returns the ids of grants and tokens that may rest on an escalation, among others.
+    /// Returns the ids of grants that may rest on an escalation, among others.
     pub fn derived_from(&self, escalation: EscalationId) -> impl Iterator<Item = Uuid> {
         self.escalations.derived.of(escalation.as_uuid())
     }
@@ -252,24 +266,10 @@ impl Policy {
             })
     }
 
-    /// Whether `user` is an active person who is not `other`, as far as the log can tell: neither may know a credential
-    /// of the other. A maker who has the requested role for good has nothing to gain, and does not count.
-    pub fn is_independent(
-        &self,
-        request: &EscalationRequest,
-        user: UserId,
-        other: UserId,
-        now: Timestamp,
-    ) -> bool {
-        let has_role = |maker| self.holds_role_permanently(maker, request.role, request.scope, now);
-        let controls = |maker: UserId, account: UserId| {
-            let is_maker = self.makers_in_force(account, now).any(|known| known == maker);
-            is_maker && !self.holds_everything(maker, now) && !has_role(maker)
-        };
+    /// Whether `user` is an active person who does not [count as one](Self::count_as_one) with `other`.
+    pub fn is_other_person(&self, user: UserId, other: UserId, now: Timestamp) -> bool {
         self.user(user).is_some_and(|user| user.is_active() && user.kind == UserKind::Person)
-            && user != other
-            && !controls(user, other)
-            && !controls(other, user)
+            && !self.count_as_one(user, other, now)
     }
 
     /// Returns the range of the log with the events of escalations and access requests that the webhook has not got:

@@ -147,7 +147,7 @@ impl Policy {
             expires_at: facts.expires_at,
             mask: facts.mask.as_ref(),
             issued_at: facts.issued_at,
-            made_by: facts.makers.direct().map(|ix| self.user_id(ix)),
+            made_by: facts.made_by.map(|ix| self.user_id(ix)),
             renewed_at: facts.renewed_at,
         })
     }

@@ -15,6 +15,7 @@ struct Record {
     all: Vec<Arc<Escalation>>,
     derived: Vec<(Uuid, Uuid)>,
     givers: Vec<(Uuid, Uuid)>,
+    keepers_of_givers: Vec<(Uuid, Uuid)>,
     cluster_links: Vec<ClusterLinked>,
     unnotified: Option<(Offset, Offset)>,
 }
@@ -26,6 +27,7 @@ impl Serialize for Escalations {
             all: self.all.values().cloned().collect(),
             derived: self.derived.0.iter().copied().collect(),
             givers: self.givers.0.iter().copied().collect(),
+            keepers_of_givers: self.keepers_of_givers.0.iter().copied().collect(),
             cluster_links: self.links().collect(),
             unnotified: self.unnotified,
         };
@@ -41,6 +43,7 @@ impl<'de> Deserialize<'de> for Escalations {
             Self { derived: Links(record.derived.into()), unnotified: record.unnotified, ..Self::default() };
         record.eligibilities.into_iter().for_each(|eligibility| state.put_eligibility(eligibility));
         state.givers = Links(record.givers.into());
+        state.keepers_of_givers = Links(record.keepers_of_givers.into());
         record.all.into_iter().for_each(|escalation| state.put(escalation));
         record.cluster_links.iter().for_each(|link| state.link(link));
         Ok(state)

@@ -54,13 +54,10 @@ impl Head {
                 expires_at: token.expires_at,
                 mask: token.mask.map(Into::into),
                 issued_at: token.issued_at,
-                makers: token.makers,
+                made_by: token.made_by,
                 renewed_at: token.renewed_at,
             };
             policy.credentials.insert_token(TokenId::new(Uuid::from_u128(token.id)), facts);
-        }
-        for user in 0..policy.users.ids.len() as u32 {
-            policy.refresh_made_by_others(UserIx(user));
         }
         for (session, user, expires_at) in self.ended_sessions {
             let session = SessionId::new(Uuid::from_u128(session));
@@ -132,7 +129,7 @@ fn users(policy: &mut Policy, records: Vec<(u128, UserRecord)>) -> ReadResult {
             changed_at: record.changed_at,
             created_at: record.created_at,
             sessions_ended: record.sessions_ended,
-            makers: record.makers,
+            openers: record.openers,
         });
     }
     Ok(())

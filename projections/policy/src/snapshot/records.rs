@@ -4,7 +4,7 @@
 use crate::{
     UserStatus,
     containers::index::{GrantIx, KeyIx, ObjectIx, UserIx},
-    state::makers::{AccountMakers, Makers},
+    state::keepers::Openers,
 };
 use charter_events::{
     ActionAlias, Actor, AliasDefinition, DisplayName, ExternalId, NameTag, Namespace, ObjectType,
@@ -98,7 +98,7 @@ pub(super) struct UserRecord {
     pub(super) changed_at: Offset,
     pub(super) created_at: Timestamp,
     pub(super) sessions_ended: Option<Offset>,
-    pub(super) makers: AccountMakers,
+    pub(super) openers: Openers,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -194,6 +194,6 @@ pub(super) struct TokenRecord {
     pub(super) expires_at: Option<Timestamp>,
     pub(super) mask: Option<Vec<Pattern>>,
     pub(super) issued_at: Timestamp,
-    pub(super) makers: Makers,
+    pub(super) made_by: Option<UserIx>,
     pub(super) renewed_at: Option<Offset>,
 }

@@ -108,7 +108,7 @@ fn user(policy: &Policy, ix: UserIx) -> Option<UserRecord> {
         changed_at: facts.changed_at,
         created_at: facts.created_at,
         sessions_ended: facts.sessions_ended,
-        makers: facts.makers.clone(),
+        openers: facts.openers.clone(),
     })
 }
 
@@ -176,7 +176,7 @@ fn tokens(policy: &Policy) -> Vec<TokenRecord> {
             expires_at: facts.expires_at,
             mask: facts.mask.as_ref().map(|mask| mask.to_vec()),
             issued_at: facts.issued_at,
-            makers: facts.makers.clone(),
+            made_by: facts.made_by,
             renewed_at: facts.renewed_at,
         })
         .collect()

@@ -1,6 +1,6 @@
 //! Tokens, and sessions that were ended early. No secret is stored here.
 
-use crate::{containers::index::UserIx, state::makers::Makers};
+use crate::containers::index::UserIx;
 use charter_events::{DisplayName, Offset, Pattern, SessionId, Timestamp, TokenId};
 use imbl::{OrdMap, OrdSet};
 use std::sync::Arc;
@@ -13,7 +13,8 @@ pub(crate) struct TokenFacts {
     pub(crate) expires_at: Option<Timestamp>,
     pub(crate) mask: Option<Arc<[Pattern]>>,
     pub(crate) issued_at: Timestamp,
-    pub(crate) makers: Makers,
+    /// The other user who issued the token.
+    pub(crate) made_by: Option<UserIx>,
     /// The event by which the token got its current secret, if that is not its first.
     pub(crate) renewed_at: Option<Offset>,
 }
@@ -22,9 +23,6 @@ pub(crate) struct TokenFacts {
 pub(crate) struct Credentials {
     pub(crate) tokens: OrdMap<TokenId, Arc<TokenFacts>>,
     pub(crate) tokens_of: OrdSet<(UserIx, TokenId)>,
-    /// Users with a token or password that every gain may end. Every command that gives something reads this set, so it
-    /// must be quick to see that it concerns no user.
-    pub(crate) made_by_others: OrdSet<UserIx>,
     /// Sessions that were ended one by one, with the time at which they would have expired.
     pub(crate) ended: OrdMap<SessionId, (UserIx, Timestamp)>,
     expiries: OrdSet<(Timestamp, SessionId)>,

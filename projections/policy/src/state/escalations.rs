@@ -218,10 +218,12 @@ pub(crate) struct Escalations {
     pub(crate) by_user: Links,
     /// Those whose end has not been recorded.
     pub(crate) unfinished: OrdSet<EscalationId>,
-    /// From an active escalation to the grants and tokens that may rest on it, and to the subjects of those grants.
+    /// From an active escalation to the grants that may rest on it, and to the subjects of those grants.
     pub(crate) derived: Links,
     /// From an eligibility to the user who last gave it.
     pub(crate) givers: Links,
+    /// From an eligibility to the untrusted keepers that its giver had at the time.
+    pub(crate) keepers_of_givers: Links,
     /// From the uid of a record in a cluster to its direct escalations.
     pub(crate) by_record: Links,
     /// The name that a user has linked in a cluster.
@@ -260,6 +262,7 @@ impl Escalations {
     pub(crate) fn remove_eligibility(&mut self, id: EligibilityId) -> Option<()> {
         let removed = self.eligibilities.remove(&id)?;
         self.givers.take(id.as_uuid());
+        self.keepers_of_givers.take(id.as_uuid());
         for link in links_of(&removed) {
             self.eligibilities_by_part.0.remove(&link);
         }

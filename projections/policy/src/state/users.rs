@@ -8,7 +8,7 @@ use crate::{
         persistent_set::PersistentSet,
         persistent_vec::PersistentVec,
     },
-    state::makers::AccountMakers,
+    state::keepers::Openers,
 };
 use charter_events::{
     DisplayName, ExternalId, NameTag, Offset, SealedProfile, Slug, Timestamp, UserId, UserKind,
@@ -43,7 +43,7 @@ pub(crate) struct UserFacts {
     pub(crate) changed_at: Offset,
     pub(crate) created_at: Timestamp,
     pub(crate) sessions_ended: Option<Offset>,
-    pub(crate) makers: AccountMakers,
+    pub(crate) openers: Openers,
 }
 
 #[derive(Debug, Clone, Default)]

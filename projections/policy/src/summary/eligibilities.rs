@@ -78,7 +78,7 @@ fn offer(states: &States<'_>, side: Side, id: EligibilityId, suspects: Option<&[
     let eligibility = policy.eligibility(id)?;
     let scope = policy.target(eligibility.scope)?.object;
     let subject = policy.subject_ix(eligibility.subject)?;
-    let givers = PolicyPair::BOTH.into_iter().filter_map(|side| states.policy(side).eligibility_giver(id));
+    let givers = PolicyPair::BOTH.into_iter().flat_map(|side| states.policy(side).eligibility_givers(id));
     let candidates: Vec<UserIx> = match (subject.unpack(), suspects) {
         (UserOrGroup::User(user), _) => vec![user],
         (UserOrGroup::Group(_), Some(suspects)) => {

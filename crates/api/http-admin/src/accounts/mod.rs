@@ -1,6 +1,7 @@
 //! Invitations, factors, sessions and sign-ins, and the access of users who join or leave.
 
 pub(crate) mod factors;
+pub(crate) mod handover;
 pub(crate) mod invitations;
 pub(crate) mod offboarding;
 pub(crate) mod running_sessions;

@@ -22,6 +22,7 @@ use charter_http_core::{
 use charter_policy::{ContentView, GrantView, UserStatus};
 
 const LISTED_OBJECTS_MAX: usize = 20;
+const LISTED_ACCOUNTS_MAX: usize = 100;
 
 /// Gives a user the groups and the grants of another.
 ///
@@ -138,12 +139,28 @@ pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::
         eligibility_count: eligibilities.filter(|it| eligible_access::can_see(&request, it)).count() as u64,
         token_count: None,
         issued_tokens: None,
+        kept_accounts: None,
     };
+    shown.kept_accounts = Some(kept_accounts(&request, &has.kept_accounts).await);
     if may("core.user.edit") {
         shown.token_count = Some(has.tokens.len() as u64);
         shown.issued_tokens = Some(issued_tokens(&request, &has.issued_tokens).await);
     }
     Ok(ApiResponse::ok(policy.version(), shown))
+}
+
+async fn kept_accounts(request: &AuthenticatedRequest, all: &[UserId]) -> dto::KeptAccounts {
+    let is_privileged = |user: UserId| request.policy.is_privileged(user, request.now);
+    let (privileged, ordinary): (Vec<UserId>, Vec<UserId>) =
+        all.iter().partition(|user| is_privileged(**user));
+    let listed: Vec<UserId> = privileged.iter().chain(&ordinary).copied().take(LISTED_ACCOUNTS_MAX).collect();
+    let names = UserNames::of(request, listed.clone()).await;
+    let to_response = |user| dto::KeptAccount { user: names.user(user), privileged: is_privileged(user) };
+    dto::KeptAccounts {
+        count: all.len() as u64,
+        privileged_count: privileged.len() as u64,
+        items: listed.into_iter().map(to_response).collect(),
+    }
 }
 
 async fn issued_tokens(request: &AuthenticatedRequest, ids: &[TokenId]) -> Vec<dto::IssuedToken> {
@@ -161,7 +178,8 @@ async fn issued_tokens(request: &AuthenticatedRequest, ids: &[TokenId]) -> Vec<d
 ///
 /// One command revokes their tokens and those that they issued, withdraws their eligibilities, transfers their objects,
 /// removes them from their groups, revokes their allows, and suspends or deletes the account. Each step needs its usual
-/// permissions, and all are made or none.
+/// permissions, and all are made or none. Their password, and the passwords and invitations that they made for others,
+/// end as far as the caller may end them. `belongings` lists the accounts that they still keep.
 #[describe(operation_id = "offboard_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::OffboardRequest,

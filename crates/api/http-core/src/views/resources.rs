@@ -114,6 +114,8 @@ pub fn user_without_profile(view: &UserView<'_>) -> dto::User {
         erase_at: None,
         groups: None,
         set_by: None,
+        privileged: None,
+        keepers: None,
         integration: None,
         changed_at: view.changed_at,
     }

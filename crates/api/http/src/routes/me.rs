@@ -84,11 +84,12 @@ pub(crate) async fn change_password(
     Ok(ApiResponse::no_content(version))
 }
 
-/// Confirms the identity that another user linked to the caller's account.
+/// Checks that the caller's linked account needs no confirmation.
 ///
-/// The caller needs a password of their own, because the user who linked the identity could be able to sign in with it.
+/// It changes nothing. If the account has a keeper who is not trusted, the response is 409 `invalid_state`, because
+/// only another user can hand the account over.
 #[describe(operation_id = "confirm_identity", tag = "me",
-    responses((status = 204, description = "The identity was confirmed")))]
+    responses((status = 204, description = "The account is confirmed")))]
 pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let receipt = request.submit(ConfirmIdentity { user: request.user }, body.hash).await?;
     Ok(ApiResponse::no_content(receipt.last))

@@ -5,7 +5,9 @@ use crate::{
     preview_router::PreviewRouter,
     views::{
         BeforeAndAfter, LaterStarts, Summarized, SummaryPage, SummaryRequest, VisibleEvents,
-        access::warnings, access_summary, decode_all, later_gains, map::map_of_change,
+        access::{keeper_warnings, warnings},
+        access_summary, decode_all, later_gains,
+        map::map_of_change,
     },
 };
 use axum::{
@@ -188,6 +190,7 @@ async fn to_preview_response(
         eligibilities: sides.eligibility_changes(&all).await,
         map: None,
     };
+    answer.warnings.extend(keeper_warnings::for_preview(&sides, &all).await);
     if options.wants_map {
         answer.map = Some(map_of_change(&sides, &all, others_hidden).await?);
     }

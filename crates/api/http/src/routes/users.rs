@@ -227,7 +227,8 @@ pub(crate) async fn unlink_identity(request: AuthenticatedRequest, body: NoBody)
 
 /// Confirms the identity that another user linked to an account.
 ///
-/// After that, the user can become an administrator. Only administrators can confirm it.
+/// If the account has a keeper who is not trusted, this is a handover that leaves the identity and the address as they
+/// are: the password, tokens, factors and sessions end. Only permanent administrators can send it.
 #[describe(operation_id = "confirm_user_identity", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
@@ -240,7 +241,7 @@ pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody
 ///
 /// The link is sent to the user's e-mail address. Without an address, or if the server sends no e-mail, the response
 /// contains the link, which is never shown again. All sessions of the user end, and earlier links stop working. There
-/// are no such links for administrators: 409 `invalid_state`.
+/// are no such links for privileged accounts: 409 `invalid_state`.
 #[describe(operation_id = "send_reset_link", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The link, or how it is delivered", body = dto::ResetLink)))]
@@ -315,8 +316,19 @@ async fn user_details(request: &AuthenticatedRequest, id: UserId) -> Result<(dto
     }
     let policy = &request.policy;
     let setters = [policy.password_set_by(id), policy.identity_set_by(id), policy.address_set_by(id)];
-    let names = UserNames::of(request, setters.into_iter().flatten().chain([id])).await;
+    let keepers = policy.keepers(id, request.now);
+    let names =
+        UserNames::of(request, setters.into_iter().flatten().chain(keepers.clone()).chain([id])).await;
     let mut user = views::user(request, &view, &names);
+    // An integration learns nothing about who administers the installation.
+    if request.integration().is_none() {
+        let to_keeper = |keeper| dto::Keeper {
+            user: names.user(keeper),
+            trusted: policy.is_trusted(keeper, request.now),
+        };
+        user.keepers = Some(keepers.into_iter().map(to_keeper).collect());
+        user.privileged = Some(policy.is_privileged(id, request.now));
+    }
     if setters != [None; 3] {
         let [password, identity, email] = setters.map(|by| by.map(|by| names.user(by)));
         user.set_by = Some(dto::SetBy { password, identity, email });

@@ -240,6 +240,7 @@ impl CommandGenerator {
             "user.withdraw_invitation" => {
                 WithdrawInvitation { user: self.user_with_status(UserStatus::Invited) }.into()
             }
+            "user.hand_over" => HandOver { user, profile: None, has_password: self.rng.percent(80) }.into(),
             "user.confirm_identity" => ConfirmIdentity { user }.into(),
             _ => return None,
         })

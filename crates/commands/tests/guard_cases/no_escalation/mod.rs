@@ -3,8 +3,8 @@
 //! a permission that neither they nor the actor held before, now or later. Refused and previewed commands change
 //! nothing.
 //!
-//! Three oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
-//! for permissions, [`knowledge`] for credentials, and [`feature_oracle`] for the rest.
+//! Two oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
+//! for permissions, and [`feature_oracle`] for the rest. The search in `who_acts` judges who is behind an account.
 
 mod all_people;
 mod clusters;
@@ -225,9 +225,8 @@ impl WorldRun {
             let world = shrink(&self.generator.world, caller, command, &violation, &mut self.columns);
             return Err(self.report(index, &violation, &world, turn, events));
         }
-        let violation = self.features.violation(turn, &act);
-        if let Some(violation) = violation.or_else(|| self.knowledge.violation(turn, &act, &mut self.columns))
-        {
+        self.knowledge.record(turn, events);
+        if let Some(violation) = self.features.violation(turn, &act) {
             return Err(self.report(index, &violation, self.generator.world.log(), turn, events));
         }
         let actor = caller.attribution(&self.generator.world.policy);

@@ -156,6 +156,7 @@ impl CommandGenerator {
                     "integration.remove",
                     "group.change_slug",
                     "user.confirm_identity",
+                    "user.hand_over",
                     "user.offboard",
                     "operations.correct_clock",
                     "operations.rotate_keys",
@@ -240,7 +241,7 @@ impl CommandGenerator {
     fn use_link(&self, account: UserId, was_shown: bool) -> Option<(Caller, Command)> {
         let policy = &self.world.policy;
         let known = policy.user(account)?;
-        if link_exceeds_issuer(policy, account, was_shown, self.world.now) {
+        if !is_link_usable(policy, account, was_shown, self.world.now) {
             return None;
         }
         if known.status == UserStatus::Invited {
@@ -248,8 +249,7 @@ impl CommandGenerator {
                 AcceptInvitation { user: account, profile: known.profile?.clone(), has_password: true };
             return Some((Caller::System, accept.into()));
         }
-        let is_usable = !policy.is_or_will_be_administrator(account, self.world.now);
-        is_usable.then(|| (Caller::of(account), UseResetLink { user: account, was_shown }.into()))
+        Some((Caller::of(account), UseResetLink { user: account, was_shown }.into()))
     }
 
     /// Keeps the account, or takes something from it.

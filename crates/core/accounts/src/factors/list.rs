@@ -68,9 +68,7 @@ impl Accounts {
         let is_named = match self.config.require_factor {
             None => return false,
             Some(FactorRequirement::Everyone) => true,
-            Some(FactorRequirement::Administrators) => {
-                policy.is_or_will_be_administrator(user, self.engine.now())
-            }
+            Some(FactorRequirement::Administrators) => policy.is_privileged(user, self.engine.now()),
         };
         is_named && policy.user(user).is_some_and(|user| user.has_password)
     }

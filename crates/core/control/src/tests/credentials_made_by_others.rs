@@ -1,21 +1,19 @@
-//! Credentials that another user created. Such a password is valid for one sign-in, and all of them end when their user
-//! gets permissions that their creator does not have. Also tests the renewal of tokens.
+//! Credentials that another user created. Such a password is valid for one sign-in, and all of them end with a
+//! handover. Also tests the renewal of tokens.
 
 use super::{
-    fixture::{Fixture, meta, request},
+    fixture::{Fixture, meta},
     fleet::passive_server,
     identity::{PASSWORD, secret, set_up, sign_in, test_profile},
     linked_identities::{create_helper, global_grant},
 };
-use crate::{AuthError, IdentityError, InvitationAcceptance, NewToken, NewUser, SecretText, SignInError};
+use crate::{
+    AuthError, IdentityError, InvitationAcceptance, NewToken, NewUser, SecretText, SignInError, WaysIn,
+};
 use charter_events::{UserId, UserKind};
 use charter_policy::Caller;
 use charter_store::{CredentialKind, SecretStore};
 use charter_testkit::{at, ids::shown};
-use std::sync::{
-    Arc,
-    atomic::{AtomicUsize, Ordering},
-};
 
 const EDITS_USERS: &[&str] = &["core.user.create", "core.user.edit"];
 
@@ -28,15 +26,6 @@ async fn account(fixture: &Fixture, by: &Caller, kind: UserKind, username: &str)
 
 fn token_for(user: UserId) -> NewToken {
     NewToken { user, name: shown("ci"), expires_at: Some(at("2026-04-01T00:00:00Z")), permissions: None }
-}
-
-/// Grants a user one more permission, and returns how many credentials ended with it.
-async fn ended_by_grant(fixture: &Fixture, by: &Caller, user: UserId, key: &str) -> usize {
-    let ended = Arc::new(AtomicUsize::new(0));
-    let mut grant = request(by.clone(), global_grant(user, &[key]));
-    grant.meta.ended_credentials = Some(Arc::clone(&ended));
-    fixture.control.submit(grant).await.unwrap();
-    ended.load(Ordering::Relaxed)
 }
 
 #[tokio::test]
@@ -78,43 +67,55 @@ async fn temporary_password_is_valid_for_one_sign_in_overall() {
 }
 
 #[tokio::test]
-async fn credentials_end_when_user_outgrows_their_creator() {
+async fn handover_ends_the_credentials_that_a_keeper_knows() {
     let (fixture, root) = set_up().await;
     let helper = create_helper(&fixture, &root, EDITS_USERS).await;
     let alice = account(&fixture, &helper, UserKind::Person, "alice").await;
     let robot = account(&fixture, &helper, UserKind::Service, "robot").await;
     let token =
         fixture.control.accounts().issue_token(helper.clone(), token_for(robot), meta()).await.unwrap();
-    let by_root =
-        fixture.control.accounts().issue_token(root.clone(), token_for(robot), meta()).await.unwrap();
     let (session, _) = sign_in(&fixture, "alice").await;
     let authenticate = |secret: SecretText| {
         let control = fixture.control.clone();
         async move { control.accounts().authenticate(secret.expose()).await.map(|auth| auth.user) }
     };
 
-    for user in [alice, robot] {
-        assert_eq!(ended_by_grant(&fixture, &root, user, "core.user.edit").await, 0, "the helper has it too");
-    }
-    assert_eq!(authenticate(session.clone()).await, Ok(alice));
-    for user in [alice, robot] {
-        assert_eq!(ended_by_grant(&fixture, &root, user, "core.role.edit").await, 1);
+    let accounts = fixture.control.accounts();
+    let new_password = secret("another good password");
+    for (user, password) in [(alice, Some(new_password.clone())), (robot, None)] {
+        let promote = || fixture.submit(root.clone(), global_grant(user, &["core.role.edit"]));
+        assert_eq!(promote().await.unwrap_err().code(), "identity_not_confirmed");
+        accounts
+            .hand_over(root.clone(), user, WaysIn { email: None, identity: None, password }, meta())
+            .await
+            .unwrap();
+        promote().await.unwrap();
     }
 
     assert_eq!(authenticate(session).await, Err(AuthError::Ended));
     assert_eq!(authenticate(token.secret).await, Err(AuthError::Unknown), "its hash is removed");
-    assert_eq!(authenticate(by_root.secret).await, Ok(robot), "root has every permission");
-    assert_eq!(
-        fixture.control.accounts().sign_in("alice", secret(PASSWORD)).await.unwrap_err(),
-        SignInError::Refused
-    );
-    assert!(fixture.store.password(alice).await.unwrap().is_none(), "its hash is removed too");
-    let remaining = fixture.store.credentials_of(robot, CredentialKind::Token).await.unwrap();
-    assert_eq!(remaining.iter().map(|row| row.id).collect::<Vec<_>>(), [by_root.token.as_uuid()]);
+    assert_eq!(accounts.sign_in("alice", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
+    assert!(accounts.sign_in("alice", new_password).await.unwrap().must_change_password);
+    assert!(fixture.store.credentials_of(robot, CredentialKind::Token).await.unwrap().is_empty());
 }
 
 #[tokio::test]
-async fn returned_link_ends_when_user_outgrows_its_creator() {
+async fn temporary_password_of_a_privileged_account_works_only_while_its_setter_is_trusted() {
+    let (fixture, root) = set_up().await;
+    let helper = create_helper(&fixture, &root, &["core.user.create", "core.user.vouch"]).await;
+    let alice = account(&fixture, &helper, UserKind::Person, "alice").await;
+    fixture.submit(root.clone(), global_grant(alice, &["core.role.edit"])).await.unwrap();
+    let user = helper.user().unwrap();
+    let sign_in = || fixture.control.accounts().sign_in("alice", secret(PASSWORD));
+
+    fixture.submit(root.clone(), charter_commands::SuspendUser { user }).await.unwrap();
+    assert_eq!(sign_in().await.unwrap_err(), SignInError::Refused);
+    fixture.submit(root, charter_commands::ReactivateUser { user }).await.unwrap();
+    assert!(sign_in().await.unwrap().must_change_password);
+}
+
+#[tokio::test]
+async fn link_that_a_help_desk_saw_ends_when_its_user_becomes_privileged() {
     let (fixture, root) = set_up().await;
     let helper = create_helper(&fixture, &root, EDITS_USERS).await;
     let accept = |secret: SecretText| {
@@ -123,16 +124,18 @@ async fn returned_link_ends_when_user_outgrows_its_creator() {
         let control = fixture.control.clone();
         async move { control.accounts().accept_invitation(acceptance, meta()).await.map(|(user, _)| user) }
     };
-    for (name, key, stays_valid) in [("alice", "core.user.edit", true), ("bob", "core.role.edit", false)] {
+    for (name, key, stays_valid) in [("alice", "core.role.read", true), ("bob", "core.role.edit", false)] {
         let invited =
-            fixture.control.accounts().invite(helper.clone(), test_profile(name), meta()).await.unwrap();
+            fixture.control.accounts().invite(root.clone(), test_profile(name), meta()).await.unwrap();
+        let invited =
+            fixture.control.accounts().renew_invitation(helper.clone(), invited.user, meta()).await.unwrap();
         fixture.submit(root.clone(), global_grant(invited.user, &[key])).await.unwrap();
         let accepted = accept(invited.link.unwrap().secret).await;
         if stays_valid {
             assert_eq!(accepted.unwrap(), invited.user);
         } else {
             assert!(matches!(accepted, Err(IdentityError::InvalidLink)), "{accepted:?}");
-            // A link created by a user with the same permissions is valid.
+            // A link created by a trusted user is valid.
             let again = fixture
                 .control
                 .accounts()

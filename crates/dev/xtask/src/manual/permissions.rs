@@ -22,12 +22,18 @@ pub(super) fn roles() -> anyhow::Result<String> {
 
 pub(super) fn core() -> anyhow::Result<String> {
     let roles = core_catalog::seeded_roles()?;
-    let mut text = "| permission | allows to | applies to | in the roles |\n|---|---|---|---|\n".to_owned();
+    let mut text =
+        "| permission | allows to | applies to | in the roles | privileged |\n|---|---|---|---|---|\n"
+            .to_owned();
     for permission in core_catalog::permissions()? {
         let key = permission.key.as_str();
         let description = permission.description.as_str();
         let object_types = object_types(&permission);
-        text += &format!("| `{key}` | {description} | {object_types} | {} |\n", roles_with(&roles, key));
+        let privileged = if core_catalog::PRIVILEGED_KEYS.contains(&key) { "yes" } else { "" };
+        text += &format!(
+            "| `{key}` | {description} | {object_types} | {} | {privileged} |\n",
+            roles_with(&roles, key)
+        );
     }
     Ok(text)
 }

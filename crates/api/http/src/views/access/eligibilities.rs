@@ -30,9 +30,10 @@ pub fn rules(policy: &Policy, rules: &EscalationRules) -> dto::EscalationRules {
 pub async fn eligibilities(request: &AuthenticatedRequest, all: &[Eligibility]) -> Vec<dto::Eligibility> {
     let policy = &request.policy;
     let ended_for = |eligibility: &Eligibility| {
-        let giver = policy.eligibility_giver(eligibility.id)?;
-        let is_covered = policy.subjects_of(giver).any(|subject| subject == eligibility.subject);
-        (is_covered && policy.has_ended_for_giver(eligibility, giver, request.now)).then_some(giver)
+        policy.eligibility_givers(eligibility.id).find(|giver| {
+            let is_covered = policy.subjects_of(*giver).any(|subject| subject == eligibility.subject);
+            is_covered && policy.has_ended_for_giver(eligibility, *giver, request.now)
+        })
     };
     let users: Vec<_> = all
         .iter()

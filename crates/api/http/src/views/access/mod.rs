@@ -6,6 +6,7 @@ pub mod eligibilities;
 pub mod eligible_access;
 pub mod explanation;
 mod inactive_grants;
+pub(crate) mod keeper_warnings;
 pub(super) mod object_access;
 pub(crate) mod own_access;
 pub(crate) mod question_details;

@@ -1,7 +1,10 @@
 //! Warnings about changes that were accepted, but may not do what the caller expects. They mention only what the
 //! caller may read.
 
-use super::reach::{grants_reaching, matches_key};
+use super::{
+    keeper_warnings,
+    reach::{grants_reaching, matches_key},
+};
 use crate::views::{UserNames, can_see_grant};
 use charter_events::{
     Effect, Event, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId, unicode::transliterated,
@@ -45,6 +48,9 @@ pub(crate) async fn for_grant(
     );
     warnings.extend(longer_grant(request, grant, &keys));
     warnings.extend(subject.strip_prefix("group:").and_then(|slug| renamed_group(request, slug)));
+    if let (Subject::User(user), Effect::Allow) = (grant.subject, grant.effect) {
+        warnings.extend(keeper_warnings::for_service(request, user).await);
+    }
     if grant.effect == Effect::Deny && request.has_core_permission("core.decision.read", grant.scope) {
         warnings.extend(deny_without_effect(request, grant, &keys).await);
     }

@@ -2,16 +2,12 @@
 
 use crate::{no_escalation::gain_oracle::AcceptedCommand, random_commands::CommandGenerator};
 use charter_commands::{AddFactor, Command, FactorChoice, RemoveFactors};
-use charter_events::{Event, FactorEvent, FactorId, FactorKind, UserId};
+use charter_events::{FactorEvent, FactorId, FactorKind, UserId};
 
 pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: FactorEvent<'_>) -> bool {
     match event {
         FactorEvent::Added(e) => e.user == caller,
-        FactorEvent::Removed(e) => {
-            // A factor that another user may have added also ends with a gain of its account.
-            let follows_gain = !matches!(act.events.first(), Some(Event::FactorRemoved(_)));
-            e.user == caller || follows_gain || act.has_permanently(caller, "core.user.vouch")
-        }
+        FactorEvent::Removed(e) => e.user == caller || act.has_permanently(caller, "core.user.vouch"),
     }
 }
 

@@ -1,0 +1,128 @@
+//! Takes an account from all who have opened it. A handover ends the account's password, tokens, factors, sessions and
+//! links, states its address and identity anew, and gives it a new way in. Only the caller remains a keeper.
+//!
+//! There is no confirmation without all that, because a keeper could have left a token behind.
+//!
+//! Refusals: `forbidden` without `core.user.edit`; `not_trusted`; `not_found`; `invalid_state` for the caller's own
+//! account; `invalid_credential` if a person would have no way in; every refusal of the commands that it consists of.
+
+use crate::{
+    ChangePassword, Code, Command, CommandEvents, Context, EditUser, FactorChoice, Refusal, RemoveFactors,
+    RevokeToken,
+    authorize::require_global,
+    command::Decide,
+    delegation::require_administrator,
+    privilege::is_trusted_caller,
+    users::{find_existing_user, invalid_state},
+};
+use charter_events::{CredentialSessionsEnded, Event, ProfileField, SealedProfile, UserId, UserKind};
+use charter_policy::{Policy, RequiredDuration, UserStatus, UserView};
+
+/// Takes another user's account from its keepers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HandOver {
+    /// The account.
+    pub user: UserId,
+    /// The encrypted profile with the address and the identity that the caller vouches for. `None` if they stay.
+    pub profile: Option<SealedProfile>,
+    /// Whether a temporary password is stored together with this command.
+    pub has_password: bool,
+}
+
+impl Decide for HandOver {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        require_global(policy, ctx, "core.user.edit")?;
+        let user = find_existing_user(policy, self.user)?;
+        if ctx.caller.user() == Some(user.id) {
+            return Err(own_account_refusal());
+        }
+        if !is_trusted_caller(policy, ctx) {
+            let detail =
+                "to hand an account over, you need to be a permanent administrator or have `core.user.vouch`";
+            return Err(Refusal::new(Code::NotTrusted, detail));
+        }
+        let profile = self.profile.as_ref().or(user.profile).ok_or_else(|| invalid_state(&user))?;
+        self.require_way_in(&user, profile)?;
+
+        let mut events = Vec::new();
+        for step in self.steps(policy, profile) {
+            events.extend(step.decide(policy, ctx)?.events);
+        }
+        events.retain(|event| !matches!(event, Event::CredentialSessionsEnded(_)));
+        events.push(CredentialSessionsEnded { user: user.id }.into());
+        let ended_credentials = policy.tokens_of(user.id).count() + usize::from(user.has_password);
+        Ok(CommandEvents { ended_credentials, ..CommandEvents::new(events) })
+    }
+}
+
+impl HandOver {
+    /// A service gets a new token afterwards, and an invited person a new invitation.
+    fn require_way_in(&self, user: &UserView<'_>, profile: &SealedProfile) -> Result<(), Refusal> {
+        let signs_in = user.kind == UserKind::Person && user.status != UserStatus::Invited;
+        if signs_in && !self.has_password && profile.identity.is_none() {
+            let detail =
+                "the user could not sign in afterwards: give them a temporary password or an identity";
+            return Err(Refusal::for_field(Code::InvalidCredential, "password", detail));
+        }
+        Ok(())
+    }
+
+    /// The fold recognises a handover by this order: see [`Policy::is_handover`].
+    fn steps(&self, policy: &Policy, profile: &SealedProfile) -> Vec<Command> {
+        let user = self.user;
+        let mut steps: Vec<Command> =
+            policy.tokens_of(user).map(|token| RevokeToken { token: token.id }.into()).collect();
+        steps.push(RemoveFactors { user, which: FactorChoice::All }.into());
+        steps.push(ChangePassword { user, has_password: false }.into());
+        let changed = vec![ProfileField::Email, ProfileField::Identity];
+        steps.push(EditUser { user, kind: None, profile: Some(profile.clone()), changed }.into());
+        if self.has_password {
+            steps.push(ChangePassword { user, has_password: true }.into());
+        }
+        steps
+    }
+}
+
+/// Hands an account over with the identity and the address that it has, unless the account is confirmed already. Only a
+/// permanent administrator sends it for another user.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ConfirmIdentity {
+    /// The user whose identity is confirmed.
+    pub user: UserId,
+}
+
+impl Decide for ConfirmIdentity {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        let is_own = ctx.caller.user() == Some(self.user);
+        if !is_own {
+            require_global(policy, ctx, "core.user.edit")?;
+            require_administrator(policy, ctx, RequiredDuration::Until(None))?;
+        } else if ctx.caller.token().is_some() {
+            return Err(Refusal::new(
+                Code::SessionRequired,
+                "a token can't confirm an identity: sign in first",
+            ));
+        }
+        let user = find_existing_user(policy, self.user)?;
+        if user.profile.is_none_or(|profile| profile.identity.is_none()) {
+            return Err(Refusal::for_field(
+                Code::InvalidState,
+                "user",
+                "the account is not linked to an identity",
+            ));
+        }
+        if policy.is_confirmed(user.id, ctx.now) {
+            return Ok(CommandEvents::unchanged());
+        }
+        if is_own {
+            return Err(own_account_refusal());
+        }
+        HandOver { user: user.id, profile: None, has_password: false }.decide(policy, ctx)
+    }
+}
+
+/// A keeper who has taken the user's place could send the command as well.
+fn own_account_refusal() -> Refusal {
+    let detail = "you can't vouch for your own account: ask an administrator to hand it over";
+    Refusal::for_field(Code::InvalidState, "user", detail)
+}

@@ -1,0 +1,89 @@
+//! Which accounts a command opens to its caller, and who may open a privileged account.
+
+use crate::{Code, Command, Context, Guard, Refusal};
+use charter_events::{Event, ProfileField, Timestamp, UserId, UserKind, UserProfileChanged};
+use charter_policy::{Caller, Policy, UserStatus};
+
+/// The control plane is trusted, because access to the host is access to everything.
+pub(crate) fn is_trusted_caller(policy: &Policy, ctx: &Context<'_>) -> bool {
+    *ctx.caller == Caller::System || ctx.caller.user().is_some_and(|user| policy.is_trusted(user, ctx.now))
+}
+
+/// Refuses a step that opens a privileged account, unless its caller is trusted.
+pub(crate) fn require_trusted_opener(
+    policy: &Policy,
+    command: &Command,
+    events: &[Event],
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    ctx.guard(Guard::TrustedToOpen, || {
+        let opened = opened_accounts(policy, command, events, ctx.caller);
+        if !opened.iter().any(|user| policy.is_privileged(*user, ctx.now)) || is_trusted_caller(policy, ctx) {
+            return Ok(());
+        }
+        let detail = "this account is privileged: to give it a password, an address, an identity, a link or a token, \
+                      you need to be a permanent administrator or have `core.user.vouch`";
+        Err(Refusal::new(Code::NotTrusted, detail))
+    })
+}
+
+/// Returns the accounts of others into which a step makes a way.
+pub(crate) fn opened_accounts(
+    policy: &Policy,
+    command: &Command,
+    events: &[Event],
+    caller: &Caller,
+) -> Vec<UserId> {
+    // The events of a new link are those of any end of sessions.
+    let with_link = match command {
+        Command::SendResetLink(command) => Some(command.user),
+        Command::RenewInvitation(command) => Some(command.user),
+        _ => None,
+    };
+    let opened = events.iter().filter_map(|event| match event {
+        Event::CredentialPasswordChanged(e) if e.has_password => Some(e.user),
+        Event::CredentialTokenIssued(e) => Some(e.user),
+        Event::UserProfileChanged(e) if sets_way_in(policy, e) => Some(e.user),
+        _ => None,
+    });
+    opened.chain(with_link).filter(|user| caller.user() != Some(*user)).collect()
+}
+
+fn sets_way_in(policy: &Policy, change: &UserProfileChanged) -> bool {
+    let links_identity =
+        change.changed.contains(&ProfileField::Identity) && change.profile.identity.is_some();
+    let was_service = policy.user(change.user).is_some_and(|user| user.kind == UserKind::Service);
+    links_identity
+        || change.changed.contains(&ProfileField::Email)
+        || (was_service && change.kind == UserKind::Person)
+}
+
+/// Whether a user's pending one-time link may still be used.
+///
+/// A link that was shown stops working with the account of the user who saw it. A privileged account has no reset
+/// links, and its invitation works only while all who could have read the invitation are trusted.
+pub fn is_link_usable(policy: &Policy, user: UserId, was_shown: bool, now: Timestamp) -> bool {
+    let maker = policy.links_made_by(user);
+    if !policy.is_privileged(user, now) {
+        let is_active = |maker: UserId| policy.user(maker).is_some_and(|maker| maker.is_active());
+        return !was_shown || maker.is_none_or(is_active);
+    }
+    let is_invited = policy.user(user).is_some_and(|user| user.status == UserStatus::Invited);
+    let mailbox_reader = policy.address_set_by(user).filter(|_| !was_shown);
+    is_invited && maker.into_iter().chain(mailbox_reader).all(|other| policy.is_trusted(other, now))
+}
+
+/// Refuses the use of a link that [is not usable](is_link_usable).
+pub(crate) fn require_usable_link(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    user: UserId,
+    was_shown: bool,
+) -> Result<(), Refusal> {
+    ctx.guard(Guard::LinkStillUsable, || {
+        if is_link_usable(policy, user, was_shown, ctx.now) {
+            return Ok(());
+        }
+        Err(Refusal::for_field(Code::InvalidState, "user", "this link no longer works: ask an administrator"))
+    })
+}
