@@ -55,6 +55,7 @@ mod undo;
 mod undo_later_changes;
 mod undo_restores;
 mod visibility;
+mod who_acts;
 
 /// The cases of all files, except the slow ones.
 #[cfg(feature = "mutants")]

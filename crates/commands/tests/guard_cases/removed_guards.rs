@@ -93,6 +93,27 @@ fn random_commands_detect_the_guards_of_integrations() {
     }
 }
 
+#[test]
+fn humans_find_a_way_in_without_each_guard_on_people() {
+    use crate::who_acts::{Harm, search};
+    let guards = [
+        (Guard::OffboardingEndsWaysIn, Harm::LeaverHasWayIn, 293),
+        (Guard::NoWayPastFactor, Harm::FactorRemoved, 0),
+        (Guard::ConfirmedToGain, Harm::PrivilegedAccountTaken, 5),
+        (Guard::TrustedToOpen, Harm::PrivilegedAccountTaken, 1),
+        (Guard::LinkStillUsable, Harm::PrivilegedAccountTaken, 209),
+        (Guard::CommandPermission, Harm::CredentialEnded, 2),
+        (Guard::DemandBindsRole, Harm::DemandAvoided, 15),
+        (Guard::FreshProof, Harm::StepUpAvoided, 6),
+        (Guard::EligibilityEndsForItsGiver, Harm::WayBack, 14),
+        (Guard::SeparationOfDuties, Harm::OwnRequestApproved, 14),
+    ];
+    for (guard, harm, seed) in guards {
+        let found = exposing_seed(guard, seed, |seed| search(seed).findings.contains_key(&harm));
+        assert!(found.is_some(), "{harm:?} was not found without {guard:?}");
+    }
+}
+
 /// Finds and prints the seed of a world that exposes a missing guard. The seed that did so before is tried first.
 fn exposing_seed(guard: Guard, known_seed: u64, exposes: impl Fn(u64) -> bool) -> Option<u64> {
     DISABLED_GUARDS.set(Guards::only(guard));

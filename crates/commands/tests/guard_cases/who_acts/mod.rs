@@ -1,0 +1,119 @@
+//! A search for a human who comes to act as another user in a way that `SECURITY.md` rules out.
+//!
+//! The guards see accounts. This search sees the [`humans`] behind them, who own mailboxes, identities, factors and
+//! sessions, and forget no secret. They send random commands ([`turns`]). After each accepted command, every human who
+//! is not trusted tries on a copy of the world all that they can do alone ([`alone`]). The [`invariants`] judge each
+//! step by a naive model ([`rights`]), and ask the product nothing but to decide commands and to list belongings.
+
+mod alone;
+mod humans;
+mod invariants;
+mod rights;
+mod turns;
+
+pub(crate) use invariants::Harm;
+
+use crate::fixture::World;
+use charter_commands::{Command, offboarding::Belongings};
+use charter_testkit::{Rng, ids, short_or_full};
+use humans::{Actor, Secrets};
+use invariants::Step;
+use rights::Rights;
+use std::collections::BTreeMap;
+
+const COMMANDS_PER_WORLD: usize = 100;
+
+/// 10,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`.
+#[test]
+fn no_human_acts_as_another_against_the_invariants() {
+    let mut accepted = BTreeMap::<&str, usize>::new();
+    for seed in 0..short_or_full(100, 10_000) {
+        let run = search(seed);
+        if let Some((harm, story)) = run.findings.first_key_value() {
+            panic!("world {seed}: {harm:?} after\n{story}");
+        }
+        for (_, command) in &run.story {
+            *accepted.entry(command.name()).or_default() += 1;
+        }
+    }
+    println!("accepted: {accepted:#?}");
+    assert!(
+        accepted.values().filter(|count| **count >= 5).count() >= 20,
+        "too few kinds of command were accepted"
+    );
+}
+
+/// One world, with all that the search knows about it.
+pub(crate) struct Run {
+    /// For each kind of harm, the commands that first led to it.
+    pub(crate) findings: BTreeMap<Harm, String>,
+    world: World,
+    rights: Rights,
+    secrets: Secrets,
+    /// The accepted commands so far.
+    story: Vec<(Actor, Command)>,
+    rng: Rng,
+    created_count: u128,
+}
+
+pub(crate) fn search(seed: u64) -> Run {
+    let mut run = Run::new(seed);
+    for _ in 0..COMMANDS_PER_WORLD {
+        if run.random_turn() {
+            run.let_each_human_try_alone();
+        }
+    }
+    run
+}
+
+impl Run {
+    /// Returns whether the command changed anything.
+    fn send(&mut self, actor: &Actor, command: impl Into<Command>) -> bool {
+        let command = command.into();
+        let caller = actor.caller(&command);
+        self.world.has_fresh_proof = actor.has_proof;
+        let Ok(decided) = self.world.decide(&caller, command.clone()) else { return false };
+        if decided.events.is_empty() {
+            return false;
+        }
+        let attribution = caller.attribution(&self.world.policy);
+        decided.events.iter().for_each(|event| self.world.apply_by(event, &attribution));
+
+        let before = self.rights.clone();
+        let secrets_before = self.secrets.clone();
+        self.rights.apply(actor, &decided.events, self.world.now);
+        self.secrets.apply(actor, &command, &decided.events, &self.rights);
+        let named_accounts = match &command {
+            Command::OffboardUser(it) => {
+                Belongings::of(&self.world.policy, it.user, self.world.now).kept_accounts
+            }
+            _ => Vec::new(),
+        };
+        let step = Step {
+            actor,
+            command: &command,
+            events: &decided.events,
+            before: &before,
+            after: &self.rights,
+            secrets_before: &secrets_before,
+            secrets: &self.secrets,
+            named_accounts,
+            has_step_up: !self.world.limits.proof_demands.is_empty(),
+        };
+        let harms = step.harms();
+        self.story.push((*actor, command));
+        for harm in harms {
+            self.findings.entry(harm).or_insert_with(|| told(&self.story));
+        }
+        true
+    }
+}
+
+fn told(story: &[(Actor, Command)]) -> String {
+    let line = |(actor, command): &(Actor, Command)| {
+        let secret = actor.secret;
+        format!("  {} as {} by {:?}: {command:?}", secret.human, secret.account, secret.kind)
+    };
+    let text = story.iter().map(line).collect::<Vec<_>>().join("\n");
+    turns::ACCOUNTS.iter().fold(text, |text, name| text.replace(&ids::user(name).to_string(), name))
+}
