@@ -36,8 +36,8 @@ pub(crate) enum Verb {
         #[arg(long, value_name = "TEXT")]
         subject: IssuedSubject,
     },
-    /// Confirm an identity that another user set, so that its user can become an administrator. For yours you need a
-    /// password that you chose; for another user's you must be an administrator
+    /// Vouch for the identity and the address of a user. If an untrusted user has opened the account, it is handed
+    /// over: its password, tokens, second factors and sessions end
     Confirm {
         /// Username, external id or id [default: you]
         user: Option<String>,

@@ -10,6 +10,7 @@ pub(crate) mod escalate;
 pub(crate) mod folder;
 pub(crate) mod grant;
 pub(crate) mod group;
+mod handover;
 mod identity;
 pub(crate) mod import;
 pub(crate) mod integration;

@@ -11,7 +11,7 @@ use crate::{
     },
     exit::Outcome,
 };
-use charter_api_types::{Belongings, CopiedAccess, CopyAccessRequest, OffboardRequest};
+use charter_api_types::{Belongings, CopiedAccess, CopyAccessRequest, KeptAccounts, OffboardRequest};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Offboard {
@@ -54,7 +54,28 @@ pub(super) async fn offboard(app: &App, client: &Client, args: Offboard) -> Outc
         keep_issued_tokens: args.keep_issued_tokens,
     };
     let response = client.post(&route(&["users", &user, "offboard"])?, &body).await?;
-    app.report(&format!("{} is offboarded.", args.user), &USER, &response.body)
+    app.report(&format!("{} is offboarded.", args.user), &USER, &response.body)?;
+    if !app.is_preview() && has.kept_accounts.is_some_and(|kept| kept.count > 0) {
+        let left: Belongings = client.get(&route(&["users", &user, "belongings"])?, &[]).await?.parse()?;
+        if let Some(kept) = left.kept_accounts.filter(|kept| kept.count > 0) {
+            warn_of_kept_accounts(app, &args.user, &kept);
+        }
+    }
+    Ok(())
+}
+
+fn warn_of_kept_accounts(app: &App, leaver: &str, kept: &KeptAccounts) {
+    let state = if kept.privileged_count > 0 { "the offboarding is incomplete: " } else { "" };
+    let accounts = counted(kept.count, "account");
+    app.out.warn(&format!("warning: {state}{leaver} has opened {accounts}, and may still have a way in."));
+    let is_cut = (kept.items.len() as u64) < kept.count;
+    let which = if is_cut { format!("the first {}", kept.items.len()) } else { "the accounts".to_owned() };
+    app.out.warn(&format!("To take {which} from them, run:"));
+    for account in &kept.items {
+        let name = account.user.username.clone().unwrap_or_else(|| account.user.id.to_string());
+        let remark = if account.privileged { "  # privileged" } else { "" };
+        app.out.warn(&format!("  charter user hand-over {name}{remark}"));
+    }
 }
 
 pub(super) async fn copy_access(app: &App, client: &Client, args: CopyAccess) -> Outcome<()> {

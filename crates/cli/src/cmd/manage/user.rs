@@ -1,6 +1,7 @@
 //! `charter user`: manages users: people and services.
 
 use super::{
+    handover::{HandOver, hand_over},
     identity,
     invitation::{Invite, invite, reset_link},
     offboard::{CopyAccess, Offboard, copy_access, offboard},
@@ -97,11 +98,13 @@ pub(crate) enum Verb {
         verb: identity::Verb,
     },
     /// Let a user choose a new password: send a link to their e-mail address, or print it once. Their sessions end.
-    /// Not for administrators
+    /// Not for privileged accounts
     ResetLink {
         /// Username, external id or id
         user: String,
     },
+    /// Take an account from all who have opened it, so that it can become privileged. Its credentials end
+    HandOver(HandOver),
     /// Give a user the groups and grants of another
     #[command(after_help = example(&["charter user copy-access jun --from chiara"]))]
     CopyAccess(CopyAccess),
@@ -206,6 +209,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             app.out.note(&format!("{user} has a new password, which works for one sign-in."));
             app.out.note("Their sessions ended. Their API tokens still work.");
         }
+        Verb::HandOver(args) => hand_over(app, &client, args).await?,
         Verb::CopyAccess(args) => copy_access(app, &client, args).await?,
         Verb::Offboard(args) => offboard(app, &client, args).await?,
         Verb::Identity { verb } => identity::run(app, &client, verb).await?,

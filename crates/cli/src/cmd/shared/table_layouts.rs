@@ -16,7 +16,7 @@ pub(crate) const USER: TableLayout = TableLayout {
         column("ADMINISTRATOR", "/administrator"),
     ],
     name: "/username /id",
-    view: with_group_names,
+    view: user_in_words,
 };
 
 /// A user's identity at a provider.
@@ -225,12 +225,21 @@ fn with_hidden_parent(row: &Value) -> Cow<'_, Value> {
     row
 }
 
-fn with_group_names(row: &Value) -> Cow<'_, Value> {
-    let Some(groups) = row.get("groups").and_then(Value::as_array) else { return Cow::Borrowed(row) };
-    let slugs: Vec<Value> = groups.iter().filter_map(|g| g.get("slug").cloned()).collect();
-    let mut row = row.clone();
-    set(&mut row, "groups", slugs.into());
-    Cow::Owned(row)
+fn user_in_words(row: &Value) -> Cow<'_, Value> {
+    let mut shown = Cow::Borrowed(row);
+    if let Some(groups) = row.get("groups").and_then(Value::as_array) {
+        set(shown.to_mut(), "groups", groups.iter().filter_map(|group| group.get("slug").cloned()).collect());
+    }
+    if let Some(keepers) = row.get("keepers").and_then(Value::as_array) {
+        set(shown.to_mut(), "keepers", keepers.iter().filter_map(keeper_in_words).collect());
+    }
+    shown
+}
+
+fn keeper_in_words(keeper: &Value) -> Option<String> {
+    let name = text_of(keeper.pointer("/user/username").or_else(|| keeper.pointer("/user/id"))?);
+    let is_trusted = keeper.get("trusted") == Some(&Value::Bool(true));
+    Some(if is_trusted { name } else { format!("{name} (not trusted)") })
 }
 
 pub(crate) fn grant_in_words(row: &Value) -> Cow<'_, Value> {
