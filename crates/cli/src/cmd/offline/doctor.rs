@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 
 mod clock;
+mod keepers;
 mod protection;
 mod stream;
 
@@ -101,6 +102,9 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
     if let Some(policy) = &policy {
         findings.push_protection("second factors", args.protection.examine_factors(policy));
+        for protection in keepers::examine(policy) {
+            findings.push_protection("keepers", protection);
+        }
     }
     findings.push_protection("step-up", args.protection.examine_step_up());
     opened.close().await;

@@ -23,8 +23,9 @@ pub(super) enum Protection {
 impl ProtectionArgs {
     pub(super) fn examine_factors(&self, policy: &Policy) -> Protection {
         let at = now();
-        let with_password =
-            policy.users().filter(|user| user.has_password && policy.is_administrator(user.id, at));
+        let with_password = policy
+            .users()
+            .filter(|user| user.has_password && user.is_active() && policy.is_privileged(user.id, at));
         let exposed = with_password.filter(|user| !policy.has_factor(user.id)).count();
         let required = self.require_factor.as_deref().filter(|users| !users.is_empty());
         match (exposed, required) {
@@ -34,7 +35,7 @@ impl ProtectionArgs {
             ),
             (count, _) => Protection::Recommended(format!(
                 "a password alone signs in {}: `charter factor add` adds a factor{}",
-                counted(count, "administrator"),
+                counted(count, "privileged user"),
                 if required.is_some() { "" } else { ", and `--require-factor` requires one" }
             )),
         }
