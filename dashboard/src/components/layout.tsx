@@ -149,7 +149,7 @@ export function Facts({ facts }: { facts: [term: string, value: ReactNode][] }) 
 }
 
 /** Something that can be done, with what it means and its button. */
-export function Option({ title, about, children }: { title: string; about: ReactNode; children: ReactNode }) {
+export function Option({ title, about, children }: { title: string; about: ReactNode; children?: ReactNode }) {
   return (
     <li>
       <div>

@@ -1,7 +1,7 @@
 // The caller's own account, and how the dashboard looks in this browser.
 
 import { useState } from "react";
-import { post, put } from "../api/requests";
+import { put } from "../api/requests";
 import { Change } from "../changes/Change";
 import { Field } from "../components/form";
 import { Heading, Option, Tabs } from "../components/layout";
@@ -63,20 +63,7 @@ export function Account() {
             request={(values) => put("/user/me/password", { body: { current: values.current, new: values.new } })}
           />
         </Option>
-        {identity && (
-          <Option title={t("Identity at a provider")} about={`${identity.issuer}, ${identity.subject}`}>
-            <Change
-              label={t("Confirm")}
-              title={t("Confirm your identity")}
-              about={t(
-                "If another user linked it, you confirm that it is yours. Sign in with your own password first.",
-              )}
-              done={t("The identity is confirmed.")}
-              preview="none"
-              request={() => post("/user/me/identity/confirm")}
-            />
-          </Option>
-        )}
+        {identity && <Option title={t("Identity at a provider")} about={`${identity.issuer}, ${identity.subject}`} />}
       </ul>
       <OwnFactors />
       <Sessions />

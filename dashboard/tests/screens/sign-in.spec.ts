@@ -245,27 +245,34 @@ test.describe("with an identity provider", () => {
     await grace.sees(HOME);
   });
 
-  test("an identity that a help desk linked is confirmed by its user or an administrator", async ({
-    site,
-    ada,
-    browse,
-  }) => {
+  test("the accounts that a leaver has opened are handed over", async ({ site, ada }) => {
     await site.api("POST", "/grants", { subject: "user:kofi", permissions: ["core.user.edit"], scope: "global" });
     await site.givePassword("kofi");
     const helpDesk = await site.signIn("kofi");
-    for (const username of ["noor", "omar"]) {
-      await site.api("POST", "/users", { username });
-      await site.api("PUT", `/users/${username}/identity`, { issuer: site.issuer, subject: username }, helpDesk);
-    }
+    for (const username of ["noor", "omar"]) await site.api("POST", "/users", { username });
+    await site.api("PUT", "/users/omar/identity", { issuer: site.issuer, subject: "kofi" }, helpDesk);
+    await site.api("PATCH", "/users/noor", { email: "kofi@example.org" }, helpDesk);
+    await site.api("POST", "/users/kofi/suspend");
 
-    const noor = await browse("noor");
-    await noor.go("Settings");
-    await noor.change("Confirm");
-    await ada.open("/people/omar/settings");
-    await expect(ada.main).toContainText("Set by Kofi Kuffour.");
-    await ada.change("Confirm");
+    await ada.open("/people/kofi");
+    await expect(ada.main).toContainText("(2 in all) until each is handed over: noor, omar");
+    await ada.inspect("still-kept");
+    await ada.follow("omar");
+    await expect(ada.main).toContainText("Kofi Kuffour (not trusted)");
+    await ada.press("Hand over");
+    await ada.type("Their id at the provider", "omar");
+    await ada.inspect("hand-over");
+    await ada.confirm("Hand over");
 
-    await expect(ada.main).not.toContainText("Set by Kofi Kuffour.");
-    expect(await site.api("GET", "/users/noor")).not.toHaveProperty("set_by.identity");
+    await expect(ada.main).not.toContainText("Kofi Kuffour");
+    expect(await site.api("GET", "/users/omar")).toMatchObject({ identity: { subject: "omar" } });
+
+    await ada.open("/people/noor/settings");
+    await ada.press("Hand over");
+    await ada.type("E-mail address (optional)", "noor@example.org");
+    await ada.type("Password for one sign-in", "for one sign-in only");
+    await ada.confirm("Hand over");
+    const handedOver = { email: "noor@example.org", has_password: true, keepers: [{ trusted: true }] };
+    expect(await site.api("GET", "/users/noor")).toMatchObject(handedOver);
   });
 });

@@ -54,6 +54,7 @@ function Belongings({ has }: { has: Schema<"Belongings"> }) {
         [t("What they may ask for"), has.eligibility_count],
         [t("Tokens"), has.token_count ?? unknown],
         [t("Tokens that they issued"), issued],
+        [t("Accounts that they keep"), has.kept_accounts?.count],
       ]}
     />
   );

@@ -22,6 +22,7 @@ import { DecisionList } from "../decisions/Decisions";
 import { AuditList } from "../history/Audit";
 import { AccessReport, GroupGrants } from "./AccessReport";
 import { RemoveMember } from "./Groups";
+import { StillKept } from "./Keepers";
 import { Offboard, SameAccessAs } from "./Offboard";
 import { Sessions } from "./Sessions";
 import { SignIns } from "./SignIns";
@@ -253,6 +254,7 @@ export function UserPage() {
               <SameAccessAs user={user} />
               <Offboard user={user} />
             </Heading>
+            <StillKept user={user} />
             <Tabs
               label={userName(user)}
               tabs={[

@@ -13,6 +13,7 @@ import { Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { FactorsOf } from "../factors/Factors";
 import { NewPassword } from "../sign-in/Entry";
+import { Keepers } from "./Keepers";
 import { STATUS_NAMES } from "./UserList";
 import { linkToPassOn } from "./links";
 import { UsernameField } from "./Users";
@@ -52,7 +53,6 @@ function SignInMethods({ user, mayEdit }: { user: User; mayEdit: boolean }) {
   const path = { id: user.id };
   const name = userName(user);
   const { identity, set_by } = user;
-  const caller = useCaller();
   const isPast = useMoment() !== undefined;
   const setBy = (by: UserRef | null | undefined) => (by ? ` ${t("Set by {name}.", { name: userName(by) })}` : "");
   const ends = t("All sessions of the account end.");
@@ -66,7 +66,7 @@ function SignInMethods({ user, mayEdit }: { user: User; mayEdit: boolean }) {
             : t("The account has no password.")
         }
       >
-        {mayEdit && !user.administrator && (
+        {mayEdit && !user.privileged && (
           <Change
             label={t("Make a reset link")}
             title={t("Reset link for {name}", { name })}
@@ -99,15 +99,6 @@ function SignInMethods({ user, mayEdit }: { user: User; mayEdit: boolean }) {
             : t("The account is not linked to one.")
         }
       >
-        {caller.administrator && set_by?.identity && set_by.identity.id !== caller.user.id && (
-          <Change
-            label={t("Confirm")}
-            title={t("Confirm the identity of {name}", { name })}
-            about={t("You vouch that it is theirs. Only then can they become an administrator.")}
-            done={t("The identity is confirmed.")}
-            request={() => post("/users/{id}/identity/confirm", { path })}
-          />
-        )}
         {mayEdit && identity && (
           <Change
             label={t("Unlink")}
@@ -168,6 +159,7 @@ export function UserSettings({ user }: { user: User }) {
         {mayEdit && <Profile user={user} />}
       </Option>
       {user.kind === "person" && !user.integration && <SignInMethods user={user} mayEdit={mayEdit} />}
+      {!user.integration && <Keepers user={user} mayEdit={mayEdit} />}
       <Option title={t("Status")} about={STATUS_NAMES[status]}>
         {maySuspend && status === "active" && (
           <Change
