@@ -4,6 +4,7 @@ use crate::{
     Command, CommandEvents, Context, Guard,
     access_request_lapses::lapse_dependent_requests,
     agents::end_work_of_revoked_tokens,
+    allowance::{budget_for, too_costly},
     confinement::{decide_confined, has_steps, record_of_acting},
     context::require_event_limit,
     escalations::end_dependent_escalations,
@@ -16,6 +17,7 @@ use crate::{
 };
 use charter_events::{Area, Content, Event, GrantIssued};
 use charter_policy::Policy;
+use std::rc::Rc;
 
 /// Decides a command against a policy.
 ///
@@ -25,6 +27,35 @@ use charter_policy::Policy;
 /// # Errors
 /// Returns a [`Refusal`] with a stable code. The file of each command lists its codes.
 pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+    if !ctx.is_step {
+        ctx.budget = Rc::new(budget_for(policy, ctx));
+    }
+    // Outside a trial, steps that only take access away go on without a budget.
+    if ctx.is_trial && !ctx.budget.admit_work() {
+        return Err(too_costly());
+    }
+    let decided = decide_with_consequences(policy, command, ctx);
+    if ctx.budget.has_stopped_work() { Err(too_costly()) } else { decided }
+}
+
+/// Gives the result of [`decide`], or `None` as soon as the command turns out to be too costly for a thread that serves
+/// requests.
+pub fn decide_if_cheap(
+    policy: &Policy,
+    command: &Command,
+    ctx: &mut Context<'_>,
+) -> Option<Result<CommandEvents, Refusal>> {
+    ctx.is_trial = true;
+    let decided = decide(policy, command, ctx);
+    ctx.is_trial = false;
+    (!ctx.budget.has_stopped_work()).then_some(decided)
+}
+
+fn decide_with_consequences(
+    policy: &Policy,
+    command: &Command,
+    ctx: &mut Context<'_>,
+) -> Result<CommandEvents, Refusal> {
     require_active_caller(policy, ctx)?;
     let stated_purpose = require_purpose(policy, command, ctx)?;
     let mut decided = decide_confined(policy, command, ctx)?;

@@ -56,6 +56,7 @@ mod undo_later_changes;
 mod undo_restores;
 mod visibility;
 mod who_acts;
+mod work_budget;
 
 /// The cases of all files, except the slow ones.
 #[cfg(feature = "mutants")]

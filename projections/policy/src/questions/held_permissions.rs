@@ -4,11 +4,11 @@
 //! folder and an imaginary object, one and two levels down, without grants of their own.
 
 use super::{
-    evaluator::{Evaluator, Principal, Target, is_active, subjects_of},
+    evaluator::{Evaluator, Principal, RequestedPermission, Target, is_active, subjects_of},
     integration_callers::Standing,
 };
 use crate::{
-    Caller, MissingPermissions, Policy, RequiredDuration, containers::index::RoleOrKeys,
+    Caller, MissingPermissions, Policy, RequiredDuration, WorkBudget, containers::index::RoleOrKeys,
     query_types::MISSING_ITEMS_MAX, state::entries::Entries,
 };
 use charter_events::{GroupId, Pattern, Reach, Scope, Timestamp, UserId};
@@ -18,6 +18,8 @@ use std::collections::BTreeSet;
 /// The maximum number of later times that one guard evaluates. With more of them, the permissions count as not held for
 /// the whole duration.
 const BOUNDARIES_MAX: usize = 10_000;
+/// What an evaluation costs besides the grants that it looks at.
+const STEPS_OF_EVALUATION: u64 = 16;
 
 type Targets = SmallVec<[Target; 5]>;
 
@@ -38,16 +40,12 @@ impl Policy {
         duration: RequiredDuration,
         now: Timestamp,
     ) -> Result<(), MissingPermissions> {
-        let missing: BTreeSet<&Pattern> = match self.standing(caller, scope) {
-            Standing::ByGrants => {
-                return self
-                    .as_seen_by(caller)
-                    .require_held_by_grants(caller, content, scope, reach, duration, now);
-            }
-            Standing::Service => outside_token_permissions(content, caller.token_permissions()).collect(),
-            Standing::Outside => content.iter().collect(),
-        };
-        if missing.is_empty() { Ok(()) } else { Err(missing_permissions(false, &missing)) }
+        self.holdings(&WorkBudget::unlimited()).require_held(caller, content, scope, reach, duration, now)
+    }
+
+    /// Prepares to check what callers hold, within a budget.
+    pub const fn holdings<'a>(&'a self, budget: &'a WorkBudget) -> Holdings<'a> {
+        Holdings { policy: self, budget }
     }
 
     /// Whether [`Policy::require_held`] accepts any content, on any scope and for any duration.
@@ -63,38 +61,6 @@ impl Policy {
         let Some(owner) = self.integration_of_group(group) else { return false };
         matches!(self.standing(caller, Scope::Object(owner.folder)), Standing::Service)
             && is_unlimited(caller)
-    }
-
-    fn require_held_by_grants(
-        &self,
-        caller: &Caller,
-        content: &[Pattern],
-        scope: Scope,
-        reach: Reach,
-        duration: RequiredDuration,
-        now: Timestamp,
-    ) -> Result<(), MissingPermissions> {
-        let Some(user) = caller.user() else { return Ok(()) };
-        let mut missing: BTreeSet<&Pattern> =
-            outside_token_permissions(content, caller.token_permissions()).collect();
-        let holds_everything = self.holds_everything(user, now);
-        if !holds_everything {
-            missing.extend(self.missing_items(user, content, scope, reach, now));
-        }
-        if !missing.is_empty() {
-            return Err(missing_permissions(false, &missing));
-        }
-        let (RequiredDuration::Until(end), false) = (duration, holds_everything) else { return Ok(()) };
-        let mut boundaries = self.later_boundaries(user, scope, now);
-        boundaries.retain(|boundary| end.is_none_or(|end| *boundary < end));
-        if boundaries.len() > BOUNDARIES_MAX {
-            // No real caller needs so many. Evaluating them all would delay every other command.
-            return Err(missing_permissions(true, &content.iter().collect()));
-        }
-        for boundary in boundaries {
-            missing.extend(self.missing_items(user, content, scope, reach, boundary));
-        }
-        if missing.is_empty() { Ok(()) } else { Err(missing_permissions(true, &missing)) }
     }
 
     /// Returns the later times at which what a user holds at a scope may change. Grants on other scopes have no effect
@@ -120,26 +86,10 @@ impl Policy {
         if self.holds_everything(user, now) {
             return Vec::new();
         }
-        let missing: BTreeSet<&Pattern> = self.missing_items(user, content, scope, reach, now).collect();
+        let budget = WorkBudget::unlimited();
+        let missing: BTreeSet<&Pattern> =
+            self.holdings(&budget).missing_items(user, content, scope, reach, now).collect();
         missing.into_iter().cloned().collect()
-    }
-
-    fn missing_items<'a>(
-        &self,
-        user: UserId,
-        content: &'a [Pattern],
-        scope: Scope,
-        reach: Reach,
-        now: Timestamp,
-    ) -> impl Iterator<Item = &'a Pattern> {
-        let principal = self.active_principal(user);
-        let targets = self.targets_in_reach(scope, reach);
-        content.iter().filter(move |item| match (principal, &targets) {
-            (Some(principal), Some(targets)) => {
-                !targets.iter().all(|target| self.holds(principal, item, *target, now))
-            }
-            (None, _) | (_, None) => true,
-        })
     }
 
     /// Returns the targets in a reach; `None` if the object does not exist.
@@ -152,29 +102,6 @@ impl Policy {
         let reached =
             all.into_iter().filter(|(levels_below, is_folder)| reach.reaches(*levels_below, *is_folder));
         Some(reached.map(|(levels_below, is_folder)| Target { levels_below, is_folder, ..target }).collect())
-    }
-
-    fn holds(&self, principal: Principal<'_>, item: &Pattern, target: Target, now: Timestamp) -> bool {
-        let Some(key) = item.as_key() else { return self.holds_wildcard(principal, item, target, now) };
-        let Some(requested) = self.registered_permission(&key) else { return false };
-        Evaluator::new(self, now).evaluate(principal, requested, target).allowed()
-    }
-
-    /// A wildcard is held on a target where an active allow grant gives a wildcard that covers it, and where every key
-    /// it matches today is allowed.
-    fn holds_wildcard(
-        &self,
-        principal: Principal<'_>,
-        wildcard: &Pattern,
-        target: Target,
-        now: Timestamp,
-    ) -> bool {
-        self.has_covering_grant(principal, wildcard, target, now)
-            && self.catalog.registered.iter().filter(|(key, _)| wildcard.matches(key)).all(|(_, ix)| {
-                self.registered_permission_by_ix(*ix).is_some_and(|requested| {
-                    Evaluator::new(self, now).evaluate(principal, requested, target).allowed()
-                })
-            })
     }
 
     fn has_covering_grant(
@@ -200,6 +127,140 @@ impl Policy {
         self.roles.get(role).is_some_and(|facts| {
             facts.permissions.iter().any(|pattern| pattern.is_wildcard() && pattern.covers(wildcard))
         })
+    }
+}
+
+/// Checks what callers hold, and counts the work.
+pub struct Holdings<'a> {
+    policy: &'a Policy,
+    budget: &'a WorkBudget,
+}
+
+impl Holdings<'_> {
+    /// Does the same as [`Policy::require_held`]. What a caller holds now is always evaluated, because taking access
+    /// away asks only that. Later times are evaluated while the budget lasts.
+    ///
+    /// # Errors
+    /// [`MissingPermissions`]. If [`WorkBudget::has_stopped_work`], the caller may hold them after all.
+    pub fn require_held(
+        &self,
+        caller: &Caller,
+        content: &[Pattern],
+        scope: Scope,
+        reach: Reach,
+        duration: RequiredDuration,
+        now: Timestamp,
+    ) -> Result<(), MissingPermissions> {
+        let missing: BTreeSet<&Pattern> = match self.policy.standing(caller, scope) {
+            Standing::ByGrants => {
+                return self
+                    .policy
+                    .as_seen_by(caller)
+                    .holdings(self.budget)
+                    .require_held_by_grants(caller, content, scope, reach, duration, now);
+            }
+            Standing::Service => outside_token_permissions(content, caller.token_permissions()).collect(),
+            Standing::Outside => content.iter().collect(),
+        };
+        if missing.is_empty() { Ok(()) } else { Err(missing_permissions(false, &missing)) }
+    }
+
+    fn require_held_by_grants(
+        &self,
+        caller: &Caller,
+        content: &[Pattern],
+        scope: Scope,
+        reach: Reach,
+        duration: RequiredDuration,
+        now: Timestamp,
+    ) -> Result<(), MissingPermissions> {
+        let Some(user) = caller.user() else { return Ok(()) };
+        let mut missing: BTreeSet<&Pattern> =
+            outside_token_permissions(content, caller.token_permissions()).collect();
+        let holds_everything = self.policy.holds_everything(user, now);
+        if !holds_everything {
+            missing.extend(self.missing_items(user, content, scope, reach, now));
+        }
+        if !missing.is_empty() {
+            return Err(missing_permissions(false, &missing));
+        }
+        let (RequiredDuration::Until(end), false) = (duration, holds_everything) else { return Ok(()) };
+        // Leaving out a later time must never let a caller pass.
+        let unproven = || Err(missing_permissions(true, &content.iter().collect()));
+        if !self.budget.admit_work() {
+            return unproven();
+        }
+        let mut boundaries = self.policy.later_boundaries(user, scope, now);
+        self.budget.spend(boundaries.len() as u64);
+        boundaries.retain(|boundary| end.is_none_or(|end| *boundary < end));
+        if boundaries.len() > BOUNDARIES_MAX {
+            // No real caller needs so many. Evaluating them all would delay every other command.
+            return unproven();
+        }
+        for boundary in boundaries {
+            if !self.budget.admit_work() {
+                return unproven();
+            }
+            missing.extend(self.missing_items(user, content, scope, reach, boundary));
+        }
+        if missing.is_empty() { Ok(()) } else { Err(missing_permissions(true, &missing)) }
+    }
+
+    fn missing_items<'a>(
+        &self,
+        user: UserId,
+        content: &'a [Pattern],
+        scope: Scope,
+        reach: Reach,
+        now: Timestamp,
+    ) -> impl Iterator<Item = &'a Pattern> {
+        let principal = self.policy.active_principal(user);
+        let targets = self.policy.targets_in_reach(scope, reach);
+        content.iter().filter(move |item| match (principal, &targets) {
+            (Some(principal), Some(targets)) => {
+                !targets.iter().all(|target| self.holds(principal, item, *target, now))
+            }
+            (None, _) | (_, None) => true,
+        })
+    }
+
+    fn holds(&self, principal: Principal<'_>, item: &Pattern, target: Target, now: Timestamp) -> bool {
+        let Some(key) = item.as_key() else { return self.holds_wildcard(principal, item, target, now) };
+        let Some(requested) = self.policy.registered_permission(&key) else { return false };
+        self.is_allowed(principal, requested, target, now)
+    }
+
+    /// A wildcard is held on a target where an active allow grant gives a wildcard that covers it, and where every key
+    /// it matches today is allowed.
+    fn holds_wildcard(
+        &self,
+        principal: Principal<'_>,
+        wildcard: &Pattern,
+        target: Target,
+        now: Timestamp,
+    ) -> bool {
+        self.budget.spend(self.policy.catalog.registered.len() as u64);
+        self.policy.has_covering_grant(principal, wildcard, target, now)
+            && self.policy.catalog.registered.iter().filter(|(key, _)| wildcard.matches(key)).all(
+                |(_, ix)| {
+                    self.policy
+                        .registered_permission_by_ix(*ix)
+                        .is_some_and(|requested| self.is_allowed(principal, requested, target, now))
+                },
+            )
+    }
+
+    fn is_allowed(
+        &self,
+        principal: Principal<'_>,
+        requested: RequestedPermission<'_>,
+        target: Target,
+        now: Timestamp,
+    ) -> bool {
+        let mut evaluator = Evaluator::new(self.policy, now);
+        let is_allowed = evaluator.evaluate(principal, requested, target).allowed();
+        self.budget.spend(STEPS_OF_EVALUATION + evaluator.visited);
+        is_allowed
     }
 }
 

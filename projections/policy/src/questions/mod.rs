@@ -9,7 +9,7 @@ mod administrators;
 mod allowed_objects;
 mod check;
 pub(crate) mod evaluator;
-mod held_permissions;
+pub(crate) mod held_permissions;
 mod integration_callers;
 pub(crate) mod prepared_check;
 pub(crate) mod who_can;
