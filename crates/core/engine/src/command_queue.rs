@@ -2,12 +2,16 @@
 
 use crate::{
     error::CommandError,
-    fair_share::{PermitPool, Permits},
+    fair_share::{BlockingPool, PermitPool, Permits},
     request::{Receipt, Request, RequestMeta},
 };
 use charter_policy::Caller;
 use tokio::sync::{mpsc, oneshot};
 use tracing::Span;
+
+/// How many costly commands are decided or queued at once. Any other command waits for at most these.
+const COSTLY_COMMANDS_MAX: usize = 2;
+const WAITING_COSTLY_COMMANDS_MAX: usize = 256;
 
 /// What a caller needs from the writer. Every acknowledgement comes from there, because only the writer makes sure that
 /// it is durable.
@@ -71,16 +75,18 @@ pub(crate) enum WriterMessage {
 /// The receiving end of the queue.
 pub(crate) type Jobs = mpsc::Receiver<WriterMessage>;
 
-/// The sending end of the queue, and the pool that limits what each caller may have in it.
+/// The sending end of the queue, and the pools that limit what each caller may have in it.
 pub(crate) struct Queue {
     pub(crate) sender: mpsc::Sender<WriterMessage>,
     pub(crate) permits: PermitPool,
+    pub(crate) costly_turns: BlockingPool,
 }
 
 impl Queue {
     pub(crate) fn new(commands_max: usize) -> (Self, Jobs) {
         let (sender, jobs) = mpsc::channel(commands_max.max(1));
-        (Self { sender, permits: PermitPool::new(commands_max.max(1)) }, jobs)
+        let costly_turns = BlockingPool::for_long_tasks(COSTLY_COMMANDS_MAX, WAITING_COSTLY_COMMANDS_MAX);
+        (Self { sender, permits: PermitPool::new(commands_max.max(1)), costly_turns }, jobs)
     }
 
     /// Returns how many commands wait.

@@ -183,7 +183,7 @@ impl Engine {
     /// # Errors
     /// [`CommandError::Refused`].
     pub async fn precheck(&self, request: &Request) -> Result<(), CommandError> {
-        writer::precheck(&self.inner, request).await
+        writer::precheck(&self.inner, request).await.map(drop)
     }
 
     /// Returns the result of an earlier request with the same idempotency key, for use cases that do work before their

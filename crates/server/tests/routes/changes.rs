@@ -153,3 +153,25 @@ async fn batch_denies_an_unknown_or_hidden_object_in_its_row_on_request() {
         assert_eq!(refused.body["field"], "checks[0].object");
     }
 }
+
+#[tokio::test]
+async fn owner_with_many_timed_grants_can_share_but_not_occupy_the_server() {
+    let api = Api::populated().await;
+    api.user_without_token("mal").await;
+    let mal = api.sign_in("mal").await;
+    apply(&api, &[json!({"object": {"type": "folder", "external_id": "own", "owner": "mal"}})]).await.ok(200);
+    for year in 2100..2190 {
+        let grant = json!({
+            "subject": "user:mal", "permissions": [READ], "scope": "folder:own",
+            "not_before": format!("{year}-01-01T00:00:00Z"), "expires_at": format!("{year}-02-01T00:00:00Z"),
+        });
+        api.admin("POST", "/grants", grant).await.ok(201);
+    }
+    let share = json!({"grant": {"subject": "user:ada", "permissions": [READ], "scope": "folder:own"}});
+    let send = |items| api.by(&mal, "POST", "/changes", json!({"changes": vec![share.clone(); items]}));
+
+    let (largest, smaller) = tokio::join!(send(1_000), send(3));
+
+    largest.refused(422, "limit_exceeded");
+    assert_eq!(outcomes(smaller), ["created", "unchanged", "unchanged"]);
+}

@@ -431,6 +431,16 @@ pub(super) fn decide_at(
     request: &Request,
     now: Timestamp,
 ) -> Result<CommandEvents, Refusal> {
+    in_context(inner, request, now, |context| decide(policy, &request.command, context))
+}
+
+/// Makes a decision in the context of a request.
+pub(super) fn in_context<T>(
+    inner: &EngineState,
+    request: &Request,
+    now: Timestamp,
+    decision: impl FnOnce(&mut Context<'_>) -> T,
+) -> T {
     let mut ids = Uuid::now_v7;
     // A preview changes nothing, and users want to see it before they are asked for a proof.
     let has_fresh_proof = request.meta.preview.is_some()
@@ -443,5 +453,5 @@ pub(super) fn decide_at(
     {
         context.disabled_guards = inner.config.disabled_guards;
     }
-    decide(policy, &request.command, &mut context)
+    decision(&mut context)
 }

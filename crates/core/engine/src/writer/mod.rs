@@ -17,6 +17,7 @@
 mod batch;
 mod follow;
 mod obsolete_secrets;
+mod precheck;
 mod task;
 mod timed_access;
 
@@ -31,12 +32,13 @@ use crate::{
     store_connectivity::with_timeout,
 };
 use batch::{decide_at, idempotency_key};
-use charter_commands::{Code, Command, CommandEvents, Refusal};
+use charter_commands::{Code, CommandEvents, Refusal};
 use charter_events::envelope::{REASON_BYTES_MAX, REQUEST_ID_BYTES_MAX};
 use charter_policy::{Caller, Policy};
 use std::sync::Arc;
 use tokio::sync::{mpsc, oneshot};
 
+pub(crate) use precheck::precheck;
 pub(crate) use task::run;
 
 /// The longest idempotency key, in bytes.
@@ -48,7 +50,8 @@ pub(crate) async fn submit(inner: &Arc<EngineState>, request: Request) -> Result
     if let Some(slot) = request.meta.preview.clone() {
         return Err(preview(inner, request, slot).await);
     }
-    precheck(inner, &request).await?;
+    // With the turn kept until the result, the writer has at most one costly command of each caller.
+    let _costly_turn = precheck(inner, &request).await?;
     for listener in inner.listeners.all() {
         listener.admit(&inner.published.policy(), &request)?;
     }
@@ -114,34 +117,6 @@ pub(crate) fn register_counters() {
         metrics::counter!("charter_commands_total", "outcome" => outcome).increment(0);
     }
     metrics::counter!("charter_lock_timeouts_total").increment(0);
-}
-
-/// Refuses a command on the published policy if the writer would refuse it anyway, so that an expensive guard does not
-/// delay the writer. The refusal counts only if the policy is at the head of the log, and the request can't be a repeat
-/// of one that was accepted.
-pub(crate) async fn precheck(inner: &Arc<EngineState>, request: &Request) -> Result<(), CommandError> {
-    let state = inner.published.load();
-    // The writer passes to the undo what it has not seen.
-    if matches!(&request.command, Command::Undo(undo) if undo.last_observed() < state.policy.version()) {
-        return Ok(());
-    }
-    let Err(refusal) = dry_run(inner, &state.policy, request) else { return Ok(()) };
-    if let Some(key) = idempotency_key(&request.caller, &request.meta) {
-        // Checked only now. Once a command was carried out, the same command is refused (the name is taken), but its
-        // repeat must get the first result.
-        let record = inner.store.idempotency_record(&key);
-        match with_timeout(inner.config.store_wait, "reading an idempotency record", record).await {
-            Ok(None) => {}
-            Ok(Some(_)) | Err(_) => return Ok(()),
-        }
-    }
-    match with_timeout(inner.config.store_wait, "reading the head of the log", inner.store.head()).await {
-        Ok(head) if head.offset == state.head.offset => {
-            metrics::counter!("charter_commands_total", "outcome" => "refused").increment(1);
-            Err(CommandError::Refused(refusal))
-        }
-        Ok(_) | Err(_) => Ok(()),
-    }
 }
 
 /// Returns the result of an earlier request with the same idempotency key, once that is durable.
