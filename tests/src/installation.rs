@@ -233,6 +233,11 @@ pub fn companion(name: &str) -> anyhow::Result<PathBuf> {
     Ok(path)
 }
 
+/// Whether `make compat` runs the programs of release 0.2.0 beside the server. Their folder is named after its commit.
+pub fn companions_are_of_0_2() -> bool {
+    std::env::var_os("CHARTER_EARLIER").is_some_and(|folder| Path::new(&folder).ends_with("7371cec"))
+}
+
 /// The path of the `charter` binary of this build.
 ///
 /// # Errors

@@ -20,7 +20,7 @@ mod tools;
 pub use caller::{Caller, Response};
 pub use clock::SettableClock;
 pub use fleet::Fleet;
-pub use installation::{DatabaseKind, Installation, binary, companion};
+pub use installation::{DatabaseKind, Installation, binary, companion, companions_are_of_0_2};
 pub use link::start_link;
 pub use load::{Load, LoadTasks, Urls};
 pub use log::{Log, server_state_digest};

@@ -42,8 +42,8 @@ async fn run_every_case(mut fixture: Fixture) {
         flags::open_app_and_missing_class_are_warned_about,
         recovery::state_survives_kill_and_continues_on_the_other_node,
     );
-    // `make compat` runs the others with an earlier node, which can't delete.
-    if std::env::var_os("CHARTER_EARLIER").is_none() {
+    // The node of release 0.2.0 can't delete.
+    if !charter_tests::companions_are_of_0_2() {
         run!(deletion::actor_is_deleted_with_or_without_its_node);
     }
 }

@@ -26,15 +26,10 @@ const HELLO: &[u8] = b"\x4f\x45\x74\x03\x00\x00\x00\x01\x00\x00";
 
 const LEASE: &str = "unsupervised_seconds = 120\n";
 
-/// Whether the programs beside the server are those of an earlier build.
-fn is_earlier_build() -> bool {
-    std::env::var_os("CHARTER_EARLIER").is_some()
-}
-
 /// Returns the lines of a `host.toml` whose games take the ports from this one on.
 fn host_settings_from(port: u16) -> String {
     let ports = format!("first_port = {port}\nlast_port = {}\n", port + 9);
-    if !is_earlier_build() {
+    if !charter_tests::companions_are_of_0_2() {
         // A test that is killed cleans nothing up.
         return ports + LEASE;
     }
@@ -107,8 +102,8 @@ impl Fixture {
         let port = charter_test_services::free_port().unwrap();
         fs::write(fixture.data().join("host.toml"), host_settings_from(port)).unwrap();
         let olga = fixture.user("olga").await;
-        // Only this build's Minetest module has a permission for Charter's own host.
-        let has_key = module == "minetest" && !is_earlier_build();
+        // The Minetest module of release 0.2.0 has no permission for Charter's own host.
+        let has_key = module == "minetest" && !charter_tests::companions_are_of_0_2();
         let local = if has_key { " -p NAME.node.local" } else { "" };
         fixture.cli(&format!("grant allow olga -p NAME.server.create{local} --on global"));
         fixture.call(&olga, "POST servers", json!({"name": "survival"}), 201).await;
