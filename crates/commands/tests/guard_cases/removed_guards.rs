@@ -115,6 +115,7 @@ fn humans_find_a_way_in_without_each_guard_on_people() {
 }
 
 /// Finds and prints the seed of a world that exposes a missing guard. The seed that did so before is tried first.
+#[expect(clippy::print_stdout, reason = "an outdated seed is replaced by the printed seed")]
 fn exposing_seed(guard: Guard, known_seed: u64, exposes: impl Fn(u64) -> bool) -> Option<u64> {
     DISABLED_GUARDS.set(Guards::only(guard));
     let found = std::iter::once(known_seed).chain(0..2_000).find(|seed| exposes(*seed));
