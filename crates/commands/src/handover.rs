@@ -1,5 +1,5 @@
 //! Takes an account from all who have opened it. A handover ends the account's password, tokens, factors, sessions and
-//! links, states its address and identity anew, and gives it a new way in. Only the caller remains a keeper.
+//! links, sets its address and identity again, and gives it a new way in. Only the caller remains a keeper.
 //!
 //! There is no confirmation without all that, because a keeper could have left a token behind.
 //!

@@ -83,7 +83,7 @@ impl Secrets {
     }
 
     /// Returns all ways in which a human can act. They always have their own account, with and without a fresh proof,
-    /// because whoever sets its password passes the password on.
+    /// because the human who sets its password passes the password on.
     pub(super) fn actors(&self, human: UserId) -> Vec<Actor> {
         let own = [Secret::own(human, Kind::Session), Secret::own(human, Kind::Password)];
         let is_usable = |secret: &Secret| match secret.kind {
