@@ -1,27 +1,120 @@
-//! How much work the guards may do for one command.
+//! How many steps of [work](charter_policy::work) one command or query of a caller may take.
 
-use crate::{Code, Context, Refusal, authorize::has_global};
-use charter_policy::{Policy, WorkBudget};
+use crate::{
+    BatchStep, Code, Command, Context, EscalationAction, Refusal, changes::Goal, offboarding::AccountEnd,
+};
+use charter_events::{Effect, GroupId, Scope, Subject, Timestamp};
+use charter_policy::{AccessControl, Caller, Policy};
 
-/// About a tenth of a second.
-const USER_STEPS: u64 = 20_000_000;
-const MANAGER_STEPS: u64 = 20 * USER_STEPS;
-const TRIAL_STEPS: u64 = USER_STEPS / 100;
+/// About a tenth of a second, during which no other command is decided.
+const ORDINARY_COMMAND_STEPS: u64 = 20_000_000;
+/// A query delays no other user, and so may take longer than a command.
+const QUERY_FACTOR: u64 = 5;
+const LARGE_FACTOR: u64 = 20;
+const REVOCATIONS_FACTOR: u64 = 5;
 
-/// A command with one of these permissions can concern every grant of a user, group or role. A directory has some.
-const MANAGING_KEYS: [&str; 4] =
-    ["core.grant.manage", "core.group.manage", "core.role.edit", "core.user.edit"];
+/// A command above this is costly, and is not decided on a thread that serves requests.
+pub const CHEAP_COMMAND_STEPS: u64 = ORDINARY_COMMAND_STEPS / 100;
+/// The same for a query. A thousand checks in an ordinary policy stay below this.
+pub const CHEAP_QUERY_STEPS: u64 = 500_000;
+/// What a command costs besides its reads of the policy, also as a step of another command.
+pub(crate) const STEPS_OF_COMMAND: u64 = 200;
+/// What it costs to apply an event to a copy of the policy.
+pub(crate) const STEPS_OF_EVENT: u64 = 300;
 
-pub(crate) fn budget_for(policy: &Policy, ctx: &Context<'_>) -> WorkBudget {
-    if ctx.caller.user().is_none() {
-        // Housekeeping has no sender who could split its work up.
-        WorkBudget::unlimited()
-    } else if ctx.is_trial {
-        WorkBudget::new(TRIAL_STEPS)
-    } else if MANAGING_KEYS.into_iter().any(|key| has_global(policy, ctx, key)) {
-        WorkBudget::new(MANAGER_STEPS)
-    } else {
-        WorkBudget::new(USER_STEPS)
+/// Users who have one of these platform-wide work on the whole installation, as directories and auditors do.
+const PLATFORM_KEYS: [&str; 8] = [
+    "core.grant.manage",
+    "core.decision.read",
+    "core.audit.read",
+    "core.group.manage",
+    "core.role.edit",
+    "core.user.edit",
+    "core.user.suspend",
+    "core.user.delete",
+];
+
+/// The size of a caller's budget.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Allowance {
+    /// For most users, also while an integration acts for them.
+    Ordinary,
+    /// For administrators, directories, auditors, and an integration that acts as itself.
+    Large,
+}
+
+impl Allowance {
+    /// Returns the allowance of a caller.
+    pub fn of(policy: &Policy, caller: &Caller, now: Timestamp) -> Self {
+        let has = |key: &str| {
+            let decision = key.parse().map(|key| policy.at(now).is_allowed(caller, &key, Scope::Global));
+            matches!(decision, Ok(Ok(decision)) if decision.allowed())
+        };
+        let is_large = policy.integration_served_by(caller).is_some() || PLATFORM_KEYS.into_iter().any(has);
+        if is_large { Self::Large } else { Self::Ordinary }
+    }
+
+    /// Returns the steps that one command may take, with its parts and consequences.
+    pub const fn command_steps(self) -> u64 {
+        match self {
+            Self::Ordinary => ORDINARY_COMMAND_STEPS,
+            Self::Large => LARGE_FACTOR * ORDINARY_COMMAND_STEPS,
+        }
+    }
+
+    /// Returns the steps that one query may take.
+    pub const fn query_steps(self) -> u64 {
+        QUERY_FACTOR * self.command_steps()
+    }
+}
+
+pub(crate) fn steps_for(policy: &Policy, command: &Command, ctx: &Context<'_>) -> u64 {
+    // Permanent administrators and housekeeping have no one whom they could ask instead.
+    if policy.holds_any_content(ctx.caller, ctx.now) || only_takes_away(policy, command) {
+        return u64::MAX;
+    }
+    let steps = Allowance::of(policy, ctx.caller, ctx.now).command_steps();
+    if is_list_of_revocations(policy, command) { REVOCATIONS_FACTOR * steps } else { steps }
+}
+
+/// Such a command is never refused for its cost. Its guards ask only what the caller holds now, which is quick.
+fn only_takes_away(policy: &Policy, command: &Command) -> bool {
+    let has_deny =
+        |group: GroupId| policy.grants_of(Subject::Group(group)).any(|it| it.effect == Effect::Deny);
+    match command {
+        Command::RevokeGrant(it) => policy.grant(it.grant).is_some_and(|grant| grant.effect == Effect::Allow),
+        // The groups of an integration may have very many grants, which its own commands never have to read.
+        Command::RemoveMember(it) => policy.integration_of_group(it.group).is_none() && !has_deny(it.group),
+        Command::ActOnEscalation(it) => it.action == EscalationAction::Revoke,
+        Command::OffboardUser(it) => it.account == AccountEnd::LockOut,
+        Command::SuspendUser(_)
+        | Command::ScheduleDeletion(_)
+        | Command::WithdrawEligibility(_)
+        | Command::RevokeToken(_)
+        | Command::RevokeAgent(_)
+        | Command::EndSession(_)
+        | Command::EndSessions(_)
+        | Command::EndListedSessions(_) => true,
+        _ => false,
+    }
+}
+
+/// Without any limit, an owner could occupy the writer by revoking a thousand grants that are each costly to check.
+fn is_list_of_revocations(policy: &Policy, command: &Command) -> bool {
+    let revokes = |step: &BatchStep| match step {
+        BatchStep::Command(it) => matches!(**it, Command::RevokeGrant(_)) && only_takes_away(policy, it),
+        BatchStep::JoinCreatedGroup(_) | BatchStep::IdentifyCreatedGroup(_) => false,
+    };
+    let removes_allows = |goal: &Goal| match goal {
+        Goal::NoGrant(grant) => grant.effect == Effect::Allow,
+        Goal::Access(access) => access.role.is_none(),
+        _ => false,
+    };
+    match command {
+        Command::CommandBatch(batch) => batch.steps.iter().all(revokes),
+        Command::ApplyChanges(changes) => changes.items.iter().all(removes_allows),
+        Command::AnswerAccessReview(answers) => answers.keep.is_empty(),
+        _ => false,
     }
 }
 

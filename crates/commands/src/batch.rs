@@ -2,8 +2,8 @@
 //!
 //! The commands are decided in order, each on the result of the previous one, with all guards, for the same caller and
 //! at the same time. Refusals: every refusal of one of the commands, with that command in the detail; `limit_exceeded`
-//! for more than [`BATCH_COMMANDS_MAX`] commands, and for members of groups with so many grants that checking them
-//! would delay other requests; `empty`; `invalid_state` for an undo or another batch within the batch.
+//! for more than [`BATCH_COMMANDS_MAX`] commands; `empty`; `invalid_state` for an undo or another batch within the
+//! batch.
 
 use crate::{
     AddMember, Command, CommandEvents, Context, SetGroupExternalId,
@@ -14,15 +14,12 @@ use crate::{
     last_administrator::apply_events,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, ExternalId, GroupId, Subject, UserId};
-use charter_policy::Policy;
+use charter_events::{Event, ExternalId, GroupId, UserId};
+use charter_policy::{Policy, work};
 use uuid::Uuid;
 
 /// The largest number of commands in a batch.
 pub const BATCH_COMMANDS_MAX: usize = 1_000;
-/// The largest number of group grants that are checked for all members together. A guard checks each grant for each
-/// member.
-const CHECKED_GRANTS_MAX: usize = 100_000;
 
 /// One change of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,7 +66,6 @@ impl Decide for CommandBatch {
             let detail = format!("one request can make at most {BATCH_COMMANDS_MAX} changes");
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
-        self.require_bounded_work(policy)?;
         let mut created = None;
         let mut staged = StagedPolicy::new(policy);
         for step in &self.steps {
@@ -103,25 +99,6 @@ impl CommandBatch {
         steps.extend(members.iter().copied().map(BatchStep::JoinCreatedGroup));
         Self { steps }.into()
     }
-
-    /// Refuses a batch that would block the writer for too long.
-    pub(crate) fn require_bounded_work(&self, policy: &Policy) -> Result<(), Refusal> {
-        let groups = self.steps.iter().filter_map(|step| match step.to_command(None).ok()? {
-            Command::AddMember(add) => Some(add.group),
-            Command::RemoveMember(remove) => Some(remove.group),
-            _ => None,
-        });
-        let mut checked_grants = 0_usize;
-        for group in groups {
-            checked_grants = checked_grants.saturating_add(policy.grant_count_of(Subject::Group(group)));
-            if checked_grants > CHECKED_GRANTS_MAX {
-                let detail =
-                    "the group has too many grants to change this many members at once: change fewer";
-                return Err(Refusal::new(Code::LimitExceeded, detail));
-            }
-        }
-        Ok(())
-    }
 }
 
 /// The policy after the commands decided so far, and their events.
@@ -147,24 +124,32 @@ impl StagedPolicy {
         ctx: &mut Context<'_>,
     ) -> Result<Option<Uuid>, Refusal> {
         let decided = crate::decide(&self.state, command, &mut ctx.for_next_command())?;
-        apply_events(&mut self.state, &decided.events, ctx)?;
-        self.events.extend(decided.events);
+        self.add(decided.events, ctx)?;
         require_event_limit(ctx, self.events.len())?;
         Ok(decided.created)
     }
 
-    /// Like [`Self::decide_next`], but leaves out a command that is refused, or whose events would be too many.
+    /// Applies events that need no guard of their own.
+    pub(crate) fn add(&mut self, events: Vec<Event>, ctx: &Context<'_>) -> Result<(), Refusal> {
+        apply_events(&mut self.state, &events, ctx)?;
+        self.events.extend(events);
+        Ok(())
+    }
+
+    /// Like [`Self::decide_next`], but leaves out a command that is refused, that takes more than `steps_max` to
+    /// decide, or whose events would be too many.
     pub(crate) fn decide_next_unless_refused(
         &mut self,
         command: &Command,
+        steps_max: u64,
         ctx: &mut Context<'_>,
     ) -> Result<(), Refusal> {
-        let Ok(decided) = crate::decide(&self.state, command, &mut ctx.for_next_command()) else {
+        let decide = || crate::decide(&self.state, command, &mut ctx.for_next_command());
+        let Ok(Ok(decided)) = work::within(steps_max, decide) else {
             return Ok(());
         };
         if self.events.len() + decided.events.len() < ctx.limits.command_events {
-            apply_events(&mut self.state, &decided.events, ctx)?;
-            self.events.extend(decided.events);
+            self.add(decided.events, ctx)?;
         }
         Ok(())
     }

@@ -7,8 +7,7 @@ use crate::{
     refusal::{Code, Refusal},
 };
 use charter_events::{Event, Offset, Timestamp};
-use charter_policy::{Caller, WorkBudget};
-use std::rc::Rc;
+use charter_policy::Caller;
 use uuid::Uuid;
 
 /// Generates new ids. The server uses UUIDv7; tests use a counter.
@@ -43,10 +42,6 @@ pub struct Context<'a> {
     pub has_fresh_proof: bool,
     /// Whether the command is a step of another one.
     pub(crate) is_step: bool,
-    /// Counts the work of the guards, for a command and all its steps together.
-    pub(crate) budget: Rc<WorkBudget>,
-    /// Whether the decision is given up as soon as it turns out to be costly.
-    pub(crate) is_trial: bool,
     /// Disabled guards. Tests use them to prove that a test covers each guard; the product has no such switch.
     #[cfg(feature = "mutants")]
     pub disabled_guards: crate::Guards,
@@ -64,8 +59,6 @@ impl<'a> Context<'a> {
             purpose: None,
             has_fresh_proof: false,
             is_step: false,
-            budget: Rc::new(WorkBudget::unlimited()),
-            is_trial: false,
             #[cfg(feature = "mutants")]
             disabled_guards: crate::Guards::NONE,
         }
@@ -103,8 +96,6 @@ impl<'a> Context<'a> {
             purpose: None,
             has_fresh_proof: self.has_fresh_proof,
             is_step: true,
-            budget: Rc::clone(&self.budget),
-            is_trial: self.is_trial,
             #[cfg(feature = "mutants")]
             disabled_guards: self.disabled_guards,
         }

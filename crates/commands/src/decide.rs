@@ -4,7 +4,7 @@ use crate::{
     Command, CommandEvents, Context, Guard,
     access_request_lapses::lapse_dependent_requests,
     agents::end_work_of_revoked_tokens,
-    allowance::{budget_for, too_costly},
+    allowance::{STEPS_OF_COMMAND, steps_for, too_costly},
     confinement::{decide_confined, has_steps, record_of_acting},
     context::require_event_limit,
     escalations::end_dependent_escalations,
@@ -16,8 +16,10 @@ use crate::{
     step_up::require_demanded_proof,
 };
 use charter_events::{Area, Content, Event, GrantIssued};
-use charter_policy::Policy;
-use std::rc::Rc;
+use charter_policy::{
+    Policy,
+    work::{self, OutOfSteps},
+};
 
 /// Decides a command against a policy.
 ///
@@ -27,28 +29,13 @@ use std::rc::Rc;
 /// # Errors
 /// Returns a [`Refusal`] with a stable code. The file of each command lists its codes.
 pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-    if !ctx.is_step {
-        ctx.budget = Rc::new(budget_for(policy, ctx));
+    work::count(STEPS_OF_COMMAND);
+    if ctx.is_step {
+        return decide_with_consequences(policy, command, ctx);
     }
-    // Outside a trial, steps that only take access away go on without a budget.
-    if ctx.is_trial && !ctx.budget.admit_work() {
-        return Err(too_costly());
-    }
-    let decided = decide_with_consequences(policy, command, ctx);
-    if ctx.budget.has_stopped_work() { Err(too_costly()) } else { decided }
-}
-
-/// Gives the result of [`decide`], or `None` as soon as the command turns out to be too costly for a thread that serves
-/// requests.
-pub fn decide_if_cheap(
-    policy: &Policy,
-    command: &Command,
-    ctx: &mut Context<'_>,
-) -> Option<Result<CommandEvents, Refusal>> {
-    ctx.is_trial = true;
-    let decided = decide(policy, command, ctx);
-    ctx.is_trial = false;
-    (!ctx.budget.has_stopped_work()).then_some(decided)
+    let steps = steps_for(policy, command, ctx);
+    work::within(steps, || decide_with_consequences(policy, command, ctx))
+        .map_err(|OutOfSteps| too_costly())?
 }
 
 fn decide_with_consequences(

@@ -33,7 +33,6 @@ pub(crate) fn require_held(
         _ => scope,
     };
     policy
-        .holdings(&ctx.budget)
         .require_held(ctx.caller, content, scope, reach, duration, ctx.now)
         .map_err(|missing| not_held_refusal(&missing))
 }

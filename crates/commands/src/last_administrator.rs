@@ -5,10 +5,11 @@
 
 use crate::{
     Context, Guard,
+    allowance::STEPS_OF_EVENT,
     refusal::{Code, Refusal},
 };
 use charter_events::{Event, EventMeta, GrantId, Pattern, Scope, UserId};
-use charter_policy::Policy;
+use charter_policy::{Policy, work};
 
 /// Refuses events that would leave the installation without an administrator. If there was none before, nothing is
 /// refused; only `recover-admin` ends that state.
@@ -57,6 +58,7 @@ pub(crate) fn apply_events(staged: &mut Policy, events: &[Event], ctx: &Context<
     #[cfg(feature = "mutants")]
     crate::guard::STAGED_EVENTS.set(crate::guard::STAGED_EVENTS.get() + events.len());
     for event in events {
+        work::count(STEPS_OF_EVENT);
         let offset = staged.version().plus(1).ok_or_else(|| invalid_state("the log is full".to_owned()))?;
         let meta = EventMeta { offset, recorded_at: ctx.now.max(staged.recorded_at()), actor: actor.clone() };
         staged.apply(&meta, event).map_err(|fault| invalid_state(fault.to_string()))?;

@@ -52,13 +52,15 @@ mod refusal;
 mod reserved;
 pub mod roles;
 mod step_up;
+mod user_budgets;
 pub mod users;
 
 pub use agents::{AGENTS_MAX, AgentReport};
+pub use allowance::{Allowance, CHEAP_COMMAND_STEPS, CHEAP_QUERY_STEPS};
 pub use apps::PlannedSwitch;
 pub use batch::{BATCH_COMMANDS_MAX, BatchStep};
 pub use context::{CommandEvents, Context, Ids};
-pub use decide::{decide, decide_if_cheap};
+pub use decide::decide;
 pub use escalations::{EscalationAction, EscalationPlan, EscalationTarget, effective_rules, may_report_on};
 pub use factors::{FACTORS_PER_USER_MAX, FactorChoice};
 pub use guard::Guard;

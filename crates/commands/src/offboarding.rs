@@ -9,18 +9,19 @@
 //! every refusal of a step.
 
 use crate::{
-    ChangePassword, Code, Command, CommandEvents, Context, EndSessions, Guard, Refusal, RemoveMember,
-    RevokeGrant, RevokeToken, ScheduleDeletion, SuspendUser, TransferObject, WithdrawEligibility,
-    WithdrawInvitation,
+    Allowance, ChangePassword, Code, Command, CommandEvents, Context, EndSessions, Guard, Refusal,
+    RemoveMember, RevokeGrant, RevokeToken, ScheduleDeletion, SuspendUser, TransferObject,
+    WithdrawEligibility, WithdrawInvitation,
     authorize::require_global,
     batch::StagedPolicy,
     command::Decide,
+    escalations::end_escalations_of,
     users::{find_user, require_owns_nothing},
 };
 use charter_events::{
     Effect, EligibilityId, GrantId, GroupId, ObjectId, Subject, Timestamp, TokenId, UserId,
 };
-use charter_policy::{Policy, UserStatus};
+use charter_policy::{Policy, UserStatus, work};
 
 /// The most objects, grants, memberships, eligibilities and tokens of one offboarding.
 pub const OFFBOARDING_STEPS_MAX: usize = 10_000;
@@ -30,6 +31,9 @@ pub const OFFBOARDING_STEPS_MAX: usize = 10_000;
 pub enum AccountEnd {
     /// It stays, suspended.
     Suspend,
+    /// It is suspended and its credentials end, but it keeps its objects, grants and groups. This is for a leaver who
+    /// has too many of those for one command.
+    LockOut,
     /// It is erased at this time.
     Delete(Timestamp),
     /// It was only invited, and is erased at once.
@@ -101,8 +105,13 @@ impl Decide for OffboardUser {
             let all = policy.grants_of(Subject::User(self.user)).filter(|grant| !grant.is_owner_grant);
             has.grants = all.map(|grant| grant.id).collect();
         }
+        let is_lock_out = self.account == AccountEnd::LockOut;
+        if is_lock_out {
+            has =
+                Belongings { tokens: has.tokens, issued_tokens: has.issued_tokens, ..Belongings::default() };
+        }
         let steps = self.steps(has);
-        if steps.len() > OFFBOARDING_STEPS_MAX {
+        if steps.len() > OFFBOARDING_STEPS_MAX && !is_lock_out {
             let detail = format!(
                 "this user has more than {OFFBOARDING_STEPS_MAX} objects, grants, groups and tokens: suspend them, \
                  and transfer or revoke some first"
@@ -110,6 +119,8 @@ impl Decide for OffboardUser {
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
         let mut staged = StagedPolicy::new(policy);
+        // The steps would end the escalations one by one, and each would search again for what rests on them.
+        staged.add(end_escalations_of(policy, self.user, "its requester was offboarded", ctx)?, ctx)?;
         for step in steps.iter().chain([&self.end_of_account()]) {
             if has_target(staged.policy(), step) {
                 staged.decide_next(step, ctx).map_err(|refusal| in_step(step, refusal))?;
@@ -124,7 +135,10 @@ impl Decide for OffboardUser {
 
 impl OffboardUser {
     fn require_valid(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
-        let key = if self.account == AccountEnd::Suspend { "core.user.suspend" } else { "core.user.delete" };
+        let key = match self.account {
+            AccountEnd::Suspend | AccountEnd::LockOut => "core.user.suspend",
+            AccountEnd::Delete(_) | AccountEnd::WithdrawInvitation => "core.user.delete",
+        };
         require_global(policy, ctx, key)?;
         require_global(policy, ctx, "core.user.read")?;
         find_user(policy, self.user)?;
@@ -159,10 +173,12 @@ impl OffboardUser {
                 steps.push(EndSessions { user }.into());
             }
         }
-        steps
-            .iter()
-            .take(OFFBOARDING_STEPS_MAX)
-            .try_for_each(|step| staged.decide_next_unless_refused(step, ctx))
+        // The leaver may have made these steps costly to check, so they have a budget of their own.
+        let last_step = work::steps_taken() + Allowance::Large.command_steps() / 2;
+        for step in steps.iter().take(OFFBOARDING_STEPS_MAX) {
+            staged.decide_next_unless_refused(step, last_step.saturating_sub(work::steps_taken()), ctx)?;
+        }
+        Ok(())
     }
 
     fn steps(&self, has: Belongings) -> Vec<Command> {
@@ -183,7 +199,7 @@ impl OffboardUser {
     fn end_of_account(&self) -> Command {
         let user = self.user;
         match self.account {
-            AccountEnd::Suspend => SuspendUser { user }.into(),
+            AccountEnd::Suspend | AccountEnd::LockOut => SuspendUser { user }.into(),
             AccountEnd::Delete(erase_at) => ScheduleDeletion { user, erase_at }.into(),
             AccountEnd::WithdrawInvitation => WithdrawInvitation { user }.into(),
         }

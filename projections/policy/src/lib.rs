@@ -24,7 +24,7 @@ mod snapshot;
 mod state;
 mod summary;
 mod views;
-mod work_budget;
+pub mod work;
 
 pub use caller::Caller;
 pub use diff::{Diff, DiffBounds, DiffRow, DiffScope};
@@ -50,7 +50,6 @@ pub use query_types::{
 };
 pub use questions::access_control::{AccessControl, AccessError, At};
 pub use questions::access_map::{AccessMap, CellPart, MapRow};
-pub use questions::held_permissions::Holdings;
 pub use questions::prepared_check::PreparedCheck;
 pub use state::clock_corrections::ClockCorrection;
 pub use state::escalations::{DirectUse, Escalation, EscalationNote, EscalationState};
@@ -64,7 +63,6 @@ pub use views::{
     ContentView, GrantView, GroupView, ObjectTypeView, ObjectView, PermissionView, RoleView, TokenView,
     UserView,
 };
-pub use work_budget::WorkBudget;
 
 use charter_events::{DisplayName, Offset, Slug, Timestamp};
 use features::Features;

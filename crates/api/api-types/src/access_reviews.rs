@@ -133,6 +133,9 @@ pub struct AccessReview {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub left_out: Option<u32>,
+    /// Whether counting the items took too much work. `counts` has only zeros then, and the items can still be listed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub uncounted: bool,
     /// The items that the caller can see.
     pub counts: AccessReviewCounts,
     /// Whether the caller can close it now.

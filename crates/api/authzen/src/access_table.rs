@@ -12,10 +12,12 @@ pub const ROUTES: &[Route] = charter_http_core::routes! {
            routes::evaluation + ForIntegrations + RecordsCaller + DeniesOnError;
     check  POST   "/access/v1/evaluations", Key("core.decision.read"), [],
            routes::evaluations + ForIntegrations + RecordsCaller + DeniesOnError;
-    read   POST   "/access/v1/search/subject", Key("core.decision.read"), [], routes::search_subject + ForIntegrations;
+    read   POST   "/access/v1/search/subject", Key("core.decision.read"), [],
+           routes::search_subject + ForIntegrations + Restartable;
     read   POST   "/access/v1/search/resource", Key("core.decision.read"), [],
-           routes::search_resource + ForIntegrations;
-    read   POST   "/access/v1/search/action", Key("core.decision.read"), [], routes::search_action + ForIntegrations;
-    write  POST   "/access/v1/requests", SignedIn, [], routes::request_access;
+           routes::search_resource + ForIntegrations + Restartable;
+    read   POST   "/access/v1/search/action", Key("core.decision.read"), [],
+           routes::search_action + ForIntegrations + Restartable;
+    write  POST   "/access/v1/requests", SignedIn, [], routes::request_access + Restartable;
     read   GET    "/access/v1/requests/{id}", SignedIn, [], routes::access_request;
 };

@@ -20,7 +20,7 @@ pub const FEATURE: Feature =
 
 const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/invitations", Key("core.user.read"), [LIMIT, CURSOR], invitations::list;
-    write  POST   "/api/v1/invitations", Key("core.user.create"), [], invitations::invite;
+    write  POST   "/api/v1/invitations", Key("core.user.create"), [], invitations::invite + Restartable;
     read   POST   "/api/v1/invitations/accept", Public, [], invitations::accept;
     write  POST   "/api/v1/invitations/{id}/resend", Key("core.user.create"), [],
            invitations::resend + Names("invited user");
@@ -57,7 +57,8 @@ const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/users/{id}/belongings", Key("core.user.read"), [], offboarding::belongings + Names("user");
     write  POST   "/api/v1/users/{id}/offboard", Key("core.user.read"), [], offboarding::offboard + Names("user");
     write  POST   "/api/v1/users/{id}/handover", Key("core.user.edit"), [], handover::hand_over + Names("user");
-    write  POST   "/api/v1/users/{id}/copy-access", Key("core.user.read"), [], offboarding::copy_access + Names("user");
+    write  POST   "/api/v1/users/{id}/copy-access", Key("core.user.read"), [],
+           offboarding::copy_access + Names("user") + Restartable;
 
     read   GET    "/api/v1/audit", Key("core.audit.read"),
            [LIMIT, CURSOR, audit::ACTOR, audit::SUBJECT, audit::OBJECT, audit::TYPE, audit::FROM, audit::TO,

@@ -1,10 +1,10 @@
 //! The state that every handler shares.
 
 use crate::{
-    concurrency_limit::ConcurrencyLimits, config::HttpConfig, oidc::OidcState, problem::Problem,
+    budget, concurrency_limit::ConcurrencyLimits, config::HttpConfig, oidc::OidcState, problem::Problem,
     rate_limit::RateLimiters,
 };
-use charter_control::ControlPlane;
+use charter_control::{BlockingPool, ControlPlane};
 use std::{
     ops::Deref,
     sync::{Arc, LazyLock},
@@ -30,6 +30,8 @@ pub struct AppState {
     pub config: Arc<HttpConfig>,
     /// Limits how many requests are answered at once.
     pub concurrency: ConcurrencyLimits,
+    /// Shares the threads for costly requests among users.
+    pub(crate) costly_turns: BlockingPool,
     /// Limits how often a client may send requests.
     pub rate_limiters: RateLimiters,
     /// `None` when no identity provider is configured.
@@ -52,6 +54,7 @@ impl App {
             control,
             oidc: oidc.map(Arc::new),
             concurrency: ConcurrencyLimits::new(&config),
+            costly_turns: budget::turns(),
             rate_limiters: RateLimiters::new(&config),
             config: Arc::new(config),
             openapi_json: LazyLock::new(Box::new(render_openapi)),

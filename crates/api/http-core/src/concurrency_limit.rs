@@ -11,7 +11,7 @@ use crate::{
     problem::Problem,
     rule::{Gate, Mark, RouteRule},
 };
-use axum::extract::Request;
+use axum::{body::Bytes, extract::Request};
 use charter_control::{ClientKey, PermitPool, Permits};
 
 /// How much memory requests may take for each one that may be answered, in bytes: for heads, bodies and overhead.
@@ -49,6 +49,8 @@ pub struct ConcurrencyLimits {
 pub struct Admission {
     /// Whether the server had to wait for the body. The credential may have been revoked in the meantime.
     pub waited: bool,
+    /// The body, for a handler that has to start again.
+    pub body: Bytes,
     _places: [Option<Permits>; 3],
 }
 
@@ -87,13 +89,20 @@ impl ConcurrencyLimits {
         request: &mut Request,
     ) -> Result<Admission, Problem> {
         let mut memory = self.memory.try_acquire(share, HEAD_BYTES).ok_or_else(overloaded)?;
-        let waited =
-            !route.is_upload && body::buffer_body(request, |bytes| memory.try_acquire_more(bytes)).await?;
+        let buffered = if route.is_upload {
+            body::BufferedBody::default()
+        } else {
+            body::buffer_body(request, |bytes| memory.try_acquire_more(bytes)).await?
+        };
         let at_provider = route.has(Mark::AtProvider);
         let at_provider =
             at_provider.then(|| self.at_provider.try_acquire(share, 1).ok_or_else(overloaded)).transpose()?;
         let answered = self.pool_for(route).try_acquire(share, 1).ok_or_else(overloaded)?;
-        Ok(Admission { waited, _places: [Some(memory), at_provider, Some(answered)] })
+        Ok(Admission {
+            waited: buffered.waited,
+            body: buffered.bytes,
+            _places: [Some(memory), at_provider, Some(answered)],
+        })
     }
 
     /// Takes a place for an event stream.

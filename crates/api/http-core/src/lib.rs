@@ -5,6 +5,7 @@
 
 pub mod app;
 pub mod body;
+pub mod budget;
 pub mod codes;
 pub mod concurrency_limit;
 pub mod config;

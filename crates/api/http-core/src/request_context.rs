@@ -15,7 +15,7 @@ use charter_events::{
     Hash, Head, ObjectId, ObjectReference, Offset, Pattern, PermissionKey, Scope, Timestamp, UserId, Via,
     envelope::REASON_BYTES_MAX,
 };
-use charter_policy::{AccessControl, AccessError, Caller, ObjectView, Policy};
+use charter_policy::{AccessControl, AccessError, Caller, ObjectView, Policy, work};
 use charter_store::as_of::AsOf;
 use std::{
     net::IpAddr,
@@ -195,6 +195,10 @@ impl RequestContext {
     /// # Errors
     /// 400 with the header's name, if a header is invalid.
     pub fn meta(&self, body: Hash) -> Result<RequestMeta, Problem> {
+        if self.preview.is_none() {
+            // A handler that was stopped after its command would send the command again, or report a refusal.
+            work::remove_limit();
+        }
         let text = |name: &'static str, bytes_max: usize| match single_header(&self.headers, name)? {
             None => Ok(None),
             Some(value) => match std::str::from_utf8(value.as_bytes()) {

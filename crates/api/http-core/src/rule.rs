@@ -54,6 +54,9 @@ pub enum Mark {
     RecordsCaller,
     /// It is an evaluation of AuthZEN, which responds with a denial when the server can't decide.
     DeniesOnError,
+    /// Its handler has no effect until it sends a command, so it can be stopped and started again if it turns out to be
+    /// costly. A `GET` and a decision need no mark.
+    Restartable,
     /// The first variable segment of its path names a resource of this kind, and a 404 repeats that name. Objects need
     /// no mark, because their look-up names them.
     Names(&'static str),
@@ -94,6 +97,11 @@ impl RouteRule {
     /// Whether the route has a mark.
     pub fn has(&self, mark: Mark) -> bool {
         self.marks.contains(&mark)
+    }
+
+    /// Whether the handler can be stopped and started again.
+    pub fn is_restartable(&self) -> bool {
+        self.is_decision || self.method == "GET" || self.has(Mark::Restartable)
     }
 
     /// Returns the kind of resource that the path names.

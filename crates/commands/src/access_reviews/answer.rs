@@ -5,7 +5,7 @@
 
 use super::{calling_user, find, require_open, reviewers::Reviewer, revocation};
 use crate::{
-    Code, CommandBatch, CommandEvents, Context, Guard, Refusal, batch::StagedPolicy, command::Decide,
+    Code, CommandEvents, Context, Guard, Refusal, batch::StagedPolicy, command::Decide,
     free_text::single_line,
 };
 use charter_events::{AccessReviewAnswered, AccessReviewId, Event, ReviewItem};
@@ -148,7 +148,6 @@ impl<'a> Answering<'a> {
 }
 
 fn revoke_all(policy: &Policy, items: &[&ReviewItem], ctx: &mut Context<'_>) -> Result<Vec<Event>, Refusal> {
-    CommandBatch::of(items.iter().map(|item| revocation(&item.access))).require_bounded_work(policy)?;
     let mut staged = StagedPolicy::new(policy);
     for item in items {
         // What was granted during an escalation ends with the eligibility, which may be an earlier item.

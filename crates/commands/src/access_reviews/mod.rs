@@ -13,7 +13,7 @@ pub use answer::{AnswerAccessReview, REVIEW_ANSWERS_MAX};
 pub use close::{CloseAccessReview, SettleAccessReview};
 pub use remind::{RemindReviewers, is_reminder_due};
 pub use reviewers::{Assignment, Reviewer};
-pub use start::{OPEN_REVIEWS_MAX, REVIEW_ITEMS_MAX, StartAccessReview};
+pub use start::{OPEN_REVIEWS_MAX, REVIEW_ITEMS_MAX, REVIEW_PARTS_MAX, StartAccessReview};
 
 use crate::{
     Code, Command, Context, Guard, Refusal, RemoveMember, RevokeGrant, WithdrawEligibility,

@@ -2,13 +2,17 @@
 //! its reviewer loses their right.
 
 use super::revocation;
-use crate::{Code, Context, Limits, Refusal};
+use crate::{Code, Context, Limits, Refusal, user_budgets::UserBudgets};
 use charter_events::{
     GroupId, ReviewItem, ReviewedAccess, ReviewedMembership, Scope, Subject, Timestamp, UserId, UserKind,
 };
-use charter_policy::{AccessControl, AccessReview, Caller, Policy, ReviewOutcome};
+use charter_policy::{AccessControl, AccessReview, Caller, Policy, ReviewOutcome, work};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
+
+/// Once the checks of one owner have taken so many steps, further items pass over that owner. Otherwise any owner could
+/// make a review too costly to read.
+const STEPS_PER_OWNER: u64 = 100_000_000;
 
 /// One caller before one review. It remembers what many items have in common.
 pub struct Reviewer<'a> {
@@ -152,13 +156,15 @@ pub struct Assignment<'a> {
     now: Timestamp,
     administrators: Vec<UserId>,
     reviewers: BTreeMap<UserId, Reviewer<'a>>,
+    owner_budgets: UserBudgets,
 }
 
 impl<'a> Assignment<'a> {
     pub fn new(policy: &'a Policy, review: &'a AccessReview, now: Timestamp) -> Self {
         let mut administrators = policy.administrators(now);
         administrators.sort_by_key(|user| (*user != review.started.by, *user));
-        Self { policy, review, now, administrators, reviewers: BTreeMap::new() }
+        let owner_budgets = UserBudgets::new(STEPS_PER_OWNER.min(work::steps_left() / 2));
+        Self { policy, review, now, administrators, reviewers: BTreeMap::new(), owner_budgets }
     }
 
     /// Returns the first who can answer: the object's owner, the owners of the folders above it, the starter, or
@@ -168,11 +174,13 @@ impl<'a> Assignment<'a> {
         let object = item.access.scope().object();
         let upwards =
             object.into_iter().flat_map(|object| std::iter::once(object).chain(policy.ancestors(object)));
-        let owners = upwards.filter_map(|object| policy.object(object)?.owner);
-        owners.chain(self.administrators.iter().copied()).find(|user| {
-            let new = || Reviewer::new(policy, review, Caller::of(*user), now);
-            self.reviewers.entry(*user).or_insert_with(new).can_answer(item)
-        })
+        let mut owners = upwards.filter_map(|object| policy.object(object)?.owner);
+        let mut can_answer = |user: UserId| {
+            let new = || Reviewer::new(policy, review, Caller::of(user), now);
+            self.reviewers.entry(user).or_insert_with(new).can_answer(item)
+        };
+        let owner = owners.find(|user| self.owner_budgets.check(*user, || can_answer(*user)) == Ok(true));
+        owner.or_else(|| self.administrators.iter().copied().find(|user| can_answer(*user)))
     }
 
     /// Counts the open items of each reviewer. Those without one are under `None`.

@@ -6,13 +6,16 @@
 use super::{DAY_SECONDS, calling_administrator};
 use crate::{Code, CommandEvents, Context, Refusal, command::Decide, free_text::single_line};
 use charter_events::{
-    AccessReviewId, AccessReviewItemsListed, AccessReviewStarted, Content, Event, ReviewItem, ReviewedAccess,
+    AccessReviewId, AccessReviewItemsListed, AccessReviewStarted, Content, ReviewItem, ReviewedAccess,
     ReviewedGrant, Scope, Timestamp,
 };
 use charter_policy::Policy;
 
-/// The most items in the scope of a review, with those that it leaves out as unchanged.
+/// The most items of one review, with those that it leaves out as unchanged.
 pub const REVIEW_ITEMS_MAX: usize = 20_000;
+/// The most reviews that a larger scope is divided into. Refusing such a scope would let any owner block the review of
+/// the platform, by issuing many grants.
+pub const REVIEW_PARTS_MAX: usize = 10;
 /// The most reviews that are not closed.
 pub const OPEN_REVIEWS_MAX: usize = 100;
 const NAME_CHARS_MAX: usize = 200;
@@ -49,38 +52,48 @@ impl Decide for StartAccessReview {
         if self.scope.object().is_some_and(|object| policy.object(object).is_none()) {
             return Err(Refusal::not_found("scope"));
         }
-        if policy.access_reviews().filter(|it| it.closed.is_none()).count() >= OPEN_REVIEWS_MAX {
+        let items_max = REVIEW_PARTS_MAX * REVIEW_ITEMS_MAX;
+        let all =
+            policy.access_to_review(self.scope, self.only_scope, ctx.now, items_max).ok_or_else(|| {
+                Refusal::limit(
+                    "scope",
+                    "items in the scope of a review: review its folders one by one",
+                    items_max,
+                )
+            })?;
+        let parts = all.len().div_ceil(REVIEW_ITEMS_MAX).max(1);
+        if policy.access_reviews().filter(|it| it.closed.is_none()).count() + parts > OPEN_REVIEWS_MAX {
             let detail = format!("at most {OPEN_REVIEWS_MAX} reviews can be open: close one first");
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
-        let too_many = || {
-            Refusal::limit("scope", "items in one review: review its folders one by one", REVIEW_ITEMS_MAX)
-        };
-        let all = policy
-            .access_to_review(self.scope, self.only_scope, ctx.now, REVIEW_ITEMS_MAX)
-            .ok_or_else(too_many)?;
-        let in_scope = u32::try_from(all.len()).map_err(|_| too_many())?;
-        let items = policy.review_items(all, self.only_changed);
-        let listed = items.last().map_or(0, |last| last.number);
 
-        let review = AccessReviewId::new(ctx.ids.next());
-        let started = AccessReviewStarted {
-            review,
-            name,
-            by,
-            scope: self.scope,
-            due_at,
-            only_scope: self.only_scope,
-            only_changed: self.only_changed,
-            revoke_unanswered: self.revoke_unanswered,
-            items: listed,
-            left_out: in_scope - listed,
-        };
-        let mut events: Vec<Event> = vec![started.into()];
-        for (step, items) in (1..).zip(split(items, ctx.limits.payload_bytes / 2)) {
-            events.push(AccessReviewItemsListed { review, step, items }.into());
+        let mut rest = all.into_iter();
+        let mut decided = CommandEvents::default();
+        for part in 1..=parts {
+            let review = AccessReviewId::new(ctx.ids.next());
+            let in_part: Vec<_> = rest.by_ref().take(REVIEW_ITEMS_MAX).collect();
+            let covered = u32::try_from(in_part.len()).unwrap_or(u32::MAX);
+            let items = policy.review_items(in_part, self.only_changed);
+            let listed = items.last().map_or(0, |last| last.number);
+            let started = AccessReviewStarted {
+                review,
+                name: if parts == 1 { name.clone() } else { format!("{name} (part {part} of {parts})") },
+                by,
+                scope: self.scope,
+                due_at,
+                only_scope: self.only_scope,
+                only_changed: self.only_changed,
+                revoke_unanswered: self.revoke_unanswered,
+                items: listed,
+                left_out: covered - listed,
+            };
+            decided.created.get_or_insert(review.as_uuid());
+            decided.events.push(started.into());
+            for (step, items) in (1..).zip(split(items, ctx.limits.payload_bytes / 2)) {
+                decided.events.push(AccessReviewItemsListed { review, step, items }.into());
+            }
         }
-        Ok(CommandEvents::created(review.as_uuid(), events))
+        Ok(decided)
     }
 }
 

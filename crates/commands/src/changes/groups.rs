@@ -9,7 +9,7 @@ use crate::{
     item_result::{ItemOutcome, ItemResult},
     refusal::{Code, Refusal},
 };
-use charter_events::{DisplayName, GroupId, Slug, Subject, UserId};
+use charter_events::{DisplayName, GroupId, Slug, UserId};
 use std::collections::BTreeSet;
 
 impl StagedChanges<'_, '_> {
@@ -40,24 +40,14 @@ impl StagedChanges<'_, '_> {
         let differences = leaving.len() + joining_count;
         self.count_following_changes("members", differences)?;
         for user in leaving {
-            self.count_grants_of_group(group)?;
             self.send_for("members", RemoveMember { group, user })?;
         }
         for (index, &user) in members.iter().enumerate() {
             if !self.policy().is_member(group, user) {
-                self.count_grants_of_group(group)?;
                 self.send_for(&format!("members[{index}]"), AddMember { group, user })?;
             }
         }
         Ok(differences > 0)
-    }
-
-    /// An integration holds all that its own groups can be granted, so the guards don't look at those grants.
-    fn count_grants_of_group(&mut self, group: GroupId) -> Result<(), Refusal> {
-        if self.policy().holds_folder_of_group(self.ctx.caller, group) {
-            return Ok(());
-        }
-        self.count_checked_grants(self.policy().grant_count_of(Subject::Group(group)))
     }
 
     fn ensure_named_group(&mut self, slug: &Slug, name: Option<&DisplayName>) -> Result<ItemResult, Refusal> {
@@ -81,7 +71,6 @@ impl StagedChanges<'_, '_> {
     pub(super) fn remove_group(&mut self, slug: &Slug) -> Result<ItemResult, Refusal> {
         let group = self.own_group_id(slug);
         let exists = self.policy().group(group).is_some();
-        self.count_checked_grants(self.policy().grant_count_of(Subject::Group(group)))?;
         match self.send(DeleteGroup { group }) {
             Err(refusal) if refusal.code == Code::NotFound && !exists => Ok(ItemResult::gone(false)),
             deleted => deleted.map(|_| ItemResult::gone(true)),
@@ -92,9 +81,6 @@ impl StagedChanges<'_, '_> {
         let group = self.group_id(&membership.group);
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
-        if !was_member {
-            self.count_grants_of_group(group)?;
-        }
         self.send(AddMember { group, user })?;
         Ok(if was_member { ItemResult::updated(None, Vec::new()) } else { ItemResult::created(None) })
     }
@@ -103,9 +89,6 @@ impl StagedChanges<'_, '_> {
         let group = self.group_id(&membership.group);
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
-        if was_member {
-            self.count_grants_of_group(group)?;
-        }
         let is_missing = self.policy().group(group).is_none() || self.policy().user(user).is_none();
         match self.send(RemoveMember { group, user }) {
             Err(refusal) if refusal.code == Code::NotFound && is_missing => Ok(ItemResult::gone(false)),

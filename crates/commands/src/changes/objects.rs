@@ -87,10 +87,6 @@ impl StagedChanges<'_, '_> {
             ("inherits", inherits.is_some()),
             ("owner", owner.is_some()),
         ];
-        if parent.is_some() || inherits == Some(true) {
-            let grants = self.grants_above(before.parent) + self.grants_above(parent.flatten());
-            self.count_checked_grants(grants)?;
-        }
         if name.is_some() {
             self.send_for("name", RenameObject { object, name, external_id: None })?;
         }
@@ -125,13 +121,6 @@ impl StagedChanges<'_, '_> {
         };
         let folder = self.find_object(name).filter(may_know).ok_or_else(|| Refusal::not_found("parent"))?;
         Ok(Some(Some(folder.id)))
-    }
-
-    /// Counts the grants on a folder and those above it.
-    fn grants_above(&self, folder: Option<ObjectId>) -> usize {
-        let policy = self.policy();
-        let chain = std::iter::successors(folder, |folder| policy.object(*folder)?.parent);
-        chain.map(|folder| policy.grant_count_at(Scope::Object(folder))).sum()
     }
 
     fn existing(&self, object: ObjectId) -> Result<ObjectView<'_>, Refusal> {

@@ -11,19 +11,15 @@ use charter_events::{Event, GroupId, ObjectId, ObjectType, Scope, Slug};
 use charter_policy::{ObjectView, Policy};
 use uuid::Uuid;
 
-/// The most grants that the guards of memberships and moves check for one request.
-const CHECKED_GRANTS_MAX: usize = 250_000;
-
 pub(super) struct StagedChanges<'a, 'c> {
     pub(super) staged: StagedPolicy,
     pub(super) ctx: &'a mut Context<'c>,
-    checked_grants: usize,
     following_changes: usize,
 }
 
 impl<'a, 'c> StagedChanges<'a, 'c> {
     pub(super) fn new(policy: &Policy, ctx: &'a mut Context<'c>) -> Self {
-        Self { staged: StagedPolicy::new(policy), ctx, checked_grants: 0, following_changes: 0 }
+        Self { staged: StagedPolicy::new(policy), ctx, following_changes: 0 }
     }
 
     pub(super) fn into_events(self) -> Vec<Event> {
@@ -43,16 +39,6 @@ impl<'a, 'c> StagedChanges<'a, 'c> {
     pub(super) fn send_for(&mut self, member: &str, command: impl Into<Command>) -> Result<(), Refusal> {
         let named = |refusal| Refusal { field: Some(member.to_owned()), ..refusal };
         self.send(command).map(drop).map_err(named)
-    }
-
-    /// Counts the grants that a guard is about to check. The first item may cost what a single command may.
-    pub(super) fn count_checked_grants(&mut self, grants: usize) -> Result<(), Refusal> {
-        if self.checked_grants > CHECKED_GRANTS_MAX {
-            let detail = "the changes up to here concern too many grants to check at once: send fewer";
-            return Err(Refusal::new(Code::LimitExceeded, detail));
-        }
-        self.checked_grants = self.checked_grants.saturating_add(grants);
-        Ok(())
     }
 
     /// Counts the changes that follow from one member of an item, before they are made.

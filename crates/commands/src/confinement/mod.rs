@@ -62,7 +62,7 @@ fn decide_for(
     })?;
     let renamed = names::with_stored_names(policy, integration, command, ctx.caller)?;
     let mut decided = renamed.as_ref().unwrap_or(command).decide(policy, ctx)?;
-    ctx.guard(Guard::IntegrationCommands, || senders::require_within_quota(integration, command))?;
+    ctx.guard(Guard::IntegrationCommands, || senders::require_within_quota(policy, integration, command))?;
     let added =
         |resource| Event::from(IntegrationResourceAdded { integration: integration.service, resource });
     let created: Vec<Event> = decided.events.iter().filter_map(created_resource).map(added).collect();

@@ -32,7 +32,11 @@ pub(super) fn require_may_send(
 
 /// Judges a command that was accepted otherwise. So an integration at its quota still learns that something exists,
 /// and can state it as a goal.
-pub(super) fn require_within_quota(integration: &Integration, command: &Command) -> Result<(), Refusal> {
+pub(super) fn require_within_quota(
+    policy: &Policy,
+    integration: &Integration,
+    command: &Command,
+) -> Result<(), Refusal> {
     let Integration { quota, usage, .. } = integration;
     let require_room = |what: &str, present: u64, maximum: u64| {
         if present < maximum {
@@ -48,6 +52,11 @@ pub(super) fn require_within_quota(integration: &Integration, command: &Command)
         Command::CreateRole(_) => require_room("roles", usage.roles, quota.roles),
         Command::CreateObject(_) => require_room("objects", usage.objects, quota.objects),
         Command::IssueGrant(_) => require_room("grants", usage.grants, quota.grants),
+        Command::OpenAccessRequest(_) => {
+            let unfinished = policy.unfinished_access_requests();
+            let waiting = unfinished.filter(|it| it.asked.integration == Some(integration.service)).count();
+            require_room("grants and waiting access requests", usage.grants + waiting as u64, quota.grants)
+        }
         _ => Ok(()),
     }
 }

@@ -166,14 +166,7 @@ impl IssueToken {
             // would hide another that ends tomorrow.
             for item in content(policy, &grant).iter().filter(|item| is_included(item)) {
                 let item = std::slice::from_ref(item);
-                match policy.holdings(&ctx.budget).require_held(
-                    &owner,
-                    item,
-                    grant.scope,
-                    grant.reach,
-                    duration,
-                    ctx.now,
-                ) {
+                match policy.require_held(&owner, item, grant.scope, grant.reach, duration, ctx.now) {
                     Err(missing) if missing.held_now => return Err(not_held_refusal(&missing)),
                     _ => {}
                 }

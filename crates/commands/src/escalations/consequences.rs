@@ -1,19 +1,22 @@
 //! Runs after every command: ends the eligibilities and escalations whose basis it removes, with all that rests on
 //! them. So no other command has to know of escalations.
 
-use super::below_folder::levels_below;
+use super::{below_folder::levels_below, concerned::Concerned};
 use crate::{
     Context, Guard, Refusal, authorize::core_key, delegation::content, last_administrator::apply_events,
+    user_budgets::UserBudgets,
 };
 use charter_events::{
     Actor, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationRevoked, Event, GrantId,
-    GrantRevoked, Scope,
+    GrantRevoked, Scope, UserId,
 };
 use charter_policy::{Caller, Escalation, EscalationState, GrantView, Policy, RequiredDuration};
 use std::collections::BTreeSet;
 use uuid::Uuid;
 
 const DERIVED_MAX: usize = 2_000;
+/// What a user can't be shown to keep within these steps ends, so that they can't delay their own suspension.
+const STEPS_PER_USER: u64 = 10_000_000;
 
 /// The events of a command so far, and the policy after them.
 struct Outcome<'a> {
@@ -53,13 +56,10 @@ pub(crate) fn end_dependent_escalations(
     )?;
     // The second round finds the extensions of what the first one ended.
     for _ in 0..2 {
-        let open =
-            outcome.after.unfinished_escalations().filter(|escalation| escalation.state(ctx.now).is_open());
-        let ended = open
-            .filter_map(|escalation| {
-                Some(early_end(escalation, ctx, lost_basis(&outcome, escalation, ctx)?.to_owned()))
-            })
-            .collect();
+        let ended = ends_without_basis(before, &outcome, ctx);
+        if ended.is_empty() {
+            break;
+        }
         outcome.add(ended, ctx)?;
     }
     let is_revoked = |escalation: &&Escalation| {
@@ -73,6 +73,36 @@ pub(crate) fn end_dependent_escalations(
         resting_grants(before, &revoked, ctx)?.into_iter().filter(|id| outcome.after.grant(*id).is_some());
     let ended = grants.map(|grant| GrantRevoked { grant }.into()).collect();
     outcome.add(ended, ctx)
+}
+
+/// Returns the events that end all open escalations of a user, and all that rests on those escalations.
+pub(crate) fn end_escalations_of(
+    policy: &Policy,
+    user: UserId,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Result<Vec<Event>, Refusal> {
+    let unfinished = policy.unfinished_escalations().filter(|escalation| escalation.request.user == user);
+    let open = unfinished.filter(|escalation| escalation.state(ctx.now).is_open());
+    let mut events = open.map(|escalation| early_end(escalation, ctx, reason.to_owned())).collect();
+    end_dependent_escalations(policy, &mut events, ctx)?;
+    Ok(events)
+}
+
+fn ends_without_basis(before: &Policy, outcome: &Outcome<'_>, ctx: &Context<'_>) -> Vec<Event> {
+    let concerned = Concerned::by(before, outcome.events);
+    let mut budgets = UserBudgets::new(STEPS_PER_USER);
+    let mut ended = Vec::new();
+    for escalation in outcome.after.unfinished_escalations() {
+        if !escalation.state(ctx.now).is_open() || !concerned.includes(before, &escalation.request) {
+            continue;
+        }
+        let checked = budgets.check(escalation.request.user, || lost_basis(outcome, escalation, ctx));
+        let reason =
+            checked.unwrap_or(Some("it took too much work to check that its requester is still eligible"));
+        ended.extend(reason.map(|reason| early_end(escalation, ctx, reason.to_owned())));
+    }
+    ended
 }
 
 /// One command has to end all that rests on an escalation, so its holder must not be able to make that too much.
@@ -183,13 +213,15 @@ fn resting_grants(
     if !suspects.is_empty() {
         let standing = without_escalations(before, ctx)?;
         let manage = core_key("core.grant.manage")?;
+        let mut budgets = UserBudgets::new(STEPS_PER_USER);
         suspects.retain(|grant| {
             let (Actor::User(issuer) | Actor::Service(issuer)) = grant.issued_by else { return false };
             let needed = [content(before, grant), vec![manage.clone().into()]].concat();
             let duration = RequiredDuration::Until(grant.expires_at);
-            standing
-                .require_held(&Caller::of(*issuer), &needed, grant.scope, grant.reach, duration, ctx.now)
-                .is_err()
+            let caller = Caller::of(*issuer);
+            let check =
+                || standing.require_held(&caller, &needed, grant.scope, grant.reach, duration, ctx.now);
+            !matches!(budgets.check(*issuer, check), Ok(Ok(())))
         });
     }
     Ok(sources

@@ -3,6 +3,7 @@
 mod act;
 mod activation;
 mod below_folder;
+mod concerned;
 mod confirm_end;
 mod consequences;
 mod eligibility;
@@ -13,7 +14,9 @@ mod request;
 
 pub use act::{ActOnEscalation, EscalationAction};
 pub use confirm_end::{ConfirmEscalationEnd, may_report_on};
-pub(crate) use consequences::{early_end, end_dependent_escalations, require_few_derived};
+pub(crate) use consequences::{
+    early_end, end_dependent_escalations, end_escalations_of, require_few_derived,
+};
 pub use eligibility::{GiveEligibility, WithdrawEligibility};
 pub use link_cluster::LinkCluster;
 pub use record::{ExpireEscalations, RecordNotified};

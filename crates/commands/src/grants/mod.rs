@@ -35,10 +35,7 @@ pub(crate) fn require_manage_over<'p>(
     };
     ctx.guard(Guard::CommandPermission, || {
         let required = [Pattern::from(key.clone())];
-        let missing = match policy
-            .holdings(&ctx.budget)
-            .require_held(ctx.caller, &required, scope, reach, duration, ctx.now)
-        {
+        let missing = match policy.require_held(ctx.caller, &required, scope, reach, duration, ctx.now) {
             Ok(()) => return Ok(()),
             Err(missing) => missing,
         };

@@ -69,16 +69,15 @@ fn require_may_share_with_all(
 ) -> Result<(), Refusal> {
     let required = [core_key(SHARE_WITH_ALL)?.into()];
     let duration = RequiredDuration::Until(grant.expires_at);
-    policy
-        .holdings(&ctx.budget)
-        .require_held(ctx.caller, &required, Scope::Global, Reach::ALL, duration, ctx.now)
-        .map_err(|missing| {
+    policy.require_held(ctx.caller, &required, Scope::Global, Reach::ALL, duration, ctx.now).map_err(
+        |missing| {
             let detail = format!("to share with all people you need `{SHARE_WITH_ALL}` platform-wide");
             Refusal {
                 field: Some("subject".to_owned()),
                 ..not_held_refusal(&missing).describe_not_held(detail)
             }
-        })
+        },
+    )
 }
 
 /// Returns the event that has to precede the first use of a built-in group, at which followers of earlier builds stop.

@@ -238,7 +238,7 @@ cases! {
 }
 
 #[test]
-fn suspension_costs_no_more_than_what_it_takes_back() {
+fn suspension_or_offboarding_costs_no_more_than_what_it_takes_back() {
     let mut w = world(unattended());
     let expires_at = Some(w.now.plus_seconds(600));
     for number in 0..15 {
@@ -253,9 +253,41 @@ fn suspension_costs_no_more_than_what_it_takes_back() {
             w.ok("a", IssueGrant { scope, ..pass_on(Subject::User(user(friend)), "fixer", expires_at) });
         }
     }
-    let before = STAGED_EVENTS.get();
-    let events = w.ok("root", SuspendUser { user: user("a") }).events.len();
-    let staged = STAGED_EVENTS.get() - before;
-    assert!(events > 15 * 5, "{events}");
-    assert!((events..=5 * events).contains(&staged), "{staged} events were tried for {events}");
+    let account = offboarding::AccountEnd::Suspend;
+    let offboarding =
+        OffboardUser { user: user("a"), successor: Some(user("b")), account, keeps_issued_tokens: false };
+    for command in [Command::from(SuspendUser { user: user("a") }), offboarding.into()] {
+        let before = STAGED_EVENTS.get();
+        let events = w.decide(&caller("root"), command).unwrap().events.len();
+        let staged = STAGED_EVENTS.get() - before;
+        assert!(events > 15 * 5, "{events}");
+        assert!((events..=6 * events).contains(&staged), "{staged} events were tried for {events}");
+    }
+}
+
+#[test]
+fn escalation_that_is_costly_to_check_ends_and_does_not_slow_the_commands_about_other_users() {
+    let mut w = world(unattended());
+    w.given(|h| h.folder("d0", None));
+    for depth in 1..20 {
+        w.given(|h| h.folder(&format!("d{depth}"), Some(&format!("d{}", depth - 1))));
+    }
+    w.ok("root", TransferObject { object: ids::object("folder", "d0"), owner: user("x") });
+    let subject = Subject::User(user("x"));
+    w.ok("x", GiveEligibility { subject, scope: on_folder("d19"), ..give("fixer", unattended()) });
+    let escalation = w.ok("x", ask(600)).created.unwrap().into();
+    let mut last_grant = None;
+    for number in 0..1_800 {
+        let timed = IssueGrant {
+            scope: on_folder(&format!("d{}", number % 20)),
+            not_before: Some(w.now.plus_seconds(10_000 + 2 * number)),
+            ..pass_on(subject, "fixer", Some(w.now.plus_seconds(10_001 + 2 * number)))
+        };
+        last_grant = w.ok("root", timed).created;
+    }
+
+    let suspension = || w.accepts("root", SuspendUser { user: user("b") });
+    assert!(charter_policy::work::within(CHEAP_COMMAND_STEPS, suspension).is_ok());
+    w.ok("root", RevokeGrant { grant: last_grant.unwrap().into() });
+    assert_eq!(w.state(escalation), "revoked");
 }

@@ -3,6 +3,7 @@
 use crate::{commands::*, fixture::*};
 use charter_commands::*;
 use charter_events::Subject;
+use charter_policy::work;
 
 const KEYS: [&str; 2] = ["core.grant.manage", "srv.server.start"];
 
@@ -37,7 +38,7 @@ fn is_cheap(w: &World, who: &str, command: impl Into<Command>) -> bool {
     let caller = caller(who);
     let mut ids = uuid::Uuid::max;
     let mut context = Context::new(&caller, w.now, &mut ids, &w.limits);
-    decide_if_cheap(&w.policy, &command.into(), &mut context).is_some()
+    work::within(CHEAP_COMMAND_STEPS, || decide(&w.policy, &command.into(), &mut context)).is_ok()
 }
 
 #[test]
@@ -69,4 +70,35 @@ fn revocations_are_accepted_where_the_same_grants_are_too_costly_to_give() {
     let revocations = CommandBatch::of(grants.map(|grant| RevokeGrant { grant: grant.id }.into()));
     assert!(!is_cheap(&w, "a", revocations.clone()));
     assert_eq!(w.ok("a", revocations).events.len(), 90);
+}
+
+#[test]
+fn owner_with_more_grants_than_a_review_holds_does_not_block_the_review_of_the_platform() {
+    let mut w = World::with(|mut h| {
+        for number in 0..202 {
+            h = h.folder(&format!("many{number}"), None);
+        }
+        h
+    });
+    for number in 0..20_160 {
+        let expires_at = Some(w.now.plus_seconds(1_000_000 + number));
+        let grant =
+            IssueGrant { expires_at, ..issue("b", &KEYS, on_folder(&format!("many{}", number % 202))) };
+        let decided = w.decide(&caller("root"), grant).unwrap();
+        decided.events.iter().for_each(|event| w.apply_by(event, &charter_events::Actor::System));
+    }
+    let start = StartAccessReview {
+        name: "Autumn".to_owned(),
+        scope: charter_events::Scope::Global,
+        due_at: None,
+        only_scope: false,
+        only_changed: false,
+        revoke_unanswered: false,
+    };
+
+    w.ok("root", start);
+
+    let names: Vec<_> = w.policy.access_reviews().map(|it| it.started.name.as_str()).collect();
+    assert_eq!(names, ["Autumn (part 1 of 2)", "Autumn (part 2 of 2)"]);
+    assert!(w.policy.access_reviews().map(|it| it.items().len()).sum::<usize>() > 20_160);
 }

@@ -2,9 +2,10 @@
 //! Must not check whether the caller is allowed to compare.
 
 use crate::{as_of::HistoricalPolicy, control::ControlPlane};
+use charter_commands::Allowance;
 use charter_engine::{BlockingError, BlockingPool, ClientKey};
 use charter_events::Timestamp;
-use charter_policy::{Diff, DiffBounds, DiffFilter, DiffRow, Policy};
+use charter_policy::{Caller, Diff, DiffBounds, DiffFilter, DiffRow, Policy, work};
 use std::sync::Arc;
 
 /// The most steps that one comparison takes: about a second of one processor.
@@ -24,6 +25,9 @@ pub enum DiffError {
     /// Too many comparisons are running (503). Try again later.
     #[error("too many comparisons are running")]
     Busy,
+    /// The comparison takes more work than its caller may ask for (422).
+    #[error("the comparison takes too much work")]
+    TooCostly,
     /// The comparison failed (500).
     #[error("the versions can't be compared")]
     Failed,
@@ -81,7 +85,8 @@ impl ControlPlane {
         self.run_comparison(client, compare).await
     }
 
-    /// Runs any comparison of states, such as [`Policy::summarize`], on one of the threads for them.
+    /// Runs any comparison of states, such as [`Policy::summarize`], on one of the threads for them, and within the
+    /// allowance of the client.
     ///
     /// # Errors
     /// [`DiffError`].
@@ -90,13 +95,19 @@ impl ControlPlane {
         client: ClientKey,
         compare: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, DiffError> {
-        let compared = self.inner.diffs.run(client, self.config().version_wait, compare).await;
+        let allowance = match client {
+            ClientKey::User(user) => Allowance::of(&self.policy(), &Caller::of(user), self.now()),
+            ClientKey::Address(_) | ClientKey::Unidentified => Allowance::Large,
+        };
+        let bounded =
+            move || work::within(allowance.query_steps(), compare).map_err(|_| DiffError::TooCostly);
+        let compared = self.inner.diffs.run(client, self.config().version_wait, bounded).await;
         compared.map_err(|error| match error {
             BlockingError::Busy => DiffError::Busy,
             BlockingError::Failed(error) => {
                 tracing::error!(%error, "two versions can't be compared");
                 DiffError::Failed
             }
-        })
+        })?
     }
 }

@@ -54,8 +54,8 @@ pub use charter_decision_log as decision_log;
 #[cfg(any(test, feature = "failpoints"))]
 pub use charter_engine::failpoints;
 pub use charter_engine::{
-    AfterCommit, ClientKey, Clock, ClockFault, ClockStatus, CommandError, Credential, CredentialCheck,
-    Engine, EngineConfig, Folded, Freshness, JUMP_MICROS_MAX, Listener, LoadError, NotReady,
+    AfterCommit, BlockingPool, ClientKey, Clock, ClockFault, ClockStatus, CommandError, Credential,
+    CredentialCheck, Engine, EngineConfig, Folded, Freshness, JUMP_MICROS_MAX, Listener, LoadError, NotReady,
     OperationCancelled, OperationError, OperationHandle, Operations, PeriodicWork, PermitPool, Permits,
     Precondition, Preview, PreviewSlot, Readiness, Receipt, Request, RequestMeta, ServerInfo, StartError,
     StartProgress, StartProgressFn, StreamFault, SystemClock, TRACES, VersionNotReached, client_network,

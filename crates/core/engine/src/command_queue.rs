@@ -2,7 +2,7 @@
 
 use crate::{
     error::CommandError,
-    fair_share::{BlockingPool, PermitPool, Permits},
+    fair_share::{BlockingPermit, BlockingPool, PermitPool, Permits},
     request::{Receipt, Request, RequestMeta},
 };
 use charter_policy::Caller;
@@ -64,6 +64,8 @@ pub(crate) struct Job {
     /// Counts the command against its caller's share of the queue until it is decided, even if the caller stops
     /// waiting.
     pub(crate) permit: Permits,
+    /// A costly command keeps its caller's turn until it is decided, so the queue has at most one of each caller.
+    pub(crate) costly_turn: Option<BlockingPermit>,
 }
 
 pub(crate) enum WriterMessage {

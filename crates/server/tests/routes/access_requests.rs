@@ -207,3 +207,20 @@ async fn own_access_names_groups_and_denies_and_no_hidden_object() {
     let limited = api.token(api.id_of("noor"), Some(&[READ])).await;
     api.by(&limited, "GET", "/user/me/access", Value::Null).await.refused(403, "token_too_narrow");
 }
+
+#[tokio::test]
+async fn waiting_requests_of_an_integration_count_against_its_quota_of_grants() {
+    let docs = Docs::new().await;
+    let usage =
+        get(&docs.api, &docs.api.admin, "/integrations/docs").await["usage"]["grants"].as_u64().unwrap();
+    let change = docs.api.call("PATCH", "/integrations/docs").by(&docs.api.admin);
+    change.json(&json!({"quota": {"grants": usage + 1}})).send().await.ok(200);
+    let ask = |object| json!({"object": object, "permissions": ["docs.doc.read"]});
+
+    let first = docs.send_for("bob", "POST", "/access-requests", ask("doc:plan")).await.ok(201).body;
+    let refused = docs.send_for("alice", "POST", "/access-requests", ask("doc:other")).await;
+    assert_eq!(refused.code(), "quota_exceeded");
+
+    docs.send_for("bob", "POST", &format!("{}/withdraw", path_of(&first)), Value::Null).await.ok(200);
+    docs.send_for("alice", "POST", "/access-requests", ask("doc:other")).await.ok(201);
+}

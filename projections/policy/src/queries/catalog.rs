@@ -1,6 +1,8 @@
 //! Queries for permissions and object types.
 
-use crate::{ObjectTypeView, PermissionView, Policy, containers::index::KeyIx, state::catalog::TypeFacts};
+use crate::{
+    ObjectTypeView, PermissionView, Policy, containers::index::KeyIx, state::catalog::TypeFacts, work,
+};
 use charter_events::Namespace;
 
 impl Policy {
@@ -32,6 +34,7 @@ impl Policy {
 
     #[inline]
     fn permission_view(&self, ix: KeyIx) -> Option<PermissionView<'_>> {
+        work::count(work::STEPS_OF_VIEW);
         let facts = self.catalog.facts.get(ix.as_usize())?.as_ref()?;
         let registration = facts.registration.as_ref()?;
         Some(PermissionView {

@@ -4,6 +4,7 @@ use crate::{
     AccessControl, Caller, ContentView, Escalation, EscalationState, GrantView, Policy, Position,
     RequiredDuration,
     state::escalations::{scope_uuid, subject_uuid},
+    work,
 };
 use charter_events::{
     Actor, Affects, ChildTypes, Content, Effect, Eligibility, EligibilityId, EscalationId, EscalationRequest,
@@ -61,6 +62,7 @@ pub fn potential_grants(eligibility: &Eligibility) -> impl Iterator<Item = Grant
 impl Policy {
     /// Returns an eligibility.
     pub fn eligibility(&self, id: EligibilityId) -> Option<&Eligibility> {
+        work::count(work::STEPS_OF_VIEW);
         self.escalations.eligibilities.get(&id).map(Arc::as_ref)
     }
 
@@ -184,6 +186,7 @@ impl Policy {
 
     /// Returns an escalation.
     pub fn escalation(&self, id: EscalationId) -> Option<&Escalation> {
+        work::count(work::STEPS_OF_VIEW);
         self.escalations.all.get(&id).map(Arc::as_ref)
     }
 

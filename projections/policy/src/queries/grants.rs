@@ -8,6 +8,7 @@ use crate::{
     },
     questions::who_can::first_index_after,
     state::{entries::SubjectGrant, grants::End},
+    work,
 };
 use charter_events::{
     Actor, GrantId, GroupId, Pattern, RoleId, Scope, SeededRole, Subject, Timestamp, UserId,
@@ -53,6 +54,7 @@ impl Policy {
     }
 
     fn role_view(&self, ix: RoleIx) -> Option<RoleView<'_>> {
+        work::count(work::STEPS_OF_VIEW);
         let facts = self.roles.get(ix)?;
         Some(RoleView {
             id: self.role_id(ix),
@@ -196,6 +198,7 @@ impl Policy {
 
     pub(crate) fn grant_view(&self, ix: GrantIx) -> Option<GrantView<'_>> {
         const UNKNOWN: &Actor = &Actor::System;
+        work::count(work::STEPS_OF_GRANT_VIEW);
         let grant = self.grants.get(ix)?;
         let facts = self.grants.facts.get(ix.as_usize())?;
         let content = match grant.content.unpack() {

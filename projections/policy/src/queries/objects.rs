@@ -8,6 +8,7 @@ use crate::{
     },
     questions::who_can::first_index_after,
     state::ancestry::Ancestry,
+    work,
 };
 use charter_events::{ObjectId, ObjectType, UserId};
 use std::hint::black_box;
@@ -171,6 +172,7 @@ impl Policy {
     }
 
     pub(crate) fn object_view(&self, ix: ObjectIx) -> Option<ObjectView<'_>> {
+        work::count(work::STEPS_OF_VIEW);
         let node = self.objects.node(ix)?;
         let facts = self.objects.get(ix)?;
         Some(ObjectView {

@@ -7,6 +7,7 @@ use crate::{
         persistent_set::PersistentSet,
     },
     questions::who_can::first_index_after,
+    work,
 };
 use charter_events::{GroupId, NameTag, Offset, SessionId, TokenId, UserId};
 
@@ -42,6 +43,7 @@ impl Policy {
     }
 
     fn user_view(&self, ix: UserIx) -> Option<UserView<'_>> {
+        work::count(work::STEPS_OF_VIEW);
         let facts = self.users.get(ix)?;
         Some(UserView {
             id: self.user_id(ix),
@@ -92,6 +94,7 @@ impl Policy {
     }
 
     fn group_view(&self, ix: GroupIx) -> Option<GroupView<'_>> {
+        work::count(work::STEPS_OF_VIEW);
         let facts = self.groups.get(ix)?;
         Some(GroupView {
             id: self.group_id(ix),
@@ -122,7 +125,8 @@ impl Policy {
     pub fn members_after(&self, group: GroupId, after: Option<Position>) -> impl Iterator<Item = UserId> {
         let members = self.group_ix(group).and_then(|ix| self.groups.members(ix));
         let from = UserIx(first_index_after(after));
-        members.into_iter().flat_map(move |members| members.range_from(&from)).map(|user| self.user_id(user))
+        let rest = members.into_iter().flat_map(move |members| members.range_from(&from));
+        rest.inspect(|_| work::count(1)).map(|user| self.user_id(user))
     }
 
     /// Returns the groups of a user, in the order in which the groups were created.

@@ -9,6 +9,7 @@ use crate::{
         persistent_set::PersistentSet,
     },
     state::entries::SubjectGrant,
+    work,
 };
 use charter_events::{PermissionKey, Scope, Timestamp, UserId};
 
@@ -146,6 +147,7 @@ impl Policy {
         for subject in subjects_of(principal) {
             let timed = self.grants.timed.range_from(&(subject, GrantIx(0)));
             for (_, ix) in timed.take_while(|(other, _)| *other == subject) {
+                work::count(work::STEPS_OF_VIEW);
                 let Some(grant) = self.grants.get(ix).filter(|grant| counts(grant.scope)) else { continue };
                 let ends = [Some(grant.not_before), grant.expires_at.time()];
                 times.extend(ends.into_iter().flatten().filter(|time| *time > now));

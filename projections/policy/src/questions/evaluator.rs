@@ -16,6 +16,7 @@ use crate::{
         subject_filter::SubjectFilter,
         users::UserNode,
     },
+    work,
 };
 use charter_events::{GrantId, ObjectId, PermissionKey, Scope, Timestamp, UserId};
 use smallvec::SmallVec;
@@ -144,21 +145,29 @@ impl<'p> Evaluator<'p> {
         target: Target,
     ) -> Evaluation {
         let mut evaluation = Evaluation::default();
-        self.walk(&Question { principal, requested, is_folder: target.is_folder }, target, &mut evaluation);
+        let visited_before = self.visited;
+        let question = Question { principal, requested, is_folder: target.is_folder };
+        let scopes = self.walk(&question, target, &mut evaluation);
+        work::count(
+            work::STEPS_OF_EVALUATION + scopes * work::STEPS_OF_SCOPE + (self.visited - visited_before),
+        );
         evaluation
     }
 
-    fn walk(&mut self, question: &Question<'p>, target: Target, evaluation: &mut Evaluation) {
+    /// Returns how many scopes were read.
+    fn walk(&mut self, question: &Question<'p>, target: Target, evaluation: &mut Evaluation) -> u64 {
         let mut found = Vec::new();
         self.add_administrator_grants(question, &mut found, evaluation);
         if evaluation.ruling.is_some() {
-            return;
+            return 0;
         }
         let subjects = question.principal.subjects;
         let mut visited = 0;
+        let mut scopes = 0;
         for scope in self.policy.scope_chain(target) {
             let (candidates, cost) = candidates(scope.entries, &question.principal, &mut found);
             visited += cost;
+            scopes += 1;
             for entry in candidates {
                 if subjects.may_contain(entry.subject) {
                     self.add_if_it_counts(question, entry, scope.object, scope.distance, evaluation);
@@ -169,6 +178,7 @@ impl<'p> Evaluator<'p> {
             }
         }
         self.visited += visited as u64;
+        scopes
     }
 
     /// Matches one entry of a scope. Few entries get this far, and the loop over all of them is quicker without it.
@@ -243,6 +253,7 @@ impl<'p> Evaluator<'p> {
     /// Whether the entry's grant is active and allows the key. Its subjects are candidates, before reach and precedence
     /// are evaluated.
     pub(crate) fn might_allow(&self, entry: Entry, requested: RequestedPermission<'_>) -> bool {
+        work::count(1);
         !entry.flags.is_deny()
             && self.content_includes(entry.content, requested)
             && is_active(self.policy, entry, self.now)

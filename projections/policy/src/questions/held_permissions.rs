@@ -4,22 +4,16 @@
 //! folder and an imaginary object, one and two levels down, without grants of their own.
 
 use super::{
-    evaluator::{Evaluator, Principal, RequestedPermission, Target, is_active, subjects_of},
+    evaluator::{Evaluator, Principal, Target, is_active, subjects_of},
     integration_callers::Standing,
 };
 use crate::{
-    Caller, MissingPermissions, Policy, RequiredDuration, WorkBudget, containers::index::RoleOrKeys,
-    query_types::MISSING_ITEMS_MAX, state::entries::Entries,
+    Caller, MissingPermissions, Policy, RequiredDuration, containers::index::RoleOrKeys,
+    query_types::MISSING_ITEMS_MAX, state::entries::Entries, work,
 };
 use charter_events::{GroupId, Pattern, Reach, Scope, Timestamp, UserId};
 use smallvec::{SmallVec, smallvec};
 use std::collections::BTreeSet;
-
-/// The maximum number of later times that one guard evaluates. With more of them, the permissions count as not held for
-/// the whole duration.
-const BOUNDARIES_MAX: usize = 10_000;
-/// What an evaluation costs besides the grants that it looks at.
-const STEPS_OF_EVALUATION: u64 = 16;
 
 type Targets = SmallVec<[Target; 5]>;
 
@@ -40,12 +34,16 @@ impl Policy {
         duration: RequiredDuration,
         now: Timestamp,
     ) -> Result<(), MissingPermissions> {
-        self.holdings(&WorkBudget::unlimited()).require_held(caller, content, scope, reach, duration, now)
-    }
-
-    /// Prepares to check what callers hold, within a budget.
-    pub const fn holdings<'a>(&'a self, budget: &'a WorkBudget) -> Holdings<'a> {
-        Holdings { policy: self, budget }
+        let missing: BTreeSet<&Pattern> = match self.standing(caller, scope) {
+            Standing::ByGrants => {
+                return self
+                    .as_seen_by(caller)
+                    .require_held_by_grants(caller, content, scope, reach, duration, now);
+            }
+            Standing::Service => outside_token_permissions(content, caller.token_permissions()).collect(),
+            Standing::Outside => content.iter().collect(),
+        };
+        if missing.is_empty() { Ok(()) } else { Err(missing_permissions(false, &missing)) }
     }
 
     /// Whether [`Policy::require_held`] accepts any content, on any scope and for any duration.
@@ -65,13 +63,22 @@ impl Policy {
 
     /// Returns the later times at which what a user holds at a scope may change. Grants on other scopes have no effect
     /// there.
-    fn later_boundaries(&self, user: UserId, scope: Scope, now: Timestamp) -> Vec<Timestamp> {
-        let Some(principal) = self.active_principal(user) else { return Vec::new() };
-        let scopes = self.target(scope).into_iter().flat_map(|target| self.scope_chain(target));
-        let chain: BTreeSet<_> = scopes.filter_map(|scope| scope.object.to_option()).collect();
-        self.grant_boundaries_after(principal, now, |scope| {
-            scope.to_option().is_none_or(|scope| chain.contains(&scope))
-        })
+    fn later_boundaries(&self, user: UserId, scope: Scope, now: Timestamp) -> BTreeSet<Timestamp> {
+        let mut times = BTreeSet::new();
+        let Some(principal) = self.active_principal(user) else { return times };
+        let chain = self.target(scope).into_iter().flat_map(|target| self.scope_chain(target));
+        // Platform-wide wildcards also count behind an object that does not inherit.
+        for entries in chain.map(|scope| scope.entries).chain([&self.administrators]) {
+            for entry in subjects_of(principal).flat_map(|subject| entries.addressed_to(subject)) {
+                work::count(work::STEPS_OF_GRANT_VIEW);
+                let Some(grant) = self.grants.get(entry.grant).filter(|_| entry.flags.is_timed()) else {
+                    continue;
+                };
+                let ends = [Some(grant.not_before), grant.expires_at.time()];
+                times.extend(ends.into_iter().flatten().filter(|time| *time > now));
+            }
+        }
+        times
     }
 
     /// Returns the items of content that a user does not hold over a reach at one time, in byte order.
@@ -86,9 +93,7 @@ impl Policy {
         if self.holds_everything(user, now) {
             return Vec::new();
         }
-        let budget = WorkBudget::unlimited();
-        let missing: BTreeSet<&Pattern> =
-            self.holdings(&budget).missing_items(user, content, scope, reach, now).collect();
+        let missing: BTreeSet<&Pattern> = self.missing_items(user, content, scope, reach, now).collect();
         missing.into_iter().cloned().collect()
     }
 
@@ -113,6 +118,7 @@ impl Policy {
     ) -> bool {
         let covers = |entries: &Entries, distance: usize| {
             subjects_of(principal).flat_map(|subject| entries.addressed_to(subject)).any(|entry| {
+                work::count(1);
                 !entry.flags.is_deny()
                     && entry.flags.reaches(distance, target.is_folder)
                     && is_active(self, entry, now)
@@ -128,42 +134,6 @@ impl Policy {
             facts.permissions.iter().any(|pattern| pattern.is_wildcard() && pattern.covers(wildcard))
         })
     }
-}
-
-/// Checks what callers hold, and counts the work.
-pub struct Holdings<'a> {
-    policy: &'a Policy,
-    budget: &'a WorkBudget,
-}
-
-impl Holdings<'_> {
-    /// Does the same as [`Policy::require_held`]. What a caller holds now is always evaluated, because taking access
-    /// away asks only that. Later times are evaluated while the budget lasts.
-    ///
-    /// # Errors
-    /// [`MissingPermissions`]. If [`WorkBudget::has_stopped_work`], the caller may hold them after all.
-    pub fn require_held(
-        &self,
-        caller: &Caller,
-        content: &[Pattern],
-        scope: Scope,
-        reach: Reach,
-        duration: RequiredDuration,
-        now: Timestamp,
-    ) -> Result<(), MissingPermissions> {
-        let missing: BTreeSet<&Pattern> = match self.policy.standing(caller, scope) {
-            Standing::ByGrants => {
-                return self
-                    .policy
-                    .as_seen_by(caller)
-                    .holdings(self.budget)
-                    .require_held_by_grants(caller, content, scope, reach, duration, now);
-            }
-            Standing::Service => outside_token_permissions(content, caller.token_permissions()).collect(),
-            Standing::Outside => content.iter().collect(),
-        };
-        if missing.is_empty() { Ok(()) } else { Err(missing_permissions(false, &missing)) }
-    }
 
     fn require_held_by_grants(
         &self,
@@ -177,7 +147,7 @@ impl Holdings<'_> {
         let Some(user) = caller.user() else { return Ok(()) };
         let mut missing: BTreeSet<&Pattern> =
             outside_token_permissions(content, caller.token_permissions()).collect();
-        let holds_everything = self.policy.holds_everything(user, now);
+        let holds_everything = self.holds_everything(user, now);
         if !holds_everything {
             missing.extend(self.missing_items(user, content, scope, reach, now));
         }
@@ -185,22 +155,8 @@ impl Holdings<'_> {
             return Err(missing_permissions(false, &missing));
         }
         let (RequiredDuration::Until(end), false) = (duration, holds_everything) else { return Ok(()) };
-        // Leaving out a later time must never let a caller pass.
-        let unproven = || Err(missing_permissions(true, &content.iter().collect()));
-        if !self.budget.admit_work() {
-            return unproven();
-        }
-        let mut boundaries = self.policy.later_boundaries(user, scope, now);
-        self.budget.spend(boundaries.len() as u64);
-        boundaries.retain(|boundary| end.is_none_or(|end| *boundary < end));
-        if boundaries.len() > BOUNDARIES_MAX {
-            // No real caller needs so many. Evaluating them all would delay every other command.
-            return unproven();
-        }
-        for boundary in boundaries {
-            if !self.budget.admit_work() {
-                return unproven();
-            }
+        let boundaries = self.later_boundaries(user, scope, now).into_iter();
+        for boundary in boundaries.take_while(|boundary| end.is_none_or(|end| *boundary < end)) {
             missing.extend(self.missing_items(user, content, scope, reach, boundary));
         }
         if missing.is_empty() { Ok(()) } else { Err(missing_permissions(true, &missing)) }
@@ -214,8 +170,8 @@ impl Holdings<'_> {
         reach: Reach,
         now: Timestamp,
     ) -> impl Iterator<Item = &'a Pattern> {
-        let principal = self.policy.active_principal(user);
-        let targets = self.policy.targets_in_reach(scope, reach);
+        let principal = self.active_principal(user);
+        let targets = self.targets_in_reach(scope, reach);
         content.iter().filter(move |item| match (principal, &targets) {
             (Some(principal), Some(targets)) => {
                 !targets.iter().all(|target| self.holds(principal, item, *target, now))
@@ -226,8 +182,8 @@ impl Holdings<'_> {
 
     fn holds(&self, principal: Principal<'_>, item: &Pattern, target: Target, now: Timestamp) -> bool {
         let Some(key) = item.as_key() else { return self.holds_wildcard(principal, item, target, now) };
-        let Some(requested) = self.policy.registered_permission(&key) else { return false };
-        self.is_allowed(principal, requested, target, now)
+        let Some(requested) = self.registered_permission(&key) else { return false };
+        Evaluator::new(self, now).evaluate(principal, requested, target).allowed()
     }
 
     /// A wildcard is held on a target where an active allow grant gives a wildcard that covers it, and where every key
@@ -239,28 +195,13 @@ impl Holdings<'_> {
         target: Target,
         now: Timestamp,
     ) -> bool {
-        self.budget.spend(self.policy.catalog.registered.len() as u64);
-        self.policy.has_covering_grant(principal, wildcard, target, now)
-            && self.policy.catalog.registered.iter().filter(|(key, _)| wildcard.matches(key)).all(
-                |(_, ix)| {
-                    self.policy
-                        .registered_permission_by_ix(*ix)
-                        .is_some_and(|requested| self.is_allowed(principal, requested, target, now))
-                },
-            )
-    }
-
-    fn is_allowed(
-        &self,
-        principal: Principal<'_>,
-        requested: RequestedPermission<'_>,
-        target: Target,
-        now: Timestamp,
-    ) -> bool {
-        let mut evaluator = Evaluator::new(self.policy, now);
-        let is_allowed = evaluator.evaluate(principal, requested, target).allowed();
-        self.budget.spend(STEPS_OF_EVALUATION + evaluator.visited);
-        is_allowed
+        work::count(self.catalog.registered.len() as u64);
+        self.has_covering_grant(principal, wildcard, target, now)
+            && self.catalog.registered.iter().filter(|(key, _)| wildcard.matches(key)).all(|(_, ix)| {
+                self.registered_permission_by_ix(*ix).is_some_and(|requested| {
+                    Evaluator::new(self, now).evaluate(principal, requested, target).allowed()
+                })
+            })
     }
 }
 

@@ -1,6 +1,6 @@
 //! The folder tree as a trait, so that materialised paths can replace parent links without a change to any query.
 
-use crate::containers::index::ObjectIx;
+use crate::{containers::index::ObjectIx, work};
 
 /// The tree of folders.
 pub(crate) trait Ancestry {
@@ -12,7 +12,7 @@ pub(crate) trait Ancestry {
 
     /// Returns the folders above an object, nearest first.
     fn ancestors(&self, object: ObjectIx) -> impl Iterator<Item = ObjectIx> {
-        std::iter::successors(self.parent(object), |folder| self.parent(*folder))
+        std::iter::successors(self.parent(object), |folder| self.parent(*folder)).inspect(|_| work::count(1))
     }
 
     /// Returns the number of folders above an object.

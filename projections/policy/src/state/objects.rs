@@ -1,11 +1,14 @@
 //! Objects and the folder tree.
 
 use super::{ancestry::Ancestry, entries::Entries, keys::IndexHasher, name_index::NameIndex};
-use crate::containers::{
-    index::{GrantIx, ObjectIx, TypeIx, UserIx},
-    intern::Interner,
-    persistent_set::PersistentSet,
-    persistent_vec::PersistentVec,
+use crate::{
+    containers::{
+        index::{GrantIx, ObjectIx, TypeIx, UserIx},
+        intern::Interner,
+        persistent_set::PersistentSet,
+        persistent_vec::PersistentVec,
+    },
+    work,
 };
 use charter_events::{DisplayName, ExternalId, ObjectId, Offset, Timestamp};
 use imbl::{GenericHashMap, OrdMap, shared_ptr::DefaultSharedPtr};
@@ -290,7 +293,7 @@ impl Ancestry for Objects {
     }
 
     fn contents(&self, folder: ObjectIx) -> impl Iterator<Item = ObjectIx> {
-        self.children(folder).into_iter().flat_map(PersistentSet::iter)
+        self.children(folder).into_iter().flat_map(PersistentSet::iter).inspect(|_| work::count(2))
     }
 }
 

@@ -1,5 +1,7 @@
 //! Counts the steps of a comparison, so that it ends at a limit.
 
+use crate::work;
+
 /// Which limit ended a comparison early.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DiffBound {
@@ -14,11 +16,13 @@ pub enum DiffBound {
 pub(crate) struct Budget {
     spent: u64,
     max: u64,
+    /// What a comparison leaves of its caller's budget, so that the part that it has found can still be shown.
+    reserve: u64,
 }
 
 impl Budget {
-    pub(crate) const fn new(max: u64) -> Self {
-        Self { spent: 0, max }
+    pub(crate) fn new(max: u64) -> Self {
+        Self { spent: 0, max, reserve: work::steps_left() / 2 }
     }
 
     pub(super) const fn max(&self) -> u64 {
@@ -32,6 +36,10 @@ impl Budget {
     /// Counts steps. Returns an error if they exceed the limit.
     pub(crate) fn spend(&mut self, steps: usize) -> Result<(), DiffBound> {
         self.spent = self.spent.saturating_add(steps as u64);
-        if self.spent > self.max { Err(DiffBound::Steps) } else { Ok(()) }
+        if self.spent > self.max || work::steps_left() < self.reserve {
+            Err(DiffBound::Steps)
+        } else {
+            Ok(())
+        }
     }
 }

@@ -241,24 +241,32 @@ fn without_secrets(bytes: &[u8]) -> Cow<'_, [u8]> {
     if found { Value::Object(members).to_string().into_bytes().into() } else { bytes.into() }
 }
 
-/// Reads the whole body of a request into memory, and returns whether it had to wait for it. A body that the request's
-/// headers rule out is not read. `has_room` is called for each part of the body with its size in bytes.
+/// A body in memory.
+#[derive(Default)]
+pub(crate) struct BufferedBody {
+    pub(crate) bytes: Bytes,
+    /// Whether the server had to wait for it.
+    pub(crate) waited: bool,
+}
+
+/// Reads the whole body of a request into memory. A body that the request's headers rule out is not read. `has_room` is
+/// called for each part of the body with its size in bytes.
 ///
 /// # Errors
 /// 408, 413 or 400, if the body does not arrive completely and in time; 503, if there is no memory for it.
 pub(crate) async fn buffer_body(
     request: &mut Request,
     has_room: impl FnMut(usize) -> bool,
-) -> Result<bool, Problem> {
+) -> Result<BufferedBody, Problem> {
     let headers = request.headers();
     let refused = headers.contains_key(header::CONTENT_ENCODING) || is_too_large(headers, BODY_BYTES_MAX);
     let reads = [Method::GET, Method::HEAD].contains(request.method());
     if refused || reads || request.body().is_end_stream() {
-        return Ok(false);
+        return Ok(BufferedBody::default());
     }
     let (bytes, waited) = collect_in_time(std::mem::take(request.body_mut()), has_room).await?;
-    *request.body_mut() = HttpBody::from(bytes);
-    Ok(waited)
+    *request.body_mut() = HttpBody::from(bytes.clone());
+    Ok(BufferedBody { bytes, waited })
 }
 
 /// Whether the declared length is above the limit.

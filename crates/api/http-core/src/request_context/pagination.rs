@@ -2,6 +2,7 @@
 
 use super::AuthenticatedRequest;
 use crate::{
+    budget::attempt,
     codes,
     cursor::{Cursor, CursorBinding},
     parameter::{CURSOR, LIMIT, PAGE_ROWS_MAX},
@@ -12,6 +13,7 @@ use charter_policy::{Page, Position};
 
 /// The number of rows of a page when the request has no `limit`.
 const PAGE_ROWS_DEFAULT: usize = 100;
+const SCANNED_ROWS_MAX: usize = 10_000;
 
 impl AuthenticatedRequest {
     /// Reads `limit` and `cursor` from the query.
@@ -66,7 +68,10 @@ impl AuthenticatedRequest {
                 verified.ok_or_else(Problem::invalid_cursor)?
             }
         };
-        Ok(PageRequest { start, limit, binding, key: keys.client_key() })
+        let shortened = attempt::begin_page();
+        let limit = shortened.map_or(limit, |rows| rows.min(limit));
+        let scanned_max = shortened.map_or(SCANNED_ROWS_MAX, |rows| rows * SCANNED_ROWS_MAX / PAGE_ROWS_MAX);
+        Ok(PageRequest { start, limit, scanned_max, binding, key: keys.client_key() })
     }
 }
 
@@ -80,6 +85,8 @@ pub struct PageRequest {
     pub start: Cursor,
     /// The most rows of the page.
     pub limit: usize,
+    /// The most rows that are checked for the page. The next page continues after them.
+    pub(crate) scanned_max: usize,
     binding: CursorBinding,
     key: [u8; 32],
 }

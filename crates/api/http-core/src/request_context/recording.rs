@@ -1,7 +1,7 @@
 //! Puts what a request asks into the decision log.
 
 use super::{AuthenticatedRequest, prefers};
-use crate::cookies::PAGE_HEADER;
+use crate::{budget::attempt::record_once, cookies::PAGE_HEADER};
 use charter_control::decision_log::{Asked, Asker, Question, Source};
 use charter_events::{Scope, UserId};
 use charter_policy::EffectiveEntry;
@@ -26,10 +26,8 @@ impl AuthenticatedRequest {
         if let Some(asker) = self.asker_about(user)
             && let Some(user) = user
         {
-            self.app
-                .control
-                .decision_log()
-                .record_use(self.policy.at(self.now), Question { asker, user, asked });
+            let log = self.app.control.decision_log();
+            record_once(|| log.record_use(self.policy.at(self.now), Question { asker, user, asked }));
         }
     }
 
@@ -38,13 +36,8 @@ impl AuthenticatedRequest {
         if let Some(asker) = self.asker_about(user)
             && let Some(user) = user
         {
-            self.app.control.decision_log().record_effective(
-                self.policy.at(self.now),
-                asker,
-                user,
-                scope,
-                entries,
-            );
+            let log = self.app.control.decision_log();
+            record_once(|| log.record_effective(self.policy.at(self.now), asker, user, scope, entries));
         }
     }
 }

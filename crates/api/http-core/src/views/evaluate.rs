@@ -6,6 +6,7 @@
 
 use super::decisions::decision_if;
 use crate::{
+    budget::attempt::record_once,
     codes::{self, Code},
     problem::Problem,
     request_context::{AuthenticatedRequest, READ_DECISIONS, core_key},
@@ -144,7 +145,8 @@ impl<'a> Questions<'a> {
         if let Some(asker) = self.asker
             && let Some(user) = self.subject.user
         {
-            self.request.app.control.decision_log().record_check(asker, user, permission, scope, &decision);
+            let log = self.request.app.control.decision_log();
+            record_once(|| log.record_check(asker, user, permission, scope, &decision));
         }
         decision
     }

@@ -11,9 +11,6 @@ use charter_events::{PermissionKey, RoleId, Scope, Subject, Timestamp};
 use charter_policy::{AccessControl, ContentView, GrantView, ObjectView, Page, Position};
 use std::collections::HashMap;
 
-/// The most rows that are checked for one page. The next page continues after them.
-const SCANNED_ROWS_MAX: usize = 10_000;
-
 type Rows<T> = (Vec<T>, Option<String>);
 
 /// Returns the objects the caller may read, of one type or of all, in order of creation. They are found by the caller's
@@ -198,7 +195,7 @@ pub fn scan<T>(
     let mut found: Vec<T> = Vec::new();
     let mut last = None;
     for (scanned, row) in rows.enumerate() {
-        if scanned == SCANNED_ROWS_MAX {
+        if scanned == page.scanned_max {
             let next = last.map(|last| page.next_cursor(last));
             return (found, next);
         }

@@ -1,7 +1,10 @@
 //! The gate of a route: it determines the caller, the policy version and the parameters, and checks whether the caller
 //! holds the rule's key at any scope. It fails closed. Handlers get these results only from here.
 
-use super::{authenticate::authenticate_and_limit, integrations, repeated_deletion, request::Client, visits};
+use super::{
+    authenticate::authenticate_and_limit, integrations, repeated_deletion, request::Client,
+    restart::run_within_budget, visits,
+};
 use axum::{
     RequestExt,
     extract::{RawPathParams, Request},
@@ -14,6 +17,7 @@ use charter_events::{Head, Offset, PermissionKey, Scope, Timestamp};
 use charter_http_core::{
     app::App,
     codes,
+    concurrency_limit::Admission,
     parameter::AS_OF,
     problem::Problem,
     query_params::Params,
@@ -103,7 +107,7 @@ pub(super) async fn authorize(
     let response = match caller {
         Some(caller) => {
             client.user.get_or_init(|| caller.user);
-            run_handler(&context, caller, request, handler).await.into_response()
+            run_handler(&context, caller, request, handler, admission.as_ref()).await.into_response()
         }
         None => {
             request.extensions_mut().insert(context);
@@ -148,6 +152,7 @@ async fn run_handler(
     caller: Authenticated,
     mut request: Request,
     handler: HandlerFn,
+    admission: Option<&Admission>,
 ) -> Result<Response, Problem> {
     let current = integrations::admit(AuthenticatedRequest::new(Arc::clone(context), caller))?;
     visits::record(&current);
@@ -161,8 +166,17 @@ async fn run_handler(
         Some(text) => Box::pin(resolve_as_of(&current, text)).await?,
     };
     let as_of = admitted.as_of.map(|head| (head, admitted.now));
-    request.extensions_mut().insert(admitted);
-    let mut response = name_missing_resource(handler(request).await, &context.path_params, context.route);
+    // A previewed command has no admission, and uses the budget of the request that previews it.
+    let response = match admission.filter(|_| context.route.is_restartable()) {
+        Some(admission) => {
+            run_within_budget(handler, admitted, request, &context.headers, &admission.body).await?
+        }
+        None => {
+            request.extensions_mut().insert(admitted);
+            handler(request).await
+        }
+    };
+    let mut response = name_missing_resource(response, &context.path_params, context.route);
     add_as_of_headers(&mut response, as_of);
     add_credentials_ended_header(&mut response, &context.credentials_ended);
     Ok(response)

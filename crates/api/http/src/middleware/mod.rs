@@ -6,6 +6,7 @@ mod integrations;
 mod repeated_deletion;
 mod request;
 mod request_metrics;
+mod restart;
 mod route;
 mod trace;
 mod visits;

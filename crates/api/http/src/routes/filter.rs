@@ -41,12 +41,7 @@ pub(crate) async fn filter(
     let permission = request.policy.permission(question.permission.as_str());
     let does_not_apply = permission.is_some_and(|known| !known.applies_to_type(&object_type));
 
-    // This runs on a blocking thread, because it iterates over the contents of all folders that the user may list.
-    let work = move || evaluate(&request, &question, user, within);
-    let answer = tokio::task::spawn_blocking(work).await.map_err(|error| {
-        tracing::error!(%error, "a filter can't be evaluated");
-        Problem::internal()
-    })??;
+    let answer = evaluate(&request, &question, user, within)?;
     Ok(ApiResponse::ok(answer.policy_version, dto::FilterResponse { does_not_apply, ..answer }))
 }
 

@@ -9,6 +9,7 @@ use charter_control::{CommandError, Precondition, Request};
 use charter_events::{Content, GrantId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
+    budget::{Unfinished, run_part},
     codes::{self, error_codes},
     describe,
     parameter::Parameter,
@@ -18,6 +19,7 @@ use charter_http_core::{
 };
 use charter_policy::GrantView;
 use serde::Serialize;
+use std::collections::BTreeSet;
 use utoipa::ToSchema;
 
 error_codes! {
@@ -108,8 +110,7 @@ pub(crate) async fn issue(
     // The response to a repeated request only contains the grant if the caller may still see it.
     let may_see = |view: &GrantView<'_>| !receipt.repeated || views::can_see_grant(&after, view);
     let view = after.policy.grant(id).filter(may_see).ok_or_else(Problem::not_found)?;
-    let warnings = views::access::warnings::for_grant(&after, &view, &new.subject).await;
-    let grant = dto::Grant { warnings, ..to_response(&after, view).await? };
+    let grant = with_warnings(&after, &[view.id], &new.subject).await?.pop().ok_or_else(Problem::internal)?;
     let changed_at = grant.changed_at;
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/grants/{id}"), grant).etag(changed_at))
 }
@@ -177,19 +178,45 @@ pub(crate) async fn batch(
     let submitted = Request::new(request.caller.clone(), command.into(), meta);
     let receipt = request.app.control.submit(Request { precondition, ..submitted }).await?;
     let after = request.after_version(receipt.last).await?;
-    let mut issued: Vec<_> = issues
-        .iter()
-        .flat_map(|issue| after.policy.grants_at_for(issue.scope, issue.subject))
-        .filter(|view| (receipt.first..=receipt.last).contains(&view.changed_at))
-        .filter(|view| !receipt.repeated || views::can_see_grant(&after, view))
-        .collect();
-    issued.sort_by_key(|view| view.changed_at);
-    issued.dedup_by_key(|view| view.id);
-    let mut response = dto::GrantBatchResponse { issued: views::grants(&after, &issued).await };
-    for (grant, view) in response.issued.iter_mut().zip(&issued) {
-        grant.warnings = views::access::warnings::for_grant(&after, view, "").await;
-    }
-    Ok(ApiResponse::ok(receipt.last, response))
+    let places: BTreeSet<_> = issues.iter().map(|issue| (issue.scope, issue.subject)).collect();
+    let offsets = receipt.first..=receipt.last;
+    let is_repeated = receipt.repeated;
+    let find_issued = |after: AuthenticatedRequest| {
+        let places = places.clone();
+        let offsets = offsets.clone();
+        async move {
+            let all =
+                places.into_iter().flat_map(|(scope, subject)| after.policy.grants_at_for(scope, subject));
+            let new = all.filter(|view| offsets.contains(&view.changed_at));
+            let mut issued: Vec<_> =
+                new.filter(|it| !is_repeated || views::can_see_grant(&after, it)).collect();
+            issued.sort_by_key(|view| view.changed_at);
+            issued.iter().map(|view| view.id).collect::<Vec<_>>()
+        }
+    };
+    let ids = run_part(&after, find_issued).await.map_err(Unfinished::after_command)?;
+    Ok(ApiResponse::ok(
+        receipt.last,
+        dto::GrantBatchResponse { issued: with_warnings(&after, &ids, "").await? },
+    ))
+}
+
+/// Converts the grants that a command has issued. `subject` is the text by which the caller named their subject.
+async fn with_warnings(
+    after: &AuthenticatedRequest,
+    ids: &[GrantId],
+    subject: &str,
+) -> Result<Vec<dto::Grant>, Problem> {
+    let show = |after: AuthenticatedRequest| {
+        let ids = ids.to_vec();
+        async move {
+            let issued: Vec<_> = ids.iter().filter_map(|id| after.policy.grant(*id)).collect();
+            views::grants(&after, &issued).await
+        }
+    };
+    let grants = run_part(after, show).await.map_err(Unfinished::after_command)?;
+    let warnings = views::access::warnings::for_grants(after, ids, subject).await;
+    Ok(grants.into_iter().zip(warnings).map(|(grant, warnings)| dto::Grant { warnings, ..grant }).collect())
 }
 
 /// Returns the commands of a batch that change inheritance and owners.

@@ -103,6 +103,6 @@ pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody
 pub(crate) async fn access(request: AuthenticatedRequest) -> ApiResult<dto::OwnAccess> {
     request.require_unlimited_token()?;
     let page = request.page_from_query()?;
-    let access = own_access(&request, page).await?;
+    let access = own_access(&request, &page).await;
     Ok(ApiResponse::ok(request.policy.version(), access))
 }

@@ -185,24 +185,26 @@ pub(crate) const ROUTES: &[Route] = routes! {
            [LIMIT, CURSOR, grants::SUBJECT, grants::SCOPE, grants::ROLE, grants::EXPIRES_BEFORE, AS_OF],
            grants::list + ForUsers;
     write  POST   "/api/v1/grants", Key("core.grant.manage"), [], grants::issue + ForUsers;
-    write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch + ForUsers;
+    write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch + ForUsers + Restartable;
     read   GET    "/api/v1/grants/{id}", SignedIn, [AS_OF], grants::get + ForUsers + Names("grant");
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke + ForUsers + Names("grant");
 
-    write  POST   "/api/v1/changes", SignedIn, [], changes::apply + ForUsers;
+    write  POST   "/api/v1/changes", SignedIn, [], changes::apply + ForUsers + Restartable;
 
     check  POST   "/api/v1/check", SignedIn, [AS_OF], decisions::check + ForUsers + RecordsCaller;
     check  POST   "/api/v1/check/batch", SignedIn, [AS_OF], check_batches::decisions + ForUsers + RecordsCaller;
     check  POST   "/api/v1/check/batch/short", SignedIn, [AS_OF], check_batches::short + ForUsers + RecordsCaller;
-    read   POST   "/api/v1/explain", SignedIn, [question_details::DETAILS, AS_OF], decisions::explain + ForUsers;
-    read   POST   "/api/v1/effective", SignedIn, [question_details::DETAILS, AS_OF], decisions::effective + ForUsers;
-    read   POST   "/api/v1/allowed-objects", SignedIn, [AS_OF], decisions::allowed_objects + ForUsers;
-    read   POST   "/api/v1/filter", SignedIn, [AS_OF], filter::filter + ForUsers;
+    read   POST   "/api/v1/explain", SignedIn, [question_details::DETAILS, AS_OF],
+           decisions::explain + ForUsers + Restartable;
+    read   POST   "/api/v1/effective", SignedIn, [question_details::DETAILS, AS_OF],
+           decisions::effective + ForUsers + Restartable;
+    read   POST   "/api/v1/allowed-objects", SignedIn, [AS_OF], decisions::allowed_objects + ForUsers + Restartable;
+    read   POST   "/api/v1/filter", SignedIn, [AS_OF], filter::filter + ForUsers + Restartable;
     read   POST   "/api/v1/who-can", Key("core.decision.read"),
-           [question_details::DETAILS, AS_OF], decisions::who_can + ForUsers;
-    read   POST   "/api/v1/map", Key("core.decision.read"), [AS_OF], map::map;
+           [question_details::DETAILS, AS_OF], decisions::who_can + ForUsers + Restartable;
+    read   POST   "/api/v1/map", Key("core.decision.read"), [AS_OF], map::map + Restartable;
 
-    read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview;
+    read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview + Restartable;
     read   GET    "/api/v1/history/diff", Key("core.audit.read"),
            [diff::FROM, diff::TO, diff::USER, diff::OBJECT, diff::PERMISSION, diff::EVERY_PLACE, diff::ROWS,
             diff::LINES, diff::LINES_FROM, diff::NAMES],

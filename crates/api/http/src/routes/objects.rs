@@ -12,6 +12,7 @@ use charter_control::Receipt;
 use charter_events::{DisplayName, Hash, ObjectId, ObjectType, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
+    budget::{Unfinished, run_part},
     describe, feature,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
@@ -35,7 +36,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Object
     let mut total = None;
     let (views, next) = match request.params.text(PARENT) {
         _ if views::lists::object_words::is_requested(&request) => {
-            let found = views::lists::object_words::find(&request, object_type.clone(), page).await?;
+            let found = views::lists::object_words::find(&request, object_type.clone(), &page)?;
             total = found.total;
             (found.ids.into_iter().filter_map(|id| request.policy.object(id)).collect(), found.next)
         }
@@ -210,10 +211,14 @@ pub(super) async fn object_after(
     id: ObjectId,
 ) -> Result<dto::ObjectRow, Problem> {
     let request = request.after_command(receipt, |policy| policy.object(id).is_some()).await?;
-    let view = request.policy.object(id).filter(|view| !receipt.repeated || request.can_see(view));
-    let view = view.ok_or_else(Problem::not_found)?;
-    let names = UserNames::of(&request, view.owner).await;
-    Ok(views::object(&request, &view, &names))
+    let is_repeated = receipt.repeated;
+    let show = |request: AuthenticatedRequest| async move {
+        let view = request.policy.object(id).filter(|view| !is_repeated || request.can_see(view));
+        let view = view.ok_or_else(Problem::not_found)?;
+        let names = UserNames::of(&request, view.owner).await;
+        Ok(views::object(&request, &view, &names))
+    };
+    run_part(&request, show).await.map_err(Unfinished::after_command)?
 }
 
 /// Refuses a token that can read no type of object: its empty list would read as "the user has none".

@@ -4,7 +4,7 @@ use super::diff::{DIFF_ROWS_MAX, to_access_changes};
 use crate::{
     preview_router::PreviewRouter,
     views::{
-        BeforeAndAfter, LaterStarts, Summarized, SummaryPage, SummaryRequest, VisibleEvents,
+        BeforeAndAfter, LaterStarts, Summarized, SummaryPage, SummaryRequest,
         access::{keeper_warnings, warnings},
         access_summary, decode_all, later_gains,
         map::map_of_change,
@@ -29,7 +29,7 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_policy::{DiffFilter, DiffRow};
+use charter_policy::{DiffFilter, DiffRow, work};
 use std::sync::Arc;
 
 /// The route of previews.
@@ -38,6 +38,7 @@ pub(crate) const PREVIEW_PATH: &str = "/api/v1/commands/preview";
 const PREVIEW_CHANGES_DEFAULT: usize = 1_000;
 /// The most events in a preview.
 const PREVIEW_EVENTS_MAX: usize = 1_000;
+const STEPS_TO_DECODE_EVENT: u64 = 500;
 
 /// Returns what a command would do, without doing it.
 ///
@@ -162,7 +163,9 @@ async fn to_preview_response(
         before: request.with_policy(Arc::clone(&preview.before), preview.now),
         after: request.with_policy(Arc::clone(&preview.after), preview.now),
     });
-    let DecodedEvents { all, visible: events } = decode_events(&sides, preview).await?;
+    work::count(STEPS_TO_DECODE_EVENT * preview.events.len() as u64);
+    let all = decode_all(&preview.events)?;
+    let events = sides.visible_events(&preview.events, &all, PREVIEW_EVENTS_MAX)?;
     let others_hidden = would_reveal_members(request, &all);
     let own_filter = DiffFilter { user: Some(request.user), ..options.filter.clone() };
     // With a second subject, the numbers would tell whether it is in the group.
@@ -240,26 +243,4 @@ fn would_reveal_members(request: &AuthenticatedRequest, events: &[Event]) -> boo
     let is_grant_to_group =
         |event: &Event| matches!(event, Event::GrantIssued(e) if matches!(e.subject, Subject::Group(_)));
     events.iter().any(is_grant_to_group) && !request.has_core_permission("core.group.read", Scope::Global)
-}
-
-/// The events of a preview.
-struct DecodedEvents {
-    all: Vec<Event>,
-    visible: VisibleEvents,
-}
-
-/// Runs on a blocking thread, because there can be very many events, and each is checked.
-async fn decode_events(sides: &Arc<BeforeAndAfter>, preview: &Preview) -> Result<DecodedEvents, Problem> {
-    let sides = Arc::clone(sides);
-    let preview = preview.clone();
-    let events = tokio::task::spawn_blocking(move || -> Result<DecodedEvents, Problem> {
-        let all = decode_all(&preview.events)?;
-        let visible = sides.visible_events(&preview.events, &all, PREVIEW_EVENTS_MAX)?;
-        Ok(DecodedEvents { all, visible })
-    })
-    .await;
-    events.map_err(|error| {
-        tracing::error!(%error, "the events of a preview could not be converted");
-        Problem::internal()
-    })?
 }

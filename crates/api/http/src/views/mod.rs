@@ -15,5 +15,5 @@ pub(crate) use changes::access_summary::{
     FIRST_LINE_MAX, LINES_MAX, NAMES_MAX, Summarized, SummaryPage, SummaryRequest, access_summary,
 };
 pub(crate) use changes::later_gains::{LaterStarts, later_gains};
-pub(crate) use changes::preview_events::{VisibleEvents, decode_all};
+pub(crate) use changes::preview_events::decode_all;
 pub(crate) use charter_http_core::views::*;

@@ -1,8 +1,10 @@
 //! E-mails about access requests: to those who can answer one, and to its requester when it has ended.
 
-use charter_control::{ControlPlane, Notice, QueueShare};
+use charter_commands::CHEAP_QUERY_STEPS;
+use charter_control::{ClientKey, ControlPlane, Notice, QueueShare};
 use charter_events::{AccessRequestEvent, Area, Event, FeatureEvent, Offset, UserId, duration_text};
-use charter_policy::{AccessRequest, Policy};
+use charter_policy::{AccessRequest, Policy, work};
+use std::sync::Arc;
 
 const RECIPIENTS_MAX: usize = 50;
 
@@ -28,6 +30,7 @@ fn news(
     request: &AccessRequest,
     event: AccessRequestEvent<'_>,
     requester: &str,
+    answerers: Vec<UserId>,
 ) -> Option<News> {
     let asked = &request.asked;
     let to_requester = |headline, first_line| News {
@@ -40,7 +43,7 @@ fn news(
         AccessRequestEvent::Opened(_) => {
             let name = policy.object(asked.object?)?.name;
             Some(News {
-                recipients: policy.answerers(request, policy.recorded_at()),
+                recipients: answerers,
                 headline: "Access requested",
                 first_line: format!(
                     "{requester} asks for access. The request lapses at {}.",
@@ -79,12 +82,30 @@ pub(crate) async fn send(control: ControlPlane, events: Vec<Event>, version: Off
             .profile(user)
             .await
             .map_or_else(|| user.to_string(), |it| it.username.to_string());
-        let Some(news) = news(&policy, request, event, &requester) else { continue };
+        let is_new = matches!(event, AccessRequestEvent::Opened(_));
+        let answerers = if is_new { answerers(&control, &policy, request).await } else { Vec::new() };
+        let Some(news) = news(&policy, request, event, &requester, answerers) else { continue };
         let subject = format!("{}: {requester} on {}", news.headline, news.object);
         let text = text_of(&control, &policy, request, &news);
         let recipients = news.recipients.into_iter().take(RECIPIENTS_MAX).collect();
         control.accounts().notify(Notice { recipients, subject, text }, QueueShare::User(user)).await;
     }
+}
+
+/// The search counts against the share and the allowance of the requester.
+async fn answerers(control: &ControlPlane, policy: &Arc<Policy>, request: &AccessRequest) -> Vec<UserId> {
+    let client = ClientKey::User(request.asked.user);
+    let owner = request.asked.object.and_then(|id| policy.object(id)?.owner);
+    let policy = Arc::clone(policy);
+    let request = request.clone();
+    let search = move || policy.answerers(&request, policy.recorded_at());
+    if let Ok(found) = work::within(CHEAP_QUERY_STEPS, &search) {
+        return found;
+    }
+    control.run_comparison(client, search).await.unwrap_or_else(|error| {
+        tracing::warn!(%error, "only the owner of an object is told of a request for access to it");
+        Vec::from_iter(owner)
+    })
 }
 
 fn text_of(control: &ControlPlane, policy: &Policy, request: &AccessRequest, news: &News) -> String {

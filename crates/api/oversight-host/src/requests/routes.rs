@@ -9,6 +9,7 @@ use charter_events::{AccessRequestId, ExternalId, Hash, ObjectReference, ObjectT
 use charter_http::handler_parts::content_of;
 use charter_http_core::{
     body::{Body, NoBody},
+    budget::{Unfinished, run_part},
     codes, describe,
     parameter::Parameter,
     problem::Problem,
@@ -136,7 +137,7 @@ pub(crate) async fn create(
     };
     let receipt = request.submit(command, body.hash).await?;
     let id = receipt.created.ok_or_else(Problem::internal)?.into();
-    let created = to_response(&request.after_version(receipt.last).await?, id).await?;
+    let created = response_after_command(&request.after_version(receipt.last).await?, id).await?;
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/access-requests/{id}"), created))
 }
 
@@ -189,7 +190,15 @@ async fn submit(
 ) -> ApiResult<dto::AccessRequest> {
     let receipt = request.submit(command, body).await?;
     let after = request.after_version(receipt.last).await?;
-    Ok(ApiResponse::ok(receipt.last, to_response(&after, path_id(request)?).await?))
+    Ok(ApiResponse::ok(receipt.last, response_after_command(&after, path_id(request)?).await?))
+}
+
+async fn response_after_command(
+    after: &AuthenticatedRequest,
+    id: AccessRequestId,
+) -> Result<dto::AccessRequest, Problem> {
+    let show = |after| async move { to_response(&after, id).await };
+    run_part(after, show).await.map_err(Unfinished::after_command)?
 }
 
 async fn to_response(

@@ -55,16 +55,15 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     let page = request.page_from_query()?;
     let wants_closed = request.params.one_of(STATE)?.map(|state| state == "closed");
     let before: AccessReviewId = page.start.key.parse().unwrap_or(Uuid::max().into());
-    let find = move |request: &AuthenticatedRequest| {
+    let (ids, next) = {
         let found = request.policy.access_reviews().rev().filter(|it| {
             it.id() < before
                 && wants_closed.is_none_or(|wanted| it.closed.is_some() == wanted)
-                && views::reviewer(request, it).sees_review()
+                && views::reviewer(&request, it).sees_review()
         });
         page.take_page_by_key(found.map(|it| it.id()), ToString::to_string)
     };
-    let (ids, next) = views::on_blocking_thread(&request, find).await?;
-    let items = views::reviews(&request, ids).await?;
+    let items = views::reviews(&request, ids).await;
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
 }
 
@@ -73,7 +72,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The review", body = dto::AccessReview)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AccessReview> {
-    let id = visible_id(&request).await?;
+    let id = visible_id(&request)?;
     Ok(ApiResponse::ok(request.policy.version(), to_response(&request, id).await?))
 }
 
@@ -95,7 +94,8 @@ pub(crate) async fn items(request: AuthenticatedRequest) -> ApiResult<dto::Revie
 
 /// Starts a review of the grants, memberships and eligibilities that a scope has now.
 ///
-/// Only an administrator can. A scope with more than 20,000 items is refused.
+/// Only an administrator can. A scope with more than 20,000 items is divided into up to ten reviews, whose names end
+/// in "(part 1 of 2)" and so on. The response is the first of them.
 #[describe(operation_id = "start_access_review", tag = "access-reviews",
     request_body(content = dto::AccessReviewCreate, example = json!({"name": "Autumn review", "scope": "folder:eu"})),
     responses((status = 201, description = "The review", body = dto::AccessReview)))]
@@ -173,19 +173,17 @@ async fn to_response(
     request: &AuthenticatedRequest,
     id: AccessReviewId,
 ) -> Result<dto::AccessReview, Problem> {
-    views::reviews(request, vec![id]).await?.pop().ok_or_else(Problem::internal)
+    views::reviews(request, vec![id]).await.pop().ok_or_else(Problem::internal)
 }
 
 fn path_id(request: &AuthenticatedRequest) -> Result<AccessReviewId, Problem> {
     request.path_param("id").parse().map_err(|_| Problem::not_found())
 }
 
-async fn visible_id(request: &AuthenticatedRequest) -> Result<AccessReviewId, Problem> {
-    let id = path_id(request)?;
-    let is_visible = move |request: &AuthenticatedRequest| {
-        request.policy.access_review(id).is_some_and(|it| views::reviewer(request, it).sees_review())
-    };
-    if views::on_blocking_thread(request, is_visible).await? { Ok(id) } else { Err(Problem::not_found()) }
+fn visible_id(request: &AuthenticatedRequest) -> Result<AccessReviewId, Problem> {
+    let review = request.policy.access_review(path_id(request)?);
+    let visible = review.filter(|it| views::reviewer(request, it).sees_review());
+    visible.map(|it| it.id()).ok_or_else(Problem::not_found)
 }
 
 /// Reads a query parameter that names one of some values.

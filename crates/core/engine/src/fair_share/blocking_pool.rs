@@ -61,18 +61,17 @@ impl BlockingPool {
     /// Creates a pool that runs and queues at most this many tasks.
     pub fn new(running_max: usize, waiting_max: usize) -> Self {
         let running_max = running_max.max(1);
-        Self(Arc::new(PoolState {
-            running_max,
-            running_per_client_max: running_max,
-            waiting_max,
-            queue: Mutex::default(),
-        }))
+        Self::with_share(running_max, running_max, waiting_max)
     }
 
     /// Creates a pool for tasks that take long. One client never has all its permits, even while no other client needs
     /// one.
     pub fn for_long_tasks(running_max: usize, waiting_max: usize) -> Self {
-        let running_per_client_max = running_max.saturating_sub(1).max(1);
+        Self::with_share(running_max, running_max.saturating_sub(1).max(1), waiting_max)
+    }
+
+    /// Creates a pool in which one client runs at most `running_per_client_max` tasks.
+    pub fn with_share(running_max: usize, running_per_client_max: usize, waiting_max: usize) -> Self {
         Self(Arc::new(PoolState {
             running_max,
             running_per_client_max,

@@ -3,7 +3,7 @@
 //!
 //! Nothing here is visible before it is durable. A refused command leaves no trace, and does not affect the others.
 
-use super::{obsolete_secrets::obsolete_secrets, timed_access::require_timeable};
+use super::{cost::Cost, obsolete_secrets::obsolete_secrets, timed_access::require_timeable};
 use crate::{
     TRACES,
     command_queue::{Job, Work},
@@ -110,8 +110,9 @@ impl StagedBatch {
         append: &mut dyn Append,
         job: Job,
     ) -> Result<(), StoreError> {
-        let Job { work, reply, span, permit: _until_decided } = job;
-        let result = match self.result_of(inner, append, work, &span).await {
+        let Job { work, reply, span, permit: _until_decided, costly_turn } = job;
+        let cost = if costly_turn.is_some() { Cost::High } else { Cost::Low };
+        let result = match self.result_of(inner, append, work, cost, &span).await {
             Ok(result) => result,
             Err(error) => {
                 self.replies.push((reply, Err(CommandError::Unavailable { reason: "" })));
@@ -132,6 +133,7 @@ impl StagedBatch {
         inner: &EngineState,
         append: &mut dyn Append,
         work: Work,
+        cost: Cost,
         span: &Span,
     ) -> Result<Result<Receipt, CommandError>, StoreError> {
         if let Some(key) = idempotency_key(work.caller(), work.meta()) {
@@ -146,7 +148,7 @@ impl StagedBatch {
         Ok(match work {
             Work::Command(mut request) => {
                 self.update_undo(append, &mut request).await?;
-                span.in_scope(|| self.decide(inner, *request))
+                cost.run(|| span.in_scope(|| self.decide(inner, *request, cost)))
             }
             Work::Unchanged(origin) => {
                 let receipt = Receipt::without_events(self.chain.head().offset);
@@ -179,7 +181,7 @@ impl StagedBatch {
         Ok(())
     }
 
-    fn decide(&mut self, inner: &EngineState, request: Request) -> Result<Receipt, CommandError> {
+    fn decide(&mut self, inner: &EngineState, request: Request, cost: Cost) -> Result<Receipt, CommandError> {
         let _deciding = tracing::info_span!(target: TRACES, "decide").entered();
         // A rule that panics is a bug. It must fail this command only, not the writer.
         let decided = catch_unwind(AssertUnwindSafe(|| {
@@ -194,7 +196,8 @@ impl StagedBatch {
             if request.precondition.as_ref().is_some_and(|seen| !seen.holds(&self.policy, self.now)) {
                 return Err(changed_meanwhile());
             }
-            let decided = decide_at(inner, &self.policy, &request, self.now)?;
+            let decided =
+                cost.limit(&request.caller, || decide_at(inner, &self.policy, &request, self.now))??;
             inner.servers.require_readable_by_all(&decided.events)?;
             require_timeable(inner, &decided.events)?;
             let react = |listener: Arc<dyn Listener>| {
@@ -359,7 +362,7 @@ impl StagedBatch {
 pub(crate) fn preview(inner: &EngineState, request: Request, slot: &PreviewSlot) -> CommandError {
     let state = inner.published.load();
     let mut stage = StagedBatch::new(inner, &state);
-    match stage.decide(inner, request) {
+    match stage.decide(inner, request, Cost::High) {
         Err(error) => error,
         Ok(Receipt { created, .. }) => {
             slot.fill(Preview {
@@ -431,16 +434,6 @@ pub(super) fn decide_at(
     request: &Request,
     now: Timestamp,
 ) -> Result<CommandEvents, Refusal> {
-    in_context(inner, request, now, |context| decide(policy, &request.command, context))
-}
-
-/// Makes a decision in the context of a request.
-pub(super) fn in_context<T>(
-    inner: &EngineState,
-    request: &Request,
-    now: Timestamp,
-    decision: impl FnOnce(&mut Context<'_>) -> T,
-) -> T {
     let mut ids = Uuid::now_v7;
     // A preview changes nothing, and users want to see it before they are asked for a proof.
     let has_fresh_proof = request.meta.preview.is_some()
@@ -453,5 +446,5 @@ pub(super) fn in_context<T>(
     {
         context.disabled_guards = inner.config.disabled_guards;
     }
-    decision(&mut context)
+    decide(policy, &request.command, &mut context)
 }

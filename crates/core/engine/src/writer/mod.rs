@@ -15,6 +15,7 @@
 //! without delaying the answers.
 
 mod batch;
+mod cost;
 mod follow;
 mod obsolete_secrets;
 mod precheck;
@@ -26,7 +27,7 @@ use crate::{
     command_queue::{Job, Origin, Work, WriterMessage},
     engine_state::EngineState,
     error::CommandError,
-    fair_share::{BlockingError, ClientKey},
+    fair_share::{BlockingError, BlockingPermit, ClientKey},
     preview::PreviewSlot,
     request::{Receipt, Request, RequestMeta},
     store_connectivity::with_timeout,
@@ -50,12 +51,11 @@ pub(crate) async fn submit(inner: &Arc<EngineState>, request: Request) -> Result
     if let Some(slot) = request.meta.preview.clone() {
         return Err(preview(inner, request, slot).await);
     }
-    // With the turn kept until the result, the writer has at most one costly command of each caller.
-    let _costly_turn = precheck(inner, &request).await?;
+    let costly_turn = precheck(inner, &request).await?;
     for listener in inner.listeners.all() {
         listener.admit(&inner.published.policy(), &request)?;
     }
-    enqueue(inner, Work::Command(Box::new(request))).await
+    enqueue(inner, Work::Command(Box::new(request)), costly_turn).await
 }
 
 /// Acknowledges a request that has nothing to change, once the state that it has seen is durable.
@@ -68,7 +68,7 @@ pub(crate) async fn acknowledge_unchanged(
     if meta.preview.is_some() {
         return Ok(Receipt::without_events(inner.published.version()));
     }
-    enqueue(inner, Work::Unchanged(Box::new(Origin { caller, meta }))).await
+    enqueue(inner, Work::Unchanged(Box::new(Origin { caller, meta })), None).await
 }
 
 fn require_acceptable(inner: &EngineState, meta: &RequestMeta) -> Result<(), CommandError> {
@@ -82,7 +82,11 @@ fn require_acceptable(inner: &EngineState, meta: &RequestMeta) -> Result<(), Com
     }
 }
 
-async fn enqueue(inner: &EngineState, work: Work) -> Result<Receipt, CommandError> {
+async fn enqueue(
+    inner: &EngineState,
+    work: Work,
+    costly_turn: Option<BlockingPermit>,
+) -> Result<Receipt, CommandError> {
     let (reply, answer) = oneshot::channel();
     let span = tracing::info_span!(target: TRACES, "command", charter.command = work.name());
     let permit = inner
@@ -90,7 +94,7 @@ async fn enqueue(inner: &EngineState, work: Work) -> Result<Receipt, CommandErro
         .permits
         .try_acquire(ClientKey::caller(work.caller()), 1)
         .ok_or(CommandError::QueueFull)?;
-    let job = Box::new(Job { work, reply, span, permit });
+    let job = Box::new(Job { work, reply, span, permit, costly_turn });
     inner.queue.sender.try_send(WriterMessage::Command(job)).map_err(|error| match error {
         mpsc::error::TrySendError::Full(_) => CommandError::QueueFull,
         mpsc::error::TrySendError::Closed(_) => {
@@ -131,7 +135,7 @@ pub(crate) async fn earlier_receipt(
         return Ok(None);
     }
     let origin = Origin { caller: caller.clone(), meta: meta.clone() };
-    enqueue(inner, Work::Repeated(Box::new(origin))).await.map(Some)
+    enqueue(inner, Work::Repeated(Box::new(origin)), None).await.map(Some)
 }
 
 /// Decides a request on a policy, without writing anything.

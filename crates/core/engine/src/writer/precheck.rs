@@ -1,10 +1,7 @@
 //! Decides a command before it is queued, so that a refused command does not delay the writer. A costly command is
 //! decided on a blocking thread, and each caller has one turn there at a time.
 
-use super::{
-    batch::{idempotency_key, in_context},
-    dry_run,
-};
+use super::{batch::idempotency_key, dry_run};
 use crate::{
     engine_state::EngineState,
     error::CommandError,
@@ -12,9 +9,12 @@ use crate::{
     request::Request,
     store_connectivity::with_timeout,
 };
-use charter_commands::{Command, Refusal, decide_if_cheap};
+use charter_commands::{CHEAP_COMMAND_STEPS, Command, Refusal};
 use charter_events::Offset;
-use charter_policy::Policy;
+use charter_policy::{
+    Policy,
+    work::{self, OutOfSteps},
+};
 use std::sync::Arc;
 
 struct Prechecked {
@@ -29,16 +29,13 @@ pub(crate) async fn precheck(
     request: &Request,
 ) -> Result<Option<BlockingPermit>, CommandError> {
     let state = inner.published.load();
-    // The writer passes to the undo what it has not seen.
+    // The writer passes to the undo what it has not seen, so its cost is not known yet.
     if matches!(&request.command, Command::Undo(undo) if undo.last_observed() < state.policy.version()) {
-        return Ok(None);
+        return wait_for_turn(inner, request).await.map(Some);
     }
-    let now = inner.now_of(&state.policy);
-    let trial =
-        in_context(inner, request, now, |context| decide_if_cheap(&state.policy, &request.command, context));
-    let prechecked = match trial {
-        Some(decided) => Prechecked { refusal: decided.err(), costly_turn: None },
-        None => decide_in_turn(inner, Arc::clone(&state.policy), request).await?,
+    let prechecked = match work::within(CHEAP_COMMAND_STEPS, || dry_run(inner, &state.policy, request)) {
+        Ok(decided) => Prechecked { refusal: decided.err(), costly_turn: None },
+        Err(OutOfSteps) => decide_in_turn(inner, Arc::clone(&state.policy), request).await?,
     };
     if let Some(refusal) = prechecked.refusal
         && is_refusal_final(inner, request, state.head.offset).await
@@ -50,14 +47,18 @@ pub(crate) async fn precheck(
 }
 
 /// A caller who stops waiting leaves the queue, and their command is never decided.
+async fn wait_for_turn(inner: &EngineState, request: &Request) -> Result<BlockingPermit, CommandError> {
+    let client = ClientKey::caller(&request.caller);
+    let waiting = inner.queue.costly_turns.enqueue(client).map_err(|QueueFull| CommandError::QueueFull)?;
+    waiting.await.ok_or(CommandError::QueueFull)
+}
+
 async fn decide_in_turn(
     inner: &Arc<EngineState>,
     policy: Arc<Policy>,
     request: &Request,
 ) -> Result<Prechecked, CommandError> {
-    let client = ClientKey::caller(&request.caller);
-    let waiting = inner.queue.costly_turns.enqueue(client).map_err(|QueueFull| CommandError::QueueFull)?;
-    let turn = waiting.await.ok_or(CommandError::QueueFull)?;
+    let turn = wait_for_turn(inner, request).await?;
     let inner = Arc::clone(inner);
     let copy = Request::new(request.caller.clone(), request.command.clone(), request.meta.clone());
     let decide =

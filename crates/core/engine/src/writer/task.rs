@@ -336,7 +336,12 @@ async fn transaction(
     let stage = slot.insert(StagedBatch::new(inner, &state));
     while let Some(job) = waiting.pop_front() {
         stage.process(inner, append.as_mut(), job).await?;
-        if stage.events() >= TRANSACTION_EVENTS_MAX || stage.batch.secrets.len() >= TRANSACTION_SECRETS_MAX {
+        // The commands so far are answered first, instead of waiting for a costly command behind them.
+        let is_next_costly = waiting.front().is_some_and(|next| next.costly_turn.is_some());
+        if is_next_costly
+            || stage.events() >= TRANSACTION_EVENTS_MAX
+            || stage.batch.secrets.len() >= TRANSACTION_SECRETS_MAX
+        {
             break;
         }
     }

@@ -3,7 +3,7 @@
 use charter_commands::{
     ACTS_FOR_GROUPS_MAX, AGENTS_MAX, BATCH_COMMANDS_MAX, INTEGRATIONS_MAX, Limits, MODULES_MAX,
     UNDO_EVENTS_MAX,
-    access_reviews::{OPEN_REVIEWS_MAX, REVIEW_ANSWERS_MAX, REVIEW_ITEMS_MAX},
+    access_reviews::{OPEN_REVIEWS_MAX, REVIEW_ANSWERS_MAX, REVIEW_ITEMS_MAX, REVIEW_PARTS_MAX},
 };
 use charter_events::{
     envelope::{REASON_BYTES_MAX, REQUEST_ID_BYTES_MAX},
@@ -55,7 +55,8 @@ pub(super) fn table() -> String {
             "objects, grants, groups and tokens of one offboarding",
             charter_commands::offboarding::OFFBOARDING_STEPS_MAX,
         ),
-        ("items in the scope of an access review", REVIEW_ITEMS_MAX),
+        ("items of an access review", REVIEW_ITEMS_MAX),
+        ("access reviews that a larger scope is divided into", REVIEW_PARTS_MAX),
         ("items that one request answers", REVIEW_ANSWERS_MAX),
         ("open access reviews", OPEN_REVIEWS_MAX),
         ("modules", MODULES_MAX),

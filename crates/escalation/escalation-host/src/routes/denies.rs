@@ -3,7 +3,7 @@
 use super::requested_access::with_grant;
 use charter_api_types as dto;
 use charter_events::{Effect, EscalationRequest, PermissionKey, Scope, Subject};
-use charter_http_core::{request_context::AuthenticatedRequest, views::can_see_grant};
+use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest, views::can_see_grant};
 use charter_policy::{DecisionReason, Escalation, GrantView, Policy};
 
 /// The most denies that are named.
@@ -31,14 +31,19 @@ pub(super) async fn of_request(
     request: &AuthenticatedRequest,
     wanted: &EscalationRequest,
 ) -> Option<dto::EscalationDenies> {
-    let request = request.clone();
-    let wanted = wanted.clone();
-    let searched = tokio::task::spawn_blocking(move || search(&request, &wanted)).await;
+    let start = |request| {
+        let wanted = wanted.clone();
+        async move {
+            let searched = search(&request, &wanted);
+            searched.inspect_err(
+                |error| tracing::error!(%error, "the denies against an escalation can't be evaluated"),
+            )
+        }
+    };
     // The escalation may have begun already, so a failure here must not look like a refusal.
-    let denies = searched.map_err(|error| error.to_string()).flatten().unwrap_or_else(|error| {
-        tracing::error!(%error, "the denies against an escalation can't be evaluated");
-        dto::EscalationDenies { complete: false, items: Vec::new() }
-    });
+    let Ok(Ok(denies)) = run_part(request, start).await else {
+        return Some(dto::EscalationDenies { complete: false, items: Vec::new() });
+    };
     (!denies.complete || !denies.items.is_empty()).then_some(denies)
 }
 

@@ -30,7 +30,7 @@ const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/escalations", SignedIn,
            [LIMIT, CURSOR, escalations::STATE, escalations::USER, AS_OF], escalations::list;
     write  POST   "/api/v1/escalations", SignedIn, [], escalations::create;
-    read   POST   "/api/v1/escalation-dry-run", SignedIn, [], escalations::dry_run;
+    read   POST   "/api/v1/escalation-dry-run", SignedIn, [], escalations::dry_run + Restartable;
     read   GET    "/api/v1/escalations/{id}", SignedIn, [AS_OF], escalations::get;
     write  POST   "/api/v1/escalations/{id}/approve", SignedIn, [], escalations::approve;
     write  POST   "/api/v1/escalations/{id}/deny", SignedIn, [], escalations::deny;
@@ -40,5 +40,5 @@ const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/escalations/{id}/confirm-end", Key(REPORT_PERMISSION), [], clusters::confirm_end;
     write  POST   "/api/v1/direct-escalations", Key(REPORT_PERMISSION), [], clusters::report_direct;
     write  POST   "/api/v1/cluster-links", SignedIn, [], clusters::link;
-    read   POST   "/api/v1/cluster-links/check", Key("core.escalation.read"), [], clusters::check_link;
+    read   POST   "/api/v1/cluster-links/check", Key("core.escalation.read"), [], clusters::check_link + Restartable;
 };

@@ -6,7 +6,11 @@ use charter_events::{
     Actor, Affects, ChildTypes, Content, Effect, EscalationRequest, EventMeta, GrantId, GrantIssued,
     ObjectId, ObjectType, ObjectTypeDefinition, Scope, Subject, Timestamp, names::ANY_TYPE,
 };
-use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
+use charter_http_core::{
+    budget::{Unfinished, run_part},
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+};
 use charter_policy::{Escalation, EscalationState, PermissionView, Policy};
 use uuid::Uuid;
 
@@ -26,11 +30,18 @@ pub(crate) async fn of(
     if !decides {
         return Ok(None);
     }
-    let policy = request.policy.clone();
-    let wanted = escalation.request.clone();
-    let now = request.now;
-    let evaluated = tokio::task::spawn_blocking(move || evaluate(&policy, &wanted, now)).await;
-    evaluated.map_err(|error| error.to_string()).and_then(|result| result.map(Some)).map_err(|error| {
+    let count_on = |objects_max: usize| {
+        move |request: AuthenticatedRequest| {
+            let wanted = escalation.request.clone();
+            async move { evaluate(&request.policy, &wanted, request.now, objects_max) }
+        }
+    };
+    let evaluated = match run_part(request, count_on(OBJECTS_MAX)).await {
+        // The approver must still be able to open the request. The result says that it is incomplete.
+        Err(Unfinished::TooCostly) => run_part(request, count_on(1)).await?,
+        evaluated => evaluated?,
+    };
+    evaluated.map(Some).map_err(|error| {
         tracing::error!(%error, "what a request would give can't be evaluated");
         Problem::internal()
     })
@@ -64,16 +75,17 @@ fn evaluate(
     before: &Policy,
     wanted: &EscalationRequest,
     now: Timestamp,
+    objects_max: usize,
 ) -> Result<dto::RequestedAccess, String> {
     let after = with_grant(before, wanted, now)?;
     let role = before.role(wanted.role).ok_or("the role of a pending request is missing")?;
-    let one_more = OBJECTS_MAX.saturating_add(1);
+    let one_more = objects_max.saturating_add(1);
     let mut objects: Vec<ObjectId> = match wanted.scope {
         Scope::Global => before.objects().map(|object| object.id).take(one_more).collect(),
         Scope::Object(id) => [id].into_iter().chain(before.subtree(id)).take(one_more).collect(),
     };
-    let complete = objects.len() <= OBJECTS_MAX;
-    objects.truncate(OBJECTS_MAX);
+    let complete = objects.len() <= objects_max;
+    objects.truncate(objects_max);
     let in_role = |it: &PermissionView<'_>| {
         role.permissions.iter().any(|item| item.matches(it.key))
             && before.permission_applies(it.key, wanted.scope)

@@ -1,13 +1,14 @@
 //! Which access requests there are, and what they ask for.
 
 use super::AccessRequest;
-use crate::Policy;
+use crate::{Policy, work};
 use charter_events::{AccessRequestId, Content, GrantId, Pattern, PermissionKey, UserId};
 use std::sync::Arc;
 
 impl Policy {
     /// Returns an access request.
     pub fn access_request(&self, id: AccessRequestId) -> Option<&AccessRequest> {
+        work::count(work::STEPS_OF_VIEW);
         self.features.access_requests.all.get(&id).map(Arc::as_ref)
     }
 

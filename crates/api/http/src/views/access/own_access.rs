@@ -4,7 +4,7 @@ use crate::views::{can_see_grant, denies, group_ref, permission, role_ref, scope
 use charter_api_types as dto;
 use charter_events::{ObjectId, Pattern, PermissionKey, Scope, Subject, Timestamp};
 use charter_http_core::{
-    problem::Problem,
+    budget::run_part,
     request_context::{AuthenticatedRequest, PageRequest},
 };
 use charter_policy::{ContentView, GrantView, Page, Position};
@@ -12,29 +12,23 @@ use std::collections::{BTreeSet, HashMap};
 
 /// The most grants that are read, and the most objects that are counted.
 const READ_MAX: usize = 100_000;
-const QUICK_POLICY_ITEMS_MAX: usize = 20_000;
 
 /// Returns one page. Its cursor is the number of rows before it.
-pub(crate) async fn own_access(
-    request: &AuthenticatedRequest,
-    page: PageRequest,
-) -> Result<dto::OwnAccess, Problem> {
-    // This is the first page that most users see, so it waits behind long comparisons only if it may be long itself.
-    if request.policy.object_count() + request.policy.grant_count() <= QUICK_POLICY_ITEMS_MAX {
-        return Ok(collect(request, &page));
-    }
-    let caller = request.clone();
-    Ok(request.app.control.run_comparison(request.share, move || collect(&caller, &page)).await?)
-}
-
-fn collect(request: &AuthenticatedRequest, page: &PageRequest) -> dto::OwnAccess {
+pub(crate) async fn own_access(request: &AuthenticatedRequest, page: &PageRequest) -> dto::OwnAccess {
+    let counted = run_part(request, |request| async move { VisibleObjects::of(&request) }).await;
+    let visible = counted.unwrap_or_default();
     let policy = &request.policy;
     let subjects: Vec<Subject> = policy.subjects_of(request.user).collect();
     let all = subjects.iter().flat_map(|subject| policy.grants_of(*subject)).take(READ_MAX);
-    let mut grants: Vec<_> =
-        all.filter(|grant| !grant.has_ended(request.now) && may_know(request, grant)).collect();
-    grants.sort_by_cached_key(|grant| Order::of(request, grant));
-    let visible = VisibleObjects::of(request);
+    // Any owner can give the caller a hundred grants on each of their folders, so each scope is checked only once.
+    let mut seen_scopes = HashMap::new();
+    let mut sees = |scope: Scope| {
+        let object = scope.object().and_then(|id| policy.object(id));
+        *seen_scopes.entry(scope).or_insert_with(|| object.is_none_or(|object| request.can_see(&object)))
+    };
+    let unended = all.filter(|grant| !grant.has_ended(request.now));
+    let mut grants: Vec<_> = unended.filter(|it| sees(it.scope) || may_know_on_hidden(request, it)).collect();
+    grants.sort_by_cached_key(|grant| Order::of(request, grant, sees(grant.scope)));
     let first: usize = page.start.key.parse().unwrap_or_default();
     let (rows, next) =
         page.take_page_by_key(grants.iter().enumerate().skip(first), |(at, _)| (at + 1).to_string());
@@ -59,17 +53,13 @@ fn collect(request: &AuthenticatedRequest, page: &PageRequest) -> dto::OwnAccess
 
 /// A grant on a hidden object is listed only if it gives the caller something now. Otherwise it would show that the
 /// object exists.
-fn may_know(request: &AuthenticatedRequest, grant: &GrantView<'_>) -> bool {
+fn may_know_on_hidden(request: &AuthenticatedRequest, grant: &GrantView<'_>) -> bool {
     let policy = &request.policy;
-    let Some(object) = grant.scope.object().and_then(|id| policy.object(id)) else { return true };
     let is_allowed =
         |key: &PermissionKey| policy.check(request.user, key, grant.scope, request.now).allowed();
     let applies_only_inside = || grant.is_active(request.now) && !grant.reach.reaches(0, true);
-    request.can_see(&object)
-        || (!denies(grant.effect)
-            && (can_see_grant(request, grant)
-                || applies_only_inside()
-                || keys_of(request, grant).any(is_allowed)))
+    !denies(grant.effect)
+        && (can_see_grant(request, grant) || applies_only_inside() || keys_of(request, grant).any(is_allowed))
 }
 
 fn keys_of<'a>(
@@ -95,10 +85,9 @@ struct Order<'a> {
 
 impl<'a> Order<'a> {
     /// The place of a hidden object's row does not depend on its name or depth.
-    fn of(request: &'a AuthenticatedRequest, grant: &GrantView<'_>) -> Self {
+    fn of(request: &'a AuthenticatedRequest, grant: &GrantView<'_>, sees_scope: bool) -> Self {
         let policy = &request.policy;
-        let object =
-            grant.scope.object().and_then(|id| policy.object(id)).filter(|object| request.can_see(object));
+        let object = grant.scope.object().and_then(|id| policy.object(id)).filter(|_| sees_scope);
         Self {
             is_permanent: grant.expires_at.is_none(),
             end: grant.expires_at,
@@ -151,7 +140,8 @@ fn own_grant(
     }
 }
 
-/// The objects that the caller can see.
+/// The objects that the caller can see. The default says that they were not counted.
+#[derive(Default)]
 struct VisibleObjects {
     count: usize,
     is_exact: bool,

@@ -7,9 +7,10 @@ use super::{
 };
 use crate::views::{UserNames, can_see_grant};
 use charter_events::{
-    Effect, Event, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId, unicode::transliterated,
+    Effect, Event, GrantId, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId,
+    unicode::transliterated,
 };
-use charter_http_core::request_context::AuthenticatedRequest;
+use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
 use charter_policy::{ContentView, DecisionReason, GrantView, GroupView, Policy};
 
 /// How many members of a group are checked for a deny without effect.
@@ -34,12 +35,31 @@ pub(crate) fn for_role(request: &AuthenticatedRequest, items: &[Pattern]) -> Vec
     warnings
 }
 
-/// Warns about a grant that was just issued. `subject` is the text by which the caller named its subject.
-pub(crate) async fn for_grant(
-    request: &AuthenticatedRequest,
-    grant: &GrantView<'_>,
+/// Returns the warnings about each of the grants that were just issued. `subject` is the text by which the caller named
+/// their subject.
+pub(crate) async fn for_grants(
+    after: &AuthenticatedRequest,
+    ids: &[GrantId],
     subject: &str,
-) -> Vec<String> {
+) -> Vec<Vec<String>> {
+    let warn = |after: AuthenticatedRequest| {
+        let ids = ids.to_vec();
+        let subject = subject.to_owned();
+        async move {
+            let mut warnings = Vec::new();
+            for id in ids {
+                let Some(grant) = after.policy.grant(id) else { continue };
+                warnings.push(for_grant(&after, &grant, &subject).await);
+            }
+            warnings
+        }
+    };
+    let unchecked =
+        || vec!["the grant was not checked for warnings, because that takes too much work".to_owned()];
+    run_part(after, warn).await.unwrap_or_else(|_| vec![unchecked(); ids.len()])
+}
+
+async fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>, subject: &str) -> Vec<String> {
     // A role may have hundreds, and for a permanent allow it only matters whether there is one.
     let needs_all_keys = grant.expires_at.is_some() || grant.effect == Effect::Deny;
     let keys = applicable_keys(&request.policy, grant, if needs_all_keys { usize::MAX } else { 1 });
@@ -75,10 +95,13 @@ pub(crate) async fn for_preview(after: &AuthenticatedRequest, events: &[Event]) 
         warnings
             .insert(0, format!("only the first {PREVIEWED_GRANTS_MAX} new grants were checked for warnings"));
     }
-    for grant in grants.iter().take(PREVIEWED_GRANTS_MAX) {
+    let checked: Vec<GrantId> = grants.iter().take(PREVIEWED_GRANTS_MAX).map(|grant| grant.id).collect();
+    let of_each = for_grants(after, &checked, "").await;
+    for (grant, of_grant) in grants.iter().zip(of_each) {
         warnings.extend(wildcard_beats_denies(&after.policy, grant));
-        warnings.extend(for_grant(after, grant, "").await);
+        warnings.extend(of_grant);
     }
+    warnings.dedup();
     warnings
 }
 

@@ -51,7 +51,7 @@ struct OwnKeys {
 }
 
 impl ObjectSearch {
-    /// Returns one page. This may look at every object, so call it on a blocking thread.
+    /// Returns one page. This may look at every object.
     pub(crate) fn page(&self, request: &AuthenticatedRequest, page: &PageRequest) -> FoundObjects {
         if self.words.is_empty() && self.candidates(request, None).nth(SORTED_OBJECTS_MAX).is_some() {
             let fits = |view: &ObjectView<'_>| self.selects(view) && may_read(request, view);

@@ -30,10 +30,10 @@ pub(crate) fn is_requested(request: &AuthenticatedRequest) -> bool {
 ///
 /// # Errors
 /// 400 for too many or no words, and with `q` or another order. 404 for a folder that the caller may not know.
-pub(crate) async fn find(
+pub(crate) fn find(
     request: &AuthenticatedRequest,
     object_type: Option<ObjectType>,
-    page: PageRequest,
+    page: &PageRequest,
 ) -> Result<FoundObjects, Problem> {
     let params = &request.params;
     if params.text(TEXT).is_some() {
@@ -57,11 +57,7 @@ pub(crate) async fn find(
         let Some(owner) = filters::user(request, "owner", owner)? else { return Ok(FoundObjects::default()) };
         search.owner = Some(owner);
     }
-    let request = request.clone();
-    tokio::task::spawn_blocking(move || search.page(&request, &page)).await.map_err(|error| {
-        tracing::error!(%error, "the search for objects failed");
-        Problem::internal()
-    })
+    Ok(search.page(request, page))
 }
 
 fn words(request: &AuthenticatedRequest) -> Result<Vec<String>, Problem> {

@@ -195,7 +195,7 @@ pub(crate) async fn objects<'a>(
     if let Some(ids) = candidates(request).await? {
         filters.push(Filter::OneOf(OBJECTS.id, ids));
     }
-    if let Some(ids) = readable(request, type_name).await? {
+    if let Some(ids) = readable(request, type_name)? {
         filters.push(Filter::OneOf(OBJECTS.id, ids));
     }
     let (ids, next) = find(request, page, &OBJECTS, filters).await?;
@@ -221,48 +221,28 @@ async fn candidates(request: &AuthenticatedRequest) -> Result<Option<Vec<Uuid>>,
 }
 
 /// Returns the objects the caller may read, of one type or of all. `None` means that they may read all of them.
-async fn readable(
-    request: &AuthenticatedRequest,
-    type_name: Option<&str>,
-) -> Result<Option<Vec<Uuid>>, Problem> {
-    let policy = request.policy.clone();
-    let caller = request.caller.clone();
-    let now = request.now;
-    let type_name = type_name.map(str::to_owned);
-    let work = move || {
-        let at = policy.at(now);
-        let is_selected = |name: &str| type_name.as_deref().is_none_or(|type_name| type_name == name);
-        let reads = |limit| {
-            let types = policy.object_types().filter(|of| is_selected(of.definition.name.as_str()));
-            types
-                .map(|of| {
-                    let name = of.definition.name.as_str();
-                    let page = Page { after: None, limit };
-                    // The result is an error if the caller's token doesn't allow the read key. Such a type has no rows.
-                    at.allowed_objects(&caller, &of.definition.read, name, page).unwrap_or_default()
-                })
-                .collect::<Vec<_>>()
-        };
-        if reads(0).iter().all(|answer| answer.all) {
-            return Ok(None);
-        }
-        let ids: Vec<Uuid> = reads(OBJECTS_MAX.saturating_add(1))
-            .into_iter()
-            .flat_map(|answer| answer.objects)
-            .map(|id| id.as_uuid())
-            .take(OBJECTS_MAX.saturating_add(1))
-            .collect();
-        if ids.len() > OBJECTS_MAX { Err(()) } else { Ok(Some(ids)) }
+fn readable(request: &AuthenticatedRequest, type_name: Option<&str>) -> Result<Option<Vec<Uuid>>, Problem> {
+    let at = request.policy.at(request.now);
+    let is_selected = |name: &str| type_name.is_none_or(|type_name| type_name == name);
+    let reads = |limit| {
+        let types = request.policy.object_types().filter(|of| is_selected(of.definition.name.as_str()));
+        types.map(move |of| {
+            let name = of.definition.name.as_str();
+            let page = Page { after: None, limit };
+            // The result is an error if the caller's token doesn't allow the read key. Such a type has no rows.
+            at.allowed_objects(&request.caller, &of.definition.read, name, page).unwrap_or_default()
+        })
     };
-    // This runs on a blocking thread, because it iterates over all objects the caller may read.
-    let ids = tokio::task::spawn_blocking(work).await.map_err(|error| {
-        tracing::error!(%error, "the search for readable objects failed");
-        Problem::internal()
-    })?;
-    ids.map_err(|()| {
+    if reads(0).all(|answer| answer.all) {
+        return Ok(None);
+    }
+    let objects = reads(OBJECTS_MAX + 1).flat_map(|answer| answer.objects);
+    let ids: Vec<Uuid> = objects.map(|id| id.as_uuid()).take(OBJECTS_MAX + 1).collect();
+    if ids.len() > OBJECTS_MAX {
         let detail = format!("you can read more than {OBJECTS_MAX} objects: choose a `type`");
-        Problem::invalid_member(codes::TOO_MANY_OBJECTS_TO_SEARCH, "type", detail)
-    })
+        return Err(Problem::invalid_member(codes::TOO_MANY_OBJECTS_TO_SEARCH, "type", detail));
+    }
+    Ok(Some(ids))
 }
 
 /// Searches a table. Returns the ids of one page in the requested order, and the cursor of the next.

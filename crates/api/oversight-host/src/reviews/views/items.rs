@@ -2,7 +2,7 @@
 
 use super::{
     last_use::{UseIndex, Used},
-    standing::{Standing, Standings, on_blocking_thread, reviewer},
+    standing::{Standing, Standings, reviewer},
 };
 use charter_api_types as dto;
 use charter_events::{
@@ -56,17 +56,16 @@ pub(crate) async fn items(
 ) -> Result<dto::ReviewItemList, Problem> {
     let page = request.page_from_query()?;
     let after: usize = page.start.key.parse().unwrap_or(0);
-    let find = move |request: &AuthenticatedRequest| {
-        let review = request.policy.access_review(id).filter(|it| reviewer(request, it).sees_review())?;
+    let review = request.policy.access_review(id).filter(|it| reviewer(request, it).sees_review());
+    let review = review.ok_or_else(Problem::not_found)?;
+    let (rows, next) = {
         let mut standings = Standings::new(request, review);
         let rest = review.items().iter().skip(after);
         let rows = rest.filter_map(|item| Some(Row { standing: standings.of(item)?, item: item.clone() }));
         let rows = rows.filter(|row| filter.accepts(row, request.user));
-        Some(page.take_page_by_key(rows, |row| row.item.number.to_string()))
+        page.take_page_by_key(rows, |row| row.item.number.to_string())
     };
-    let (rows, next) = on_blocking_thread(request, find).await?.ok_or_else(Problem::not_found)?;
 
-    let review = request.policy.access_review(id).ok_or_else(Problem::internal)?;
     let mut users = Vec::new();
     for Row { item, standing } in &rows {
         users.extend(as_user(item.access.subject()));

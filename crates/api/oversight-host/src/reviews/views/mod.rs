@@ -7,12 +7,12 @@ mod standing;
 
 pub(crate) use evidence::evidence;
 pub(crate) use items::{ItemFilter, ItemView, items};
-pub(crate) use standing::{on_blocking_thread, reviewer};
+pub(crate) use standing::reviewer;
 
 use charter_api_types as dto;
 use charter_events::AccessReviewId;
 use charter_http_core::{
-    problem::Problem,
+    budget::run_part,
     request_context::AuthenticatedRequest,
     views::{UserNames, scope_ref},
 };
@@ -23,19 +23,29 @@ use standing::Standings;
 pub(crate) async fn reviews(
     request: &AuthenticatedRequest,
     ids: Vec<AccessReviewId>,
-) -> Result<Vec<dto::AccessReview>, Problem> {
+) -> Vec<dto::AccessReview> {
     let all = ids.iter().filter_map(|id| request.policy.access_review(*id));
     let users = all.flat_map(|it| [Some(it.started.by), it.closed.and_then(|closed| closed.by)]);
     let users: Vec<_> = users.flatten().collect();
     let names = UserNames::of(request, users).await;
-    on_blocking_thread(request, move |request| {
-        let all = ids.iter().filter_map(|id| request.policy.access_review(*id));
-        all.map(|review| convert(request, review, &names)).collect()
-    })
-    .await
+    let mut shown = Vec::new();
+    for id in ids {
+        let count = |request: AuthenticatedRequest| async move {
+            request.policy.access_review(id).map(|review| counts(&request, review))
+        };
+        let counts = run_part(request, count).await.ok().flatten();
+        shown.extend(request.policy.access_review(id).map(|review| convert(request, review, counts, &names)));
+    }
+    shown
 }
 
-fn convert(request: &AuthenticatedRequest, review: &AccessReview, names: &UserNames) -> dto::AccessReview {
+/// A review has no counts if they take too much work.
+fn convert(
+    request: &AuthenticatedRequest,
+    review: &AccessReview,
+    counts: Option<dto::AccessReviewCounts>,
+    names: &UserNames,
+) -> dto::AccessReview {
     let started = &review.started;
     let complete = reviewer(request, review).sees_all();
     let is_administrator = request.policy.is_administrator(request.user, request.now)
@@ -60,7 +70,8 @@ fn convert(request: &AuthenticatedRequest, review: &AccessReview, names: &UserNa
         revoke_unanswered: started.revoke_unanswered,
         complete,
         left_out: complete.then_some(started.left_out),
-        counts: counts(request, review),
+        uncounted: counts.is_none(),
+        counts: counts.unwrap_or_default(),
         can_close: is_administrator && review.is_open(request.now),
         sends_reminders: request.app.control.accounts().sends_mail(),
     }

@@ -3,24 +3,12 @@
 use charter_api_types::ReviewItemState;
 use charter_commands::access_reviews::{Assignment, Reviewer};
 use charter_events::{ReviewItem, UserId};
-use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
+use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{AccessReview, ReviewOutcome};
 
 /// Returns the caller as a reviewer.
 pub(crate) fn reviewer<'a>(request: &'a AuthenticatedRequest, review: &'a AccessReview) -> Reviewer<'a> {
     Reviewer::new(&request.policy, review, request.caller.clone(), request.now)
-}
-
-/// Runs work that asks guards about thousands of items.
-pub(crate) async fn on_blocking_thread<T: Send + 'static>(
-    request: &AuthenticatedRequest,
-    work: impl FnOnce(&AuthenticatedRequest) -> T + Send + 'static,
-) -> Result<T, Problem> {
-    let request = request.clone();
-    tokio::task::spawn_blocking(move || work(&request)).await.map_err(|error| {
-        tracing::error!(%error, "an access review can't be evaluated");
-        Problem::internal()
-    })
 }
 
 pub(super) struct Standing {
