@@ -12,6 +12,7 @@
 pub mod captured;
 pub mod grant;
 pub mod history;
+pub mod maze;
 pub mod model;
 pub mod random;
 mod run_length;

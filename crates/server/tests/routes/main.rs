@@ -21,6 +21,7 @@ mod all_panics;
 mod all_query_parameters;
 mod all_responses;
 mod all_strict_json;
+mod all_work;
 mod apps;
 mod as_of;
 mod audit;

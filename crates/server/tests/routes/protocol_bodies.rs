@@ -5,6 +5,8 @@ use charter_http::RouteRule;
 use serde_json::{Value, json};
 use std::sync::LazyLock;
 
+static DOCUMENT: LazyLock<Value> = LazyLock::new(|| json!(charter_http::openapi(charter_server::FEATURES)));
+
 pub(crate) fn authzen_body(path: &str, n: usize) -> Value {
     let subject = json!({"type": "user", "id": "nobody"});
     let action = json!({"name": "minecraft.server.read"});
@@ -42,8 +44,18 @@ pub(crate) fn scim_body(method: &str, path: &str, n: usize) -> Value {
 
 /// Returns the example that a route gives of its body in the API document. A route with one needs no body here.
 pub(crate) fn documented_body(row: &RouteRule) -> Option<Value> {
-    static DOCUMENT: LazyLock<Value> =
-        LazyLock::new(|| json!(charter_http::openapi(charter_server::FEATURES)));
     let operation = &DOCUMENT["paths"][row.path][row.method.to_lowercase()];
     operation["requestBody"]["content"]["application/json"].get("example").cloned()
+}
+
+/// Returns the members of a route's body that are lists.
+pub(crate) fn list_members(row: &RouteRule) -> Vec<&'static str> {
+    let content = &DOCUMENT["paths"][row.path][row.method.to_lowercase()]["requestBody"]["content"];
+    let Some(media) = content.as_object().and_then(|all| all.values().next()) else { return Vec::new() };
+    let named = media["schema"]["$ref"].as_str().and_then(|path| DOCUMENT.pointer(&path[1..]));
+    let members = named.unwrap_or(&media["schema"])["properties"].as_object().into_iter().flatten();
+    members
+        .filter(|(_, it)| it["type"].to_string().contains("array"))
+        .map(|(name, _)| name.as_str())
+        .collect()
 }

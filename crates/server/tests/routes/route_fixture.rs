@@ -34,6 +34,7 @@ pub(crate) const MISSING_ID: &str = "00000000-0000-7000-8000-000000000000";
 pub(crate) const COLUMNS: [&str; 8] =
     ["stranger", "nobody", "owner", "admin", "suspended", "expired token", "ended session", "old session"];
 pub(crate) const UNPRIVILEGED: usize = 1;
+pub(crate) const OWNER: usize = 2;
 pub(crate) const ADMIN: usize = 3;
 /// The usernames of the callers, by column; `nobody` where the credential is missing or has ended.
 const USERNAMES: [&str; 8] = ["nobody", "nobody", "olga", "boss", "nobody", "nobody", "nobody", "nobody"];
@@ -61,6 +62,8 @@ pub(crate) struct RouteFixture {
     pub(crate) api: Api,
     /// The secret that each caller sends, by column.
     pub(crate) secrets: [Option<String>; 8],
+    /// A folder of `olga`. If there is one, her servers lie in it, and she has her rights from there.
+    pub(crate) folder_of_servers: Option<String>,
     mailer: Arc<RecordingMailer>,
     prepared_count: usize,
     /// The event at which the projection stopped, once it has stopped.
@@ -74,7 +77,7 @@ pub(crate) struct PreparedRequest {
     pub(crate) n: usize,
     /// The path parameters with their values.
     segments: Vec<(&'static str, String)>,
-    query: String,
+    pub(crate) query: String,
     pub(crate) body: Option<Value>,
     /// A separate credential of the same caller, for routes that accept only one kind.
     pub(crate) secret: Option<String>,
@@ -161,7 +164,8 @@ impl RouteFixture {
             Some(ended),
             Some(old),
         ];
-        let fixture = Self { api, secrets, mailer, prepared_count: 0, stopped: None };
+        let fixture =
+            Self { api, secrets, folder_of_servers: None, mailer, prepared_count: 0, stopped: None };
         fixture
             .wait_for_projections(|all| {
                 all.iter().all(|one| one["status"] == "following" && one["operation"].is_null())
@@ -388,10 +392,14 @@ impl RouteFixture {
     /// Creates a server that `olga` owns, and returns the id of a grant on it.
     pub(crate) async fn create_owned_server(&self, n: usize) -> String {
         let api = &self.api;
-        let server = json!({"type": "server", "name": "Mine", "external_id": format!("t{n}")});
+        let parent = &self.folder_of_servers;
+        let server =
+            json!({"type": "server", "name": "Mine", "external_id": format!("t{n}"), "parent": parent});
         api.admin("POST", "/objects", server).await.ok(201);
-        let olga = json!({"owner": "olga"});
-        api.admin("POST", &format!("/objects/server/t{n}/transfer"), olga).await.ok(200);
+        if parent.is_none() {
+            let olga = json!({"owner": "olga"});
+            api.admin("POST", &format!("/objects/server/t{n}/transfer"), olga).await.ok(200);
+        }
         api.grant("user:ada", &["minecraft.server.restart"], &format!("server:t{n}")).await
     }
 
