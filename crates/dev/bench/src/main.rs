@@ -80,6 +80,8 @@ enum Part {
     Revocations,
     /// Adding a member to a group with many grants; at the first size only
     Members,
+    /// Other requests while two users send their costliest ones; at the first size only
+    Hostile,
     /// Later pages of a long list of allowed objects; at the first size only
     Pages,
     /// Searching objects by name, beside reading a page
@@ -120,6 +122,7 @@ impl Part {
                 | Self::Stream
                 | Self::Revocations
                 | Self::Members
+                | Self::Hostile
                 | Self::Pages
         )
     }
@@ -208,6 +211,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Servers => served::commands::run_on_postgres(&mut report, world)?,
                 Part::Revocations => served::revocations::run(&mut report, world)?,
                 Part::Members => served::members::run(&mut report, world)?,
+                Part::Hostile => served::hostile::run(&mut report, world)?,
                 Part::Pages => served::pages::run(&mut report, world)?,
                 Part::Search => served::search::run(&mut report, world)?,
                 Part::Past => served::past::run(&mut report, world)?,

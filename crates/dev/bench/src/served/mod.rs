@@ -6,6 +6,7 @@ pub(crate) mod cerbos;
 pub(crate) mod checks;
 pub(crate) mod commands;
 pub(crate) mod decision_log;
+pub(crate) mod hostile;
 pub(crate) mod lists;
 pub(crate) mod load;
 pub(crate) mod map;
