@@ -2,6 +2,7 @@
 //! line, and several servers of one installation.
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a test")]
 
+mod directory;
 mod requirements;
 mod sign_out;
 mod step_up;
