@@ -147,6 +147,12 @@ pub struct AccessRequest {
     /// Present if it is pending, and the caller could grant it.
     #[serde(default, skip_serializing_if = "is_false")]
     pub can_answer: bool,
+    /// Whether the request waits, and a yes would overrule a deny on its object.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub overrules_deny: bool,
+    /// What the caller should know about the change, such as that it overrules a deny.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// A role that can be asked for.

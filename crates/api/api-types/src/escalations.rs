@@ -271,6 +271,9 @@ pub struct Escalation {
     /// Present if it was revoked on a cluster or a namespace: whether the cluster has confirmed the end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub end_confirmed: Option<bool>,
+    /// What the caller should know about the change, such as that it overrules a deny.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// What a requester could do if their request began now.
@@ -280,6 +283,9 @@ pub struct RequestedAccess {
     pub complete: bool,
     /// The permissions of the role that can apply in the scope, with wildcards expanded.
     pub permissions: Vec<RequestedPermission>,
+    /// Whether the escalation would overrule a deny.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub overrules_deny: bool,
 }
 
 /// One permission of a requested role.

@@ -176,4 +176,7 @@ pub struct ChangesResponse {
     /// The policy version from which all items hold. In a dry run, the version that they were compared with.
     #[schema(value_type = u64)]
     pub policy_version: Offset,
+    /// What the caller should know about the change, such as that it overrules a deny.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }

@@ -164,7 +164,7 @@ pub use session::{
 };
 pub use sign_ins::{SignInEntry, SignInList, SignInOutcome};
 pub use summary::{
-    AccessSummary, CountedUsers, SummaryCause, SummaryCauseKind, SummaryException, SummaryExtent,
+    AccessSummary, CountedUsers, OverruledDenies, SummaryCause, SummaryCauseKind, SummaryException, SummaryExtent,
     SummaryGroup, SummaryLine, SummaryLineKind, SummaryPlace,
 };
 pub use undo::{UndoBlocker, UndoRequest, UndoResponse};

@@ -36,6 +36,10 @@ pub struct AccessSummary {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub refused_requests: Option<crate::decision_log::RefusedRequests>,
+    /// The denies that stay, and that an allow beats from now on. Absent if none was found.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub overruled: Option<OverruledDenies>,
 }
 
 impl Default for AccessSummary {
@@ -52,6 +56,7 @@ impl Default for AccessSummary {
             lines: Vec::new(),
             next: None,
             refused_requests: None,
+            overruled: None,
         }
     }
 }
@@ -206,4 +211,15 @@ pub struct SummaryCause {
     pub decides_after: bool,
     /// The grant, as it is in that state. It may be a deny.
     pub grant: Grant,
+}
+
+/// The denies that a change overrules.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct OverruledDenies {
+    /// How many there are, with those that the caller may not see.
+    pub count: u64,
+    /// The first five that the caller may see.
+    pub denies: Vec<crate::Grant>,
+    /// The same in a sentence. It is also the first of the `warnings` of a preview.
+    pub warning: String,
 }

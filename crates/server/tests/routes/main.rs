@@ -67,6 +67,7 @@ mod objects;
 mod offboarding;
 mod old_names;
 mod openapi;
+mod overruled_denies;
 mod pages;
 mod preview;
 mod preview_visibility;

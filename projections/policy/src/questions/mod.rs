@@ -11,5 +11,6 @@ mod check;
 pub(crate) mod evaluator;
 pub(crate) mod held_permissions;
 mod integration_callers;
+mod overruled_denies;
 pub(crate) mod prepared_check;
 pub(crate) mod who_can;

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     containers::index::{GrantIx, KeyIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
-    questions::evaluator::{Evaluation, Ruling},
+    questions::evaluator::{Evaluation, Ruling, Target},
 };
 use charter_events::GrantId;
 
@@ -84,6 +84,18 @@ impl ChangedDecision<'_> {
         if causes.len() == known {
             causes.extend(through_allows(CauseKind::Placement));
         }
+    }
+
+    /// Returns the denies that decided before, and that still apply but lose.
+    pub(super) fn overruled_denies(&self, states: &States<'_>) -> Vec<GrantIx> {
+        let (true, Some(Ruling::Grant { scope, .. })) = (self.after.allowed(), self.before.ruling) else {
+            return Vec::new();
+        };
+        let after = states.policy(Side::After);
+        let target = after.target_of_object(self.object).unwrap_or(Target::GLOBAL);
+        let still_reaches = after.scope_chain(target).any(|above| above.object == scope);
+        let is_unchanged = |deny: &GrantIx| self.how_it_differs(states, Side::Before, *deny).is_none();
+        self.before.grants.iter().copied().filter(|deny| still_reaches && is_unchanged(deny)).collect()
     }
 
     const fn evaluation(&self, side: Side) -> &Evaluation {

@@ -152,6 +152,7 @@ impl<'s, 'p> Comparison<'s, 'p> {
             let object = self.site.object;
             let decision = ChangedDecision { user: self.user, key, object, before: &before, after: &after };
             decision.add_causes(self.states, &mut outcome.causes);
+            self.states.overruled_denies.borrow_mut().extend(decision.overruled_denies(self.states));
         }
         difference
     }

@@ -44,7 +44,7 @@ pub(crate) use regions::{RegionScopes, with_regions};
 pub(crate) use states::IndexMap;
 
 use crate::Policy;
-use charter_events::Timestamp;
+use charter_events::{GrantId, Timestamp};
 use lines::Line;
 use states::States;
 use tree::Tree;
@@ -94,6 +94,8 @@ pub struct Summary<'p> {
     pub completeness: Completeness,
     /// The number of steps taken.
     pub steps: u64,
+    /// The denies that stay, and that no longer decide for some user because an allow beats them.
+    pub overruled_denies: Vec<GrantId>,
     pair: PolicyPair<'p>,
     lines: Vec<Line>,
 }
@@ -123,6 +125,7 @@ impl Policy {
             totals: Totals::default(),
             completeness: Completeness::Whole,
             steps: 0,
+            overruled_denies: Vec::new(),
             pair,
             lines: Vec::new(),
         };
@@ -148,6 +151,8 @@ impl Policy {
                 if counted.is_complete { Completeness::NumbersOnly } else { Completeness::Partial };
         }
         summary.steps = summary.steps.saturating_add(budget.spent());
+        summary.overruled_denies =
+            states.overruled_denies.take().into_iter().map(|ix| self.grant_id(ix)).collect();
         lines::sort(&mut summary.lines);
         summary
     }

@@ -15,7 +15,7 @@ use crate::{
         objects::Node,
     },
 };
-use std::{cell::RefCell, collections::HashMap, hash::BuildHasherDefault};
+use std::{cell::RefCell, collections::BTreeSet, collections::HashMap, hash::BuildHasherDefault};
 
 /// A map whose keys are made of dense indexes, which clients can't choose.
 pub(crate) type IndexMap<K, V> = HashMap<K, V, BuildHasherDefault<KeyHasher>>;
@@ -40,6 +40,8 @@ pub(super) struct States<'p> {
     all_keys: KeySet,
     applicable_only: bool,
     known_keys: RefCell<IndexMap<KeysOf, KeySet>>,
+    /// The denies that an allow beats only in the second state, among the decisions that were compared so far.
+    pub(super) overruled_denies: RefCell<BTreeSet<GrantIx>>,
 }
 
 impl<'p> States<'p> {
@@ -55,6 +57,7 @@ impl<'p> States<'p> {
         let lasting_keys = all_keys.intersection(&keys_after);
         all_keys.add(&keys_after);
         Some(Self {
+            overruled_denies: RefCell::default(),
             pair,
             filter,
             looks_ahead: options.looks_ahead,

@@ -215,7 +215,12 @@ async fn with_warnings(
         }
     };
     let grants = run_part(after, show).await.map_err(Unfinished::after_command)?;
-    let warnings = views::access::warnings::for_grants(after, ids, subject).await;
+    let mut warnings = views::access::warnings::for_grants(after, ids, subject).await;
+    if let (Some(of_first), Some(overruling)) =
+        (warnings.first_mut(), views::access::overruled::warning(after, ids).await)
+    {
+        of_first.insert(0, overruling);
+    }
     Ok(grants.into_iter().zip(warnings).map(|(grant, warnings)| dto::Grant { warnings, ..grant }).collect())
 }
 

@@ -5,7 +5,7 @@ use crate::{
     preview_router::PreviewRouter,
     views::{
         BeforeAndAfter, LaterStarts, Summarized, SummaryPage, SummaryRequest,
-        access::{keeper_warnings, warnings},
+        access::{keeper_warnings, overruled, warnings},
         access_summary, decode_all, later_gains,
         map::map_of_change,
     },
@@ -176,6 +176,7 @@ async fn to_preview_response(
     let Summarized { mut summary, later_starts } = access_summary(&sides, of_summary).await?;
     summary.exact &= !leaves_others_out;
     summary.complete &= !leaves_others_out;
+    let overruling = warn_of_overruled_denies(&sides, &all, &mut summary).await;
 
     let version = preview.before.version();
     let mut answer = dto::PreviewResponse {
@@ -186,13 +187,14 @@ async fn to_preview_response(
         events: events.events,
         event_count: events.count as u64,
         summary: Some(summary),
-        warnings: warnings::for_preview(&sides.after, &all).await,
+        warnings: Vec::from_iter(overruling),
         changes: Vec::new(),
         others_hidden,
         later: None,
         eligibilities: sides.eligibility_changes(&all).await,
         map: None,
     };
+    answer.warnings.extend(warnings::for_preview(&sides.after, &all).await);
     answer.warnings.extend(keeper_warnings::for_preview(&sides, &all).await);
     if options.wants_map {
         answer.map = Some(map_of_change(&sides, &all, others_hidden).await?);
@@ -202,6 +204,26 @@ async fn to_preview_response(
         add_rows(&mut answer, &sides, later_starts, filter, options.rows_max).await?;
     }
     Ok(ApiResponse::ok(version, answer))
+}
+
+/// A summary that is not complete may have missed a deny, so the new grants are then examined by themselves.
+async fn warn_of_overruled_denies(
+    sides: &BeforeAndAfter,
+    events: &[Event],
+    summary: &mut dto::AccessSummary,
+) -> Option<String> {
+    if !summary.complete && summary.overruled.is_none() {
+        let issued = events.iter().filter_map(|event| match event {
+            Event::GrantIssued(e) => Some(e.grant),
+            _ => None,
+        });
+        let issued: Vec<_> = issued.collect();
+        let Some(denies) = overruled::by_grants(&sides.after, &issued).await else {
+            return Some(overruled::NOT_CHECKED.to_owned());
+        };
+        summary.overruled = overruled::describe(&sides.before, &denies, true).await;
+    }
+    summary.overruled.as_ref().map(|it| it.warning.clone())
 }
 
 /// Adds the single changes, which clients read before there were summaries.

@@ -6,7 +6,7 @@ use charter_commands::{
     Command, DeclineAccessRequest, GrantAccessRequest, OpenAccessRequest, WithdrawAccessRequest,
 };
 use charter_events::{AccessRequestId, ExternalId, Hash, ObjectReference, ObjectType, PermissionKey};
-use charter_http::handler_parts::content_of;
+use charter_http::{handler_parts::content_of, views::access::overruled};
 use charter_http_core::{
     body::{Body, NoBody},
     budget::{Unfinished, run_part},
@@ -198,7 +198,10 @@ async fn response_after_command(
     id: AccessRequestId,
 ) -> Result<dto::AccessRequest, Problem> {
     let show = |after| async move { to_response(&after, id).await };
-    run_part(after, show).await.map_err(Unfinished::after_command)?
+    let shown = run_part(after, show).await.map_err(Unfinished::after_command)??;
+    let issued = after.policy.access_request(id).and_then(|it| it.answer.as_ref()?.grant);
+    let warnings = Vec::from_iter(overruled::warning(after, issued.as_slice()).await);
+    Ok(dto::AccessRequest { warnings, ..shown })
 }
 
 async fn to_response(

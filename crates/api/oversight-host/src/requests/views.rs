@@ -1,13 +1,13 @@
 //! Access requests as the API shows them, and what can be asked for.
 
 use charter_api_types as dto;
-use charter_events::{Content, ObjectType, Pattern, PermissionKey, Scope};
+use charter_events::{Content, ObjectType, Pattern, PermissionKey, Scope, UserId};
 use charter_http_core::{
     request_context::AuthenticatedRequest,
     views::{UserNames, object_ref, permission, role_ref},
 };
 use charter_policy::{
-    AccessRequest, AccessRequestAnswer, AccessRequestState, ObjectView, PermissionView, RoleView,
+    AccessRequest, AccessRequestAnswer, AccessRequestState, ObjectView, PermissionView, RoleView, SubjectKind,
 };
 
 const ROLES_MAX: usize = 100;
@@ -79,7 +79,25 @@ fn convert(request: &AuthenticatedRequest, it: &AccessRequest, names: &UserNames
         },
         answer: known_answer(request, it).map(|known| answer(request, known, names)),
         can_answer: can_answer(request, it),
+        overrules_deny: state == AccessRequestState::Pending
+            && object.is_some_and(|object| would_overrule_deny(request, asked.user, &items, &object)),
+        warnings: Vec::new(),
     }
+}
+
+/// A grant to a user beats every deny but their own on the same object.
+fn would_overrule_deny(
+    request: &AuthenticatedRequest,
+    user: UserId,
+    items: &[Pattern],
+    object: &ObjectView<'_>,
+) -> bool {
+    let scope = Scope::Object(object.id);
+    matching(request, items, object.object_type).any(|known| {
+        let decision = request.policy.check(user, known.key, scope, request.now);
+        let stays = decision.scope == Some(scope) && decision.subject == Some(SubjectKind::User);
+        !decision.allowed() && !decision.grants.is_empty() && !stays
+    })
 }
 
 /// Converts a permission, with its types named as the caller writes them.

@@ -21,8 +21,13 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
         app.out.value(preview, String::new)?;
         return Ok(Exit::Done);
     }
-    let preview: PreviewResponse =
+    let mut preview: PreviewResponse =
         serde_json::from_value(preview.clone()).context("understand the server's response")?;
+    let overruled = preview.summary.as_mut().and_then(|summary| summary.overruled.take());
+    let mut warnings = preview.warnings.iter().map(|warning| format!("warning: {warning}"));
+    if let Some(overruling) = overruled.and_then(|_| warnings.next()) {
+        app.out.warn(&overruling);
+    }
     if preview.others_hidden {
         app.out.warn("Other users are not named: to see the members of a group, you need `core.group.read`.");
     }
@@ -38,9 +43,7 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
     if let Some(changes) = &preview.eligibilities {
         eligible_access::print_changes(app, changes)?;
     }
-    for warning in &preview.warnings {
-        app.out.warn(&format!("warning: {warning}"));
-    }
+    warnings.for_each(|warning| app.out.warn(&warning));
     app.out.note(&match preview.event_count {
         0 => "This would change nothing.".to_owned(),
         count => format!("This would append {}.", counted(count, "event")),

@@ -17,7 +17,8 @@ const COUNTED_KEYS_MAX: usize = 40;
 
 /// Returns the limits that were reached, the numbers, and the lines.
 pub(crate) fn whole(summary: &AccessSummary) -> Vec<String> {
-    let mut text = vec![headline(summary)];
+    let mut text = Vec::from_iter(summary.overruled.as_ref().map(|it| format!("Warning: {}.", it.warning)));
+    text.push(headline(summary));
     text.extend(summary.lines.iter().flat_map(line));
     let left_out = summary.line_count.saturating_sub(summary.lines.len() as u64);
     text.extend((left_out > 0).then(|| format!("… and {} more", counted(left_out, "line"))));

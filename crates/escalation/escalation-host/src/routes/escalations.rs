@@ -7,7 +7,10 @@ use charter_commands::{
 };
 use charter_control::CommandError;
 use charter_events::{EscalationId, ObjectId, Offset, RoleId, Scope};
-use charter_http::views::{access::eligibilities::rules, lists::filters};
+use charter_http::{
+    views::access::overruled,
+    views::{access::eligibilities::rules, lists::filters},
+};
 use charter_http_core::{
     body::Body,
     codes, describe,
@@ -260,5 +263,7 @@ pub(super) fn path_escalation(request: &AuthenticatedRequest) -> Result<Escalati
 async fn view(request: &AuthenticatedRequest, id: EscalationId) -> Result<dto::Escalation, Problem> {
     let escalation = request.policy.escalation(id).ok_or_else(Problem::not_found)?;
     let shown = escalations(request, &[escalation]).await.pop().ok_or_else(Problem::not_found)?;
-    Ok(dto::Escalation { denies: denies::of_escalation(request, escalation).await, ..shown })
+    let issued = escalation.grant().filter(|_| request.route.writes);
+    let warnings = Vec::from_iter(overruled::warning(request, issued.as_slice()).await);
+    Ok(dto::Escalation { denies: denies::of_escalation(request, escalation).await, warnings, ..shown })
 }

@@ -109,7 +109,16 @@ fn evaluate(
             new_on_scope: allows(&after, wanted.scope) && !allows(before, wanted.scope),
         }
     };
+    let is_overruled = |permission: PermissionView<'_>| {
+        [wanted.scope].into_iter().chain(objects.iter().copied().map(Scope::Object)).any(|scope| {
+            let today = before.check(wanted.user, permission.key, scope, now);
+            !today.allowed()
+                && !today.grants.is_empty()
+                && after.check(wanted.user, permission.key, scope, now).allowed()
+        })
+    };
     Ok(dto::RequestedAccess {
+        overrules_deny: before.permissions().filter(in_role).any(is_overruled),
         complete,
         permissions: before.permissions().filter(in_role).map(count).collect(),
     })

@@ -67,6 +67,7 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
             needs_review: escalation.needs_review(),
             review: escalation.review.as_ref().map(note),
             requested_access: None,
+            warnings: Vec::new(),
             denies: None,
             direct: escalation.direct.as_ref().map(direct),
             end_confirmed: escalation.end_confirmed(),

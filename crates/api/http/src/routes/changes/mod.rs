@@ -5,13 +5,14 @@ mod items;
 mod problems;
 
 use super::objects::object_after;
+use crate::views::access::overruled;
 use charter_api_types as dto;
 use charter_commands::{
     ApplyChanges, Code,
     changes::{CHANGES_MAX, Goal, ItemOutcome, ItemResult},
 };
 use charter_control::{CommandError, PreviewSlot, Request, RequestMeta};
-use charter_events::ObjectId;
+use charter_events::{GrantId, ObjectId};
 use charter_http_core::{
     body::Body,
     describe,
@@ -58,12 +59,19 @@ pub(crate) async fn apply(
         (Err(CommandError::Previewed), Some(preview)) => preview.before.version(),
         (Err(error), _) => return Err(to_problem(error, changes)),
     };
+    let after = match own_preview.as_ref().and_then(PreviewSlot::get) {
+        Some(preview) => request.with_policy(Arc::clone(&preview.after), preview.now),
+        None => request.after_version(policy_version).await?,
+    };
+    let changed = results.get().into_iter().flatten().filter(|it| it.outcome != ItemOutcome::Unchanged);
+    let changed: Vec<GrantId> = changed.filter_map(|result| result.id.map(GrantId::new)).collect();
+    let warnings = Vec::from_iter(overruled::warning(&after, &changed).await);
     let repeated = dto::ItemResult { outcome: dto::ItemOutcome::Repeated, id: None, changed: Vec::new() };
     let results = match results.get() {
         Some(results) => results.iter().map(|result| to_result(result, *dry_run)).collect(),
         None => vec![repeated; changes.len()],
     };
-    Ok(ApiResponse::ok(policy_version, dto::ChangesResponse { results, policy_version }))
+    Ok(ApiResponse::ok(policy_version, dto::ChangesResponse { results, policy_version, warnings }))
 }
 
 /// Creates an object, or makes it as described.

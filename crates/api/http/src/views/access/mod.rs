@@ -8,6 +8,7 @@ pub mod explanation;
 mod inactive_grants;
 pub(crate) mod keeper_warnings;
 pub(super) mod object_access;
+pub mod overruled;
 pub(crate) mod own_access;
 pub(crate) mod question_details;
 pub(super) mod reach;

@@ -1,13 +1,18 @@
 //! Adds the names of users, and the grants of the causes, to a page of a summary.
 
 use super::select::Selected;
-use crate::views::{BeforeAndAfter, UserNames, as_user, grant};
+use crate::views::{BeforeAndAfter, UserNames, access::overruled, as_user, grant};
 use charter_api_types as dto;
 use charter_events::UserId;
 use charter_policy::{Cause, CauseKind};
 
-pub(super) async fn with_names(sides: &BeforeAndAfter, selected: Selected) -> dto::AccessSummary {
-    let Selected { mut summary, causes } = selected;
+pub(super) async fn with_names(
+    sides: &BeforeAndAfter,
+    selected: Selected,
+    hides_others: bool,
+) -> dto::AccessSummary {
+    let Selected { mut summary, causes, overruled_denies } = selected;
+    summary.overruled = overruled::describe(&sides.before, &overruled_denies, hides_others).await;
     let subject_of = |cause: &Cause| as_user(sides.deciding(cause).policy.grant(cause.grant)?.subject);
     let mut users: Vec<UserId> = causes.iter().flatten().filter_map(subject_of).collect();
     users.extend(summary.lines.iter_mut().flat_map(users_of).map(|user| user.id));

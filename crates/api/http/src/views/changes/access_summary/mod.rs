@@ -53,7 +53,7 @@ pub(crate) async fn access_summary(
     };
     let (selected, later_starts) =
         sides.before.app.control.run_comparison(sides.before.share, select).await?;
-    let mut summary = describe::with_names(sides, selected).await;
+    let mut summary = describe::with_names(sides, selected, only_own).await;
     if tries_requests {
         summary.refused_requests = super::refused_requests::refused_requests(sides, only_own).await;
     }

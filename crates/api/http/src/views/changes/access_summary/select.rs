@@ -3,7 +3,7 @@
 use super::{SummaryRequest, page::SummaryPage};
 use crate::views::{BeforeAndAfter, access::eligible_access, can_see_grant, group_ref, scope_ref};
 use charter_api_types as dto;
-use charter_events::{EligibilityId, ObjectId, PermissionKey, Scope, UserId};
+use charter_events::{EligibilityId, GrantId, ObjectId, PermissionKey, Scope, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{
     Cause, Completeness, DiffChange, ExceptionView, Extent, LineKind, LineView, PlaceView, Policy, Summary,
@@ -20,6 +20,7 @@ pub(super) struct Selected {
     pub(super) summary: dto::AccessSummary,
     /// The causes of each line.
     pub(super) causes: Vec<Vec<Cause>>,
+    pub(super) overruled_denies: Vec<GrantId>,
 }
 
 pub(super) struct Selector<'a> {
@@ -54,6 +55,7 @@ impl<'a> Selector<'a> {
         };
         let caller_loses = summary.lines().any(is_own_loss);
         Selected {
+            overruled_denies: summary.overruled_denies.clone(),
             causes: of_page.clone().map(|line| self.visible_causes(line)).collect(),
             summary: dto::AccessSummary {
                 exact: summary.completeness != Completeness::Partial,
@@ -66,6 +68,7 @@ impl<'a> Selector<'a> {
                 lines: of_page.map(|line| self.line(line)).collect(),
                 next: (end < visible.len()).then_some(end as u64),
                 refused_requests: None,
+                overruled: None,
             },
         }
     }
