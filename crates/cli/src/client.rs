@@ -20,7 +20,24 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(660);
 /// For a request that only improves a hint.
 const HINT_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(crate) type Rows = charter_client::Rows<Value>;
+const PAGE_ROWS: usize = 500;
+
+/// The rows of a list.
+#[derive(Debug, Default)]
+pub(crate) struct Rows {
+    pub(crate) rows: Vec<Value>,
+    /// Whether the list was cut off at a limit.
+    pub(crate) has_more: bool,
+    /// Whether the server may have left out rows that the caller may not see. An earlier server does not always say.
+    pub(crate) may_hide_rows: Option<bool>,
+}
+
+#[derive(serde::Deserialize)]
+struct Page {
+    items: Vec<Value>,
+    next: Option<String>,
+    complete: Option<bool>,
+}
 
 /// Sends requests to one server.
 #[derive(Debug, Clone)]
@@ -180,7 +197,21 @@ impl Client {
 
     /// Reads a list page by page, up to a number of rows.
     pub(crate) async fn list(&self, path: &str, query: &[(&str, String)], rows_max: usize) -> Outcome<Rows> {
-        self.outcome_of(self.api.list(path, query, rows_max).await).await
+        let mut found = Rows::default();
+        let mut cursor = None;
+        loop {
+            let limit = rows_max.saturating_sub(found.rows.len()).clamp(1, PAGE_ROWS);
+            let mut query = [query, &[("limit", limit.to_string())]].concat();
+            query.extend(cursor.map(|cursor| ("cursor", cursor)));
+            let page: Page = self.outcome_of(self.api.get(path, &query).await).await?;
+            found.rows.extend(page.items);
+            found.may_hide_rows = found.may_hide_rows.max(page.complete.map(|complete| !complete));
+            cursor = page.next;
+            if cursor.is_none() || found.rows.len() >= rows_max {
+                found.rows.truncate(rows_max);
+                return Ok(Rows { has_more: cursor.is_some(), ..found });
+            }
+        }
     }
 
     /// Reads a list that has no pages.

@@ -26,6 +26,7 @@ use std::{
 mod integration;
 mod pagination;
 mod recording;
+mod sight;
 
 pub use crate::parameter::PAGE_ROWS_MAX;
 pub use pagination::PageRequest;
@@ -273,7 +274,7 @@ impl AuthenticatedRequest {
 
     /// Like [`Self::require`], for a key that is parsed.
     pub(crate) fn require_key(&self, key: &PermissionKey, scope: Scope) -> Result<(), Problem> {
-        if self.as_of.is_some() {
+        if self.as_of.is_some() || self.reads_as_auditor(key) {
             return Ok(());
         }
         Ok(self.policy.at(self.now).require(&self.caller, key, scope)?)
@@ -286,7 +287,8 @@ impl AuthenticatedRequest {
         }
         let is_covered =
             || self.policy.integration_served_by(&self.caller).is_some_and(|it| it.covers(key.as_str()));
-        if self.policy.allows_anywhere(self.user, key, self.now) || is_covered() {
+        if self.policy.allows_anywhere(self.user, key, self.now) || is_covered() || self.reads_as_auditor(key)
+        {
             Ok(())
         } else {
             Err(Problem::forbidden(key.as_str()))
@@ -311,6 +313,7 @@ impl AuthenticatedRequest {
                 Some(check) => check.allows(scope),
                 None => at.is_allowed(&self.caller, key, scope).is_ok_and(|decision| decision.allowed()),
             }
+            || self.reads_as_auditor(key)
     }
 
     /// Whether the caller has one of core's keys at the scope.

@@ -89,9 +89,13 @@ impl StagedChanges<'_, '_> {
         let group = self.group_id(&membership.group);
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
-        let is_missing = self.policy().group(group).is_none() || self.policy().user(user).is_none();
+        let is_group_missing = self.policy().group(group).is_none();
+        // A group that is not the caller's is refused for any name, so that the refusal does not show who exists.
+        let is_missing = |refusal: &Refusal| is_group_missing || refusal.field.as_deref() == Some("user");
         match self.send(RemoveMember { group, user }) {
-            Err(refusal) if refusal.code == Code::NotFound && is_missing => Ok(ItemResult::gone(false)),
+            Err(refusal) if refusal.code == Code::NotFound && is_missing(&refusal) => {
+                Ok(ItemResult::gone(false))
+            }
             removed => removed.map(|_| ItemResult::gone(was_member)),
         }
     }

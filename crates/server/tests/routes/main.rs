@@ -75,6 +75,7 @@ mod projections;
 mod protocol_bodies;
 mod question_details;
 mod recreated_resources;
+mod reports;
 mod roles;
 mod route_fixture;
 mod running_sessions;

@@ -7,8 +7,10 @@ use crate::{
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
 };
 use charter_control::decision_log::Asked;
-use charter_events::{PermissionKey, RoleId, Scope, Subject, Timestamp};
-use charter_policy::{AccessControl, ContentView, GrantView, ObjectView, Page, Position};
+use charter_events::{ObjectTypeDefinition, PermissionKey, RoleId, Scope, Subject, Timestamp};
+use charter_policy::{
+    AccessControl, AllowedObjects, Caller, ContentView, GrantView, ObjectView, Page, Position,
+};
 use std::collections::HashMap;
 
 type Rows<T> = (Vec<T>, Option<String>);
@@ -25,7 +27,6 @@ pub fn objects<'a>(
             |view: &ObjectView<'a>| type_name.is_none_or(|name| name == view.object_type.as_str());
         return scan(page, request.policy.objects_after(page.after()), |view| view.position, is_of_type);
     }
-    let at = request.policy.at(request.now);
     let request_page = Page { after: page.after(), limit: page.limit.saturating_add(1) };
     let mut rows: Vec<ObjectView<'a>> = Vec::new();
     for of in request.policy.object_types() {
@@ -33,13 +34,26 @@ pub fn objects<'a>(
         if type_name.is_some_and(|type_name| type_name != name) {
             continue;
         }
-        // The result is an error if the caller's token doesn't allow the read key. Such a type has no rows.
-        if let Ok(allowed) = at.allowed_objects(&request.caller, &of.definition.read, name, request_page) {
-            rows.extend(allowed.objects.into_iter().filter_map(|id| request.policy.object(id)));
-        }
+        let readable = readable_objects(request, of.definition, request_page);
+        rows.extend(readable.objects.into_iter().filter_map(|id| request.policy.object(id)));
     }
     rows.sort_unstable_by_key(|row| row.position);
     page.take_page(rows.into_iter(), |row| row.position)
+}
+
+/// Returns a page of the objects of a type that the caller may read.
+pub fn readable_objects(
+    request: &AuthenticatedRequest,
+    of: &ObjectTypeDefinition,
+    page: Page,
+) -> AllowedObjects {
+    let reader = if request.reads_as_auditor(&of.read) { &Caller::System } else { &request.caller };
+    // The result is an error if the caller's token doesn't allow the read key. Such a type has no rows.
+    request
+        .policy
+        .at(request.now)
+        .allowed_objects(reader, &of.read, of.name.as_str(), page)
+        .unwrap_or_default()
 }
 
 /// One page of the objects on which a user has a permission.

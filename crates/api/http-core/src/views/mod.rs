@@ -13,7 +13,8 @@ pub use evaluate::{
     question_type, require_in_catalog,
 };
 pub use lists::{
-    AllowedObjectsPage, GrantFilter, allowed_objects, grants as list_grants, objects, objects_in, scan,
+    AllowedObjectsPage, GrantFilter, allowed_objects, grants as list_grants, objects, objects_in,
+    readable_objects, scan,
 };
 pub use resources::{
     UserNames, as_user, can_see_grant, denies, external_id, grant, grants, group, group_ref, object,

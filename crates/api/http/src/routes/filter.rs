@@ -73,7 +73,8 @@ fn evaluate(
 /// access.
 fn reader_of<'a>(request: &'a AuthenticatedRequest, query: &FilterQuery<'_>) -> FilterReader<'a> {
     let is_limited_by_token = query.user == request.user && !request.caller.token_allows(query.permission);
-    if request.as_of.is_some() && !is_limited_by_token {
+    let is_audit_of_other = query.user != request.user && request.is_audit();
+    if (request.as_of.is_some() || is_audit_of_other) && !is_limited_by_token {
         FilterReader::Unrestricted
     } else {
         FilterReader::Caller(&request.caller)

@@ -11,16 +11,14 @@ use charter_http_core::{
     body::{Body, NoBody},
     budget::{Unfinished, run_part},
     codes::{self, error_codes},
-    describe,
+    describe, filtered_page,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission, core_key},
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::GrantView;
-use serde::Serialize;
 use std::collections::BTreeSet;
-use utoipa::ToSchema;
 
 error_codes! {
     pub(super) CODES under "Requests";
@@ -51,20 +49,7 @@ pub(super) const ROLE: Parameter = Parameter::text("role", "Only grants of this 
 pub(super) const EXPIRES_BEFORE: Parameter =
     Parameter::text("expires_before", "Only grants that expire before this RFC 3339 time");
 
-/// One page of a list. Each page shows the newest policy version, which the header `Policy-Version` contains.
-#[derive(Serialize, ToSchema)]
-#[schema(as = List_Grant)]
-pub(crate) struct GrantPage {
-    /// The items of this page.
-    items: Vec<dto::Grant>,
-    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    next: Option<String>,
-    /// `false` if the list may leave out grants, because the caller lacks `core.grant.read` on their scope. Earlier
-    /// releases don't send it.
-    #[schema(required = false)]
-    complete: bool,
-}
+filtered_page!(GrantPage of dto::Grant as List_Grant);
 
 /// Lists the grants that the caller may see, oldest first.
 ///
@@ -328,16 +313,11 @@ fn require_token_reads_grants(request: &AuthenticatedRequest) -> Result<(), Prob
     Err(Problem::token_too_narrow(READ_GRANTS))
 }
 
-/// Whether the caller sees every grant on a scope or, without one, everywhere. A platform-wide grant does not tell,
-/// because a deny or an object that does not inherit may overrule it.
+/// Whether the caller sees every grant on a scope or, without one, everywhere.
 fn reads_all_grants(request: &AuthenticatedRequest, scope: Option<Scope>) -> bool {
     match scope {
         Some(scope) => request.has_core_permission(READ_GRANTS, scope),
-        None => {
-            request.as_of.is_some()
-                || request.policy.integration_served_by(&request.caller).is_some()
-                || request.policy.holds_any_content(&request.caller, request.now)
-        }
+        None => request.reads_everywhere(READ_GRANTS),
     }
 }
 

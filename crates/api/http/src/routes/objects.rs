@@ -48,7 +48,10 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Object
     };
     let names = UserNames::of(&request, views.iter().filter_map(|view| view.owner)).await;
     let items = views.iter().map(|view| views::object(&request, view, &names)).collect();
-    Ok(ApiResponse::ok(request.policy.version(), dto::ObjectList { items, next, total }))
+    let types = request.policy.object_types().map(|known| known.definition);
+    let mut listed = types.filter(|it| type_name.is_none_or(|name| name == it.name.as_str()));
+    let complete = Some(listed.all(|it| request.reads_everywhere(it.read.as_str())));
+    Ok(ApiResponse::ok(request.policy.version(), dto::ObjectList { items, next, total, complete }))
 }
 
 /// Creates an object.

@@ -19,7 +19,7 @@ use axum::{
 };
 use charter_api_types as dto;
 use charter_control::{Preview, PreviewSlot};
-use charter_events::{Event, Scope, Subject};
+use charter_events::{Area, Effect, Event, Scope, Subject};
 use charter_http_core::{
     body::Body,
     codes,
@@ -29,7 +29,7 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_policy::{DiffFilter, DiffRow, work};
+use charter_policy::{DiffFilter, DiffRow, Policy, work};
 use std::sync::Arc;
 
 /// The route of previews.
@@ -166,7 +166,7 @@ async fn to_preview_response(
     work::count(STEPS_TO_DECODE_EVENT * preview.events.len() as u64);
     let all = decode_all(&preview.events)?;
     let events = sides.visible_events(&preview.events, &all, PREVIEW_EVENTS_MAX)?;
-    let others_hidden = would_reveal_members(request, &all);
+    let others_hidden = would_reveal_members(&sides.before, &all);
     let own_filter = DiffFilter { user: Some(request.user), ..options.filter.clone() };
     // With a second subject, the numbers would tell whether it is in the group.
     let leaves_others_out = others_hidden && options.filter.user.is_none() && !has_one_subject(&sides, &all);
@@ -249,20 +249,32 @@ async fn add_rows(
     Ok(())
 }
 
-/// Whether the events only issue and revoke grants of one subject.
+/// Whether the events only give and take access of one subject.
 fn has_one_subject(sides: &BeforeAndAfter, events: &[Event]) -> bool {
-    let subject_of = |event: &Event| match event {
-        Event::GrantIssued(e) => Some(e.subject),
-        Event::GrantRevoked(e) => sides.before.policy.grant(e.grant).map(|grant| grant.subject),
-        _ => None,
-    };
-    let first = events.first().and_then(subject_of);
-    first.is_some() && events.iter().all(|event| subject_of(event) == first)
+    let changes = events.iter().filter(|event| !matches!(event.area(), Area::Feature(_)));
+    let mut subjects = changes.map(|event| subject_of(&sides.before.policy, event));
+    subjects.next().flatten().is_some_and(|first| subjects.all(|subject| subject == Some(first)))
 }
 
-/// An owner can share with any group. A real grant then shows them its members too, but it leaves a trace.
-fn would_reveal_members(request: &AuthenticatedRequest, events: &[Event]) -> bool {
-    let is_grant_to_group =
-        |event: &Event| matches!(event, Event::GrantIssued(e) if matches!(e.subject, Subject::Group(_)));
-    events.iter().any(is_grant_to_group) && !request.has_core_permission("core.group.read", Scope::Global)
+fn subject_of(before: &Policy, event: &Event) -> Option<Subject> {
+    match event {
+        Event::GrantIssued(e) => Some(e.subject),
+        Event::GrantRevoked(e) => before.grant(e.grant).map(|grant| grant.subject),
+        Event::EligibilityGiven(e) => Some(e.eligibility.subject),
+        Event::EligibilityWithdrawn(e) => before.eligibility(e.eligibility).map(|it| it.subject),
+        _ => None,
+    }
+}
+
+/// An owner can name any group, and a preview leaves no trace. Only the end of an active allow reveals nothing, because
+/// the caller can already ask who has that access.
+fn would_reveal_members(before: &AuthenticatedRequest, events: &[Event]) -> bool {
+    let policy = &before.policy;
+    let is_active_allow =
+        |id| policy.grant(id).is_some_and(|it| it.effect == Effect::Allow && it.is_active(before.now));
+    let names_group = |event: &Event| match event {
+        Event::GrantRevoked(e) if is_active_allow(e.grant) => false,
+        _ => matches!(subject_of(policy, event), Some(Subject::Group(_))),
+    };
+    events.iter().any(names_group) && !before.has_core_permission("core.group.read", Scope::Global)
 }

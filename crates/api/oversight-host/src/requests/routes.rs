@@ -10,11 +10,12 @@ use charter_http::{handler_parts::content_of, views::access::overruled};
 use charter_http_core::{
     body::{Body, NoBody},
     budget::{Unfinished, run_part},
-    codes, describe,
+    codes, describe, filtered_page,
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
+    rule::READ_HISTORY,
     views::require_in_catalog,
 };
 use charter_policy::AccessRequest;
@@ -35,18 +36,23 @@ pub(crate) const VIEW: Parameter = Parameter::one_of(
     "Only the caller's own, or only those that wait for an answer that the caller can give",
 );
 
+filtered_page!(AccessRequestPage of dto::AccessRequest as List_AccessRequest);
+
 /// Lists access requests, newest first.
 ///
 /// A caller sees their own, and those on objects where they have `core.grant.read` or `core.grant.manage`. With
 /// `core.audit.read` they see all. `view=own` leaves out those of others, and `view=to_answer` keeps those that wait
 /// for an answer that the caller can give.
 #[describe(operation_id = "list_access_requests", tag = "access-requests",
-    responses((status = 200, description = "One page", body = dto::List<dto::AccessRequest>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AccessRequest>> {
+    responses((status = 200, description = "One page", body = AccessRequestPage)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<AccessRequestPage> {
     let page = request.page_from_query()?;
     let state = request.params.one_of(STATE)?;
     let view = request.params.one_of(VIEW)?;
     let before: AccessRequestId = page.start.key.parse().unwrap_or(Uuid::max().into());
+    let complete = view.is_some()
+        || request.has_core_permission_now(READ_HISTORY)
+        || request.reads_everywhere("core.grant.read");
     let (rows, next) = {
         let policy = &request.policy;
         let newest_first: Box<dyn Iterator<Item = &AccessRequest>> = match view {
@@ -65,7 +71,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     };
     Ok(ApiResponse::ok(
         request.policy.version(),
-        dto::List { items: views::requests(&request, &rows).await, next },
+        AccessRequestPage { items: views::requests(&request, &rows).await, next, complete },
     ))
 }
 

@@ -65,7 +65,7 @@ pub(crate) struct Who {
 pub(crate) struct What {
     /// Username, external id or id; `me` is you
     user: String,
-    /// Object as `type:id`, such as server:s1 [default: platform-wide]
+    /// Object as `type:id`, such as server:s1 [default: `--all`; with `--unset` or `-o`, platform-wide]
     object: Option<String>,
     /// Report all access of the user, and why: groups, grants, permissions on each object, owned objects and tokens
     #[arg(long, conflicts_with_all = ["object", "unset"])]
@@ -119,6 +119,13 @@ fn note_platform_wide(app: &App, is_platform_wide: bool) {
     }
 }
 
+/// Without this, a short list would read as all the access that there is.
+fn note_only_platform_wide(app: &App, is_platform_wide: bool) {
+    if is_platform_wide {
+        app.out.note("Only platform-wide access is listed. For access on an object or a folder, name it.");
+    }
+}
+
 pub(crate) async fn check(app: &App, args: Check) -> Outcome {
     let is_platform_wide = args.object.is_none();
     let answer = args.send(app, "/check").await?;
@@ -169,6 +176,7 @@ pub(crate) async fn who(app: &App, args: Who) -> Outcome {
     let page = |cursor| WhoCanRequest { cursor, ..request.clone() };
     let rows_max = if args.eligible { 0 } else { args.limit.limit };
     let found = fetch_rows(&app.client()?, &query, rows_max, page).await?;
+    note_only_platform_wide(app, request.object.is_none());
     if args.eligible {
         eligible_access::print_alone(app, &found.eligibilities)?;
         return Ok(Exit::Done);
@@ -203,7 +211,9 @@ pub(crate) async fn where_(app: &App, args: Where) -> Outcome {
 }
 
 pub(crate) async fn what(app: &App, args: What) -> Outcome {
-    if args.all {
+    // Programs that read another format still get the platform-wide permissions.
+    let is_open_question = args.object.is_none() && !args.unset && app.out.format() == Format::Table;
+    if args.all || is_open_question {
         return super::review::run(app, &args.user, args.as_of).await;
     }
     let request = EffectiveRequest {
@@ -216,6 +226,7 @@ pub(crate) async fn what(app: &App, args: What) -> Outcome {
     let count = rows.len();
     let is_set = |row: &Value| row.get("state").and_then(Value::as_str) != Some("not_set");
     let rows: Vec<Value> = rows.into_iter().filter(|row| args.unset || is_set(row)).collect();
+    note_only_platform_wide(app, request.object.is_none());
     app.out.rows(&EFFECTIVE, &rows)?;
     if rows.len() < count {
         let hidden = counted(count - rows.len(), "other permission");

@@ -9,7 +9,7 @@ use self::gaps::{Gaps, Section};
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::{args::AsOfArgs, names::without_user_prefix, table_layouts},
+    cmd::shared::{args::AsOfArgs, names::without_user_prefix, table_layouts, values::is_true},
     exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::EffectiveRequest;
@@ -57,6 +57,8 @@ struct Report {
     owned: Vec<Value>,
     tokens: Vec<Value>,
     gaps: Gaps,
+    /// On a server that does not mark its lists, only an administrator is known to see everything.
+    is_by_administrator: bool,
     /// The versions at which the permissions were evaluated. If there are several, something changed in the meantime.
     versions: BTreeSet<u64>,
     at: Value,
@@ -89,12 +91,15 @@ impl Report {
         path: &str,
         query: &[(&str, String)],
     ) -> Outcome<Vec<Value>> {
-        let listed = client.list(path, query, ROWS_MAX).await.map(|found| (found.rows, found.has_more));
-        let (rows, more) = self.optional_part(section, what, listed)?;
-        if more {
+        let listed = client.list(path, query, ROWS_MAX).await;
+        let found = self.optional_part(section, what, listed)?;
+        if found.may_hide_rows.unwrap_or(!self.is_by_administrator) {
+            self.gaps.note_hidden_rows(section);
+        }
+        if found.has_more {
             self.gaps.note(section, &format!("{what}: all after the first {ROWS_MAX}"));
         }
-        Ok(rows)
+        Ok(found.rows)
     }
 }
 
@@ -164,7 +169,7 @@ async fn find_user(
     let is_caller = is_me(&id);
     // A historical request needs `core.audit.read`, and then hides nothing.
     if as_of.is_now() {
-        report.gaps.note_filtered_lists(&me, is_caller);
+        report.is_by_administrator = is_true(&me, "administrator");
     }
     if is_caller {
         report.gaps.note_limited_token(&me);

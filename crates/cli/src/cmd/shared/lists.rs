@@ -17,7 +17,10 @@ pub(crate) async fn list(
     limit: LimitArgs,
     shape: &TableLayout,
 ) -> Outcome<()> {
-    let Rows { rows, has_more } = client.list(path, query, limit.limit).await?;
+    let Rows { rows, has_more, may_hide_rows } = client.list(path, query, limit.limit).await?;
+    if may_hide_rows == Some(true) {
+        app.out.warn("incomplete: this list has only what you may see");
+    }
     app.out.rows(shape, &rows)?;
     if has_more {
         note_more(app, limit.limit);

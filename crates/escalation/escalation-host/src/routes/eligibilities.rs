@@ -9,7 +9,7 @@ use charter_http::views::{
 };
 use charter_http_core::{
     body::{Body, NoBody},
-    describe,
+    describe, filtered_page,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
@@ -21,6 +21,8 @@ const HOUR_SECONDS: u32 = 3_600;
 
 pub(super) const USER: Parameter = Parameter::text("user", "Only those that this user can escalate by");
 
+filtered_page!(EligibilityPage of dto::Eligibility as List_Eligibility);
+
 /// Lists eligibilities.
 ///
 /// These are the ones on scopes where the caller has `core.escalation.read` or `core.escalation.configure`.
@@ -28,11 +30,12 @@ pub(super) const USER: Parameter = Parameter::text("user", "Only those that this
 /// With `user`, they are those that this user can escalate by. Those of their groups take `core.group.read`. Users see
 /// all their own.
 #[describe(operation_id = "list_eligibilities", tag = "escalations",
-    responses((status = 200, description = "One page", body = dto::List<dto::Eligibility>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Eligibility>> {
+    responses((status = 200, description = "One page", body = EligibilityPage)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<EligibilityPage> {
+    let reads_all = request.reads_everywhere("core.escalation.read");
     let Some(name) = request.params.text(USER) else {
         let visible = |it: &Eligibility| can_see(&request, it).then(|| it.clone());
-        return page(&request, request.policy.eligibilities().collect(), visible).await;
+        return page(&request, request.policy.eligibilities().collect(), reads_all, visible).await;
     };
     let user = filters::user(&request, "user", name)?.unwrap_or(UserId::UNKNOWN);
     let reads_groups = request.has_core_permission("core.group.read", Scope::Global);
@@ -40,20 +43,27 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
         let is_readable = can_see(&request, it) && (reads_groups || it.subject == Subject::User(user));
         (user == request.user || is_readable).then(|| it.clone())
     };
-    page(&request, request.policy.usable_eligibilities_of(user, request.now).collect(), visible).await
+    let complete = user == request.user || (reads_all && reads_groups);
+    page(&request, request.policy.usable_eligibilities_of(user, request.now).collect(), complete, visible)
+        .await
 }
 
 /// Lists what the caller may escalate to, with the rules that apply to them.
 #[describe(operation_id = "own_eligibilities", tag = "escalations",
-    responses((status = 200, description = "One page", body = dto::List<dto::Eligibility>)))]
-pub(crate) async fn own(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Eligibility>> {
+    responses((status = 200, description = "One page", body = EligibilityPage)))]
+pub(crate) async fn own(request: AuthenticatedRequest) -> ApiResult<EligibilityPage> {
     let effective = |it: &Eligibility| {
         let (id, rules) =
             effective_rules(&request.policy, request.user, it, request.app.control.limits(), request.now);
         (id == it.id).then_some(Eligibility { rules, ..*it })
     };
-    page(&request, request.policy.usable_eligibilities_of(request.user, request.now).collect(), effective)
-        .await
+    page(
+        &request,
+        request.policy.usable_eligibilities_of(request.user, request.now).collect(),
+        true,
+        effective,
+    )
+    .await
 }
 
 /// Gives an eligibility, or replaces its rules.
@@ -117,8 +127,9 @@ pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> Api
 async fn page(
     request: &AuthenticatedRequest,
     mut all: Vec<&Eligibility>,
+    complete: bool,
     shown: impl Fn(&Eligibility) -> Option<Eligibility>,
-) -> ApiResult<dto::List<dto::Eligibility>> {
+) -> ApiResult<EligibilityPage> {
     let page = request.page_from_query()?;
     let after = page.start.key.parse().ok();
     all.sort_by_key(|it| it.id);
@@ -128,6 +139,6 @@ async fn page(
         });
     Ok(ApiResponse::ok(
         request.policy.version(),
-        dto::List { items: eligibilities(request, &rows).await, next },
+        EligibilityPage { items: eligibilities(request, &rows).await, next, complete },
     ))
 }

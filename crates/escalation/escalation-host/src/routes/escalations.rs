@@ -13,7 +13,7 @@ use charter_http::{
 };
 use charter_http_core::{
     body::Body,
-    codes, describe,
+    codes, describe, filtered_page,
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
@@ -28,12 +28,16 @@ pub(super) const STATE: Parameter = Parameter::text(
 );
 pub(super) const USER: Parameter = Parameter::text("user", "Only those that this user requested");
 
+const READ: &str = "core.escalation.read";
+
+filtered_page!(EscalationPage of dto::Escalation as List_Escalation);
+
 /// Lists escalations, newest first.
 ///
 /// A caller sees their own, those that they can approve, and those on scopes where they have `core.escalation.read`.
 #[describe(operation_id = "list_escalations", tag = "escalations",
-    responses((status = 200, description = "One page", body = dto::List<dto::Escalation>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Escalation>> {
+    responses((status = 200, description = "One page", body = EscalationPage)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<EscalationPage> {
     let page = request.page_from_query()?;
     let state = request.params.text(STATE);
     let states =
@@ -65,10 +69,11 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
             && user.is_none_or(|user| user == Some(it.request.user))
             && can_see(&request, it)
     });
+    let complete = user == Some(Some(request.user)) || request.reads_everywhere(READ);
     let (rows, next) = page.take_page_by_key(found, |it| it.id.to_string());
     Ok(ApiResponse::ok(
         request.policy.version(),
-        dto::List { items: escalations(&request, &rows).await, next },
+        EscalationPage { items: escalations(&request, &rows).await, next, complete },
     ))
 }
 
@@ -249,7 +254,7 @@ fn command(request: &AuthenticatedRequest, new: dto::EscalationCreate) -> Result
 }
 
 fn can_see(request: &AuthenticatedRequest, it: &Escalation) -> bool {
-    request.as_of.is_some()
+    request.reads_everywhere(READ)
         || request.policy.can_see_escalation(&request.caller, &it.request, request.now)
         || may_report_on(&request.policy, &request.caller, it, request.now)
 }

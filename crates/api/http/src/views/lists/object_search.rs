@@ -184,7 +184,7 @@ fn may_read_with<'a>(
 ) -> bool {
     let check = checks.entry(view.object_type.as_str()).or_insert_with_key(|name| {
         let read = &request.policy.object_type(name)?.definition.read;
-        request.policy.at(request.now).prepare(&request.caller, read).filter(|_| request.as_of.is_none())
+        request.policy.at(request.now).prepare(&request.caller, read).filter(|_| !request.is_audit())
     });
     check.map_or_else(|| may_read(request, view), |check| check.allows(Scope::Object(view.id)))
 }

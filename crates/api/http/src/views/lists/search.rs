@@ -9,8 +9,9 @@ use charter_http_core::{
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
+    views::readable_objects,
 };
-use charter_policy::{AccessControl, ObjectView, Page, Policy, UserStatus, UserView};
+use charter_policy::{ObjectView, Page, Policy, UserStatus, UserView};
 use charter_store::{Filter, Query};
 use charter_tables::{DIRECTORY, Row, Value};
 use uuid::Uuid;
@@ -222,16 +223,10 @@ async fn candidates(request: &AuthenticatedRequest) -> Result<Option<Vec<Uuid>>,
 
 /// Returns the objects the caller may read, of one type or of all. `None` means that they may read all of them.
 fn readable(request: &AuthenticatedRequest, type_name: Option<&str>) -> Result<Option<Vec<Uuid>>, Problem> {
-    let at = request.policy.at(request.now);
     let is_selected = |name: &str| type_name.is_none_or(|type_name| type_name == name);
     let reads = |limit| {
         let types = request.policy.object_types().filter(|of| is_selected(of.definition.name.as_str()));
-        types.map(move |of| {
-            let name = of.definition.name.as_str();
-            let page = Page { after: None, limit };
-            // The result is an error if the caller's token doesn't allow the read key. Such a type has no rows.
-            at.allowed_objects(&request.caller, &of.definition.read, name, page).unwrap_or_default()
-        })
+        types.map(move |of| readable_objects(request, of.definition, Page { after: None, limit }))
     };
     if reads(0).all(|answer| answer.all) {
         return Ok(None);

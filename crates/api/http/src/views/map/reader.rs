@@ -5,7 +5,7 @@ use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, core_key},
 };
-use charter_policy::{AccessControl, Decision, DecisionReason, GrantView};
+use charter_policy::{AccessControl, Decision, GrantView};
 
 /// A permission that is asked about on many scopes.
 struct Right {
@@ -31,12 +31,7 @@ impl<'r> Reader<'r> {
     ) -> Result<Self, Problem> {
         let right = |text| -> Result<Right, Problem> {
             let key = core_key(text)?;
-            let is_administrator = |side: &AuthenticatedRequest| {
-                decision(side, &key, Scope::Global)
-                    .is_some_and(|it| it.because == DecisionReason::Administrator)
-            };
-            let holds_everywhere =
-                request.as_of.is_some() || (is_administrator(before) && is_administrator(request));
+            let holds_everywhere = before.reads_everywhere(text) && request.reads_everywhere(text);
             Ok(Right { key, holds_everywhere })
         };
         Ok(Self {

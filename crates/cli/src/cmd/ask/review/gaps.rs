@@ -76,23 +76,20 @@ impl Gaps {
         sections.extend(section.dependents());
     }
 
-    /// Lists silently leave out what the caller may not see, so this notes for which of them that may be so. It goes by
-    /// the caller (`me`) alone, and so does not reveal whether anything is hidden.
-    ///
-    /// A platform-wide permission does not prove that a list is complete: it does not count where inheritance is off or
-    /// a nearer grant denies it. Only an administrator is known to see everything.
-    pub(super) fn note_filtered_lists(&mut self, me: &Value, is_caller: bool) {
-        if me.get("administrator") == Some(&Value::Bool(true)) {
-            return;
-        }
-        self.note(Section::Grants, "grants on scopes where you lack core.grant.read, and what they give");
-        if !is_caller {
-            self.note(Section::Eligibilities, "eligibilities on scopes where you lack core.escalation.read");
-            if !has_item(me, "permissions", "core.group.read") {
-                self.note(Section::Eligibilities, "eligibilities through groups: this needs core.group.read");
+    /// Notes that a list may leave out what the caller may not see.
+    pub(super) fn note_hidden_rows(&mut self, section: Section) {
+        let text = match section {
+            Section::Grants => "grants on scopes where you lack core.grant.read, and what they give",
+            Section::Eligibilities => {
+                "eligibilities on scopes where you lack core.escalation.read, or through groups that you can't read"
             }
-        }
-        self.note(Section::Owned, "owned objects that you can't see");
+            Section::Owned => "owned objects that you can't see",
+            // These lists are whole, or refused.
+            Section::Account | Section::Groups | Section::Roles | Section::Permissions | Section::Tokens => {
+                return;
+            }
+        };
+        self.note(section, text);
     }
 
     /// Callers who ask about themselves only get the permissions that their token allows.

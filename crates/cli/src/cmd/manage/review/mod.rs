@@ -175,9 +175,6 @@ async fn items(app: &App, args: Items) -> Outcome<()> {
     let views =
         [("mine", args.mine), ("answerable", args.answerable), ("without_reviewer", args.without_reviewer)];
     let view = views.into_iter().find(|(_, is_chosen)| *is_chosen).map(|(view, _)| view.to_owned());
-    if !args.mine && !args.answerable {
-        warn_if_in_part(app, &read(&client, &args.id).await?);
-    }
     let filters = [("view", view), ("state", args.state), ("kind", args.kind)];
     let query: Vec<_> = filters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     list(app, &client, &route(&["access-reviews", &args.id, "items"])?, &query, args.limit, &ITEM).await
