@@ -127,6 +127,8 @@ commands! {
     "access_request.lapse" access_request_lapses::LapseAccessRequests;
     "access_review.start" access_reviews::StartAccessReview;
     "access_review.answer" access_reviews::AnswerAccessReview;
+    "access_review.change" access_reviews::ChangeAccessReview;
+    "access_review.repeat" access_reviews::RepeatAccessReview;
     "access_review.remind" access_reviews::RemindReviewers;
     "access_review.close" access_reviews::CloseAccessReview;
     "access_review.settle" access_reviews::SettleAccessReview;

@@ -32,7 +32,9 @@ pub use error::{FoldError, SnapshotError};
 pub use features::access_requests::{
     AccessRequest, AccessRequestAnswer, AccessRequestEnd, AccessRequestState,
 };
-pub use features::access_reviews::{AccessReview, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome};
+pub use features::access_reviews::{
+    AccessReview, AccessSource, RemainingAccess, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome,
+};
 pub use features::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
 pub use features::apps::{AppDeploys, LastSwitch, StartedDeploy};
 pub use features::factors::Factor;

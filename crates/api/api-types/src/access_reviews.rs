@@ -33,6 +33,49 @@ pub struct AccessReviewCreate {
     /// Revokes the allows that have no answer at `due_at`, as far as the caller then may.
     #[serde(default)]
     pub revoke_unanswered: bool,
+    /// The users whom items wait for before the owners, as far as these users can answer them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 20)]
+    pub reviewers: Vec<String>,
+    /// Leaves out the memberships of groups.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub without_memberships: bool,
+    /// Starts the same review again every 13 weeks.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub repeats: bool,
+}
+
+/// A change of an open review. What is absent stays as it is.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AccessReviewChange {
+    /// A later date, at most 366 days after its start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub due_at: Option<Timestamp>,
+    /// Whether it is started again every 13 weeks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repeats: Option<bool>,
+}
+
+/// How many items of a new review would wait for one user.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ReviewerLoad {
+    /// The user. Absent for the items that no user can answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub reviewer: Option<UserRef>,
+    /// The number of items.
+    pub items: u64,
+}
+
+/// Says that the subject of an ended or revoked item still has some of its access, now or later.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RemainingAccess {
+    /// `false` if that could not be found out, so that the access may or may not remain.
+    pub known: bool,
+    /// Up to ten grants, eligibilities or memberships that give the access, in words.
+    pub through: Vec<String>,
 }
 
 /// Answers to at most 500 items. All of them are accepted, or none.
@@ -88,6 +131,9 @@ pub struct AccessReviewCounts {
     pub answerable: u32,
     /// The open items for which no owner and no administrator can answer.
     pub without_reviewer: u32,
+    /// The ended and revoked items whose access was not known to be gone at the close.
+    #[serde(default)]
+    pub still_have: u32,
 }
 
 /// An access review.
@@ -142,6 +188,20 @@ pub struct AccessReview {
     pub can_close: bool,
     /// Whether this server sends e-mail. If not, its starter has to tell the reviewers.
     pub sends_reminders: bool,
+    /// Whether it leaves out the memberships of groups.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub without_memberships: bool,
+    /// The date that it was started with, if it was extended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime, nullable = false)]
+    pub first_due_at: Option<Timestamp>,
+    /// When the server starts it again, if it repeats.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime, nullable = false)]
+    pub next_start: Option<Timestamp>,
+    /// In the response to an answer: the revoked items whose access remains.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// What an item is.
@@ -196,6 +256,9 @@ pub struct ReviewItemAnswer {
     pub at: Timestamp,
     /// What they wrote. It may be empty.
     pub note: String,
+    /// Whether a user who is not trusted keeps both their account and that of the subject.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub shares_keeper: bool,
 }
 
 /// One grant, membership or eligibility in a review.
@@ -279,6 +342,16 @@ pub struct ReviewItem {
     pub own: bool,
     /// Whether the caller can answer now.
     pub can_answer: bool,
+    /// Whether the subject is not active only because they have not accepted their invitation.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub subject_invited: bool,
+    /// Whether it is an eligibility that needs no approval.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub without_approval: bool,
+    /// For an ended or revoked item: what its subject still has. In a closed review, what they had at the close.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub still_has: Option<RemainingAccess>,
 }
 
 /// One page of the items of a review.

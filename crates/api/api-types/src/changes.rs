@@ -178,6 +178,10 @@ pub struct PreviewResponse {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub map: Option<crate::map::AccessMap>,
+    /// For the start of an access review: whom its items would wait for, those with the most items first.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub reviewers: Option<Vec<crate::ReviewerLoad>>,
 }
 
 /// The gains of a command that begin later: when an allow begins, or a deny ends.

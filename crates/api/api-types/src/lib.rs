@@ -57,7 +57,7 @@ pub use access_requests::{
 pub use access_reviews::{
     AccessReview, AccessReviewAnswers, AccessReviewCounts, AccessReviewCreate, AccessReviewState,
     ReviewEvidence, ReviewEvidenceStep, ReviewItem, ReviewItemAnswer, ReviewItemChange, ReviewItemKind,
-    ReviewItemList, ReviewItemState,
+    ReviewItemList, ReviewItemState, ReviewerLoad, RemainingAccess, AccessReviewChange,
 };
 pub use agents::{Agent, AgentCertificate, AgentEnrollment, AgentRuntime, AgentStatus, BootstrapTokenIssued};
 pub use apps::{

@@ -31,6 +31,7 @@ const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/access-reviews", SignedIn, [LIMIT, CURSOR, access_reviews::STATE], access_reviews::list;
     write  POST   "/api/v1/access-reviews", Key("core.audit.read"), [], access_reviews::start;
     read   GET    "/api/v1/access-reviews/{id}", SignedIn, [], access_reviews::get;
+    write  PATCH  "/api/v1/access-reviews/{id}", Key("core.audit.read"), [], access_reviews::change;
     read   GET    "/api/v1/access-reviews/{id}/items", SignedIn,
            [LIMIT, CURSOR, access_reviews::ITEM_VIEW, access_reviews::ITEM_STATE, access_reviews::ITEM_KIND],
            access_reviews::items;

@@ -1,7 +1,8 @@
 //! Records that access requests have lapsed, and moves reviews on when their dates come.
 
 use charter_commands::{
-    LapseAccessRequests, RemindReviewers, SettleAccessReview, access_reviews::is_reminder_due,
+    LapseAccessRequests, RemindReviewers, RepeatAccessReview, SettleAccessReview,
+    access_reviews::{is_reminder_due, is_repetition_due},
 };
 use charter_control::ControlPlane;
 
@@ -11,6 +12,11 @@ pub(crate) async fn round(control: ControlPlane) {
         drop(control.submit_as_system(LapseAccessRequests {}.into(), Vec::new()).await);
     }
     advance_reviews(&control).await;
+    let policy = control.policy();
+    let due = policy.access_reviews().filter(|it| is_repetition_due(&policy, it, control.now()));
+    for review in due.map(|it| it.id()).collect::<Vec<_>>() {
+        drop(control.submit_as_system(RepeatAccessReview { review }.into(), Vec::new()).await);
+    }
 }
 
 /// Reminds reviewers, and closes the reviews whose date has passed, in commands of limited size.

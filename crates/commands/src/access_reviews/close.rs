@@ -6,15 +6,22 @@
 use super::{DAY_SECONDS, calling_administrator, find, require_open, reviewers::Assignment, revocation};
 use crate::{
     CommandEvents, Context, Guard, Refusal, authorize::require_system, batch::StagedPolicy, command::Decide,
+    last_administrator::policy_after,
 };
 use charter_events::{
-    AccessReviewClosed, AccessReviewId, AccessReviewSettled, Effect, Event, ReviewItem, Subject, Timestamp,
-    UnansweredItem,
+    AccessReviewClosed, AccessReviewId, AccessReviewSettled, Effect, Event, ReviewItem, Subject,
+    UnansweredItem, UserId,
 };
-use charter_policy::{AccessReview, Caller, GrantView, Policy};
+use charter_policy::{
+    AccessReview, Caller, Completeness, DiffChange, DiffFilter, GrantView, Policy, RemainingAccess,
+    ReviewOutcome, SummaryOptions, UserStatus, work,
+};
 
 /// The most items in one event. It also limits how long the revocations of one command hold the writer.
 const SETTLED_ITEMS_MAX: usize = 200;
+/// The items that these steps don't reach are recorded as not known, so that a review can always be closed.
+const STEPS_OF_CHECK_MAX: u64 = 300_000_000;
+const STEPS_OF_COMPARISON_MAX: u64 = 100_000;
 
 /// Closes an access review before its date.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -42,12 +49,10 @@ impl Decide for CloseAccessReview {
         };
         let unanswered: Vec<&ReviewItem> = review.unanswered().collect();
         let mut events = Vec::new();
-        let mut step = review.next_step();
-        for items in unanswered.chunks(SETTLED_ITEMS_MAX) {
+        for (step, items) in (review.next_step()..).zip(unanswered.chunks(SETTLED_ITEMS_MAX)) {
             events.push(settled(review, step, items, fate));
-            step += 1;
         }
-        events.push(AccessReviewClosed { review: self.review, step, by: Some(by) }.into());
+        add_close(policy, self.review, Some(by), &mut events, ctx)?;
         Ok(CommandEvents::new(events))
     }
 }
@@ -65,23 +70,55 @@ impl Decide for SettleAccessReview {
         unanswered.sort_by_key(|item| own.contains(&item.access.subject()));
 
         let mut events = Vec::new();
-        let mut step = review.next_step();
         if let Some(items) = unanswered.chunks(SETTLED_ITEMS_MAX).next() {
             let starter = Caller::of(review.started.by);
             let mut as_starter = ctx.for_next_command().fresh_proof(false);
             as_starter.caller = &starter;
             let mut staged = StagedPolicy::new(policy);
-            events.push(settled(review, step, items, |item| {
+            events.push(settled(review, review.next_step(), items, |item| {
                 at_date(review, item, &mut staged, &mut as_starter)
             }));
             events.extend(staged.events);
-            step += 1;
         }
         if unanswered.len() <= SETTLED_ITEMS_MAX {
-            events.push(AccessReviewClosed { review: self.review, step, by: None }.into());
+            add_close(policy, self.review, None, &mut events, ctx)?;
         }
         Ok(CommandEvents::new(events))
     }
+}
+
+/// Adds to the events that settle the last items what remains of the access behind the ended items, and the close.
+fn add_close(
+    before: &Policy,
+    id: AccessReviewId,
+    by: Option<UserId>,
+    events: &mut Vec<Event>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let after = policy_after(before, events, ctx)?;
+    let review = find(&after, id)?;
+    let has_ended = |item: &&ReviewItem| review.outcome(item.number).is_some_and(ReviewOutcome::is_end);
+    let ended: Vec<&ReviewItem> = review.items().iter().filter(has_ended).collect();
+    let last_step = work::steps_taken() + STEPS_OF_CHECK_MAX;
+    let remains = |item: &&ReviewItem| {
+        let remaining = if work::steps_taken() < last_step {
+            after.remaining_access(review, &item.access, ctx.now)?
+        } else {
+            RemainingAccess::default()
+        };
+        Some(UnansweredItem { item: item.number, cause: Some(remaining.to_cause()) })
+    };
+    let mut step = review.next_step();
+    for items in ended.chunks(SETTLED_ITEMS_MAX) {
+        let unanswered = items.iter().filter_map(remains).collect();
+        events.push(
+            AccessReviewSettled { review: id, step, ended: Vec::new(), revoked: Vec::new(), unanswered }
+                .into(),
+        );
+        step += 1;
+    }
+    events.push(AccessReviewClosed { review: id, step, by }.into());
+    Ok(())
 }
 
 /// What becomes of an item without an answer.
@@ -135,8 +172,7 @@ fn at_date(
     }
     let command = revocation(&item.access);
     let tried = crate::decide(policy, &command, ctx);
-    let is_gain =
-        tried.is_ok_and(|tried| tried.events.iter().any(|event| lifts_deny(policy, event, ctx.now)));
+    let is_gain = tried.is_ok_and(|tried| tried.events.iter().any(|event| lifts_deny(policy, event, ctx)));
     if is_gain && ctx.is_guard_enabled(Guard::SilenceLiftsNoDeny) {
         return Fate::Stays(Some("lifts_deny"));
     }
@@ -147,11 +183,32 @@ fn at_date(
 }
 
 /// Judges events and not items, because the end of an eligibility also ends the denies that rest on its escalations.
-fn lifts_deny(before: &Policy, event: &Event, now: Timestamp) -> bool {
-    let denies = |grant: GrantView<'_>| grant.effect == Effect::Deny && !grant.has_ended(now);
+fn lifts_deny(before: &Policy, event: &Event, ctx: &Context<'_>) -> bool {
+    let denies = |grant: GrantView<'_>| grant.effect == Effect::Deny && !grant.has_ended(ctx.now);
     match event {
         Event::GrantRevoked(e) => before.grant(e.grant).is_some_and(denies),
-        Event::GroupMemberRemoved(e) => before.grants_of(Subject::Group(e.group)).any(denies),
+        Event::GroupMemberRemoved(e) => {
+            before.grants_of(Subject::Group(e.group)).any(denies) && may_gain(before, event, e.user, ctx)
+        }
         _ => false,
     }
+}
+
+/// Any owner can give a group a deny, so only a deny that decides something keeps a membership.
+fn may_gain(before: &Policy, departure: &Event, user: UserId, ctx: &Context<'_>) -> bool {
+    let Ok(after) = policy_after(before, std::slice::from_ref(departure), ctx) else { return true };
+    let filter = DiffFilter { user: Some(user), ..DiffFilter::default() };
+    let options = SummaryOptions {
+        filter,
+        looks_ahead: true,
+        applicable_only: false,
+        steps_max: STEPS_OF_COMPARISON_MAX,
+    };
+    let summary = before.summarize(ctx.now, &after, ctx.now, &options);
+    // A summary says nothing about what a suspended user would have once they are active again.
+    let is_compared =
+        before.user(user).is_some_and(|it| matches!(it.status, UserStatus::Active | UserStatus::Invited));
+    !is_compared
+        || summary.completeness != Completeness::Whole
+        || summary.lines().any(|line| line.change() == DiffChange::Gained)
 }

@@ -4,16 +4,20 @@
 //! command.
 
 mod answer;
+mod change;
 mod close;
 mod remind;
+mod repeat;
 mod reviewers;
 mod start;
 
 pub use answer::{AnswerAccessReview, REVIEW_ANSWERS_MAX};
+pub use change::ChangeAccessReview;
 pub use close::{CloseAccessReview, SettleAccessReview};
 pub use remind::{RemindReviewers, is_reminder_due};
+pub use repeat::{RepeatAccessReview, is_repetition_due, next_start};
 pub use reviewers::{Assignment, Reviewer};
-pub use start::{OPEN_REVIEWS_MAX, REVIEW_ITEMS_MAX, REVIEW_PARTS_MAX, StartAccessReview};
+pub use start::{OPEN_REVIEWS_MAX, REVIEW_ITEMS_MAX, REVIEW_PARTS_MAX, ReviewTerms, StartAccessReview};
 
 use crate::{
     Code, Command, Context, Guard, Refusal, RemoveMember, RevokeGrant, WithdrawEligibility,

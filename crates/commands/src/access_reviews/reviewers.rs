@@ -93,13 +93,13 @@ impl<'a> Reviewer<'a> {
         is_own
     }
 
-    /// A membership that the review lists counts too, so that leaving a group for a moment does not help.
+    /// A membership that ended during the review counts too, so that leaving a group for a moment does not help.
     fn is_among(&self, subject: Subject) -> bool {
         self.users_behind.iter().any(|&user| match subject {
             Subject::User(holder) => holder == user,
             Subject::Group(group) => {
                 self.policy.is_member(group, user)
-                    || self.review.lists_membership(ReviewedMembership { group, user })
+                    || self.review.has_seen_end_of(ReviewedMembership { group, user })
             }
         })
     }
@@ -167,20 +167,21 @@ impl<'a> Assignment<'a> {
         Self { policy, review, now, administrators, reviewers: BTreeMap::new(), owner_budgets }
     }
 
-    /// Returns the first who can answer: the object's owner, the owners of the folders above it, the starter, or
-    /// another administrator.
+    /// Returns the first who can answer: a chosen reviewer, the object's owner, the owners of the folders above it, the
+    /// starter, or another administrator.
     pub fn reviewer_of(&mut self, item: &ReviewItem) -> Option<UserId> {
         let Self { policy, review, now, .. } = *self;
         let object = item.access.scope().object();
         let upwards =
             object.into_iter().flat_map(|object| std::iter::once(object).chain(policy.ancestors(object)));
-        let mut owners = upwards.filter_map(|object| policy.object(object)?.owner);
+        let chosen = review.terms.iter().flat_map(|terms| terms.reviewers.iter().copied());
+        let mut candidates = chosen.chain(upwards.filter_map(|object| policy.object(object)?.owner));
         let mut can_answer = |user: UserId| {
             let new = || Reviewer::new(policy, review, Caller::of(user), now);
             self.reviewers.entry(user).or_insert_with(new).can_answer(item)
         };
-        let owner = owners.find(|user| self.owner_budgets.check(*user, || can_answer(*user)) == Ok(true));
-        owner.or_else(|| self.administrators.iter().copied().find(|user| can_answer(*user)))
+        let first = candidates.find(|user| self.owner_budgets.check(*user, || can_answer(*user)) == Ok(true));
+        first.or_else(|| self.administrators.iter().copied().find(|user| can_answer(*user)))
     }
 
     /// Counts the open items of each reviewer. Those without one are under `None`.

@@ -6,8 +6,8 @@
 use super::{DAY_SECONDS, calling_administrator};
 use crate::{Code, CommandEvents, Context, Refusal, command::Decide, free_text::single_line};
 use charter_events::{
-    AccessReviewId, AccessReviewItemsListed, AccessReviewStarted, Content, ReviewItem, ReviewedAccess,
-    ReviewedGrant, Scope, Timestamp,
+    AccessReviewId, AccessReviewItemsListed, AccessReviewStarted, AccessReviewTermsSet, Content, ReviewItem,
+    ReviewedAccess, ReviewedGrant, Scope, Timestamp, UserId,
 };
 use charter_policy::Policy;
 
@@ -20,7 +20,10 @@ pub const REVIEW_PARTS_MAX: usize = 10;
 pub const OPEN_REVIEWS_MAX: usize = 100;
 const NAME_CHARS_MAX: usize = 200;
 const DEFAULT_DAYS: u32 = 14;
-const DAYS_MAX: u32 = 366;
+const REVIEWERS_MAX: usize = 20;
+/// What follows the name of a review that is one of several parts.
+pub(super) const PART_MARK: &str = " (part ";
+pub(super) const DAYS_MAX: u32 = 366;
 /// More than an item has as JSON, without its permission keys.
 const ITEM_BYTES: usize = 700;
 
@@ -39,6 +42,19 @@ pub struct StartAccessReview {
     pub only_changed: bool,
     /// Revokes the allows that have no answer at the date.
     pub revoke_unanswered: bool,
+    /// What else differs from the usual review.
+    pub terms: ReviewTerms,
+}
+
+/// The terms that a review has only on request.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ReviewTerms {
+    /// The users whom items wait for before the owners. This gives them no permission.
+    pub reviewers: Vec<UserId>,
+    /// Leaves out the memberships of groups.
+    pub without_memberships: bool,
+    /// Starts the same review again every quarter.
+    pub repeats: bool,
 }
 
 impl Decide for StartAccessReview {
@@ -48,19 +64,28 @@ impl Decide for StartAccessReview {
         if name.is_empty() {
             return Err(Refusal::for_field(Code::Empty, "name", "give the review a name"));
         }
-        let due_at = self.valid_date(ctx.now)?;
-        if self.scope.object().is_some_and(|object| policy.object(object).is_none()) {
-            return Err(Refusal::not_found("scope"));
+        if self.terms.reviewers.len() > REVIEWERS_MAX {
+            return Err(Refusal::limit("reviewers", "chosen reviewers", REVIEWERS_MAX));
         }
-        let items_max = REVIEW_PARTS_MAX * REVIEW_ITEMS_MAX;
-        let all =
-            policy.access_to_review(self.scope, self.only_scope, ctx.now, items_max).ok_or_else(|| {
-                Refusal::limit(
-                    "scope",
-                    "items in the scope of a review: review its folders one by one",
-                    items_max,
-                )
-            })?;
+        if self.terms.reviewers.iter().any(|user| policy.user(*user).is_none()) {
+            return Err(Refusal::not_found("reviewers"));
+        }
+        Self { name, ..self.clone() }.start(policy, by, None, ctx)
+    }
+}
+
+impl StartAccessReview {
+    /// Returns the events of a review that an administrator answers for, and that may repeat another review.
+    pub(super) fn start(
+        &self,
+        policy: &Policy,
+        by: UserId,
+        follows: Option<AccessReviewId>,
+        ctx: &mut Context<'_>,
+    ) -> Result<CommandEvents, Refusal> {
+        let name = &self.name;
+        let due_at = self.valid_date(ctx.now)?;
+        let all = self.covered_access(policy, ctx.now)?;
         let parts = all.len().div_ceil(REVIEW_ITEMS_MAX).max(1);
         if policy.access_reviews().filter(|it| it.closed.is_none()).count() + parts > OPEN_REVIEWS_MAX {
             let detail = format!("at most {OPEN_REVIEWS_MAX} reviews can be open: close one first");
@@ -77,7 +102,7 @@ impl Decide for StartAccessReview {
             let listed = items.last().map_or(0, |last| last.number);
             let started = AccessReviewStarted {
                 review,
-                name: if parts == 1 { name.clone() } else { format!("{name} (part {part} of {parts})") },
+                name: if parts == 1 { name.clone() } else { format!("{name}{PART_MARK}{part} of {parts})") },
                 by,
                 scope: self.scope,
                 due_at,
@@ -89,15 +114,50 @@ impl Decide for StartAccessReview {
             };
             decided.created.get_or_insert(review.as_uuid());
             decided.events.push(started.into());
-            for (step, items) in (1..).zip(split(items, ctx.limits.payload_bytes / 2)) {
+            let mut step = 1;
+            for items in split(items, ctx.limits.payload_bytes / 2) {
                 decided.events.push(AccessReviewItemsListed { review, step, items }.into());
+                step += 1;
+            }
+            if self.terms != ReviewTerms::default() {
+                let ReviewTerms { reviewers, without_memberships, .. } = self.terms.clone();
+                // The first part repeats the whole scope.
+                let repeats = self.terms.repeats && part == 1;
+                let terms = AccessReviewTermsSet {
+                    review,
+                    step,
+                    by,
+                    due_at,
+                    reviewers,
+                    without_memberships,
+                    repeats,
+                    follows,
+                };
+                decided.events.push(terms.into());
             }
         }
         Ok(decided)
     }
-}
 
-impl StartAccessReview {
+    fn covered_access(&self, policy: &Policy, now: Timestamp) -> Result<Vec<ReviewedAccess>, Refusal> {
+        if self.scope.object().is_some_and(|object| policy.object(object).is_none()) {
+            return Err(Refusal::not_found("scope"));
+        }
+        let items_max = REVIEW_PARTS_MAX * REVIEW_ITEMS_MAX;
+        let mut all =
+            policy.access_to_review(self.scope, self.only_scope, now, items_max).ok_or_else(|| {
+                Refusal::limit(
+                    "scope",
+                    "items in the scope of a review: review its folders one by one",
+                    items_max,
+                )
+            })?;
+        if self.terms.without_memberships {
+            all.retain(|access| !matches!(access, ReviewedAccess::Membership(_)));
+        }
+        Ok(all)
+    }
+
     fn valid_date(&self, now: Timestamp) -> Result<Timestamp, Refusal> {
         let due_at = self.due_at.unwrap_or(now.plus_seconds(DEFAULT_DAYS * DAY_SECONDS));
         if now < due_at && due_at <= now.plus_seconds(DAYS_MAX * DAY_SECONDS) {

@@ -1,12 +1,18 @@
 //! Access reviews: what they cover, who answers, and what happens at their date.
 #![expect(clippy::unwrap_used, reason = "a mistake in a case's own data should stop it at once")]
 
+mod remaining_access;
+mod terms;
+
 use crate::{
     commands::*,
     escalation::{START, ask_for, give, unattended},
     fixture::*,
 };
-use charter_commands::{access_reviews::Assignment, *};
+use charter_commands::{
+    access_reviews::{Assignment, ReviewTerms},
+    *,
+};
 use charter_events::{
     AccessReviewId, EscalationRules, Event, ReviewedAccess, Scope, SinceLastReview, Subject, UserId, UserKind,
 };
@@ -48,6 +54,7 @@ fn of(scope: Scope) -> StartAccessReview {
         only_scope: false,
         only_changed: false,
         revoke_unanswered: true,
+        terms: ReviewTerms::default(),
     }
 }
 
@@ -239,6 +246,7 @@ cases! {
         let [kept, silent] = ["a", "d"].map(|who| given(&mut w, starts(who)));
         let expiring = given(&mut w, until(starts("x"), SOON));
         let denied = given(&mut w, to_ops(deny("c", &[START], on_server("o"))));
+        given(&mut w, issue("c", &[START], on_folder("f")));
         let listing = start(&mut w, StartAccessReview { revoke_unanswered: false, ..of(on_server("o")) });
         let review = start(&mut w, of(on_server("o")));
         w.ok("b", review.keep(&w, kept));
@@ -349,7 +357,7 @@ cases! {
 }
 
 #[test]
-fn large_review_is_listed_and_settled_in_parts_and_a_larger_one_is_refused() {
+fn large_review_is_listed_and_settled_in_parts_and_a_larger_one_is_divided() {
     let mut w = world();
     let add_grants = |w: &mut World, numbers: std::ops::Range<usize>| {
         let Event::GrantIssued(first) = w.decide(&caller("root"), starts("d")).unwrap().events.remove(0)
@@ -378,5 +386,6 @@ fn large_review_is_listed_and_settled_in_parts_and_a_larger_one_is_refused() {
     add_grants(&mut w, 1_000..21_000);
     w.accepts("root", next.clone());
     add_grants(&mut w, 21_000..21_001);
-    w.refused("root", next, Code::LimitExceeded);
+    let events = w.ok("root", next).events;
+    assert_eq!(events.iter().filter(|event| matches!(event, Event::AccessReviewStarted(_))).count(), 2);
 }

@@ -94,6 +94,7 @@ fn owner_with_more_grants_than_a_review_holds_does_not_block_the_review_of_the_p
         only_scope: false,
         only_changed: false,
         revoke_unanswered: false,
+        terms: access_reviews::ReviewTerms::default(),
     };
 
     w.ok("root", start);

@@ -36,6 +36,28 @@ payload! {
 }
 
 payload! {
+    /// A review got other terms than the usual ones, at its start or later.
+    AccessReviewTermsSet {
+        /// The review.
+        review: AccessReviewId,
+        /// The number of this event in the review.
+        step: u32,
+        /// The administrator.
+        by: UserId,
+        /// From this time on it takes no answers. This replaces its earlier date.
+        due_at: Timestamp,
+        /// The users whom its items wait for before the owners, in this order.
+        reviewers: Vec<UserId>,
+        /// Whether it leaves out the memberships of groups.
+        without_memberships: bool,
+        /// Whether the server starts the same review again a quarter after its start.
+        repeats: bool,
+        /// The review that it repeats; null if an administrator started it.
+        follows: Option<AccessReviewId>,
+    }
+}
+
+payload! {
     /// A grant as it was when a review started.
     ReviewedGrant {
         /// The id.
@@ -197,6 +219,11 @@ payload! {
 
 payload! {
     /// What became of items without an answer when a review ended. The same command has the revocations.
+    ///
+    /// Once every item has an outcome, a further such event says that the access behind the ended and revoked items was
+    /// checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is
+    /// `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a
+    /// source, it is not known whether the access remains.
     AccessReviewSettled {
         /// The review.
         review: AccessReviewId,
@@ -230,6 +257,7 @@ impl super::AccessReviewEvent<'_> {
             Self::Started(e) => e.review,
             Self::ItemsListed(e) => e.review,
             Self::Answered(e) => e.review,
+            Self::TermsSet(e) => e.review,
             Self::Reminded(e) => e.review,
             Self::Settled(e) => e.review,
             Self::Closed(e) => e.review,
@@ -242,6 +270,7 @@ impl super::AccessReviewEvent<'_> {
             Self::Started(_) => 0,
             Self::ItemsListed(e) => e.step,
             Self::Answered(e) => e.step,
+            Self::TermsSet(e) => e.step,
             Self::Reminded(e) => e.step,
             Self::Settled(e) => e.step,
             Self::Closed(e) => e.step,

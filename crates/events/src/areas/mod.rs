@@ -198,6 +198,7 @@ areas! {
             Started = "access_review.started" v 1 AccessReviewStarted;
             ItemsListed = "access_review.items_listed" v 1 AccessReviewItemsListed;
             Answered = "access_review.answered" v 1 AccessReviewAnswered;
+            TermsSet = "access_review.terms_set" v 1 AccessReviewTermsSet;
             Reminded = "access_review.reminded" v 1 AccessReviewReminded;
             Settled = "access_review.settled" v 1 AccessReviewSettled;
             Closed = "access_review.closed" v 1 AccessReviewClosed;

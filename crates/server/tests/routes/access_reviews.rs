@@ -34,6 +34,7 @@ pub(crate) async fn prepare(
     }
     prepared.body = match (row.method, action) {
         ("POST", "access-reviews") => Some(json!({"name": "Autumn", "scope": scope})),
+        ("PATCH", _) => Some(json!({"repeats": true})),
         ("POST", "answers") => Some(json!({"keep": [1]})),
         _ => None,
     };
@@ -152,4 +153,43 @@ async fn revocation_is_previewed_and_undone_like_any_other_and_its_answer_stays(
     assert!(review.noor_can_restart().await);
     let item = review.olgas_item("/subject/user/username", "noor").await;
     assert_eq!([&item["state"], &item["answer"]["note"]], ["revoked", "left the team"]);
+}
+
+#[tokio::test]
+async fn start_shows_the_reviewers_and_a_revocation_warns_of_access_that_remains() {
+    let api = Api::populated().await;
+    let olga = api.user("olga").await;
+    api.user_without_token("noor").await;
+    api.admin("POST", "/objects/server/s1/transfer", json!({"owner": "olga"})).await.ok(200);
+    api.grant("user:noor", &[RESTART], "server:s1").await;
+    api.grant("user:noor", &[RESTART], "folder:eu").await;
+    let preview =
+        |path: &str, body| json!({"method": "POST", "path": format!("/api/v1{path}"), "body": body});
+    let new = json!({"name": "Autumn", "scope": "server:s1", "reviewers": ["noor"]});
+    let loads = api.admin("POST", "/commands/preview", preview("/access-reviews", new)).await.ok(200).body;
+    let loads = loads["reviewers"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| json!([it["reviewer"]["username"], it["items"]]));
+    assert_eq!(loads.collect::<Value>(), json!([["olga", 1], ["noor", 0]]));
+
+    let review = format!("/access-reviews/{}", start(&api, "server:s1").await);
+    let answers = format!("{review}/answers");
+    let previewed =
+        api.by(&olga, "POST", "/commands/preview", preview(&answers, json!({"revoke": [1]}))).await;
+    let answered = api.by(&olga, "POST", &answers, json!({"revoke": [1]})).await;
+
+    let warning =
+        json!(["item 1: noor keeps some of this access, through other access that you may not see"]);
+    assert_eq!([&previewed.body["warnings"], &answered.body["warnings"]], [&warning; 2]);
+    assert_eq!(
+        api.admin("POST", &format!("{review}/close"), Value::Null).await.body["counts"]["still_have"],
+        1
+    );
+    let items = api.admin("GET", &format!("{review}/items"), Value::Null).await.body;
+    assert_eq!(
+        items["items"][0]["still_has"]["through"],
+        json!([format!("a grant of {RESTART} on folder:eu")])
+    );
 }

@@ -233,7 +233,8 @@ impl Policy {
         })
     }
 
-    fn is_within(&self, scope: Scope, outer: Scope) -> bool {
+    /// Whether a scope is the outer scope, or lies below it.
+    pub fn is_within(&self, scope: Scope, outer: Scope) -> bool {
         match (scope, outer) {
             (Scope::Object(object), Scope::Object(outer)) => {
                 object == outer || self.ancestors(object).any(|folder| folder == outer)

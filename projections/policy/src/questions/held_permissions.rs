@@ -63,9 +63,13 @@ impl Policy {
 
     /// Returns the later times at which what a user holds at a scope may change. Grants on other scopes have no effect
     /// there.
-    fn later_boundaries(&self, user: UserId, scope: Scope, now: Timestamp) -> BTreeSet<Timestamp> {
+    pub(super) fn later_boundaries(
+        &self,
+        principal: Principal<'_>,
+        scope: Scope,
+        now: Timestamp,
+    ) -> BTreeSet<Timestamp> {
         let mut times = BTreeSet::new();
-        let Some(principal) = self.active_principal(user) else { return times };
         let chain = self.target(scope).into_iter().flat_map(|target| self.scope_chain(target));
         // Platform-wide wildcards also count behind an object that does not inherit.
         for entries in chain.map(|scope| scope.entries).chain([&self.administrators]) {
@@ -98,7 +102,7 @@ impl Policy {
     }
 
     /// Returns the targets in a reach; `None` if the object does not exist.
-    fn targets_in_reach(&self, scope: Scope, reach: Reach) -> Option<Targets> {
+    pub(super) fn targets_in_reach(&self, scope: Scope, reach: Reach) -> Option<Targets> {
         let target = self.target(scope)?;
         if !target.is_folder {
             return Some(smallvec![target]);
@@ -155,7 +159,8 @@ impl Policy {
             return Err(missing_permissions(false, &missing));
         }
         let (RequiredDuration::Until(end), false) = (duration, holds_everything) else { return Ok(()) };
-        let boundaries = self.later_boundaries(user, scope, now).into_iter();
+        let boundaries =
+            self.active_principal(user).into_iter().flat_map(|it| self.later_boundaries(it, scope, now));
         for boundary in boundaries.take_while(|boundary| end.is_none_or(|end| *boundary < end)) {
             missing.extend(self.missing_items(user, content, scope, reach, boundary));
         }

@@ -13,4 +13,5 @@ pub(crate) mod held_permissions;
 mod integration_callers;
 mod overruled_denies;
 pub(crate) mod prepared_check;
+mod remaining_access;
 pub(crate) mod who_can;

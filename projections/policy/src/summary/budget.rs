@@ -2,6 +2,9 @@
 
 use crate::work;
 
+/// Work with fewer steps than this is only being tried, and must be stopped instead of getting a partial result.
+const RESERVE_MIN: u64 = 1_000_000;
+
 /// Which limit ended a comparison early.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DiffBound {
@@ -22,7 +25,11 @@ pub(crate) struct Budget {
 
 impl Budget {
     pub(crate) fn new(max: u64) -> Self {
-        Self { spent: 0, max, reserve: work::steps_left() / 2 }
+        Self {
+            spent: 0,
+            max,
+            reserve: Some(work::steps_left() / 2).filter(|half| *half >= RESERVE_MIN).unwrap_or(0),
+        }
     }
 
     pub(super) const fn max(&self) -> u64 {

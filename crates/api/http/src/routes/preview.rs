@@ -5,7 +5,7 @@ use crate::{
     preview_router::PreviewRouter,
     views::{
         BeforeAndAfter, LaterStarts, Summarized, SummaryPage, SummaryRequest,
-        access::{keeper_warnings, overruled, warnings},
+        access::{keeper_warnings, overruled, reviews, warnings},
         access_summary, decode_all, later_gains,
         map::map_of_change,
     },
@@ -96,6 +96,7 @@ pub(crate) async fn preview(
                 later: None,
                 eligibilities: None,
                 map: None,
+                reviewers: None,
             };
             Ok(ApiResponse::ok(request.policy.version(), nothing).into_response())
         }
@@ -193,9 +194,11 @@ async fn to_preview_response(
         later: None,
         eligibilities: sides.eligibility_changes(&all).await,
         map: None,
+        reviewers: None,
     };
     answer.warnings.extend(warnings::for_preview(&sides.after, &all).await);
     answer.warnings.extend(keeper_warnings::for_preview(&sides, &all).await);
+    reviews::add_to_preview(&sides.after, &all, &mut answer).await;
     if options.wants_map {
         answer.map = Some(map_of_change(&sides, &all, others_hidden).await?);
     }

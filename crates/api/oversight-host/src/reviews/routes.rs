@@ -2,10 +2,14 @@
 
 use super::views::{self, ItemFilter, ItemView};
 use charter_api_types::{self as dto, ReviewItemKind, ReviewItemState};
-use charter_commands::{AnswerAccessReview, CloseAccessReview, Code, Command, Refusal, StartAccessReview};
+use charter_commands::{
+    AnswerAccessReview, ChangeAccessReview, CloseAccessReview, Code, Command, Refusal, StartAccessReview,
+    access_reviews::ReviewTerms,
+};
 use charter_events::{AccessReviewId, Hash, Scope};
+use charter_http::views::access::reviews;
 use charter_http_core::{
-    body::{Body, NoBody},
+    body::{Body, NoBody, Patch},
     describe, names_of,
     parameter::Parameter,
     problem::Problem,
@@ -104,14 +108,43 @@ pub(crate) async fn start(
     body: Body<dto::AccessReviewCreate>,
 ) -> ApiResult<dto::AccessReview> {
     request.require(READ_HISTORY, Scope::Global)?;
-    let dto::AccessReviewCreate { name, scope, due_at, only_scope, only_changed, revoke_unanswered } =
-        body.value;
-    let scope = request.scope_ref(&scope, "scope", &RequiredPermission::None)?;
-    let command = StartAccessReview { name, scope, due_at, only_scope, only_changed, revoke_unanswered };
+    let new = body.value;
+    let find = |name: &String| {
+        request.find_user(name).ok_or_else(|| Problem::no_such("user", name).with_field("reviewers"))
+    };
+    let command = StartAccessReview {
+        name: new.name,
+        scope: request.scope_ref(&new.scope, "scope", &RequiredPermission::None)?,
+        due_at: new.due_at,
+        only_scope: new.only_scope,
+        only_changed: new.only_changed,
+        revoke_unanswered: new.revoke_unanswered,
+        terms: ReviewTerms {
+            reviewers: new.reviewers.iter().map(find).collect::<Result<_, _>>()?,
+            without_memberships: new.without_memberships,
+            repeats: new.repeats,
+        },
+    };
     let receipt = request.submit(command, body.hash).await?;
     let id = receipt.created.ok_or_else(Problem::internal)?.into();
     let created = to_response(&request.after_version(receipt.last).await?, id).await?;
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/access-reviews/{id}"), created))
+}
+
+/// Extends an open access review, or changes whether it repeats.
+///
+/// Only an administrator can. The evidence shows the change.
+#[describe(operation_id = "change_access_review", tag = "access-reviews",
+    params(("id" = String, Path, description = "Its id")),
+    request_body(content = dto::AccessReviewChange, content_type = "application/merge-patch+json"),
+    responses((status = 200, description = "The review", body = dto::AccessReview)))]
+pub(crate) async fn change(
+    request: AuthenticatedRequest,
+    body: Patch<dto::AccessReviewChange>,
+) -> ApiResult<dto::AccessReview> {
+    request.require(READ_HISTORY, Scope::Global)?;
+    let dto::AccessReviewChange { due_at, repeats } = body.value;
+    submit(&request, ChangeAccessReview { review: path_id(&request)?, due_at, repeats }, body.hash).await
 }
 
 /// Keeps and revokes items of an access review.
@@ -127,7 +160,14 @@ pub(crate) async fn answer(
     body: Body<dto::AccessReviewAnswers>,
 ) -> ApiResult<dto::AccessReview> {
     let dto::AccessReviewAnswers { keep, revoke, note } = body.value;
-    submit(&request, AnswerAccessReview { review: path_id(&request)?, keep, revoke, note }, body.hash).await
+    let review = path_id(&request)?;
+    let receipt =
+        request.submit(AnswerAccessReview { review, keep, revoke: revoke.clone(), note }, body.hash).await?;
+    let after = request.after_version(receipt.last).await?;
+    // The caller of a repeated request may no longer see the items.
+    let revoked = if receipt.repeated { Vec::new() } else { revoke };
+    let warnings = reviews::warnings(&after, review, &revoked).await;
+    Ok(ApiResponse::ok(receipt.last, dto::AccessReview { warnings, ..to_response(&after, review).await? }))
 }
 
 /// Closes an access review before its date.

@@ -34,11 +34,18 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
     if (preview.events.len() as u64) < preview.event_count {
         app.out.warn(&format!("Only the first {} events are listed.", preview.events.len()));
     }
-    for event in &preview.events {
+    // The events of a new review would fill many screens with its items.
+    for event in preview.events.iter().filter(|_| preview.reviewers.is_none()) {
         app.out.line(&format!("{} {}", event.type_name, event.payload))?;
     }
     if preview.event_count > 0 {
         app.out.line(&format!("\n{}", access_text(&preview)))?;
+    }
+    for load in preview.reviewers.iter().flatten() {
+        let name =
+            load.reviewer.as_ref().map(|user| user.username.clone().unwrap_or_else(|| user.id.to_string()));
+        let reviewer = name.map_or_else(|| "without a reviewer".to_owned(), |name| format!("for {name}"));
+        app.out.line(&format!("{} {reviewer}", counted(load.items, "item")))?;
     }
     if let Some(changes) = &preview.eligibilities {
         eligible_access::print_changes(app, changes)?;

@@ -67,6 +67,7 @@ impl Resources {
             (_, "acts_for") | ("/invitations", "groups") => {
                 list(GROUPS, |number| json!(format!("many-{number}")))
             }
+            (_, "reviewers") => json!(maze::guests()[..20]),
             (_, "members") => self.members.clone(),
             (_, "Operations" | "emails") => repeated(100),
             (_, "attributes") => list(64, |_| json!("displayName")),

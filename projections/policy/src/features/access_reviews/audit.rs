@@ -23,6 +23,9 @@ pub(super) fn details(before: &Policy, event: AccessReviewEvent<'_>) -> AuditDet
             .new_value("covers", before.scope_name(e.scope))
             .new_value("due_at", e.due_at.to_string())
             .new_value("revoke_unanswered", e.revoke_unanswered),
+        AccessReviewEvent::ItemsListed(e) if e.items.len() < started.items as usize => {
+            AuditDetails::of(format!("listed {} of the {} items of {review}", e.items.len(), started.items))
+        }
         AccessReviewEvent::ItemsListed(e) => {
             AuditDetails::of(format!("listed {} for {review}", items(e.items.len())))
         }
@@ -32,6 +35,17 @@ pub(super) fn details(before: &Policy, event: AccessReviewEvent<'_>) -> AuditDet
                 .new_value("note", e.note.as_str())
         }
         AccessReviewEvent::Reminded(_) => AuditDetails::of(format!("reminded the reviewers of {review}")),
+        AccessReviewEvent::TermsSet(e) => AuditDetails::of(format!("set the terms of {review}"))
+            .optional_old_value("due_at", (e.due_at != started.due_at).then(|| started.due_at.to_string()))
+            .new_value("due_at", e.due_at.to_string())
+            .new_value("without_memberships", e.without_memberships)
+            .new_value("repeats", e.repeats),
+        AccessReviewEvent::Settled(e)
+            if before.access_review(e.review).is_some_and(|it| it.has_all_outcomes()) =>
+        {
+            let remaining = items(e.unanswered.len());
+            AuditDetails::of(format!("checked what ended in {review}: access may remain for {remaining}"))
+        }
         AccessReviewEvent::Settled(e) => {
             let left = items(e.unanswered.len());
             let summary =
@@ -52,7 +66,7 @@ fn items(count: usize) -> String {
 pub(super) fn operation(before: &Policy, event: AccessReviewEvent<'_>) -> Operation {
     let activity = match event {
         AccessReviewEvent::Started(_) => Activity::Create,
-        AccessReviewEvent::ItemsListed(_) => Activity::Update,
+        AccessReviewEvent::ItemsListed(_) | AccessReviewEvent::TermsSet(_) => Activity::Update,
         AccessReviewEvent::Answered(_) => Activity::Other("Answer"),
         AccessReviewEvent::Reminded(_) => Activity::Other("Remind"),
         AccessReviewEvent::Settled(_) => Activity::Other("Settle"),

@@ -1,8 +1,10 @@
 //! Access reviews. No decision depends on them: what one revokes ends by the ordinary events.
 
 mod audit;
+mod remaining;
 mod review;
 
+pub use remaining::{AccessSource, RemainingAccess};
 pub use review::{AccessReview, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome};
 
 use super::{
@@ -10,7 +12,7 @@ use super::{
     feature::{Feature, FoldContext, as_entries},
 };
 use crate::{FoldError, Policy, digest::writer::DigestWriter};
-use charter_events::{AccessReviewEvent, AccessReviewId};
+use charter_events::{AccessReviewEvent, AccessReviewId, Event, Offset, ReviewedMembership};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -26,6 +28,19 @@ impl Policy {
     /// Returns an access review.
     pub fn access_review(&self, id: AccessReviewId) -> Option<&AccessReview> {
         self.features.access_reviews.all.get(&id).map(Arc::as_ref)
+    }
+
+    /// Notes in each open review that a user has left a group, whose access so stays their own until the close.
+    pub(crate) fn note_departure_for_reviews(&mut self, event: &Event, offset: Offset) {
+        let Event::GroupMemberRemoved(removed) = event else { return };
+        let membership = ReviewedMembership { group: removed.group, user: removed.user };
+        let open: Vec<_> =
+            self.access_reviews().filter(|it| it.closed.is_none()).map(AccessReview::id).collect();
+        for id in open {
+            if let Some(review) = self.features.access_reviews.all.get_mut(&id) {
+                Arc::make_mut(review).departures.insert(membership, offset);
+            }
+        }
     }
 
     /// Returns all access reviews, the oldest first.
@@ -56,10 +71,12 @@ impl Feature for AccessReviews {
         for review in self.all.values() {
             digest.tagged("access review", review.id().as_uuid());
             digest.debug(&review.started);
+            review.terms.iter().for_each(|terms| digest.debug(terms));
             digest.number(review.next_step().into());
             digest.optional(review.closed, |digest, closed| digest.debug(&closed.by));
             for item in review.items() {
                 digest.debug(item);
+                review.remaining_access(item.number).iter().for_each(|remaining| digest.debug(remaining));
                 digest.optional(review.outcome(item.number), |digest, outcome| {
                     digest.text(outcome.as_str());
                     digest.debug(&outcome.answer().map(|answer| answer.by));

@@ -1,9 +1,11 @@
 //! One access review. It follows from its own events alone, so its evidence is read with the same code.
 
+use super::RemainingAccess;
 use crate::features::feature::as_entries;
 use charter_events::{
     AccessReviewAnswered, AccessReviewEvent, AccessReviewId, AccessReviewSettled, AccessReviewStarted,
-    EventMeta, Offset, ReviewItem, ReviewedAccess, ReviewedMembership, Timestamp, UserId,
+    AccessReviewTermsSet, EventMeta, Offset, ReviewItem, ReviewedAccess, ReviewedMembership, Timestamp,
+    UserId,
 };
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -21,6 +23,18 @@ pub struct AccessReview {
     pub reminded_at: Option<Timestamp>,
     /// Its end.
     pub closed: Option<ReviewClose>,
+    /// Its latest terms, unless they are the usual ones. The date in `started` follows them.
+    #[serde(with = "as_json")]
+    pub terms: Option<AccessReviewTermsSet>,
+    /// The date that it was started with.
+    pub first_due_at: Timestamp,
+    /// Whether its close has checked the access behind its ended and revoked items. Earlier releases did not.
+    pub is_access_checked: bool,
+    #[serde(with = "as_entries")]
+    remaining: OrdMap<u32, RemainingAccess>,
+    /// The memberships that ended while it was open. They are no part of its evidence.
+    #[serde(with = "as_entries")]
+    pub(super) departures: OrdMap<ReviewedMembership, Offset>,
     #[serde(with = "as_json")]
     items: Arc<Vec<ReviewItem>>,
     #[serde(with = "as_entries")]
@@ -76,6 +90,11 @@ impl ReviewOutcome {
         }
     }
 
+    /// Whether the grant, eligibility or membership itself has ended.
+    pub const fn is_end(&self) -> bool {
+        matches!(self, Self::Revoked(_) | Self::Ended | Self::RevokedUnanswered)
+    }
+
     /// Returns the answer, if a reviewer gave one.
     pub fn answer(&self) -> Option<&ReviewAnswer> {
         match self {
@@ -122,6 +141,11 @@ impl AccessReview {
     /// Returns the review after its first event.
     pub fn new(started: AccessReviewStarted, meta: &EventMeta) -> Self {
         Self {
+            terms: None,
+            first_due_at: started.due_at,
+            is_access_checked: false,
+            remaining: OrdMap::new(),
+            departures: OrdMap::new(),
             started,
             started_at: meta.recorded_at,
             reminded_at: None,
@@ -153,6 +177,11 @@ impl AccessReview {
             AccessReviewEvent::ItemsListed(e) => self.list(&e.items)?,
             AccessReviewEvent::Answered(e) => self.answer(e, at)?,
             AccessReviewEvent::Reminded(_) => self.reminded_at = Some(at),
+            AccessReviewEvent::TermsSet(e) => {
+                self.started.due_at = e.due_at;
+                self.terms = Some(e.clone());
+            }
+            AccessReviewEvent::Settled(e) if self.has_all_outcomes() => self.record_remaining_access(e)?,
             AccessReviewEvent::Settled(e) => self.settle(e)?,
             AccessReviewEvent::Closed(e) => self.close(ReviewClose { at, by: e.by })?,
         }
@@ -185,6 +214,16 @@ impl AccessReview {
             .try_for_each(|it| self.record(&[it.item], &ReviewOutcome::Unanswered(it.cause.clone())))
     }
 
+    fn record_remaining_access(&mut self, e: &AccessReviewSettled) -> Result<(), ReviewFault> {
+        self.is_access_checked = true;
+        for stayed in &e.unanswered {
+            self.item(stayed.item).ok_or(ReviewFault::WrongItem(stayed.item))?;
+            let cause = stayed.cause.as_deref().unwrap_or_default();
+            self.remaining.insert(stayed.item, RemainingAccess::from_cause(cause));
+        }
+        Ok(())
+    }
+
     fn record(&mut self, numbers: &[u32], outcome: &ReviewOutcome) -> Result<(), ReviewFault> {
         for number in numbers {
             self.item(*number).ok_or(ReviewFault::WrongItem(*number))?;
@@ -194,7 +233,7 @@ impl AccessReview {
     }
 
     fn close(&mut self, close: ReviewClose) -> Result<(), ReviewFault> {
-        if self.outcomes.len() != self.started.items as usize {
+        if !self.has_all_outcomes() {
             return Err(ReviewFault::Incomplete);
         }
         self.closed = Some(close);
@@ -229,6 +268,21 @@ impl AccessReview {
     /// Returns what its events say has become of an item.
     pub fn outcome(&self, number: u32) -> Option<&ReviewOutcome> {
         self.outcomes.get(&number)
+    }
+
+    /// Whether every item has an outcome.
+    pub fn has_all_outcomes(&self) -> bool {
+        self.outcomes.len() == self.started.items as usize
+    }
+
+    /// Returns what the subject of an ended or revoked item still had at the close.
+    pub fn remaining_access(&self, number: u32) -> Option<&RemainingAccess> {
+        self.remaining.get(&number)
+    }
+
+    /// Whether a membership has ended while the review was open.
+    pub fn has_seen_end_of(&self, membership: ReviewedMembership) -> bool {
+        self.departures.contains_key(&membership)
     }
 
     /// Returns the items without an outcome. Their access may have ended meanwhile.

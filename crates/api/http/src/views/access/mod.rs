@@ -12,6 +12,7 @@ pub mod overruled;
 pub(crate) mod own_access;
 pub(crate) mod question_details;
 pub(super) mod reach;
+pub mod reviews;
 pub(crate) mod subject_access;
 pub(crate) mod warnings;
 pub(crate) mod who_can_details;

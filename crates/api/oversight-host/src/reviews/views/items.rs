@@ -9,12 +9,14 @@ use charter_events::{
     AccessReviewId, Affects, ChildTypes, Content, Effect, ReviewItem, ReviewedAccess, Scope, SinceLastReview,
     Subject, UserId,
 };
+use charter_http::views::access::reviews;
 use charter_http_core::{
     problem::Problem,
     request_context::AuthenticatedRequest,
     views::{UserNames, as_user, can_see_grant, group_ref, object_ref, role_ref, subject_ref},
 };
-use charter_policy::{AccessReview, ReviewOutcome};
+use charter_policy::{AccessReview, RemainingAccess, ReviewOutcome, UserStatus};
+use std::collections::BTreeSet;
 
 /// Items by what the caller has to do with them.
 #[derive(Clone, Copy)]
@@ -115,6 +117,8 @@ impl Converter<'_> {
                 shown.lifts_deny = it.effect == Effect::Deny;
             }
             ReviewedAccess::Eligibility(it) => {
+                shown.without_approval =
+                    policy.eligibility(it.eligibility).is_some_and(|it| it.rules.approvals == 0);
                 shown.role = policy.role(it.role).as_ref().map(role_ref);
                 shown.scope = Some(self.scope(it.scope));
             }
@@ -173,13 +177,39 @@ impl Converter<'_> {
                 by: self.names.user(answer.by),
                 at: answer.at,
                 note: answer.note.clone(),
+                shares_keeper: self.shares_keeper(answer.by, item.access.subject()),
             }),
             stayed_because: outcome.and_then(ReviewOutcome::stayed_because).map(str::to_owned),
             reviewer: known_reviewer.map(|user| self.names.user(user)),
             without_reviewer: standing.is_without_reviewer(),
             own: standing.is_own,
             can_answer: standing.can_answer,
+            subject_invited: self.is_subject_invited(&item.access),
+            without_approval: false,
+            still_has: self.remaining_access(item, standing).map(|it| reviews::describe(request, &it)),
         }
+    }
+
+    fn remaining_access(&self, item: &ReviewItem, standing: &Standing) -> Option<RemainingAccess> {
+        use dto::ReviewItemState::{Ended, Revoked, RevokedUnanswered};
+        match self.review.closed {
+            _ if !matches!(standing.state, Ended | Revoked | RevokedUnanswered) => None,
+            None => self.request.policy.remaining_access(self.review, &item.access, self.request.now),
+            Some(_) if self.review.is_access_checked => self.review.remaining_access(item.number).cloned(),
+            Some(_) => Some(RemainingAccess::default()),
+        }
+    }
+
+    /// Two accounts that one help desk has opened count as two users, so an auditor is shown where that mattered.
+    fn shares_keeper(&self, reviewer: UserId, subject: Subject) -> bool {
+        let keepers =
+            |user| BTreeSet::from_iter(self.request.policy.untrusted_keepers(user, self.request.now));
+        self.complete && as_user(subject).is_some_and(|user| !keepers(user).is_disjoint(&keepers(reviewer)))
+    }
+
+    fn is_subject_invited(&self, access: &ReviewedAccess) -> bool {
+        let user = as_user(access.subject()).and_then(|user| self.request.policy.user(user));
+        user.is_some_and(|user| user.status == UserStatus::Invited) && self.may_read("core.user.read")
     }
 
     /// Those who see an item know its object, as they do from its grant or eligibility.

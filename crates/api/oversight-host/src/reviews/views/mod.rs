@@ -10,6 +10,7 @@ pub(crate) use items::{ItemFilter, ItemView, items};
 pub(crate) use standing::reviewer;
 
 use charter_api_types as dto;
+use charter_commands::access_reviews::next_start;
 use charter_events::AccessReviewId;
 use charter_http_core::{
     budget::run_part,
@@ -68,6 +69,10 @@ fn convert(
         only_scope: started.only_scope,
         only_changed: started.only_changed,
         revoke_unanswered: started.revoke_unanswered,
+        without_memberships: review.terms.as_ref().is_some_and(|terms| terms.without_memberships),
+        first_due_at: Some(review.first_due_at).filter(|first| *first != started.due_at),
+        next_start: next_start(&request.policy, review),
+        warnings: Vec::new(),
         complete,
         left_out: complete.then_some(started.left_out),
         uncounted: counts.is_none(),
@@ -80,7 +85,8 @@ fn convert(
 fn counts(request: &AuthenticatedRequest, review: &AccessReview) -> dto::AccessReviewCounts {
     let mut standings = Standings::new(request, review);
     let mut counts = dto::AccessReviewCounts::default();
-    for standing in review.items().iter().filter_map(|item| standings.of(item)) {
+    for item in review.items() {
+        let Some(standing) = standings.of(item) else { continue };
         let of_state = match standing.state {
             dto::ReviewItemState::Open => &mut counts.open,
             dto::ReviewItemState::Kept => &mut counts.kept,
@@ -91,6 +97,7 @@ fn counts(request: &AuthenticatedRequest, review: &AccessReview) -> dto::AccessR
         };
         *of_state += 1;
         counts.items += 1;
+        counts.still_have += u32::from(review.remaining_access(item.number).is_some());
         counts.waiting_for_you += u32::from(standing.waits_for(request.user));
         counts.answerable += u32::from(standing.is_answerable());
         counts.without_reviewer += u32::from(standing.is_without_reviewer());

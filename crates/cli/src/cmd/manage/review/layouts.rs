@@ -7,7 +7,9 @@ use crate::{
     },
     output::{TableLayout, column, text_of},
 };
-use charter_api_types::{AccessReview, LastUse, ReviewItem, ReviewItemKind, UseState, UserRef};
+use charter_api_types::{
+    AccessReview, LastUse, RemainingAccess, ReviewItem, ReviewItemKind, UseState, UserRef,
+};
 use serde_json::{Value, json};
 use std::borrow::Cow;
 
@@ -45,6 +47,8 @@ pub(super) const REVIEW_IN_FULL: TableLayout = TableLayout {
         column("ENDED", "/counts/ended"),
         column("UNANSWERED", "/counts/unanswered"),
         column("REVOKED UNANSWERED", "/counts/revoked_unanswered"),
+        column("ACCESS REMAINS", "/counts/still_have"),
+        column("STARTS AGAIN", "/next_start"),
     ],
     ..REVIEW
 };
@@ -59,6 +63,7 @@ pub(super) const ITEM: TableLayout = TableLayout {
         column("CHANGE", "/since_last"),
         column("STATE", "/state"),
         column("REVIEWER", "/reviewer"),
+        column("STILL HAS", "/still_has"),
     ],
     name: "/number",
     view: item_in_words,
@@ -67,6 +72,11 @@ pub(super) const ITEM: TableLayout = TableLayout {
 fn review_in_words(row: &Value) -> Cow<'_, Value> {
     let Ok(it) = serde_json::from_value::<AccessReview>(row.clone()) else { return Cow::Borrowed(row) };
     let scope = row.get("scope").map(scope_name).unwrap_or_default();
+    let items = match (it.uncounted, it.complete) {
+        (true, _) => "not counted".to_owned(),
+        (false, true) => it.counts.items.to_string(),
+        (false, false) => format!("{} shown", it.counts.items),
+    };
     Cow::Owned(json!({
         "id": it.id,
         "name": it.name,
@@ -75,9 +85,10 @@ fn review_in_words(row: &Value) -> Cow<'_, Value> {
         "started_by": user_name(&it.started_by),
         "due": it.due_at,
         "revoke_unanswered": it.revoke_unanswered,
-        "items": if it.complete { it.counts.items.to_string() } else { format!("{} shown", it.counts.items) },
+        "items": items,
         "left_out": it.left_out,
-        "counts": it.counts,
+        "counts": (!it.uncounted).then_some(it.counts),
+        "next_start": it.next_start,
     }))
 }
 
@@ -86,14 +97,16 @@ fn item_in_words(row: &Value) -> Cow<'_, Value> {
     let as_grant = grant_in_words(row);
     let word = |member: &str| as_grant.get(member).and_then(Value::as_str);
     let who = word("to").unwrap_or("a deleted group");
+    let status = if it.subject_invited { "invited" } else { "not active" };
     let state = row.get("state").map(text_of).unwrap_or_default();
     let reviewer = it.answer.as_ref().map(|answer| &answer.by).or(it.reviewer.as_ref()).map(user_name);
     Cow::Owned(json!({
         "number": it.number,
-        "who": if is_true(row, "subject_inactive") { format!("{who} (not active)") } else { who.to_owned() },
+        "who": if is_true(row, "subject_inactive") { format!("{who} ({status})") } else { who.to_owned() },
         "has": access_in_words(&it, word("what").unwrap_or("a deleted role"), word("reach")),
         "on": row.get("scope").map(scope_name),
         "last_use": it.last_use.as_ref().map(use_in_words),
+        "still_has": it.still_has.as_ref().map(remaining_in_words),
         "since_last": it.since_last,
         "state": it.stayed_because.as_ref().map_or(state.clone(), |cause| format!("{state}: {cause}")),
         "reviewer": if it.without_reviewer { Some("(none)".to_owned()) } else { reviewer },
@@ -105,6 +118,9 @@ fn access_in_words(item: &ReviewItem, content: &str, reach: Option<&str>) -> Str
     let mut parts = vec![match item.kind {
         ReviewItemKind::Grant if item.lifts_deny => format!("deny of {content}"),
         ReviewItemKind::Grant => content.to_owned(),
+        ReviewItemKind::Eligibility if item.without_approval => {
+            format!("eligibility for {content}, without approval")
+        }
         ReviewItemKind::Eligibility => format!("eligibility for {content}"),
         ReviewItemKind::Membership if item.lifts_deny => format!("membership of {group}, with a deny"),
         ReviewItemKind::Membership => format!("membership of {group}"),
@@ -113,6 +129,10 @@ fn access_in_words(item: &ReviewItem, content: &str, reach: Option<&str>) -> Str
     parts.extend(item.not_before.map(|start| format!("from {start}")));
     parts.extend(item.expires_at.map(|end| format!("until {end}")));
     parts.join(" ")
+}
+
+fn remaining_in_words(remaining: &RemainingAccess) -> String {
+    if remaining.known { remaining.through.join("; ") } else { "not known".to_owned() }
 }
 
 fn use_in_words(last: &LastUse) -> String {

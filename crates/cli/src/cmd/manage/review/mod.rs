@@ -5,12 +5,12 @@ mod verify;
 
 use crate::{
     app::App,
-    client::{Client, route},
+    client::{ApiResponse, Client, route},
     cmd::shared::{args::LimitArgs, lists::list, object_names, times::parse_end, values::counted},
     example::example,
     exit::{Exit, Outcome},
 };
-use charter_api_types::{AccessReview, AccessReviewAnswers, AccessReviewCreate};
+use charter_api_types::{AccessReview, AccessReviewAnswers, AccessReviewChange, AccessReviewCreate};
 use charter_events::Timestamp;
 use layouts::{ITEM, REVIEW, REVIEW_IN_FULL};
 use reqwest::Method;
@@ -44,6 +44,18 @@ pub(crate) enum Verb {
     /// Revoke items at once. `--reason` says why
     #[command(after_help = example(&["charter review revoke 019b6a3c-51e0-7d42-9a17-3c5e0f000007 3 --preview"]))]
     Revoke(Answers),
+    /// Give an open review a later date, or change whether it repeats
+    #[command(after_help = example(&["charter review edit 019b6a3c-51e0-7d42-9a17-3c5e0f000007 --due 30d"]))]
+    Edit {
+        /// Id of the review
+        id: String,
+        /// When it closes: a date, a time, or a duration from now, such as 30d
+        #[arg(long, value_name = "TIME", value_parser = parse_end, required_unless_present = "quarterly")]
+        due: Option<Timestamp>,
+        /// Whether it is started again every 13 weeks
+        #[arg(long, value_name = "BOOLEAN")]
+        quarterly: Option<bool>,
+    },
     /// Close a review before its date. What has no answer stays
     Close {
         /// Id of the review
@@ -81,6 +93,15 @@ pub(crate) struct Start {
     /// At the date, revoke the allows that have no answer, as far as you then may
     #[arg(long)]
     revoke_unanswered: bool,
+    /// A user whom items wait for before the owners, as far as they can answer them. Repeat it for several
+    #[arg(long = "reviewer", value_name = "USER")]
+    reviewers: Vec<String>,
+    /// Leave out the memberships of groups
+    #[arg(long)]
+    without_memberships: bool,
+    /// Start the same review again every 13 weeks
+    #[arg(long)]
+    quarterly: bool,
 }
 
 #[derive(Debug, clap::Args)]
@@ -136,6 +157,12 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Revoke(Answers { id, items }) => {
             answer(app, &id, AccessReviewAnswers { revoke: items, ..noted }).await?
         }
+        Verb::Edit { id, due, quarterly } => {
+            let change = AccessReviewChange { due_at: due, repeats: quarterly };
+            let path = route(&["access-reviews", &id])?;
+            let response = app.client()?.patch(&path, &ApiResponse::with_etag(None), &change).await?;
+            app.report_change("Review", "changed", &REVIEW, &response.body)?;
+        }
         Verb::Close { id, yes } => close(app, &id, yes).await?,
         Verb::Evidence { id } => {
             app.out.text(&app.client()?.text(&route(&["access-reviews", &id, "evidence"])?, &[]).await?)?;
@@ -147,9 +174,17 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
 
 async fn start(app: &App, args: Start) -> Outcome<()> {
     let client = app.client()?;
-    let Start { name, on, due, only_scope, only_changed, revoke_unanswered } = args;
-    let scope = object_names::resolve_optional(&client, on).await?.unwrap_or_else(|| "global".to_owned());
-    let body = AccessReviewCreate { name, scope, due_at: due, only_scope, only_changed, revoke_unanswered };
+    let body = AccessReviewCreate {
+        name: args.name,
+        scope: object_names::resolve_optional(&client, args.on).await?.unwrap_or_else(|| "global".to_owned()),
+        due_at: args.due,
+        only_scope: args.only_scope,
+        only_changed: args.only_changed,
+        revoke_unanswered: args.revoke_unanswered,
+        reviewers: args.reviewers,
+        without_memberships: args.without_memberships,
+        repeats: args.quarterly,
+    };
     let response = client.post(REVIEWS, &body).await?;
     let review: AccessReview = response.parse()?;
     app.report_change("Review", "started", &REVIEW, &response.body)?;
@@ -158,6 +193,9 @@ async fn start(app: &App, args: Start) -> Outcome<()> {
         counted(review.counts.items, "item"),
         review.due_at
     ));
+    if review.name != body.name.trim() {
+        app.out.warn(&format!("warning: this is \"{}\": `charter review ls` lists all reviews", review.name));
+    }
     if review.counts.without_reviewer > 0 {
         let items = counted(review.counts.without_reviewer, "item");
         app.out.warn(&format!(
@@ -183,7 +221,9 @@ async fn items(app: &App, args: Items) -> Outcome<()> {
 async fn answer(app: &App, id: &str, answers: AccessReviewAnswers) -> Outcome<()> {
     let response = app.client()?.post(&route(&["access-reviews", id, "answers"])?, &answers).await?;
     let review: AccessReview = response.parse()?;
-    let text = format!("Answered. You have {} left.", counted(review.counts.waiting_for_you, "item"));
+    let left = counted(review.counts.waiting_for_you, "item");
+    let text =
+        if review.uncounted { "Answered.".to_owned() } else { format!("Answered. You have {left} left.") };
     app.report(&text, &REVIEW, &response.body)
 }
 

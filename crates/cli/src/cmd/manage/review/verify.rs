@@ -27,6 +27,7 @@ const PROVEN_ITEM: TableLayout = TableLayout {
         column("REVIEWER", "/answer/by"),
         column("AT", "/answer/at"),
         column("NOTE", "/answer/note"),
+        column("STILL HAS", "/still_has"),
     ],
     name: "/number",
     view: as_sent,
@@ -65,6 +66,10 @@ pub(super) fn run(app: &App, args: &Args) -> Outcome<()> {
         "started_at": review.started_at,
         "closed": review.closed,
         "outcomes": outcomes,
+        "terms": review.terms,
+        "first_due_at": review.first_due_at,
+        "access_checked": review.is_access_checked,
+        "still_have": items_with_access(review),
     });
     app.out.value(&value, || text)
 }
@@ -102,12 +107,39 @@ fn summary(verified: &VerifiedReview, key: &VerifierKey, outcomes: &BTreeMap<&st
         Some(by) => format!("Closed: {} by user:{by}, before its date", closed.at),
         None => format!("Closed: {}, after its date had come", closed.at),
     }));
+    if review.first_due_at != started.due_at {
+        lines.push(format!("Extended: from {} to {}", review.first_due_at, started.due_at));
+    }
+    if review.terms.as_ref().is_some_and(|terms| terms.without_memberships) {
+        lines.push("Left out: the memberships of groups".to_owned());
+    }
     if started.only_changed {
         lines.push(format!("Left out as unchanged: {}", counted(started.left_out, "item")));
     }
     lines.push(format!("Items: {}", started.items));
     lines.extend(outcomes.iter().map(|(outcome, count)| format!("  {}: {count}", outcome.replace('_', " "))));
+    if review.is_access_checked {
+        let count = items_with_access(review).len();
+        lines.push(format!("Ended or revoked, and the access remained or may have: {count}"));
+    } else if review.items().iter().any(|item| still_has(review, item).is_some()) {
+        lines.push("It was not checked whether ended or revoked access remained in another way.".to_owned());
+    }
     lines.join("\n")
+}
+
+fn items_with_access(review: &AccessReview) -> Vec<u32> {
+    let numbers = review.items().iter().map(|item| item.number);
+    numbers.filter(|number| review.remaining_access(*number).is_some()).collect()
+}
+
+/// Says for an ended or revoked item what its subject had of its access at the close.
+fn still_has(review: &AccessReview, item: &ReviewItem) -> Option<String> {
+    review.outcome(item.number).filter(|outcome| outcome.is_end())?;
+    Some(match review.remaining_access(item.number).map(|it| it.sources.as_slice()) {
+        None if review.is_access_checked => "nothing".to_owned(),
+        None | Some([]) => "not known".to_owned(),
+        Some(sources) => sources.iter().map(ToString::to_string).collect::<Vec<_>>().join(" "),
+    })
 }
 
 fn row(review: &AccessReview, item: &ReviewItem) -> Value {
@@ -126,6 +158,7 @@ fn row(review: &AccessReview, item: &ReviewItem) -> Value {
         "has": has,
         "on": scope_text(item.access.scope()),
         "access": item.access,
+        "still_has": still_has(review, item),
         "state": outcome.map(ReviewOutcome::as_str),
         "stayed_because": outcome.and_then(ReviewOutcome::stayed_because),
         "answer": outcome.and_then(ReviewOutcome::answer),

@@ -7,8 +7,9 @@ use crate::{
     random_commands::{ACTORS, CommandGenerator},
 };
 use charter_commands::{
-    AnswerAccessReview, CloseAccessReview, Command, RemindReviewers, SettleAccessReview, StartAccessReview,
-    access_reviews::Reviewer,
+    AnswerAccessReview, ChangeAccessReview, CloseAccessReview, Command, RemindReviewers, RepeatAccessReview,
+    SettleAccessReview, StartAccessReview,
+    access_reviews::{ReviewTerms, Reviewer},
 };
 use charter_events::{AccessReviewEvent, AccessReviewId, Scope, UserId};
 use charter_policy::{AccessReview, Caller};
@@ -16,7 +17,8 @@ use charter_testkit::model::{Coverage, Missing};
 
 const DAY_SECONDS: u32 = 86_400;
 
-pub(super) const SENT_BY_SYSTEM: &[&str] = &["access_review.remind", "access_review.settle"];
+pub(super) const SENT_BY_SYSTEM: &[&str] =
+    &["access_review.remind", "access_review.repeat", "access_review.settle"];
 
 pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: AccessReviewEvent<'_>) -> bool {
     let is_administrator = || {
@@ -29,6 +31,7 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Access
         AccessReviewEvent::Started(e) => e.by == caller && is_administrator(),
         AccessReviewEvent::ItemsListed(_) => is_administrator(),
         AccessReviewEvent::Answered(e) => e.by == caller,
+        AccessReviewEvent::TermsSet(e) => e.by == caller && is_administrator(),
         AccessReviewEvent::Reminded(_) => false,
         AccessReviewEvent::Settled(e) => e.revoked.is_empty() && is_administrator(),
         AccessReviewEvent::Closed(e) => e.by == Some(caller) && is_administrator(),
@@ -39,10 +42,16 @@ impl CommandGenerator {
     /// Takes a review one step further. An item is answered by any user who sees it.
     pub(in crate::no_escalation) fn access_review_turn(&mut self, actor: UserId) -> Turn {
         let root = Caller::of(user("root"));
-        let Some(review) = self.unclosed_review() else { return Turn::of(root, self.start_review()) };
+        let Some(review) = self.unclosed_review() else {
+            return self.repetition().unwrap_or_else(|| Turn::of(root, self.start_review()));
+        };
         let id = review.id();
         match self.rng.below(10) {
             0 => Turn::of(root, CloseAccessReview { review: id }.into()),
+            4 => {
+                let due_at = Some(review.started.due_at.plus_seconds(1));
+                Turn::of(root, ChangeAccessReview { review: id, due_at, repeats: None }.into())
+            }
             1..4 => {
                 self.world.wait(60);
                 let command = match review.is_due(self.world.now) {
@@ -72,10 +81,23 @@ impl CommandGenerator {
         Some(match name {
             "access_review.start" => self.start_review(),
             "access_review.answer" => self.answer_review(review, number),
+            "access_review.change" => {
+                ChangeAccessReview { review, due_at: None, repeats: Some(false) }.into()
+            }
+            "access_review.repeat" => RepeatAccessReview { review }.into(),
             "access_review.remind" => RemindReviewers { review }.into(),
             "access_review.close" => CloseAccessReview { review }.into(),
             "access_review.settle" => SettleAccessReview { review }.into(),
             _ => return None,
+        })
+    }
+
+    /// Sometimes lets a quarter pass, so that the server starts a closed review again.
+    fn repetition(&mut self) -> Option<Turn> {
+        let review = self.world.policy.access_reviews().last()?.id();
+        self.rng.percent(10).then(|| {
+            self.world.wait(91 * DAY_SECONDS);
+            Turn::of(Caller::System, RepeatAccessReview { review }.into())
         })
     }
 
@@ -92,6 +114,11 @@ impl CommandGenerator {
             only_scope: self.rng.percent(20),
             only_changed: self.rng.percent(20),
             revoke_unanswered: self.rng.percent(30),
+            terms: ReviewTerms {
+                reviewers: vec![user(ACTORS[1])],
+                without_memberships: false,
+                repeats: true,
+            },
         };
         start.into()
     }

@@ -1,0 +1,168 @@
+//! Whether the subject of a review's item still has any of its access, whatever has become of the item itself.
+//!
+//! Access remains if the subject is allowed one of the item's permissions somewhere in its reach, now or later, or may
+//! escalate to one there. A group has what is granted to the group itself.
+//!
+//! An invited or suspended user counts as active, because their grants return with the account.
+
+use super::evaluator::{Evaluator, Principal, RequestedPermission, Target};
+use crate::{AccessReview, AccessSource, Policy, RemainingAccess, state::escalations::subject_uuid, work};
+use charter_events::{Content, Effect, GroupId, Pattern, Reach, ReviewedAccess, Scope, Subject, Timestamp};
+use std::collections::BTreeSet;
+
+const SOURCES_MAX: usize = 10;
+const STEPS_OF_ITEM_MAX: u64 = 5_000_000;
+
+/// Permissions over a reach.
+struct Given {
+    /// `None` for a role that was deleted.
+    content: Option<Vec<Pattern>>,
+    scope: Scope,
+    reach: Reach,
+}
+
+impl Policy {
+    /// Returns `None` only if the access is known to be gone, or the item is a deny.
+    pub fn remaining_access(
+        &self,
+        review: &AccessReview,
+        access: &ReviewedAccess,
+        now: Timestamp,
+    ) -> Option<RemainingAccess> {
+        match work::within(STEPS_OF_ITEM_MAX, || self.sources_of(review, access, now)) {
+            Ok(Some(sources)) if sources.is_empty() => None,
+            Ok(Some(sources)) => {
+                Some(RemainingAccess { sources: sources.into_iter().take(SOURCES_MAX).collect() })
+            }
+            Ok(None) | Err(_) => Some(RemainingAccess::default()),
+        }
+    }
+
+    /// Returns `None` if it is not known what the item gave.
+    fn sources_of(
+        &self,
+        review: &AccessReview,
+        access: &ReviewedAccess,
+        now: Timestamp,
+    ) -> Option<BTreeSet<AccessSource>> {
+        let all_given = match access {
+            ReviewedAccess::Membership(it) if self.is_member(it.group, it.user) => {
+                return Some([AccessSource::Membership(it.group)].into());
+            }
+            ReviewedAccess::Membership(it) => self.given_to_group(review, it.group, now),
+            ReviewedAccess::Grant(_) | ReviewedAccess::Eligibility(_) => {
+                Vec::from_iter(self.given_by(access))
+            }
+        };
+        let only_group;
+        let (principal, subjects) = match access.subject() {
+            Subject::User(user) => (self.known_principal(user), self.subjects_of(user).collect()),
+            subject @ Subject::Group(group) => {
+                only_group = self.group_ix(group);
+                (Some(Principal::member_of(only_group.as_slice())), vec![subject])
+            }
+        };
+        let Some(principal) = principal else { return Some(BTreeSet::new()) };
+        let mut search = Search { policy: self, principal, subjects, now, sources: BTreeSet::new() };
+        for given in all_given.iter().filter(|given| self.target(given.scope).is_some()) {
+            search.add_sources_of(given)?;
+        }
+        Some(search.sources)
+    }
+
+    fn given_by(&self, access: &ReviewedAccess) -> Option<Given> {
+        let items = |content: &Content| match content {
+            Content::Role(role) if self.role(*role).is_none() => None,
+            _ => Some(self.content_items(content)),
+        };
+        match access {
+            ReviewedAccess::Grant(it) if it.effect == Effect::Allow => {
+                let reach = Reach { affects: it.affects, child_types: it.child_types };
+                Some(Given { content: items(&it.content), scope: it.scope, reach })
+            }
+            ReviewedAccess::Eligibility(it) => {
+                Some(Given { content: items(&Content::Role(it.role)), scope: it.scope, reach: Reach::ALL })
+            }
+            ReviewedAccess::Grant(_) | ReviewedAccess::Membership(_) => None,
+        }
+    }
+
+    /// Returns what a group has now, and what the review lists for it and has ended since.
+    fn given_to_group(&self, review: &AccessReview, group: GroupId, now: Timestamp) -> Vec<Given> {
+        let subject = Subject::Group(group);
+        let allows = self.grants_of(subject).filter(|it| it.effect == Effect::Allow && !it.has_ended(now));
+        let present = allows.map(|it| Given {
+            content: Some(self.grant_content(it.id)),
+            scope: it.scope,
+            reach: it.reach,
+        });
+        work::count(review.items().len() as u64);
+        let listed =
+            review.items().iter().map(|item| &item.access).filter(|access| access.subject() == subject);
+        let others =
+            listed.filter(|it| matches!(it, ReviewedAccess::Eligibility(_)) || !self.still_has(it, now));
+        present.chain(others.filter_map(|access| self.given_by(access))).collect()
+    }
+}
+
+struct Search<'p> {
+    policy: &'p Policy,
+    principal: Principal<'p>,
+    subjects: Vec<Subject>,
+    now: Timestamp,
+    sources: BTreeSet<AccessSource>,
+}
+
+impl<'p> Search<'p> {
+    fn add_sources_of(&mut self, given: &Given) -> Option<()> {
+        let policy = self.policy;
+        let content = given.content.as_ref()?;
+        let keys = policy.permissions().map(|known| known.key);
+        let keys: Vec<_> = keys.filter(|key| content.iter().any(|item| item.matches(key))).collect();
+
+        // Further down, the subject can only have more where they have an allow.
+        let grants = self.subjects.iter().flat_map(|subject| policy.grants_of(*subject));
+        let granted = grants.filter(|grant| grant.effect == Effect::Allow).map(|grant| grant.scope);
+        let scopes: BTreeSet<Scope> = granted.chain([given.scope]).collect();
+        for scope in scopes.into_iter().filter(|scope| policy.is_within(*scope, given.scope)) {
+            let applicable = keys.iter().filter(|key| policy.permission_applies(key, scope));
+            let requested: Vec<_> = applicable.filter_map(|key| policy.registered_permission(key)).collect();
+            self.add_deciding_allows(scope, &requested, given);
+        }
+
+        let named =
+            self.subjects.iter().flat_map(|subject| policy.eligibilities_naming(subject_uuid(*subject)));
+        for eligibility in named.filter(|it| self.subjects.contains(&it.subject)) {
+            let role = policy.content_items(&Content::Role(eligibility.role));
+            let overlaps = policy.is_within(eligibility.scope, given.scope)
+                || policy.is_within(given.scope, eligibility.scope);
+            if overlaps && keys.iter().any(|key| role.iter().any(|item| item.matches(key))) {
+                self.sources.insert(AccessSource::Eligibility(eligibility.id));
+            }
+        }
+        Some(())
+    }
+
+    fn add_deciding_allows(&mut self, scope: Scope, permissions: &[RequestedPermission<'p>], given: &Given) {
+        let policy = self.policy;
+        if self.sources.len() >= SOURCES_MAX {
+            return;
+        }
+        let depth = |scope: Scope| scope.object().map_or(0, |object| policy.depth(object));
+        let distance = depth(scope) - depth(given.scope);
+        let is_reached =
+            |target: &Target| given.reach.reaches(distance + target.levels_below, target.is_folder);
+        let targets: Vec<_> =
+            policy.targets_in_reach(scope, Reach::ALL).into_iter().flatten().filter(is_reached).collect();
+        for time in [self.now].into_iter().chain(policy.later_boundaries(self.principal, scope, self.now)) {
+            for target in &targets {
+                for requested in permissions {
+                    let evaluation =
+                        Evaluator::new(policy, time).evaluate(self.principal, *requested, *target);
+                    let allows = evaluation.grants.iter().filter(|_| evaluation.allowed());
+                    self.sources.extend(allows.map(|grant| AccessSource::Grant(policy.grant_id(*grant))));
+                }
+            }
+        }
+    }
+}
