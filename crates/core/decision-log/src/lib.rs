@@ -9,6 +9,7 @@ mod coverage;
 mod error;
 mod findings;
 mod flush;
+mod folder_lists;
 mod log;
 mod question;
 mod reading;

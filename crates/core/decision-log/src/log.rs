@@ -2,6 +2,7 @@
 
 use crate::{
     config::{DecisionLogConfig, DecisionSink},
+    folder_lists::grants_reaching,
     question::{Asked, Asker, Question, Source},
     recording::{Occurrence, Recording, RowKey},
     row::Answer,
@@ -9,13 +10,15 @@ use crate::{
     usage::UseReport,
 };
 use charter_engine::{BlockingPool, Engine};
-use charter_events::{PermissionKey, Scope, Timestamp, UserId};
+use charter_events::{ObjectId, PermissionKey, Scope, Timestamp, UserId};
 use charter_policy::{AccessControl, AccessError, At, Caller, Decision, EffectiveEntry};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use tokio::sync::Notify;
 
 const CONCURRENT_REPORTS_MAX: usize = 3;
 const QUEUED_REPORTS_MAX: usize = 64;
+/// A list that depends on more grants takes several rows, because a row has to fit into a block.
+const GRANTS_OF_LIST_ROW_MAX: usize = 2_000;
 
 pub struct DecisionLog {
     pub(crate) engine: Engine,
@@ -136,6 +139,17 @@ impl DecisionLog {
     pub fn record_use(&self, access: At<'_>, question: Question) {
         let groups = access.policy().groups_of(question.user).collect();
         self.count_at(access, question, Answer::AsMemberOf(groups));
+    }
+
+    /// Records a list of the objects in one folder. It uses only the grants that reach that folder.
+    pub fn record_list_within(&self, access: At<'_>, question: &Question, folder: ObjectId) {
+        let Some(permission) = question.asked.permission() else { return };
+        let grants = grants_reaching(access, question.user, permission, folder);
+        let mut parts = grants.chunks(GRANTS_OF_LIST_ROW_MAX);
+        let first = parts.next().unwrap_or_default();
+        for part in [first].into_iter().chain(parts) {
+            self.count_at(access, question.clone(), Answer::ByGrants(part.to_vec()));
+        }
     }
 
     fn count_at(&self, access: At<'_>, question: Question, answer: Answer) {

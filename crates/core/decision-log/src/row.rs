@@ -14,7 +14,7 @@ pub enum Answer {
         reason: DecisionReason,
         grants: SmallVec<[GrantId; 2]>,
     },
-    /// The grants that decided any of the permissions.
+    /// The grants that decided any of the permissions, or those that reach the folder of a list.
     ByGrants(Vec<GrantId>),
     /// Any grant to the user, or to one of these groups, may have counted.
     AsMemberOf(Vec<GroupId>),

@@ -3,27 +3,46 @@
 use super::{AuthenticatedRequest, prefers};
 use crate::{budget::attempt::record_once, cookies::PAGE_HEADER};
 use charter_control::decision_log::{Asked, Asker, Question, Source};
-use charter_events::{Scope, UserId};
+use charter_events::{ObjectId, Scope, UserId};
 use charter_policy::EffectiveEntry;
 
 impl AuthenticatedRequest {
-    /// Returns who asks, if that is to be recorded. A question about the past decides nothing, and neither does one
-    /// that only looks at the access of another user.
+    /// Returns who asks, if that is to be recorded. A question about the past decides nothing. Neither does a question
+    /// in the dashboard, or a question that only looks at the access of another user.
     pub(crate) fn asker_about(&self, user: Option<UserId>) -> Option<Asker> {
-        let asker = self.app.control.decision_log().asker(Source::Api, &self.caller)?;
-        let inspects_other = user != Some(self.user) && self.only_inspects();
-        (self.as_of.is_none() && !inspects_other).then_some(asker)
+        let asker = self.present_asker()?;
+        let inspects = if user == Some(self.user) { self.is_from_dashboard() } else { self.only_inspects() };
+        (!inspects).then_some(asker)
+    }
+
+    fn present_asker(&self) -> Option<Asker> {
+        self.app.control.decision_log().asker(Source::Api, &self.caller).filter(|_| self.as_of.is_none())
+    }
+
+    fn is_from_dashboard(&self) -> bool {
+        self.caller.token().is_none() && self.headers.contains_key(PAGE_HEADER)
     }
 
     /// Whether the caller says that they decide nothing by the answer, or is the dashboard.
     pub fn only_inspects(&self) -> bool {
-        let is_from_page = self.caller.token().is_none() && self.headers.contains_key(PAGE_HEADER);
-        is_from_page || prefers(&self.headers, "unrecorded")
+        self.is_from_dashboard() || prefers(&self.headers, "unrecorded")
+    }
+
+    /// Records a list of a user's objects in one folder.
+    pub fn record_list_within(&self, user: Option<UserId>, asked: Asked, folder: ObjectId) {
+        if let Some(asker) = self.asker_about(user)
+            && let Some(user) = user
+        {
+            let log = self.app.control.decision_log();
+            let question = Question { asker, user, asked };
+            record_once(|| log.record_list_within(self.policy.at(self.now), &question, folder));
+        }
     }
 
     /// Records a question about a user whose single decisions are not seen.
     pub fn record_use(&self, user: Option<UserId>, asked: Asked) {
-        if let Some(asker) = self.asker_about(user)
+        let asker = if asked.is_decision() { self.asker_about(user) } else { self.present_asker() };
+        if let Some(asker) = asker
             && let Some(user) = user
         {
             let log = self.app.control.decision_log();

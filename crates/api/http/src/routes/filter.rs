@@ -36,7 +36,11 @@ pub(crate) async fn filter(
     let within = question.within.as_deref().map(find_folder).transpose()?;
     let scope = within.map_or(request.widest_scope(), Scope::Object);
     let subject = views::question_subject(&request, question.user.as_deref(), scope)?;
-    request.record_use(subject.user, Asked::List { permission: question.permission.clone() });
+    let asked = Asked::List { permission: question.permission.clone() };
+    match within {
+        Some(folder) => request.record_list_within(subject.user, asked, folder),
+        None => request.record_use(subject.user, asked),
+    }
     let user = subject.user.unwrap_or(UserId::UNKNOWN);
     let permission = request.policy.permission(question.permission.as_str());
     let does_not_apply = permission.is_some_and(|known| !known.applies_to_type(&object_type));

@@ -4,7 +4,7 @@ use super::views::with_names;
 use charter_api_types as dto;
 use charter_control::{
     AsOfError, HistoricalPolicy,
-    decision_log::{Asked, Report, Row, RowFilter},
+    decision_log::{Answer, Asked, Report, Row, RowFilter},
 };
 use charter_events::{ObjectId, ObjectReference, PermissionKey, Scope, UserId};
 use charter_http::views::{
@@ -209,14 +209,16 @@ fn denied(decision: &Decision, because: DecisionReason) -> Decision {
 /// Returns the grants behind a list, or behind all permissions on a scope.
 fn grants_without_verdict<'a>(policy: &'a Policy, row: &Row) -> Vec<GrantView<'a>> {
     match &row.question.asked {
-        Asked::List { permission } => {
+        Asked::List { permission } if matches!(row.answer, Answer::AsMemberOf(_)) => {
             let has_permission = |grant: &GrantView<'_>| {
                 policy.grant_content(grant.id).iter().any(|item| item.matches(permission))
             };
             let held = policy.subjects_of(row.question.user).flat_map(|subject| policy.grants_of(subject));
             held.filter(|grant| grant.is_active(row.tally.at) && has_permission(grant)).collect()
         }
-        Asked::Effective { .. } => row.answer.grants().iter().filter_map(|id| policy.grant(*id)).collect(),
+        Asked::List { .. } | Asked::Effective { .. } => {
+            row.answer.grants().iter().filter_map(|id| policy.grant(*id)).collect()
+        }
         Asked::Check { .. } | Asked::Visit | Asked::LogRead => Vec::new(),
     }
 }

@@ -29,10 +29,10 @@ pub(super) fn examine_grant(usage: &Usage, window: Window, grant: &GrantView<'_>
     if !window.lies_within(grant) {
         return;
     }
-    match usage.of_grant(grant.id) {
-        Some(Use::NotRecorded) => return findings.all.push(Finding::UnusedGrant(grant.id)),
-        Some(Use::PerhapsInCharter | Use::PerhapsByFollowers) | None => findings.grants_of_unknown_use += 1,
-        Some(Use::At(_)) => {}
+    match usage.need_of(grant) {
+        Use::NotRecorded => return findings.all.push(Finding::UnusedGrant(grant.id)),
+        Use::PerhapsInCharter | Use::PerhapsByFollowers => findings.grants_of_unknown_use += 1,
+        Use::At(_) => {}
     }
     if could_be_eligibility(usage, grant)
         && let Some(days) = usage.days_used_max(grant)

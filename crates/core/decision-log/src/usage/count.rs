@@ -1,12 +1,12 @@
-//! Counts each row as a use of the grants, memberships and roles that it depends on.
+//! Counts each row for the grants and roles that it depends on.
 //!
 //! Those are the ones that decided it then, and the ones that would decide it now: a grant that has taken the place of
 //! another is needed, although it never decided.
 
-use super::{Membership, Usage};
+use super::Usage;
 use crate::{
     question::Asked,
-    row::{Row, RowReader, Tally},
+    row::{Answer, Row, RowReader, Tally},
 };
 use charter_events::{GrantId, GroupId, PermissionKey, Scope, Subject, UserId};
 use charter_policy::ContentView;
@@ -16,7 +16,9 @@ impl RowReader for Usage {
     fn read(&mut self, row: Row) -> ControlFlow<()> {
         self.rows += 1;
         let question = &row.question;
+        self.last.count(&self.policy, &row);
         match &question.asked {
+            Asked::Check { .. } if row.answer.allowed() == Some(false) => {}
             Asked::Check { permission, scope } => {
                 for grant in row.answer.grants() {
                     self.count_grant(*grant, permission, &row);
@@ -24,6 +26,11 @@ impl RowReader for Usage {
                 self.count_deciding_now(permission, *scope, &row);
             }
             Asked::Effective { scope } => self.count_effective(*scope, &row),
+            Asked::List { permission } if matches!(row.answer, Answer::ByGrants(_)) => {
+                for grant in row.answer.grants() {
+                    self.count_grant(*grant, permission, &row);
+                }
+            }
             Asked::List { permission } => {
                 for subject in self.subjects_of(question.user, row.answer.groups()) {
                     self.lists
@@ -77,12 +84,6 @@ impl Usage {
         self.grants.entry(id).or_default().add(&row.tally);
         if let ContentView::Role(role) = grant.content {
             self.role_keys.entry(role).or_default().insert(permission.clone());
-        }
-        if let Subject::Group(group) = grant.subject {
-            self.memberships
-                .entry(Membership { group, user: row.question.user })
-                .or_default()
-                .add(&row.tally);
         }
     }
 

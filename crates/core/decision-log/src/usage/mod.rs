@@ -2,12 +2,14 @@
 
 mod count;
 mod days;
+mod last;
 
 use crate::coverage::Coverage;
-use charter_events::{GrantId, GroupId, Pattern, PermissionKey, RoleId, Subject, Timestamp, UserId};
+use charter_events::{Effect, GrantId, GroupId, Pattern, PermissionKey, RoleId, Subject, Timestamp, UserId};
 use charter_policy::{ContentView, GrantView, Policy};
 use days::UseDays;
 use foldhash::fast::RandomState;
+use last::{Holder, LastUses};
 use std::{collections::BTreeSet, sync::Arc};
 
 type HashMap<K, V> = std::collections::HashMap<K, V, RandomState>;
@@ -29,12 +31,6 @@ pub struct UseReport {
     pub coverage: Coverage,
 }
 
-#[derive(PartialEq, Eq, Hash)]
-struct Membership {
-    group: GroupId,
-    user: UserId,
-}
-
 /// The use of a policy's access. Its size follows that of the policy, not the number of rows.
 pub struct Usage {
     pub(crate) policy: Arc<Policy>,
@@ -44,7 +40,7 @@ pub struct Usage {
     checked_by_charter: HashSet<PermissionKey>,
     keys_in_roles: HashMap<RoleId, Arc<[PermissionKey]>>,
     grants: HashMap<GrantId, UseDays>,
-    memberships: HashMap<Membership, UseDays>,
+    last: LastUses,
     lists: HashMap<Subject, HashMap<PermissionKey, UseDays>>,
     visits: HashMap<Subject, UseDays>,
     role_keys: HashMap<RoleId, HashSet<PermissionKey>>,
@@ -76,7 +72,7 @@ impl Usage {
             checked_by_charter,
             keys_in_roles,
             grants: HashMap::default(),
-            memberships: HashMap::default(),
+            last: LastUses::default(),
             lists: HashMap::default(),
             visits: HashMap::default(),
             role_keys: HashMap::default(),
@@ -99,20 +95,47 @@ impl Usage {
     /// Returns `None` for a grant that the policy lacks.
     pub fn of_grant(&self, id: GrantId) -> Option<Use> {
         let grant = self.policy.grant(id)?;
-        Some(last_of(self.grants.get(&id)).max(self.without_checks(grant.subject, &self.keys_of(&grant))))
+        let by_checks = self.last.grants.get(&id).copied().map_or(Use::NotRecorded, Use::At);
+        Some(by_checks.max(self.by_lists_or_unseen(Holder::Subject(grant.subject), &grant)))
     }
 
-    /// Returns how the user used the grants that the group has now.
+    /// Returns the time before which a grant can't have been used.
+    pub fn start_of_grant(&self, id: GrantId) -> Option<Timestamp> {
+        self.policy.grant(id).as_ref().map(last::start_of)
+    }
+
+    /// Returns how the user used the allows that the group has now.
     pub fn of_membership(&self, group: GroupId, user: UserId) -> Use {
-        let by_checks = last_of(self.memberships.get(&Membership { group, user }));
-        let mut roles = BTreeSet::new();
-        let different = self.policy.grants_of(Subject::Group(group)).filter(|grant| match grant.content {
-            ContentView::Role(role) => roles.insert(role),
-            ContentView::Keys(_) => true,
+        let member = Holder::Member { group, user };
+        let by_checks = self.last.members.get(&member).copied().map_or(Use::NotRecorded, Use::At);
+        let allows =
+            self.policy.grants_of(Subject::Group(group)).filter(|grant| grant.effect == Effect::Allow);
+        // Of several grants of one role, only the grant that began first has to be looked at.
+        let mut first_starts: HashMap<RoleId, Timestamp> = HashMap::default();
+        let different = allows.filter(|grant| {
+            let ContentView::Role(role) = grant.content else { return true };
+            let first = first_starts.entry(role).or_insert(Timestamp::MAX);
+            let start = last::start_of(grant);
+            start < std::mem::replace(first, start.min(*first))
         });
-        different
-            .map(|grant| self.without_checks(Subject::User(user), &self.keys_of(&grant)))
-            .fold(by_checks, Use::max)
+        different.map(|grant| self.by_lists_or_unseen(member, &grant)).fold(by_checks, Use::max)
+    }
+
+    fn by_lists_or_unseen(&self, holder: Holder, grant: &GrantView<'_>) -> Use {
+        let keys = self.keys_of(grant);
+        if let Some(time) = self.last.by_lists(holder, grant, &keys) {
+            return Use::At(time);
+        }
+        let subject = match holder {
+            Holder::Subject(subject) => subject,
+            Holder::Member { user, .. } => Subject::User(user),
+        };
+        keys.iter().map(|key| self.unseen(subject, key)).fold(Use::NotRecorded, Use::max)
+    }
+
+    /// Returns the last question that needs a grant, even if another grant decided the question at the time.
+    pub(crate) fn need_of(&self, grant: &GrantView<'_>) -> Use {
+        last_of(self.grants.get(&grant.id)).max(self.without_checks(grant.subject, &self.keys_of(grant)))
     }
 
     /// Returns the most days on which a grant can have been used; `None` if followers may use it.
@@ -158,11 +181,14 @@ impl Usage {
     }
 
     fn key_without_checks(&self, subject: Subject, key: &PermissionKey) -> Use {
-        match last_of(self.lists_of(subject, key)) {
-            Use::NotRecorded if self.followers_may_decide(key) => Use::PerhapsByFollowers,
-            Use::NotRecorded if self.visits_with(subject, key).is_some() => Use::PerhapsInCharter,
-            by_lists => by_lists,
+        last_of(self.lists_of(subject, key)).max(self.unseen(subject, key))
+    }
+
+    fn unseen(&self, subject: Subject, key: &PermissionKey) -> Use {
+        if self.followers_may_decide(key) {
+            return Use::PerhapsByFollowers;
         }
+        self.visits_with(subject, key).map_or(Use::NotRecorded, |_| Use::PerhapsInCharter)
     }
 
     fn lists_of(&self, subject: Subject, key: &PermissionKey) -> Option<&UseDays> {

@@ -1,6 +1,7 @@
 //! The decision log: what is recorded, how it is explained, and what previews and findings make of it.
 
 mod findings;
+mod last_use;
 mod previews;
 mod random_worlds;
 mod recording;

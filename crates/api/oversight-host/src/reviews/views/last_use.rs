@@ -64,17 +64,20 @@ impl UseIndex {
                 self.last_escalations.get(&id).copied().map_or(unused_since(None), used_at)
             }
             (_, None) => not_known(UnknownUseCause::Unavailable),
-            (Used::Grant(id), Some(report)) => describe(report, report.usage.of_grant(id)),
+            (Used::Grant(id), Some(report)) => {
+                describe(report, report.usage.of_grant(id), report.usage.start_of_grant(id))
+            }
             (Used::Membership { group, user }, Some(report)) => {
-                describe(report, Some(report.usage.of_membership(group, user)))
+                describe(report, Some(report.usage.of_membership(group, user)), None)
             }
         }
     }
 }
 
-fn describe(report: &UseReport, found: Option<Use>) -> dto::LastUse {
+fn describe(report: &UseReport, found: Option<Use>, began: Option<Timestamp>) -> dto::LastUse {
+    let watched_since = report.coverage.complete_since.and_then(|since| began.max(Some(since)));
     let has_whole_day = |since: &Timestamp| since.saturating_add_micros(DAY_MICROS) <= report.coverage.until;
-    match (found, report.coverage.complete_since.filter(has_whole_day)) {
+    match (found, watched_since.filter(has_whole_day)) {
         (Some(Use::At(time)), _) => used_at(time),
         (None, _) | (_, None) => not_known(UnknownUseCause::NotRecorded),
         (Some(Use::PerhapsByFollowers), _) => not_known(UnknownUseCause::Followers),
