@@ -76,8 +76,9 @@ impl DecisionLog {
     ) {
         let question =
             Question { asker, user, asked: Asked::Check { permission: permission.clone(), scope } };
+        let is_own = question.is_sent_by_its_user();
         let key = RowKey { question, answer: Answer::of(decision) };
-        self.count(Occurrence { key, version: decision.version, at: decision.at });
+        self.count(Occurrence { key, version: decision.version, at: decision.at, is_own });
     }
 
     /// Evaluates a caller's own permission as [`AccessControl::is_allowed`] does, and records the decision.
@@ -94,23 +95,18 @@ impl DecisionLog {
     ) -> Result<Decision, AccessError> {
         let outcome = access.is_allowed(caller, permission, scope);
         let Some(asker) = self.asker(source, caller) else { return outcome };
-        let user = asker.user();
-        match &outcome {
-            Ok(decision) => self.record_check(asker, user, permission, scope, decision),
+        let asked = Asked::Check { permission: permission.clone(), scope };
+        let question = Question { asker, user: asker.user(), asked };
+        let answer = match &outcome {
+            Ok(decision) => Answer::of(decision),
             Err(AccessError::TokenTooNarrow { .. }) => {
-                let question =
-                    Question { asker, user, asked: Asked::Check { permission: permission.clone(), scope } };
                 let unlimited = question.evaluate(access.policy(), permission, scope, access.now());
-                self.record_check(
-                    asker,
-                    user,
-                    permission,
-                    scope,
-                    &unlimited.restricted_to_token(caller, permission),
-                );
+                Answer::of(&unlimited.restricted_to_token(caller, permission))
             }
-            Err(_) => {}
-        }
+            Err(_) => return outcome,
+        };
+        let key = RowKey { question, answer };
+        self.count(Occurrence { key, version: access.policy().version(), at: access.now(), is_own: false });
         outcome
     }
 
@@ -154,6 +150,7 @@ impl DecisionLog {
 
     fn count_at(&self, access: At<'_>, question: Question, answer: Answer) {
         self.count(Occurrence {
+            is_own: question.is_sent_by_its_user(),
             key: RowKey { question, answer },
             version: access.policy().version(),
             at: access.now(),

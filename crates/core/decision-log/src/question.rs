@@ -103,6 +103,10 @@ impl Question {
         self.asker.user() == self.user
     }
 
+    pub(crate) fn is_sent_by_its_user(&self) -> bool {
+        self.asker.source == Source::Api && self.asker.caller == self.user && self.asked.is_decision()
+    }
+
     /// Evaluates a permission in the way in which this question was evaluated, but without the limits of a token.
     pub fn evaluate(
         &self,

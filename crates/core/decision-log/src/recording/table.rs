@@ -30,6 +30,8 @@ pub(crate) struct Occurrence {
     pub(crate) key: RowKey,
     pub(crate) version: Offset,
     pub(crate) at: Timestamp,
+    /// Whether a user asked about themselves, and no gateway, module or actor node acted on the answer.
+    pub(crate) is_own: bool,
 }
 
 struct Counter {
@@ -110,7 +112,7 @@ impl Table {
 
     /// Returns the block of the row, unless there is no room for it.
     fn count_in_row(&mut self, occurrence: Occurrence, head: impl FnOnce() -> Head) -> Option<usize> {
-        let Occurrence { key, version, at } = occurrence;
+        let Occurrence { key, version, at, is_own } = occurrence;
         let is_full = self.is_full();
         let vacant = match self.rows.entry(key) {
             Entry::Occupied(known) => {
@@ -126,12 +128,15 @@ impl Table {
         if is_full || bytes > BLOCK_BYTES_MAX {
             return None;
         }
-        if question.asker.caller == question.user {
+        if is_own {
             let own_rows = self.own_rows.entry(question.user).or_default();
             if *own_rows == OWN_ROWS_MAX {
                 return None;
             }
             *own_rows += 1;
+            if *own_rows == OWN_ROWS_MAX {
+                tracing::warn!(user = %question.user, "the decision log has no more room for this user's own questions");
+            }
         }
         if self.blocks.last().is_none_or(|block| block.bytes_max + bytes > BLOCK_BYTES_MAX) {
             self.blocks.push(Block { rows: vacant.index()..vacant.index(), ..Block::default() });

@@ -255,3 +255,19 @@ async fn user_who_floods_with_own_questions_leaves_room_for_others() {
     assert_eq!(page["items"][0]["user"]["username"], "bob");
     assert_eq!(page["coverage"]["gaps"][0]["dropped"], 500);
 }
+
+#[tokio::test]
+async fn user_who_floods_with_own_questions_is_still_recorded_by_gateways_modules_and_actor_nodes() {
+    let site = Site::new().await;
+    let control = &site.api.control;
+    let ada = site.api.id_of("ada");
+    record_many(&site.api, ada, 10_500);
+    let policy = control.policy();
+    let key = RESTART.parse().unwrap();
+    for source in [Source::Gateway, Source::Module, Source::Api] {
+        let access = policy.at(control.now());
+        control.decision_log().check_caller(access, source, &Caller::of(ada), &key, Scope::Global).unwrap();
+    }
+
+    assert_eq!(site.all(&format!("{ALL}&permission={RESTART}")).await.len(), 3);
+}
