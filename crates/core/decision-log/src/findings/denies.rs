@@ -5,7 +5,7 @@ use crate::usage::Usage;
 use charter_events::{
     Actor, Effect, EventMeta, GrantId, GrantRevoked, PermissionKey, Scope, Subject, Timestamp,
 };
-use charter_policy::{DiffBound, DiffBounds, DiffFilter, GrantView, Policy};
+use charter_policy::{Completeness, DiffFilter, GrantView, Policy, SummaryOptions};
 use std::sync::Arc;
 
 const STEPS_OF_DENY_MAX: u64 = 500_000;
@@ -26,18 +26,25 @@ pub(super) fn examine(usage: &Usage, findings: &mut Findings) {
     // Of two equal denies each has no effect, so each is tried without those that were found before it.
     let mut remaining = Policy::clone(&usage.policy);
     let mut steps = 0;
-    for deny in usage.policy.grants().filter(|grant| grant.effect == Effect::Deny && grant.is_active(now)) {
+    let is_active_deny = |grant: &GrantView<'_>| grant.effect == Effect::Deny && grant.is_active(now);
+    // A deny that another deny covers today has an effect if it lasts longer.
+    let options = SummaryOptions {
+        filter: DiffFilter::default(),
+        looks_ahead: true,
+        applicable_only: false,
+        steps_max: STEPS_OF_DENY_MAX,
+    };
+    for deny in usage.policy.grants().filter(is_active_deny) {
         let Some(after) = (steps < STEPS_MAX).then(|| without(&remaining, deny.id, now)).flatten() else {
             findings.denies_not_examined += 1;
             continue;
         };
-        let bounds = DiffBounds { rows_max: 1, steps_max: STEPS_OF_DENY_MAX };
-        let diff = remaining.diff(now, &after, now, &DiffFilter::default(), bounds);
-        steps += diff.steps + STEPS_OF_COPY;
-        if !diff.rows.is_empty() || may_count_later(usage, &deny, &later_allows) {
+        let summary = remaining.summarize(now, &after, now, &options);
+        steps += summary.steps + STEPS_OF_COPY;
+        if summary.totals.gaining > 0 || may_count_later(usage, &deny, &later_allows) {
             continue;
         }
-        if diff.ended_by == Some(DiffBound::Steps) {
+        if summary.completeness == Completeness::Partial {
             findings.denies_not_examined += 1;
             continue;
         }

@@ -162,3 +162,17 @@ async fn review_shows_the_last_use_of_grants_and_memberships() {
     site.pass(2 * DAY).await;
     assert_eq!(uses().await, json!([used, used, {"state": "unused", "since": now}]));
 }
+
+#[tokio::test]
+async fn of_two_equal_denies_only_the_shorter_is_without_effect() {
+    let site = Site::new().await;
+    prepare(&site).await;
+    site.api.grant("user:bob", &[RESTART], "global").await;
+    let mut deny =
+        json!({"subject": "user:bob", "permissions": [RESTART], "scope": "server:s1", "effect": "deny"});
+    site.create("/grants", deny.clone()).await;
+    deny["expires_at"] = json!(site.api.control.now().plus_seconds(DAY));
+    let shorter = site.create("/grants", deny).await;
+
+    assert_eq!(found_grants(&site, "deny_without_effect").await, [shorter]);
+}
