@@ -49,6 +49,8 @@ pub struct Limits {
     pub escalation_seconds: u32,
     /// The access requests of one user in 24 hours. With 0 there are none.
     pub access_requests_a_day: usize,
+    /// Whether an access request is refused without a reason.
+    pub access_requests_need_reason: bool,
     /// Whether an undo and the apply of a set begin with an event that says so. Earlier builds stop at those.
     pub writes_history_events: bool,
     /// The steps for which the operator demands a fresh proof.
@@ -85,6 +87,7 @@ impl Default for Limits {
             uninstall_step_events: 2_000,
             escalation_seconds: 86_400,
             access_requests_a_day: 20,
+            access_requests_need_reason: false,
             writes_history_events: false,
             proof_demands: BTreeSet::new(),
         }

@@ -179,6 +179,8 @@ fn control_config(Setup { options, location, .. }: &Setup, reporter: &Arc<dyn Re
     let mut config = Config { installation_name: options.installation_name.clone(), ..Config::default() };
     config.engine.limits.escalation_seconds = options.features.escalations.escalation_max;
     config.engine.limits.access_requests_a_day = options.features.escalations.access_requests_per_day.into();
+    config.engine.limits.access_requests_need_reason =
+        options.features.escalations.access_requests_need_reason;
     config.engine.limits.writes_history_events = options.history_events;
     config.engine.progress = Some(Arc::new(move |progress| reporter.progress(progress)));
     config.engine.follow_every = location.is_shared().then_some(FOLLOW_EVERY);

@@ -187,4 +187,7 @@ pub struct AccessRequestOptions {
     /// The permission that lets a user see the object.
     #[schema(value_type = String)]
     pub read_permission: PermissionKey,
+    /// Whether this installation refuses a request without a reason.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_reason: bool,
 }

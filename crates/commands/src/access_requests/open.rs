@@ -47,6 +47,10 @@ impl Decide for OpenAccessRequest {
         require_may_ask(ctx)?;
         require_seconds(self.seconds)?;
         let reason = single_line("reason", &self.reason, REASON_CHARS_MAX)?;
+        if reason.is_empty() && ctx.limits.access_requests_need_reason {
+            let detail = "this installation requires a reason: say why you need the access";
+            return Err(Refusal::for_field(Code::Empty, "reason", detail));
+        }
         let content = self.valid_content(policy, ctx)?;
         let integration = policy.integration_of_caller(ctx.caller);
         let object = self.object.and_then(|id| policy.object(id)).filter(|object| {

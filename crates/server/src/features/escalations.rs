@@ -15,6 +15,9 @@ pub(crate) struct EscalationArgs {
     /// How often one user can ask for access in 24 hours; 0 turns access requests off
     #[arg(long, env = "CHARTER_ACCESS_REQUESTS_PER_DAY", value_name = "NUMBER", default_value_t = 20)]
     pub(crate) access_requests_per_day: u16,
+    /// Refuse an access request that gives no reason
+    #[arg(long, env = "CHARTER_ACCESS_REQUESTS_NEED_REASON")]
+    pub(crate) access_requests_need_reason: bool,
     /// URL that gets the events of escalations and access requests
     #[arg(long, env = "CHARTER_WEBHOOK_URL", hide_env_values = true, value_name = "URL")]
     webhook_url: Option<SecretArg>,

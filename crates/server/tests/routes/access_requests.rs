@@ -224,3 +224,18 @@ async fn waiting_requests_of_an_integration_count_against_its_quota_of_grants() 
     docs.send_for("bob", "POST", &format!("{}/withdraw", path_of(&first)), Value::Null).await.ok(200);
     docs.send_for("alice", "POST", "/access-requests", ask("doc:other")).await.ok(201);
 }
+
+#[tokio::test]
+async fn reason_can_be_required() {
+    let config =
+        charter_control::Config::default().with(|it| it.engine.limits.access_requests_need_reason = true);
+    let api = Api::populated_with(config).await;
+    let noor = api.user("noor").await;
+    let ask = |reason| json!({"object": "server:s1", "permissions": [READ], "reason": reason});
+
+    assert_eq!(get(&api, &noor, "/objects/server/s1/request-options").await["needs_reason"], true);
+    for empty in ["", " \u{a0}"] {
+        api.by(&noor, "POST", "/access-requests", ask(empty)).await.refused(422, "invalid_value");
+    }
+    api.by(&noor, "POST", "/access-requests", ask("Players are stuck")).await.ok(201);
+}

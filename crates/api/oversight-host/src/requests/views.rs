@@ -189,6 +189,7 @@ pub(crate) async fn options(
         policy.permissions().filter(|it| it.applies_to_type(wanted.object_type) && !it.deprecated);
     dto::AccessRequestOptions {
         enabled: request.app.control.limits().access_requests_a_day > 0,
+        needs_reason: request.app.control.limits().access_requests_need_reason,
         object: wanted.object.map(|object| object_ref(request, &object)),
         owner: owner.map(|owner| names.user(owner)),
         more: roles.len() > ROLES_MAX,

@@ -35,6 +35,7 @@ pub(super) fn table() -> String {
         uninstall_step_events: _,
         escalation_seconds: _,
         access_requests_a_day: _,
+        access_requests_need_reason: _,
         writes_history_events: _,
     } = Limits::default();
     let rows = [
