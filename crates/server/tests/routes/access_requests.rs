@@ -235,7 +235,14 @@ async fn reason_can_be_required() {
 
     assert_eq!(get(&api, &noor, "/objects/server/s1/request-options").await["needs_reason"], true);
     for empty in ["", " \u{a0}"] {
-        api.by(&noor, "POST", "/access-requests", ask(empty)).await.refused(422, "invalid_value");
+        api.by(&noor, "POST", "/access-requests", ask(empty)).await.refused(422, "empty");
     }
     api.by(&noor, "POST", "/access-requests", ask("Players are stuck")).await.ok(201);
+}
+
+#[tokio::test]
+async fn built_in_roles_are_not_offered() {
+    let api = Api::populated().await;
+    let noor = api.user("noor").await;
+    assert_eq!(get(&api, &noor, "/objects/server/s1/request-options").await["roles"], json!([]));
 }

@@ -158,7 +158,8 @@ pub(crate) struct Wanted<'a> {
     pub(crate) permission: Option<&'a PermissionKey>,
 }
 
-/// Returns what the caller can ask for. The built-in roles are for running Charter itself, so they come last.
+/// Returns what the caller can ask for. The built-in roles are for running Charter itself, so they are offered
+/// only to a caller who asks for one of their permissions.
 pub(crate) async fn options(
     request: &AuthenticatedRequest,
     wanted: &Wanted<'_>,
@@ -173,7 +174,7 @@ pub(crate) async fn options(
     let gives = |role: &RoleView<'_>, key| role.permissions.iter().any(|item| item.matches(key));
     let mut roles: Vec<_> = policy
         .roles()
-        .filter(|role| wanted.permission.is_none_or(|key| gives(role, key)))
+        .filter(|role| wanted.permission.map_or(role.seeded.is_none(), |key| gives(role, key)))
         .filter(|role| counts_there(role) && policy.is_requestable(&request.caller, role, wanted.object_type))
         .map(|role| {
             let keys = matching(request, role.permissions, wanted.object_type).map(|known| known.key.clone());
