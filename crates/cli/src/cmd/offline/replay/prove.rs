@@ -40,7 +40,7 @@ pub(crate) struct Prove {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CheckProof {
-    /// File with the proof, from `charter replay prove` or `charter log prove`
+    /// File with the proof, from `charter replay prove`, `charter log prove` or the dashboard
     file: PathBuf,
     /// Key of the log, from a source that you trust
     #[arg(long, value_name = "KEY", value_parser = parse_key)]
@@ -91,12 +91,23 @@ async fn create_proof(
 pub(super) fn run_check_proof(app: &App, args: &CheckProof) -> Outcome {
     let wrong =
         |why: String| Failure::error(format!("`{}` is not a valid proof: {why}", args.file.display()));
-    let text = checkpoint_files::read_text(&args.file, PROOF_BYTES_MAX)?;
-    let proof: InclusionProof = text.parse().map_err(|error| wrong(error_chain(&error)))?;
+    let text = checkpoint_files::read_text(&args.file, EVENT_JSON_BYTES_MAX + PROOF_BYTES_MAX)?;
+    // The dashboard saves the event as the first line of the same file.
+    let parts = text.split_once('\n').filter(|_| text.starts_with('{'));
+    let included_event = parts.map(|(event, _)| event);
+    let proof_text = parts.map_or(text.as_str(), |(_, proof)| proof);
+    let proof: InclusionProof = proof_text.parse().map_err(|error| wrong(error_chain(&error)))?;
     let checkpoint = proof.check(&args.key).map_err(|error| wrong(error_chain(&error)))?;
     let offset = proof.index.saturating_add(1);
+    if let Some(event) = included_event
+        && event_record(event, &args.file, &args.key)? != proof.record
+    {
+        return Err(wrong("it is about another event than the event in its first line".to_owned()));
+    }
+    let is_compared = included_event.is_some() || args.event.is_some();
     if let Some(path) = &args.event
-        && event_record(path, &args.key)? != proof.record
+        && event_record(&checkpoint_files::read_text(path, EVENT_JSON_BYTES_MAX)?, path, &args.key)?
+            != proof.record
     {
         return Err(wrong(format!("it is about another event than the one in `{}`", path.display())));
     }
@@ -105,24 +116,23 @@ pub(super) fn run_check_proof(app: &App, args: &CheckProof) -> Outcome {
         "offset": offset,
         "checkpoint_size": checkpoint.size,
         "root": checkpoint.root,
-        "event_compared": args.event.is_some(),
+        "event_compared": is_compared,
     });
     app.out.value(&value, || {
-        let what = if args.event.is_some() { "The event given" } else { "An event" };
+        let what = if is_compared { "The event given" } else { "An event" };
         format!(
             "{what} is at offset {offset} of the log `{}`, as it was with {} events.",
             checkpoint.origin, checkpoint.size
         )
     })?;
-    if args.event.is_none() {
+    if !is_compared {
         app.out.note("To check that it is a certain event, add `--event FILE`.");
     }
     Ok(Exit::Done)
 }
 
 /// Returns the record of the event in a file, in the log that the key belongs to.
-fn event_record(path: &Path, key: &VerifierKey) -> Outcome<Vec<u8>> {
-    let text = checkpoint_files::read_text(path, EVENT_JSON_BYTES_MAX)?;
+fn event_record(text: &str, path: &Path, key: &VerifierKey) -> Outcome<Vec<u8>> {
     let event: EventJson<'_> = serde_json::from_str(text.trim_end())
         .map_err(|error| Failure::error(format!("`{}` is not an event: {error}", path.display())))?;
     let event = event.into_event();
