@@ -8,9 +8,9 @@ use super::{
     entities::{entity, group, new_user, object, privileges, privileges_of, resource, role, user},
 };
 use charter_events::{
-    Actor, Area, CatalogEvent, CredentialEvent, Effect, EscalationEvent, Event, FeatureEvent, GrantEvent,
-    GrantId, GrantIssued, GroupEvent, HistoryEvent, InstallationEvent, LogId, ObjectEvent, OperationsEvent,
-    PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
+    Actor, Area, CatalogEvent, CredentialEvent, Effect, EscalationEvent, Event, FactorEvent, FeatureEvent,
+    GrantEvent, GrantId, GrantIssued, GroupEvent, HistoryEvent, InstallationEvent, LogId, ObjectEvent,
+    OperationsEvent, PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
 };
 use charter_policy::{
     Policy,
@@ -108,6 +108,12 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Object(ObjectEvent::InheritanceChanged(e)) => managed(UPDATE, object(before, e.object)),
         Area::Object(ObjectEvent::Deleted(e)) => managed(DELETE, object(before, e.object)),
         Area::Escalation(event) => escalations(log_id, event),
+        Area::Feature(FeatureEvent::Factor(FactorEvent::Added(e))) => {
+            account(activity(10, "MFA Factor Enable"), user(before, e.user))
+        }
+        Area::Feature(FeatureEvent::Factor(FactorEvent::Removed(e))) => {
+            account(activity(11, "MFA Factor Disable"), user(before, e.user))
+        }
         Area::Feature(event) => feature(before, log_id, event),
         Area::User(event) => accounts(before, event),
         Area::Credential(event) => credentials(before, actor, event),

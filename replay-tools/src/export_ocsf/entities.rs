@@ -34,7 +34,7 @@ pub(super) fn group(policy: &Policy, id: GroupId) -> Value {
 
 /// Creates a managed entity, such as a role, an object or a catalog.
 pub(super) fn entity(kind: &str, uid: impl ToString, name: Option<&str>) -> Value {
-    let mut entity = json!({"type": kind, "uid": uid.to_string()});
+    let mut entity = json!({"type_id": super::OTHER, "type": kind, "uid": uid.to_string()});
     if let (Some(name), Some(members)) = (name, entity.as_object_mut()) {
         members.insert("name".to_owned(), name.into());
     }

@@ -70,7 +70,8 @@ impl Lines {
     fn line(&self, stored: &StoredEvent, classed: ClassifiedEvent) -> Value {
         let ClassifiedEvent { class, activity, entities } = classed;
         let (class_uid, class_name) = class.id_and_name();
-        let type_name = format!("{class_name}: {}", activity.name);
+        let type_name =
+            format!("{class_name}: {}", if activity.id == OTHER { "Other" } else { activity.name });
         let mut line = Map::new();
         let mut put = |name: &str, value: Value| drop(line.insert(name.to_owned(), value));
         put("activity_id", activity.id.into());

@@ -177,7 +177,8 @@ async fn command_line_lists_explains_exports_previews_and_fixes() {
     assert!(why.contains("yes, allowed by 1 grant to the user") && why.contains(&grant), "{why}");
     let event: Value = serde_json::from_str(&run("decisions export").stdout).unwrap();
     let members = ["/class_uid", "/count", "/metadata/uid", "/api/operation"].map(|at| event.pointer(at));
-    assert_eq!(json!(members), json!([6003, 2, id, KEY]));
+    assert_eq!(json!(members), json!([6003, 2, format!("{id}:2"), KEY]));
+    assert_eq!(charter_testkit::ocsf::faults(&event), [""; 0]);
     assert!(!event.to_string().contains("robot"));
     server.stop().unwrap();
 }

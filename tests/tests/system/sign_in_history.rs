@@ -51,6 +51,8 @@ fn check_export(installation: &Installation, admin: &Caller, bob: &str) {
     let statuses: Vec<&Value> = events.iter().map(|event| &event["status_id"]).collect();
     assert_eq!(statuses, [2, 2, 1, 1]);
     for event in &events {
+        assert_eq!(charter_testkit::ocsf::faults(event), [""; 0]);
+        assert_eq!(event["is_mfa"], false);
         assert_eq!([&event["class_uid"], &event["type_uid"]], [3002, 300_201], "{event}");
         assert_eq!(event["src_endpoint"]["ip"], "127.0.0.1");
     }

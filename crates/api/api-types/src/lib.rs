@@ -55,9 +55,9 @@ pub use access_requests::{
     AccessRequestOptions, AccessRequestState, RequestableRole,
 };
 pub use access_reviews::{
-    AccessReview, AccessReviewAnswers, AccessReviewCounts, AccessReviewCreate, AccessReviewState,
-    ReviewEvidence, ReviewEvidenceStep, ReviewItem, ReviewItemAnswer, ReviewItemChange, ReviewItemKind,
-    ReviewItemList, ReviewItemState, ReviewerLoad, RemainingAccess, AccessReviewChange,
+    AccessReview, AccessReviewAnswers, AccessReviewChange, AccessReviewCounts, AccessReviewCreate,
+    AccessReviewState, RemainingAccess, ReviewEvidence, ReviewEvidenceStep, ReviewItem, ReviewItemAnswer,
+    ReviewItemChange, ReviewItemKind, ReviewItemList, ReviewItemState, ReviewerLoad,
 };
 pub use agents::{Agent, AgentCertificate, AgentEnrollment, AgentRuntime, AgentStatus, BootstrapTokenIssued};
 pub use apps::{
@@ -162,10 +162,10 @@ pub use session::{
     BeganBy, ChangePasswordRequest, CurrentUser, OwnNames, Session, SessionStarted, SetupRequest, SetupState,
     SignInRequest, Token, TokenIssued, TokenRequest,
 };
-pub use sign_ins::{SignInEntry, SignInList, SignInOutcome};
+pub use sign_ins::{SignInEntry, SignInList, SignInOutcome, SignInProof};
 pub use summary::{
-    AccessSummary, CountedUsers, OverruledDenies, SummaryCause, SummaryCauseKind, SummaryException, SummaryExtent,
-    SummaryGroup, SummaryLine, SummaryLineKind, SummaryPlace,
+    AccessSummary, CountedUsers, OverruledDenies, SummaryCause, SummaryCauseKind, SummaryException,
+    SummaryExtent, SummaryGroup, SummaryLine, SummaryLineKind, SummaryPlace,
 };
 pub use undo::{UndoBlocker, UndoRequest, UndoResponse};
 pub use users::{

@@ -53,6 +53,22 @@ pub struct SignInEntry {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub user_agent: Option<String>,
+    /// What was checked last. Absent for a sign-in at the identity provider, and in the entries of earlier releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub proof: Option<SignInProof>,
+}
+
+/// What was checked last in a sign-in with a password.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum SignInProof {
+    /// Only the password.
+    Password,
+    /// A one-time code or a recovery code.
+    Code,
+    /// A passkey or a security key.
+    Passkey,
 }
 
 /// How a sign-in ended.

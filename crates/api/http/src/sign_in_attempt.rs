@@ -2,7 +2,7 @@
 //! a browser is redirected after a failure at the provider, as after a success.
 
 use axum::http::StatusCode;
-use charter_control::{SignInMethod, SignInOutcome};
+use charter_control::{FactorProof, SignInMethod, SignInOutcome, SignInProof};
 use charter_events::{Identity, UserId};
 use charter_http_core::{codes, problem::Problem, request_context::RequestContext};
 
@@ -35,11 +35,13 @@ pub(crate) struct Attempt<'a> {
     request: &'a RequestContext,
     method: SignInMethod,
     pub(crate) claim: Claim<'a>,
+    /// The second factor that the client sent.
+    pub(crate) factor: Option<&'a FactorProof>,
 }
 
 impl<'a> Attempt<'a> {
     pub(crate) const fn new(request: &'a RequestContext, method: SignInMethod, claim: Claim<'a>) -> Self {
-        Self { request, method, claim }
+        Self { request, method, claim, factor: None }
     }
 
     /// Records the result of a sign-in, and returns it.
@@ -74,7 +76,15 @@ impl<'a> Attempt<'a> {
             Claim::Identity(identity) => accounts.user_by_identity(&control.policy(), identity),
             Claim::User(user) => Some(*user),
         };
-        accounts.record_sign_in(user, self.request.sign_in_origin(self.method), outcome, reason);
+        // A factor is not checked after a wrong password, or for an account that has none.
+        let got_to_factor = reason.is_none_or(|code| code == codes::WRONG_PROOF_AT_SIGN_IN.name());
+        let has_factor = user.is_some_and(|user| control.policy().has_factor(user));
+        let proof = match self.factor.filter(|_| got_to_factor && has_factor) {
+            Some(FactorProof::Code(_)) => Some(SignInProof::Code),
+            Some(FactorProof::Passkey(_)) => Some(SignInProof::Passkey),
+            None => (self.method == SignInMethod::Password).then_some(SignInProof::Password),
+        };
+        accounts.record_sign_in(user, self.request.sign_in_origin(self.method), outcome, reason, proof);
     }
 }
 

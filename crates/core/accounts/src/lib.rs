@@ -83,7 +83,7 @@ pub use sessions::SessionInfo;
 pub use setup::{RecoveredAdministrator, RecoveryTarget};
 pub use sign_in::SignInError;
 pub use sign_in_history::{SignInPage, SignInQuery};
-pub use sign_in_records::entry::{SignInEntry, SignInOutcome};
+pub use sign_in_records::entry::{SignInEntry, SignInOutcome, SignInProof};
 pub use signed_in::SignedIn;
 pub use step_up::Proof;
 pub use tokens::{IssuedToken, NewToken, TokenInfo};

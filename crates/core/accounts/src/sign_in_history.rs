@@ -5,7 +5,7 @@
 
 use crate::{
     accounts::Accounts,
-    sign_in_records::entry::{self, DAY_MICROS, SignInEntry, SignInOutcome},
+    sign_in_records::entry::{self, DAY_MICROS, SignInEntry, SignInOutcome, SignInProof},
 };
 use charter_events::{Timestamp, UserId};
 use charter_policy::{Policy, UserStatus};
@@ -58,6 +58,7 @@ impl Accounts {
         origin: SignInOrigin,
         outcome: SignInOutcome,
         reason: Option<&'static str>,
+        proof: Option<SignInProof>,
     ) {
         if self.sign_in_days() == 0 {
             return;
@@ -66,6 +67,7 @@ impl Accounts {
             text.get(..text.floor_char_boundary(USER_AGENT_BYTES_MAX)).unwrap_or_default().to_owned()
         };
         let entry = SignInEntry {
+            proof,
             id: Uuid::now_v7(),
             at: self.engine.time(),
             user,

@@ -48,7 +48,7 @@ pub use charter_accounts::{
     FactorRequirement, NewPasskey, PasskeyChallenge, PasskeyEnrolment, PasskeyProof, Proof, ProofOptions,
     ReplacedCodes,
 };
-pub use charter_accounts::{SignInEntry, SignInOutcome, SignInPage, SignInQuery};
+pub use charter_accounts::{SignInEntry, SignInOutcome, SignInPage, SignInProof, SignInQuery};
 pub use charter_commands::{CLOCK_TOLERANCE_MICROS, ProofDemand};
 pub use charter_decision_log as decision_log;
 #[cfg(any(test, feature = "failpoints"))]

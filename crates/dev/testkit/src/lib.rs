@@ -14,6 +14,7 @@ pub mod grant;
 pub mod history;
 pub mod maze;
 pub mod model;
+pub mod ocsf;
 pub mod random;
 mod run_length;
 pub mod surface;

@@ -59,6 +59,8 @@ async fn check_replays(site: &Site) {
     for code in [&rita.first_code, &too_old, &too_new] {
         site.sign_in(0, "rita", Some(json!({"code": code}))).await.refused(401, "wrong_proof");
     }
+    let last_attempt = get(&rita.session.with_url(site.url(0)), "/user/me/sign-ins?limit=1").await.accepted();
+    assert_eq!(last_attempt["items"][0]["proof"], "code");
     let password = json!({"password": PASSWORD});
     assert!(site.sign_in(0, "rita", Some(password.clone())).await.status >= 400);
     post(&rita.session, "/session/step-up", password).await.refused(403, "wrong_proof");

@@ -2,7 +2,7 @@
 
 use super::running_sessions::began_by;
 use charter_api_types as dto;
-use charter_control::{SignInEntry, SignInOutcome, SignInQuery};
+use charter_control::{SignInEntry, SignInOutcome, SignInProof, SignInQuery};
 use charter_events::{Scope, UserId};
 use charter_http::views::lists::filters;
 use charter_http_core::{
@@ -74,6 +74,11 @@ async fn page_of(request: &AuthenticatedRequest, user: Option<UserId>) -> Result
 
 fn view(entry: SignInEntry, names: &UserNames) -> dto::SignInEntry {
     dto::SignInEntry {
+        proof: entry.proof.map(|proof| match proof {
+            SignInProof::Password => dto::SignInProof::Password,
+            SignInProof::Code => dto::SignInProof::Code,
+            SignInProof::Passkey => dto::SignInProof::Passkey,
+        }),
         id: entry.id,
         at: entry.at,
         user: entry.user.map(|user| names.user(user)),

@@ -7,7 +7,7 @@ use crate::{
 };
 use axum::http::{HeaderValue, header};
 use charter_api_types as dto;
-use charter_control::{ClientKey, ProofOptions, SignInMethod, SignedIn};
+use charter_control::{ClientKey, Proof, ProofOptions, SignInMethod, SignedIn};
 use charter_http_core::{
     body::{Body, NoBody},
     cookies, describe,
@@ -60,7 +60,10 @@ pub(crate) async fn step_up(
     let meta = request.meta(body.hash).await?;
     let control = &request.app.control;
     let session = control.accounts().step_up(&request.authenticated, &proof, meta).await;
-    let attempt = Attempt::new(&request, SignInMethod::Password, Claim::User(request.user));
+    let mut attempt = Attempt::new(&request, SignInMethod::Password, Claim::User(request.user));
+    if let Proof::Factor(factor) = &proof {
+        attempt.factor = Some(factor);
+    }
     let session = session.map_err(|error| attempt.failed(error))?;
     let location = format!("/api/v1/user/me/sessions/{}", session.session);
     let Handover { session, cookie } = hand_over(&request, session).await;

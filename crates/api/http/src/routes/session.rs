@@ -41,7 +41,8 @@ pub(crate) async fn sign_in(
         .accounts()
         .sign_in_with_proof(origin, &credentials.username, password, proof.as_ref())
         .await;
-    let attempt = Attempt::new(&request, SignInMethod::Password, Claim::Name(&credentials.username));
+    let mut attempt = Attempt::new(&request, SignInMethod::Password, Claim::Name(&credentials.username));
+    attempt.factor = proof.as_ref();
     let session = attempt.finish(session.map_err(Problem::from))?;
     session_created(&request, session, credentials.cookie).await
 }

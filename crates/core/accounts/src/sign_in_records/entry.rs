@@ -35,6 +35,16 @@ impl SignInOutcome {
     }
 }
 
+/// What Charter checked last in a sign-in with a password.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SignInProof {
+    Password,
+    /// A one-time code or a recovery code.
+    Code,
+    Passkey,
+}
+
 /// A sign-in, or a failed one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignInEntry {
@@ -48,6 +58,8 @@ pub struct SignInEntry {
     pub reason: Option<String>,
     pub address: Option<IpAddr>,
     pub user_agent: Option<String>,
+    /// Absent for a sign-in at the identity provider, and in the entries of earlier releases.
+    pub proof: Option<SignInProof>,
 }
 
 /// The value of an entry's record. Unknown members are ignored, so that a later build can add some.
@@ -58,6 +70,7 @@ struct Stored {
     reason: Option<String>,
     address: Option<IpAddr>,
     user_agent: Option<String>,
+    proof: Option<SignInProof>,
 }
 
 impl SignInEntry {
@@ -65,6 +78,7 @@ impl SignInEntry {
         let stored = Stored {
             method: self.method.as_str().to_owned(),
             outcome: self.outcome,
+            proof: self.proof,
             reason: self.reason.clone(),
             address: self.address,
             user_agent: self.user_agent.clone(),
@@ -88,6 +102,7 @@ impl SignInEntry {
             user: record.user,
             method: SignInMethod::parse(&stored.method).ok_or_else(|| unreadable(record))?,
             outcome: stored.outcome,
+            proof: stored.proof,
             reason: stored.reason,
             address: stored.address,
             user_agent: stored.user_agent,

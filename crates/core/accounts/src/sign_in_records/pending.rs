@@ -114,6 +114,7 @@ mod tests {
     fn entry(user: Option<u128>, address: u16, outcome: SignInOutcome) -> SignInEntry {
         let [high, low] = address.to_be_bytes();
         SignInEntry {
+            proof: None,
             id: Uuid::now_v7(),
             at: Timestamp::from_micros(1_000 * HOUR_MICROS).unwrap(),
             user: user.map(UserId::from_u128),

@@ -16,7 +16,7 @@ const ALL: SignInQuery = SignInQuery { user: None, outcome: None, from: None, be
 fn record(fixture: &Fixture, user: Option<UserId>, outcome: SignInOutcome) {
     let origin =
         SignInOrigin { method: SignInMethod::Password, address: None, user_agent: None, proved_at: None };
-    fixture.control.accounts().record_sign_in(user, origin, outcome, None);
+    fixture.control.accounts().record_sign_in(user, origin, outcome, None, None);
 }
 
 async fn stored(fixture: &Fixture, kind: RecordKind) -> usize {

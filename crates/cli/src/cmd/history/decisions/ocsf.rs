@@ -43,7 +43,9 @@ pub(super) fn api_activity(decision: &RecordedDecision, log_id: LogId) -> Value 
         "metadata": {
             "version": OCSF_VERSION,
             "product": {"name": "Charter", "vendor_name": "Charter", "version": env!("CARGO_PKG_VERSION")},
-            "uid": decision.id,
+            // A row is exported again when its count has grown, and the schema wants one id for each event.
+            "uid": format!("{}:{}", decision.id, decision.count),
+            "correlation_uid": decision.id,
             "log_name": "charter-decisions",
             "tenant_uid": log_id,
         },
