@@ -11,6 +11,7 @@ import { useMoment } from "../shell/address";
 import { Consequences, hasConsequences, previewQuery, SavedNumbers, usePreview } from "./Consequences";
 import { closeDialog, Dialog, type Secret, ShownOnce } from "./Dialog";
 import { dialog, notice } from "./feedback";
+import { useOverruling } from "./Overruling";
 import { errorOf, useSave } from "./save";
 
 export interface ChangeProps<Response, Required extends string> {
@@ -69,7 +70,9 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
     preview === "none" || save.isSuccess ? undefined : request,
     preview === "live" && !save.isPending,
   );
-  const isReady = request !== undefined && (confirmName === undefined || form.values.confirmation === confirmName);
+  const overruling = useOverruling(previewed.result?.summary?.overruled);
+  const isNameTyped = confirmName === undefined || form.values.confirmation === confirmName;
+  const isReady = request !== undefined && isNameTyped && !overruling.isUnconfirmed;
   const isSubmitting = useRef(false);
 
   const submit = async (request: ApiRequest<Response>) => {
@@ -79,7 +82,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
       const result = await withProof(() => cache.query(previewQuery(request)));
       if (hasConsequences(result)) return;
     }
-    const reason = form.values.log_reason;
+    const reason = overruling.recorded(form.values.log_reason);
     const receipt = await save.mutateAsync({ request, reason });
     const shownOnce = props.secret?.(receipt.response);
     if (shownOnce) setSecret(shownOnce);
@@ -129,6 +132,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
             {!props.withoutReason && (
               <Field name="log_reason" label={t("Reason, kept in the history")} maxLength={250} />
             )}
+            {overruling.box}
             {confirmName && (
               <Field
                 name="confirmation"

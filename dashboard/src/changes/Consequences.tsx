@@ -10,6 +10,7 @@ import { asSentence } from "../components/states";
 import { fullTime } from "../i18n/format";
 import { t } from "../i18n/texts";
 import { PreviewMap } from "../screens/map/PreviewMap";
+import { OverruledNote } from "./Overruling";
 import { RefusedRequests } from "./RefusedRequests";
 import { SummaryLines } from "./Summary";
 import { numbers } from "./summaryWords";
@@ -71,10 +72,13 @@ export function Consequences(props: {
   const lastWeek = refused && <RefusedRequests refused={refused} describe={describe} />;
   // Refused requests are a warning. That there are none must not push who gains out of sight.
   const refusesRequests = !!refused?.requests;
+  const overruled = result?.summary?.overruled;
+  const warnings = result?.warnings?.filter((warning) => warning !== overruled?.warning);
   return (
     <div className="consequences" aria-live="polite" aria-busy={isChecking}>
       {isChecking && <p className="quiet">{t("Checking who gains and who loses…")}</p>}
-      {result?.warnings?.map((warning) => (
+      {overruled && <OverruledNote overruled={overruled} />}
+      {warnings?.map((warning) => (
         <p key={warning}>
           <strong className="marked">{asSentence(warning)}</strong>
         </p>

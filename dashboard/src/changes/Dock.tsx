@@ -12,6 +12,7 @@ import { leaveGuard, split } from "../shell/history";
 import { Consequences, SavedNumbers, usePreview } from "./Consequences";
 import { closeDialog, Dialog } from "./Dialog";
 import { dialog, notice } from "./feedback";
+import { useOverruling } from "./Overruling";
 import { errorOf, useSave } from "./save";
 
 /** The id of the bar's form. A field of the editor names it, so that the browser checks it before saving. */
@@ -38,7 +39,8 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
   const [reason, setReason] = useState("");
   const form = useRef<HTMLFormElement>(null);
   const previewed = usePreview(request, !save.isPending && !save.isSuccess);
-  const isReady = previewed.result !== undefined && !save.isPending && !save.isSuccess;
+  const overruling = useOverruling(previewed.result?.summary?.overruled);
+  const isReady = previewed.result !== undefined && !overruling.isUnconfirmed && !save.isPending && !save.isSuccess;
   const [savedRequest, setSavedRequest] = useState<string>();
   useLeaveWarning(savedRequest !== JSON.stringify(request), harmless);
   // Its undo would seem to be about the new edits.
@@ -46,7 +48,7 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
   useSaveKey(() => form.current?.requestSubmit());
 
   const submit = async () => {
-    const receipt = await save.mutateAsync({ request, reason });
+    const receipt = await save.mutateAsync({ request, reason: overruling.recorded(reason) });
     // A user who reads the notice may leave. The mutation reports its success only later.
     flushSync(() => setSavedRequest(JSON.stringify(request)));
     notice.set({
@@ -100,6 +102,7 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
             <span className="label">{t("Reason, kept in the history")}</span>
             <input className="in" maxLength={250} value={reason} onChange={(event) => setReason(event.target.value)} />
           </label>
+          {overruling.box}
           <p className="actions">
             <button className="btn btn--main" disabled={!isReady}>
               {t("Save {count} change|Save {count} changes", { count })}

@@ -215,6 +215,11 @@ export class User {
     await expect(this.dialog).toBeHidden();
   }
 
+  /** Confirms that a change overrules a deny. */
+  async overrule() {
+    await this.activate(this.page.getByRole("checkbox", { name: /^Overrule the deny/ }), "Space");
+  }
+
   /** Opens a dialog that needs no input, and saves. Its button has the first word of `name`. */
   async change(name: string, within: Within = this.main) {
     await this.press(name, within);

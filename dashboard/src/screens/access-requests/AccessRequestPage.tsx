@@ -4,6 +4,8 @@ import { useState } from "react";
 import { useRead } from "../../api/queries";
 import { get, post } from "../../api/requests";
 import { Change, ChangeDialog, DialogButton } from "../../changes/Change";
+import { usePreview } from "../../changes/Consequences";
+import { OverruledNote, SOME_DENY } from "../../changes/Overruling";
 import { TextField } from "../../components/form";
 import { Facts, Heading, Resource, Section } from "../../components/layout";
 import { LengthFields, NO_END, secondsOf } from "../../components/lengths";
@@ -62,6 +64,16 @@ function Answer({ request }: { request: AccessRequest }) {
   );
 }
 
+function OverruledByYes({ request: { id, can_answer } }: { request: AccessRequest }) {
+  const { result } = usePreview(
+    can_answer ? post("/access-requests/{id}/grant", { path: { id }, body: {} }) : undefined,
+  );
+  if (can_answer) return <OverruledNote overruled={result?.summary?.overruled ?? SOME_DENY} />;
+  return (
+    <Note icon="warn">{t("This access is denied on purpose. The approver is told that a yes overrules a deny.")}</Note>
+  );
+}
+
 function Details({ request }: { request: AccessRequest }) {
   const { object, answer, seconds } = request;
   const isOwn = useCaller().user.id === request.user.id;
@@ -72,6 +84,7 @@ function Details({ request }: { request: AccessRequest }) {
   return (
     <>
       <Heading title={headlineOf(request)} />
+      {request.overrules_deny && <OverruledByYes request={request} />}
       <p className="because">
         <strong className={request.can_answer ? "marked" : undefined}>
           {request.can_answer ? t("It waits for your answer.") : `${statusOf(request)}.`}

@@ -88,7 +88,7 @@ function AskDialog(wanted: Wanted) {
           {options?.more && <p className="small">{t("More roles fit than are listed.")}</p>}
           {offers.length > 0 && <ChoiceField name="role" label={t("Ask for")} choices={offers} />}
           <LengthFields values={values} start={now} startsLater />
-          <TextField name="reason" label={t("Why you need it")} />
+          <TextField name="reason" label={t("Why you need it")} isNeeded={options?.needs_reason} />
         </>
       )}
       request={(values) => {

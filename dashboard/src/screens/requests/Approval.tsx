@@ -5,6 +5,7 @@ import { get, post } from "../../api/requests";
 import type { Escalation, Schema } from "../../api/types";
 import { usePreview } from "../../changes/Consequences";
 import { notice } from "../../changes/feedback";
+import { OverruledNote, SOME_DENY, useOverruling } from "../../changes/Overruling";
 import { useSave } from "../../changes/save";
 import { usePermissions } from "../../components/catalog";
 import { Fields, TextField, useForm } from "../../components/form";
@@ -140,8 +141,13 @@ function Answer({ escalation: it }: { escalation: Escalation }) {
       ? post("/escalations/{id}/approve", { path, body: { reason, seconds: shorter } })
       : post("/escalations/{id}/deny", { path, body: { reason } });
   const previewed = usePreview(request("approve"), !save.isPending && !save.isSuccess);
+  // Only the approval that starts the escalation has a preview that names the denies.
+  const overruled =
+    previewed.result?.summary?.overruled ?? (it.requested_access?.overrules_deny ? SOME_DENY : undefined);
+  const overruling = useOverruling(overruled);
   const answer = async (action: "approve" | "deny", message: string) => {
-    const receipt = await save.mutateAsync({ request: request(action, form.values.reason) });
+    const reason = action === "approve" ? overruling.recorded() : undefined;
+    const receipt = await save.mutateAsync({ request: request(action, form.values.reason), reason });
     notice.set({ message, subject: headline(it), receipt });
     await refresh();
   };
@@ -153,14 +159,17 @@ function Answer({ escalation: it }: { escalation: Escalation }) {
     !it.rules.activation_seconds && !it.extends && it.approvals.length + 1 >= (it.rules.approvals ?? 1);
   return (
     <Section title={t("Your decision")}>
+      {overruled && <OverruledNote overruled={overruled} />}
       <Fields form={form} error={save.error ?? (save.isIdle ? previewed.error : undefined)}>
         <TextField name="reason" label={t("Reason")} hint={t("A refusal needs one.")} />
         <MinutesField name="seconds" label={t("Shorten to, in minutes")} />
+        {overruling.box}
       </Fields>
       <p className="actions actions--start">
         <button
           className="btn btn--main"
           aria-busy={save.isPending}
+          disabled={overruling.isUnconfirmed}
           onClick={() => send("approve", t("You approved the request."))}
         >
           {startsAtOnce ? t("Approve until {time}", { time: fullTime(now + seconds * 1_000) }) : t("Approve")}
