@@ -2,6 +2,7 @@
 
 import { readDated, type Receipt } from "../api/client";
 import type { ApiRequest } from "../api/requests";
+import { hiddenRows } from "./hiddenRows";
 import { t } from "../i18n/texts";
 
 /** The most pages that one export reads. */
@@ -75,7 +76,7 @@ export function saveExport(content: Export) {
  * Reads all pages of a list for an export. `isStable` is for lists whose later pages can't change, such as the history.
  * Any other list is read again if the policy changes meanwhile, and says so if that keeps happening.
  */
-export async function readPages<Page extends { next?: string | null }>(
+export async function readPages<Page extends { next?: string | null; complete?: boolean }>(
   request: (cursor: string | undefined) => ApiRequest<Page>,
   { isStable = false, attempts = 3 } = {},
 ): Promise<Stamp & { pages: Page[]; gaps: string[] }> {
@@ -89,7 +90,7 @@ export async function readPages<Page extends { next?: string | null }>(
       return readPages(request, { attempts: attempts - 1 });
     }
   }
-  const gaps = [];
+  const gaps = hiddenRows(pages);
   if (last.response.next) gaps.push(t("The list is longer than this file. Narrow it, or use the command line."));
   if (!isStable && last.version !== first.version) {
     gaps.push(t("The list changed while it was read, up to version {version}.", { version: String(last.version) }));

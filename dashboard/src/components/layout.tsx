@@ -3,6 +3,7 @@
 import type { InfiniteData, UseInfiniteQueryResult } from "@tanstack/react-query";
 import { type ReactNode, useEffect, useId } from "react";
 import { Link, usePath } from "../shell/address";
+import { hiddenRows } from "./hiddenRows";
 import { current, Loaded, More, Note } from "./states";
 
 export function useTitle(title: string) {
@@ -115,13 +116,21 @@ export function PagedTable<Row>({
   query,
   keep = () => true,
   ...table
-}: TableProps<Row> & { keep?: (row: Row) => boolean; query: UseInfiniteQueryResult<InfiniteData<{ items: Row[] }>> }) {
+}: TableProps<Row> & {
+  keep?: (row: Row) => boolean;
+  query: UseInfiniteQueryResult<InfiniteData<{ items: Row[]; complete?: boolean }>>;
+}) {
   return (
     <Loaded query={query}>
       {({ pages }) => {
         const rows = pages.flatMap((page) => page.items).filter(keep);
         return (
           <>
+            {hiddenRows(pages).map((text) => (
+              <p key={text} className="small">
+                {text}
+              </p>
+            ))}
             {(rows.length > 0 || !query.hasNextPage) && <Table {...table} rows={rows} />}
             <More query={query} />
           </>

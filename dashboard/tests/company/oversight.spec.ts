@@ -23,3 +23,39 @@ test("an approver confirms that a yes overrules a deny, and the history says so"
   await ada.open("/history?q=overrules");
   await expect(ada.row(/grant\.issued/)).toContainText(/Carl Jensen.*Confirmed that this overrules a deny/);
 });
+
+test("an auditor's report has the folders without inheritance, and another reader's says that it is incomplete", async ({
+  site,
+  useCompany,
+  browse,
+}) => {
+  await useCompany();
+  const { id } = await site.api("GET", "/users/mateo.dubois");
+  const aisha = await browse("aisha.khan");
+  await aisha.open(`/users/${id}`);
+  await aisha.follow("What they may do");
+  await expect(aisha.row(/Player data/)).toHaveCount(2);
+  const whole = await aisha.download("Export");
+  expect(whole).toContain("Player data");
+  expect(whole).not.toContain("incomplete");
+  await aisha.inspect("auditor-report");
+  await aisha.activate(
+    aisha
+      .row(/Player data/)
+      .first()
+      .getByRole("link")
+      .first(),
+  );
+  await aisha.sees("Player data");
+  await expect(aisha.main).toContainText(/\d+ users have/);
+
+  const permissions = ["core.user.read", "core.group.read", "core.grant.read"];
+  await site.api("POST", "/grants", { subject: "user:carl.jensen", permissions, scope: "global" });
+  const carl = await browse("carl.jensen");
+  await carl.open(`/users/${id}`);
+  await carl.follow("What they may do");
+  await expect(carl.main).toContainText("This list may be incomplete");
+  const part = await carl.download("Export");
+  expect(part).toContain("This list may be incomplete");
+  expect(part).not.toContain("Player data");
+});

@@ -17,7 +17,6 @@ import { grantContent, GroupLink, RoleLink, ScopeLink, scopeName, userName } fro
 import { Loaded, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
-import { useCaller } from "../../shell/caller";
 import { scopeOf, target } from "../requests/words";
 
 /** The rows that a table shows at first, and then each time more. */
@@ -41,16 +40,6 @@ function useGrantsOf(subjects: string[]) {
       return { grants: grants.toSorted(byScope), gaps: [...new Set(lists.flatMap((list) => list.gaps))] };
     },
   });
-}
-
-/** Lists leave out what the caller may not see, without saying so. */
-function useUnseen(user: User): string[] {
-  const caller = useCaller();
-  const unseen = [
-    !user.groups && t("Grants through groups are missing, because you may not see groups."),
-    !caller.canRead("core.grant.read") && t("Grants on scopes where you may not see grants are missing."),
-  ];
-  return unseen.filter((text) => text !== false);
 }
 
 function Warnings({ texts }: { texts: string[] }) {
@@ -208,13 +197,10 @@ async function readReport(id: string, unseen: string[], as_of?: string): Promise
 }
 
 export function AccessReport({ user }: { user: User }) {
-  const caller = useCaller();
   const as_of = useMoment();
-  const unseen = useUnseen(user);
   const query = useGrantsOf([`user:${user.id}`, ...groupsOf(user)]);
   const name = userName(user);
-  const readsEligibilities = caller.canRead("core.escalation.read") || caller.canRead("core.escalation.configure");
-  const gaps = readsEligibilities ? unseen : [...unseen, t("Rights to ask that you may not see are missing.")];
+  const gaps = user.groups ? [] : [t("Grants through groups are missing, because you may not see groups.")];
   return (
     <Loaded query={query}>
       {({ grants, gaps: cuts }) => (
