@@ -1,5 +1,8 @@
 // What approvers and auditors read in the company: overruled denies, complete reports, and proofs.
 
+import { writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { built, Process } from "../support/programs";
 import { expect, test } from "../support/test";
 
 const STOP = "minecraft.server.stop";
@@ -58,4 +61,23 @@ test("an auditor's report has the folders without inheritance, and another reade
   const part = await carl.download("Export");
   expect(part).toContain("This list may be incomplete");
   expect(part).not.toContain("Player data");
+});
+
+test("one download from a row of the history proves what the event says", async ({ site, company: ada }) => {
+  await site.api("POST", "/groups", { slug: "night-shift", name: "Night [shift] 夜" });
+  const { head } = await site.api<{ head: number }>("GET", "/log");
+  await ada.go("History");
+  await ada.inspect("history-of-company");
+  const proof = await ada.download(`Prove: event ${head}`);
+  const command = await ada.dialog.getByRole("textbox").inputValue();
+  await ada.inspect("proof-saved");
+  const check = async (text: string) => {
+    await writeFile(join(site.folder, `event-${head}.proof`), text);
+    const env = { HOME: site.folder, PATH: dirname(built("charter")) };
+    return new Process(["/bin/sh", "-c", `cd && ${command} 2>&1; echo "exit $?"`], env).succeeded();
+  };
+
+  expect(await check(proof)).toContain(`The event given is at offset ${head}`);
+  expect(await check(`\uFEFF${proof.replaceAll("\n", "\r\n")}`)).toContain("exit 0");
+  expect(await check(proof.replace("night-shift", "early-shift"))).toMatch(/another event[^]*exit 1/);
 });

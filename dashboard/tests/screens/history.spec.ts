@@ -25,7 +25,7 @@ test("the history is filtered by its address, and undoes a change", async ({ sit
   const { log_id } = await site.api<{ log_id: string }>("GET", "/log");
   expect(await ada.download("Save a checkpoint")).toContain(`charter/${log_id}\n`);
   await ada.type("Event", "12");
-  expect(await ada.download("Save the proof")).toContain("index 11\n");
+  expect(await ada.download("Prove: event 12")).toContain("index 11\n");
 });
 
 test("screens show the past without a way to change it, and two moments are compared", async ({ site, ada }) => {

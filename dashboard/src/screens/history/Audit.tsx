@@ -18,6 +18,7 @@ import { address, Link, useAddress, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { auditExport, type AuditFilter } from "./auditExport";
 import { PastObjectFilter } from "./PastObjectFilter";
+import { Prove } from "./Prove";
 
 const AREAS = {
   "": t("Everything"),
@@ -77,11 +78,13 @@ export function AuditList({ filter, keep }: { filter: AuditFilter; keep?: (entry
   const withButtons = new Map(ranked.map((entry) => [entry.command_id, entry.offset]));
   const undoable = new Set(entries.filter((it) => it.undoable && isUndoneHere(it)).map((it) => it.command_id));
   const actions = (entry: AuditEntry) => {
-    if (withButtons.get(entry.command_id) !== entry.offset) return null;
+    const prove = <Prove offset={entry.offset} />;
+    if (withButtons.get(entry.command_id) !== entry.offset) return prove;
     const of = t("event {offset}", { offset: String(entry.offset) });
     const before = entry.offset - entry.command_index - 1;
     return (
       <>
+        {prove}
         {before > 0 && (
           <Link
             className="btn btn--bare"

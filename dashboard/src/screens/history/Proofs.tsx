@@ -4,7 +4,7 @@ import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { read } from "../../api/client";
 import { useRead } from "../../api/queries";
-import { type ApiRequest, get } from "../../api/requests";
+import { get } from "../../api/requests";
 import { Copy } from "../../components/Copy";
 import { download } from "../../components/files";
 import { Facts, Option, Section } from "../../components/layout";
@@ -12,14 +12,16 @@ import { Failure, Loaded } from "../../components/states";
 import { fullTime } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
 import { HistoryHeading } from "./Audit";
+import { Prove } from "./Prove";
 
 export function Proofs() {
   const [offset, setOffset] = useState("1");
   const saved = useMutation({
-    mutationFn: async ([name, request]: [string, ApiRequest<string>]) => download(name, await read(request)),
+    async mutationFn() {
+      const time = new Date().toISOString().slice(0, 19).replaceAll(":", "-");
+      download(`${time}.checkpoint`, await read(get("/log/checkpoint")));
+    },
   });
-  const checkpoint = () =>
-    saved.mutate([`${new Date().toISOString().slice(0, 19).replaceAll(":", "-")}.checkpoint`, get("/log/checkpoint")]);
   return (
     <>
       <HistoryHeading title={t("Proofs")} />
@@ -50,7 +52,7 @@ export function Proofs() {
               { command: <code>{"charter replay verify --checkpoint"}</code> },
             )}
           >
-            <button className="btn" onClick={checkpoint}>
+            <button className="btn" onClick={() => saved.mutate()}>
               {t("Save a checkpoint")}
             </button>
           </Option>
@@ -68,14 +70,7 @@ export function Proofs() {
                 onChange={(event) => setOffset(event.target.value)}
               />
             </label>
-            <button
-              className="btn"
-              onClick={() =>
-                saved.mutate([`${offset}.proof`, get("/log/proof", { query: { offset: Number(offset) } })])
-              }
-            >
-              {t("Save the proof")}
-            </button>
+            <Prove offset={Number(offset)} />
           </Option>
         </ul>
       </Section>
