@@ -50,6 +50,7 @@ function Summary({ entries }: { entries: AuditEntry[] }) {
   const { describe } = usePermissions();
   const chosen = entries.filter((it) => it.undoable);
   const isConsequence = ({ type, old, new: after }: AuditEntry) =>
+    /^access_review\.(items_listed|terms_set)$/.test(type) ||
     /^(grant|credential|history)\./.test(type) ||
     (type.startsWith("factor.") && Object.values({ ...old, ...after }).includes("recovery_codes"));
   const entry = chosen[0] ?? entries.find((it) => !isConsequence(it)) ?? entries[0];

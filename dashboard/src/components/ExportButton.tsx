@@ -5,7 +5,7 @@ import { t } from "../i18n/texts";
 import { type Export, saveExport } from "./files";
 import { errorMessage } from "./states";
 
-export function ExportButton({ read }: { read: () => Promise<Export> }) {
+export function ExportButton({ label = t("Export"), read }: { label?: string; read: () => Promise<Export> }) {
   const save = useMutation({
     async mutationFn() {
       const content = await read();
@@ -17,7 +17,7 @@ export function ExportButton({ read }: { read: () => Promise<Export> }) {
   return (
     <>
       <button type="button" className="btn" aria-busy={save.isPending} onClick={() => save.isPending || save.mutate()}>
-        {t("Export")}
+        {label}
       </button>
       {problem && (
         <span className="small" role="alert">

@@ -81,3 +81,20 @@ test("one download from a row of the history proves what the event says", async 
   expect(await check(`\uFEFF${proof.replaceAll("\n", "\r\n")}`)).toContain("exit 0");
   expect(await check(proof.replace("night-shift", "early-shift"))).toMatch(/another event[^]*exit 1/);
 });
+
+test("the starter of a review chooses its reviewers, and leaves out memberships", async ({ site, company: ada }) => {
+  await site.api("POST", "/objects/folder/eu-staging/transfer", { owner: "noah.berg" });
+  await site.api("POST", "/invitations", { username: "newcomer" });
+  await site.api("POST", "/grants", { subject: "user:newcomer", permissions: [STOP], scope: LOBBY });
+  await ada.go("Reviews");
+  await ada.press("Start a review");
+  await ada.type("Name", "Europe");
+  await ada.pick("Scope", "Europe");
+  await expect(ada.dialog).toContainText(/The review has \d{3} items/);
+  await ada.activate(ada.dialog.getByRole("checkbox", { name: "Leave out the memberships of groups" }), "Space");
+  await ada.pick("Reviewers", "Noah Berg");
+  await expect(ada.dialog).toContainText(/The review has \d\d items.* [1-9]\d* for Noah Berg/);
+  await ada.confirm("Start the review");
+  await ada.follow(/^All \d/);
+  await expect(ada.row(/^newcomer invited/)).toContainText("It waits for Noah Berg.");
+});

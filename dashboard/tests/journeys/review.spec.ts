@@ -41,9 +41,16 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await ada.press("Start a review");
   await ada.type("Name", "Fourth quarter");
   await ada.pick("Scope", "Platform");
+  await expect(ada.dialog).toContainText(/The review has \d{3} items\. \d+ for Ada.*\d+ for Noah Berg/);
+  await ada.activate(ada.dialog.getByRole("checkbox", { name: "Repeat every quarter" }), "Space");
   await ada.inspect("start-review");
   await ada.confirm("Start the review");
   await ada.sees(/items wait for your decision$/);
+  await expect(ada.notice).toContainText(/started.*\d{3} items/);
+  await ada.press("Change the dates");
+  await ada.typeTime("Due", new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 16));
+  await ada.confirm("Save");
+  await expect(ada.main).toContainText(/Its date was extended from .* It starts again on/);
 
   const noah = await browse("noah.berg");
   await noah.follow("Fourth quarter");
@@ -59,12 +66,13 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await noah.type("Note, kept in the evidence", "Moved to another team");
   await expect(noah.dialog).toContainText("Of last week's requests, 1 by 1 person would now be refused.");
   await expect(noah.dialog).not.toContainText("Show the requests");
+  await expect(noah.dialog).toContainText("keeps some of this access");
   await noah.inspect("review-revoke");
   await noah.confirm("Revoke");
   expect(await site.allows("maximiliane", KICK, LOBBY)).toBe(false);
   await expect(noah.row(/^Maximiliane/)).toBeHidden();
   await keepTheRest(noah);
-  await noah.sees("Nothing waits for your decision");
+  await noah.sees(/^You can answer \d+ items$/);
   await noah.page.close();
 
   await ada.page.keyboard.press("Control+s");
@@ -84,8 +92,13 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await ada.change("Close this review");
   await ada.sees(/^\d{3} kept, 2 revoked, 1 not reviewed$/);
   await ada.follow("Revoked 2");
-  await expect(ada.row(/^Maximiliane/)).toContainText(/Revoked Noah Berg.*Moved to another team/);
+  await expect(ada.row(/^Maximiliane/)).toContainText(
+    /Revoked Access remains through .*Noah Berg.*Moved to another team/,
+  );
   await ada.inspect("review-closed");
+  const report = await ada.download("Export the report with names");
+  expect(report).toMatch(/Maximiliane.*"revoked","Access remains through .*"Noah Berg".*Moved to another team/);
+  expect(report).toMatch(/Can take .* without approval/);
 
   const command = await ada.page.getByRole("textbox", { name: "Command that verifies the evidence" }).inputValue();
   await writeFile(join(site.folder, /\S+\.json/.exec(command)?.[0] ?? ""), await ada.download("Download the evidence"));

@@ -11,7 +11,7 @@ import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 import type { Marks } from "./marks";
 import { answerRequest, type Item, type Review } from "./review";
-import { type Describe, itemName, STATES, stayText } from "./words";
+import { type Describe, itemName, remainingText, STATES, stayText } from "./words";
 
 export interface AnswerProps {
   review: Review;
@@ -69,6 +69,7 @@ function remarksOn(item: Item, callerId: string): string[] {
     const isObvious = item.can_answer && answer.by.id === callerId;
     return [
       isObvious ? [] : `${userName(answer.by)}, ${shortTime(answer.at)}`,
+      answer.shares_keeper ? t("One user keeps both accounts.") : [],
       answer.note ? `“${answer.note}”` : [],
     ].flat();
   }
@@ -87,6 +88,11 @@ export function Answer(props: AnswerProps) {
   return (
     <>
       {item.can_answer ? <KeepOrRevoke {...props} /> : <b>{STATES[item.state]}</b>}{" "}
+      {item.still_has && (
+        <small>
+          <strong>{remainingText(item.still_has)}</strong>
+        </small>
+      )}{" "}
       {remarks.length > 0 && <small>{remarks.join(" ")}</small>}
     </>
   );

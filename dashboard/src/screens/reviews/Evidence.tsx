@@ -8,9 +8,11 @@ import { Section } from "../../components/layout";
 import { errorMessage, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { untilSigned, VerifyCommand } from "../history/VerifyCommand";
+import { Report } from "./Report";
 import type { Review } from "./review";
 
-export function Evidence({ review: { id } }: { review: Review }) {
+export function Evidence({ review }: { review: Review }) {
+  const { id } = review;
   const file = `review-${id}.json`;
   const save = useMutation({
     async mutationFn() {
@@ -25,7 +27,15 @@ export function Evidence({ review: { id } }: { review: Review }) {
     </button>
   );
   return (
-    <Section title={t("Evidence")} actions={button}>
+    <Section
+      title={t("Evidence")}
+      actions={
+        <>
+          <Report review={review} />
+          {button}
+        </>
+      }
+    >
       {save.error && (
         <Note icon="warn" alert>
           {errorMessage(save.error)}

@@ -64,7 +64,7 @@ function Holder({ item }: { item: Item }) {
       {subject.group && (
         <small>{count === undefined ? t("group") : t("{count} member|{count} members", { count })}</small>
       )}
-      {subject_inactive && <small>{t("the account is not active")}</small>}
+      {subject_inactive && <small>{item.subject_invited ? t("invited") : t("the account is not active")}</small>}
     </>
   );
 }

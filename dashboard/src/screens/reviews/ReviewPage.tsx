@@ -1,11 +1,13 @@
 // One access review: how far it is, its terms, its items, and at the end its evidence.
 
 import { useRead } from "../../api/queries";
-import { get, post } from "../../api/requests";
+import { get, patch, post } from "../../api/requests";
 import { Change } from "../../changes/Change";
+import { CheckField, Field } from "../../components/form";
 import { Heading, Resource } from "../../components/layout";
 import { ScopeLink, userName } from "../../components/names";
 import { Note } from "../../components/states";
+import { fromLocalInput, shortTime, toLocalInput } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
 import { useAddress, useSegments } from "../../shell/address";
 import { Evidence } from "./Evidence";
@@ -14,13 +16,16 @@ import { useMarks } from "./marks";
 import type { Review } from "./review";
 import { Progress } from "./Reviews";
 
-function titleOf({ state, counts, complete }: Review): string {
+function titleOf({ state, counts, complete, uncounted }: Review): string {
+  if (uncounted) return t("Too many items to count");
   const { kept, unanswered, open, waiting_for_you: count } = counts;
   const revoked = counts.revoked + counts.revoked_unanswered;
   if (state === "closed")
     return t("{kept} kept, {revoked} revoked, {unanswered} not reviewed", { kept, revoked, unanswered });
   if (state === "closing") return t("The date has passed, and the review is closing");
   if (count > 0) return t("{count} item waits for your decision|{count} items wait for your decision", { count });
+  if (!complete && counts.answerable > 0)
+    return t("You can answer {count} item|You can answer {count} items", { count: counts.answerable });
   if (!complete) return t("Nothing waits for your decision");
   return open > 0
     ? t("{count} item is still open|{count} items are still open", { count: open })
@@ -36,6 +41,9 @@ function Terms({ review }: { review: Review }) {
     review.only_scope && t("What is granted below the scope is left out."),
     review.only_changed && t("It has only what changed since its last review."),
     review.left_out && t("{count} item is left out.|{count} items are left out.", { count: review.left_out }),
+    review.without_memberships && t("The memberships of groups are left out."),
+    review.first_due_at && t("Its date was extended from {time}.", { time: shortTime(review.first_due_at) }),
+    review.next_start && t("It starts again on {time}.", { time: shortTime(review.next_start) }),
     review.state === "open" && atTheDate,
     review.closed_by && t("{name} closed it.", { name: userName(review.closed_by) }),
   ];
@@ -48,6 +56,33 @@ function Terms({ review }: { review: Review }) {
       })}{" "}
       {sentences.filter(Boolean).join(" ")}
     </p>
+  );
+}
+
+function Reschedule({ review }: { review: Review }) {
+  const due = toLocalInput(Date.parse(review.due_at));
+  return (
+    <Change
+      label={t("Change the dates")}
+      title={t("Change the dates")}
+      submit={t("Save")}
+      done={t("The dates are changed.")}
+      preview="none"
+      required={["due_at"]}
+      initial={{ due_at: due, repeats: review.next_start }}
+      fields={
+        <>
+          <Field name="due_at" type="datetime-local" label={t("Due")} min={due} />
+          <CheckField name="repeats" label={t("Repeat every quarter")} />
+        </>
+      }
+      request={({ due_at, repeats }) =>
+        patch("/access-reviews/{id}", {
+          path: { id: review.id },
+          body: { due_at: due_at === due ? undefined : fromLocalInput(due_at), repeats: !!repeats },
+        })
+      }
+    />
   );
 }
 
@@ -87,8 +122,17 @@ function Content({ review }: { review: Review }) {
     <div className="review">
       <Heading title={titleOf(review)}>
         <Progress review={review} />
+        {review.can_close && <Reschedule review={review} />}
         {review.can_close && <Close marked={marks.items.length} review={review} />}
       </Heading>
+      {!!review.counts.still_have && (
+        <Note icon="warn">
+          {t(
+            "At the close, the access of {count} ended or revoked item was not known to be gone.|At the close, the access of {count} ended or revoked items was not known to be gone.",
+            { count: review.counts.still_have },
+          )}
+        </Note>
+      )}
       <Terms review={review} />
       {review.can_close && !review.sends_reminders && (
         <Note icon="warn">

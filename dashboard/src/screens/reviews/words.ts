@@ -34,9 +34,10 @@ export const UNKNOWN_USE: Record<Schema<"UnknownUseCause">, string> = {
 
 export const holderName = (item: Item) => subjectName(item.subject) || t("A deleted group");
 
-export function contentOf({ kind, group, role, permissions }: Item, describe: Describe): string {
+export function contentOf({ kind, group, role, permissions, without_approval }: Item, describe: Describe): string {
   if (kind === "membership") return group ? t("Member of {group}", { group: groupName(group) }) : t("A deleted group");
   const content = role?.name ?? (few((permissions ?? []).map(describe)) || t("A deleted role"));
+  if (without_approval) return t("Can take {role} without approval", { role: content });
   return kind === "eligibility" ? t("May ask for {role}", { role: content }) : content;
 }
 
@@ -68,6 +69,12 @@ export function stayText(code: string): string {
     no_reviewer: t("It stayed: no one could review it."),
   };
   return causes[code] ?? t("It stayed: revoking it was refused ({code}).", { code });
+}
+
+export function remainingText({ known, through }: Schema<"RemainingAccess">): string {
+  return known
+    ? t("Some of this access remains through {sources}.", { sources: through.join("; ") })
+    : t("It is not known whether access remains in another way.");
 }
 
 export function dateText({ closed_at, due_at }: Review): string {
