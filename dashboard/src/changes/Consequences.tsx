@@ -97,7 +97,7 @@ export function Consequences(props: {
         <PreviewMap request={request} describe={describe} />
       )}
       {result && timesOfGrants(result).map((text) => <p key={text}>{text}</p>)}
-      {!refusesRequests && lastWeek}
+      {!refusesRequests && !!result?.summary?.losing && lastWeek}
     </div>
   );
 }

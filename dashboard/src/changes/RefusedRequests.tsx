@@ -38,18 +38,20 @@ function Questions({ refused: { items = [], questions }, describe }: Props) {
   );
 }
 
-function Numbers({ requests: count, users, complete, only_own }: Props["refused"]) {
+function Numbers({ requests: count, users, complete, only_own, coverage }: Props["refused"]) {
+  if (!coverage?.from) return t("No decisions are recorded for this time.");
+  const time = shortTime(coverage.from);
   if (count === 0) {
     return complete && !only_own
-      ? t("None of last week's recorded requests would now be refused.")
+      ? t("None of the requests recorded since {time} would now be refused.", { time })
       : t("None of those that were tried would now be refused.");
   }
   const people = t("{count} person|{count} people", { count: users });
   return (
     <strong className="marked">
       {t(
-        "Of last week's requests, {count} by {people} would now be refused.|Of last week's requests, {count} by {people} would now be refused.",
-        { count, people },
+        "Of the requests recorded since {time}, {count} by {people} would now be refused.|Of the requests recorded since {time}, {count} by {people} would now be refused.",
+        { count, people, time },
       )}
     </strong>
   );
@@ -58,15 +60,22 @@ function Numbers({ requests: count, users, complete, only_own }: Props["refused"
 export function RefusedRequests({ refused, describe }: Props) {
   if (!refused.coverage)
     return <p>{t("The decision log could not be read, so it is not known which requests would now be refused.")}</p>;
+  const hasGaps = refused.coverage.gap_count > 0;
   return (
     <div className="refused" role="group" aria-label={t("Last week's requests")}>
-      <Coverage coverage={refused.coverage} />
+      {hasGaps && <Coverage coverage={refused.coverage} />}
       {refused.only_own && <p>{t("Of last week's requests, only your own were tried.")}</p>}
       {!refused.complete && <p>{t("Not all of last week's requests were tried: more may be refused.")}</p>}
       <p>
         <Numbers {...refused} />
       </p>
       <Questions refused={refused} describe={describe} />
+      {!hasGaps && (
+        <details>
+          <summary>{t("What is not recorded")}</summary>
+          <Coverage coverage={refused.coverage} />
+        </details>
+      )}
     </div>
   );
 }

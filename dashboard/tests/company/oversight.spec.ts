@@ -35,7 +35,7 @@ test("an auditor's report has the folders without inheritance, and another reade
   await useCompany();
   const { id } = await site.api("GET", "/users/mateo.dubois");
   const aisha = await browse("aisha.khan");
-  await aisha.open(`/users/${id}`);
+  await aisha.open(`/people/${id}`);
   await aisha.follow("What they may do");
   await expect(aisha.row(/Player data/)).toHaveCount(2);
   const whole = await aisha.download("Export");
@@ -50,12 +50,13 @@ test("an auditor's report has the folders without inheritance, and another reade
       .first(),
   );
   await aisha.sees("Player data");
+  await aisha.follow("Who may do what");
   await expect(aisha.main).toContainText(/\d+ users have/);
 
-  const permissions = ["core.user.read", "core.group.read", "core.grant.read"];
+  const permissions = ["core.user.read", "core.group.read", "core.grant.read", "core.decision.read"];
   await site.api("POST", "/grants", { subject: "user:carl.jensen", permissions, scope: "global" });
   const carl = await browse("carl.jensen");
-  await carl.open(`/users/${id}`);
+  await carl.open(`/people/${id}`);
   await carl.follow("What they may do");
   await expect(carl.main).toContainText("This list may be incomplete");
   const part = await carl.download("Export");
@@ -97,4 +98,23 @@ test("the starter of a review chooses its reviewers, and leaves out memberships"
   await ada.confirm("Start the review");
   await ada.follow(/^All \d/);
   await expect(ada.row(/^newcomer invited/)).toContainText("It waits for Noah Berg.");
+});
+
+test("an owner who shares reads how many users have access, and nothing about recorded requests", async ({
+  site,
+  useCompany,
+  browse,
+}) => {
+  await useCompany();
+  await site.recordDecisions();
+  await site.api("POST", "/objects/folder/eu-staging/transfer", { owner: "noah.berg" });
+  const noah = await browse("noah.berg");
+  await noah.open("/objects/folder/eu-staging");
+  await noah.press("Share");
+  await expect(noah.dialog).toContainText(/29\d users can see it/);
+  await noah.pick("People or groups", "Carl Jensen");
+  await noah.choose(/^Game operator/);
+  await expect(noah.dialog).toContainText("This overrules a deny.");
+  await expect(noah.dialog).not.toContainText("recorded");
+  await noah.inspect("share-over-deny");
 });

@@ -46,7 +46,7 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await ada.inspect("start-review");
   await ada.confirm("Start the review");
   await ada.sees(/items wait for your decision$/);
-  await expect(ada.notice).toContainText(/started.*\d{3} items/);
+  await expect(ada.notice).toContainText('started the access review "Fourth quarter"');
   await ada.press("Change the dates");
   await ada.typeTime("Due", new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 16));
   await ada.confirm("Save");
@@ -64,7 +64,7 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   if (process.env.PICTURES) await noah.page.screenshot({ path: `${process.env.PICTURES}/review.png` });
   await noah.press("Preview and revoke");
   await noah.type("Note, kept in the evidence", "Moved to another team");
-  await expect(noah.dialog).toContainText("Of last week's requests, 1 by 1 person would now be refused.");
+  await expect(noah.dialog).toContainText(/recorded since .*, 1 by 1 person would now be refused/);
   await expect(noah.dialog).not.toContainText("Show the requests");
   await expect(noah.dialog).toContainText("keeps some of this access");
   await noah.inspect("review-revoke");
@@ -93,11 +93,13 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await ada.sees(/^\d{3} kept, 2 revoked, 1 not reviewed$/);
   await ada.follow("Revoked 2");
   await expect(ada.row(/^Maximiliane/)).toContainText(
-    /Revoked Access remains through .*Noah Berg.*Moved to another team/,
+    /Revoked Some of this access remains through .*Noah Berg.*Moved to another team/,
   );
   await ada.inspect("review-closed");
   const report = await ada.download("Export the report with names");
-  expect(report).toMatch(/Maximiliane.*"revoked","Access remains through .*"Noah Berg".*Moved to another team/);
+  expect(report).toMatch(
+    /Maximiliane.*"revoked","Some of this access remains through .*"Noah Berg".*Moved to another team/,
+  );
   expect(report).toMatch(/Can take .* without approval/);
 
   const command = await ada.page.getByRole("textbox", { name: "Command that verifies the evidence" }).inputValue();

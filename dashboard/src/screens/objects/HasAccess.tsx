@@ -2,9 +2,9 @@
 
 import { useState } from "react";
 import { changeGrants } from "../../api/grants";
-import { usePages } from "../../api/queries";
-import { pathOf } from "../../api/references";
-import { get } from "../../api/requests";
+import { usePages, useRead } from "../../api/queries";
+import { objectReference, pathOf } from "../../api/references";
+import { get, post } from "../../api/requests";
 import type { CharterObject, Grant } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { usePermissions } from "../../components/catalog";
@@ -13,6 +13,7 @@ import { Icon, Mark } from "../../components/Icon";
 import { grantContent, scopeName, subjectName } from "../../components/names";
 import { Loaded, More } from "../../components/states";
 import { t } from "../../i18n/texts";
+import { useCaller } from "../../shell/caller";
 
 const INHERITED_SHOWN = 5;
 
@@ -48,6 +49,25 @@ function Line({ grant, object, isHere }: { grant: Grant; object: CharterObject; 
   );
 }
 
+/** An owner sees few of the grants, which would make the object seem more private than it is. */
+function Total({ object }: { object: CharterObject }) {
+  const caller = useCaller();
+  const permission = caller.object_types?.find((type) => type.name === object.type)?.read;
+  const mayAsk = permission !== undefined && caller.can("core.decision.read", object);
+  const { data } = useRead(
+    mayAsk &&
+      post("/who-can", { body: { permission, object: objectReference(object), limit: 1 }, query: { details: "true" } }),
+  );
+  const count = data?.details?.total;
+  return (
+    count !== undefined && (
+      <p>
+        <strong>{t("{count} user can see it.|{count} users can see it.", { count })}</strong>
+      </p>
+    )
+  );
+}
+
 export function HasAccess({ object }: { object: CharterObject }) {
   const [showsAll, setShowsAll] = useState(false);
   const query = usePages((cursor) =>
@@ -56,6 +76,7 @@ export function HasAccess({ object }: { object: CharterObject }) {
   return (
     <div className="has-access" role="group" aria-label={t("Who has access now")}>
       <h3>{t("Who has access now")}</h3>
+      <Total object={object} />
       <Loaded query={query}>
         {({ pages }) => {
           const inherited = pages.flatMap((page) => page.inherited);
