@@ -87,7 +87,7 @@ pub struct Eligibility {
     /// The folders above that object, as in the `path` of an object.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub scope_path: Vec<Option<String>>,
-    /// Its conditions, with the ceiling that counts.
+    /// Its conditions, with the maximum that counts.
     pub rules: EscalationRules,
     /// The user who gave it, if it no longer counts for them: it needs no approval, and they have lost its role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -122,7 +122,7 @@ pub struct EscalationCreate {
     /// The active escalation that is to last longer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub extends: Option<Uuid>,
-    /// How long, or how much longer. More than the ceiling is shortened.
+    /// How long, or how much longer. More than the maximum is shortened.
     pub seconds: u32,
     /// Why, in at most 1,000 characters.
     #[serde(default)]

@@ -30,7 +30,7 @@ fn replaced<'p>(policy: &'p Policy, request: &EscalationRequest, now: Timestamp)
     policy.escalation(request.extends?).filter(|earlier| earlier.state(now) == EscalationState::Active)
 }
 
-/// An extension adds to the time that is left, but no end is further away than the ceiling.
+/// An extension adds to the time that is left, but no end is further away than the maximum.
 pub(super) fn end_if_activated(policy: &Policy, request: &EscalationRequest, now: Timestamp) -> Timestamp {
     let from = replaced(policy, request, now).map_or(now, |earlier| earlier.ends_at);
     from.plus_seconds(request.seconds).min(now.plus_seconds(request.rules.max_seconds))

@@ -43,7 +43,7 @@ pub enum EscalationTarget {
 pub struct RequestEscalation {
     /// What it is for.
     pub target: EscalationTarget,
-    /// How long. More than the ceiling is shortened.
+    /// How long. More than the maximum is shortened.
     pub seconds: u32,
     /// Why the role is needed. Approvers see it.
     pub reason: String,
@@ -72,7 +72,7 @@ struct Basis<'p> {
 }
 
 /// Returns the eligibility that counts if a user has several like this one: that with the most approvals. Its rules get
-/// the lowest ceiling of them all, and demand a proof if any eligibility for the role and scope does.
+/// the lowest maximum of them all, and demand a proof if any eligibility for the role and scope does.
 pub fn effective_rules(
     policy: &Policy,
     user: UserId,
@@ -280,7 +280,7 @@ fn unmet_in_state(
             Some(format!("no extension is left: the limit is {}", rules.extensions))
         }
         (Some(earlier), _) => (end_if_activated(policy, request, now) <= earlier.ends_at)
-            .then(|| "the escalation already lasts as long as its ceiling allows".to_owned()),
+            .then(|| "the escalation already lasts as long as its maximum allows".to_owned()),
         (None, None) => {
             rested_at.filter(|end| now < *end).map(|end| format!("the cool-down lasts until {end}"))
         }

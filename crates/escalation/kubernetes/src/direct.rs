@@ -62,7 +62,7 @@ impl DirectEscalation {
         now: Timestamp,
         requested: Seconds,
     ) -> Self {
-        let length = requested.min(settings.direct_ceiling());
+        let length = requested.min(settings.direct_maximum());
         let began_at = Timestamp::from_second(now.as_second()).unwrap_or(now);
         let record = Record {
             escalation: None,
@@ -136,7 +136,7 @@ pub(crate) struct StoredRecord {
 impl StoredRecord {
     pub(crate) fn read(settings: &Settings, metadata: &ObjectMeta) -> Self {
         let requested = Record { escalation: None, began_at: created_at(metadata), ..Record::read(metadata) };
-        let record = requested.with_ceiling(settings.direct_ceiling());
+        let record = requested.with_maximum(settings.direct_maximum());
         let name = metadata.name.clone().unwrap_or_default();
         Self {
             uid: metadata.uid.clone().unwrap_or_default(),

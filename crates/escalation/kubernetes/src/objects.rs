@@ -43,13 +43,13 @@ impl Record {
             scope: text(names::SCOPE),
             reason: text(names::REASON),
             began_at: annotation(metadata, names::BEGAN_AT).unwrap_or_default(),
-            // Then the ceiling ends it.
+            // Then the maximum ends it.
             expires_at: annotation(metadata, names::EXPIRES_AT).unwrap_or(Timestamp::MAX),
         }
     }
 
-    pub(crate) fn with_ceiling(&self, ceiling: Seconds) -> Self {
-        Self { expires_at: self.expires_at.min(later(self.began_at, ceiling.duration())), ..self.clone() }
+    pub(crate) fn with_maximum(&self, maximum: Seconds) -> Self {
+        Self { expires_at: self.expires_at.min(later(self.began_at, maximum.duration())), ..self.clone() }
     }
 
     /// `None` for the whole cluster.
@@ -162,8 +162,8 @@ impl Binding {
     pub(crate) fn effective_record(&self, settings: &Settings) -> Record {
         match self.record.escalation {
             Some(_) => self.record.clone(),
-            None if self.is_direct => self.record.with_ceiling(settings.direct_ceiling()),
-            None => self.record.with_ceiling(settings.max_duration),
+            None if self.is_direct => self.record.with_maximum(settings.direct_maximum()),
+            None => self.record.with_maximum(settings.max_duration),
         }
     }
 

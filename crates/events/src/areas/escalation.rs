@@ -112,7 +112,7 @@ payload! {
         ticket: Option<String>,
         /// The escalation that it is to continue.
         extends: Option<EscalationId>,
-        /// The rules as they were, with the lowest ceiling as `max_seconds`.
+        /// The rules as they were, with the lowest maximum as `max_seconds`.
         rules: EscalationRules,
     }
 }
@@ -136,7 +136,7 @@ payload! {
 }
 
 payload! {
-    /// A request was shortened, by its ceiling or by the approver whose approval follows.
+    /// A request was shortened, by its maximum or by the approver whose approval follows.
     EscalationClamped {
         /// The escalation.
         escalation: EscalationId,

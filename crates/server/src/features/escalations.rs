@@ -1,4 +1,4 @@
-//! The options for escalations: their ceiling and their webhook.
+//! The options for escalations: their maximum and their webhook.
 
 use crate::{
     error::{Result, ServerError},

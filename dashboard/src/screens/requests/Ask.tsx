@@ -12,7 +12,7 @@ import { MinutesField, rulesText, target, toSeconds } from "./words";
 
 type Wanted = Omit<Schema<"EscalationCreate">, "seconds">;
 
-/** Says when the role would end. The server knows the ceilings. */
+/** Says when the role would end. The server knows the maximums. */
 function End({ wanted, minutes, needsApproval }: { wanted: Wanted; minutes?: string; needsApproval: boolean }) {
   const seconds = toSeconds(minutes ?? "");
   const dryRun = useRead(seconds > 0 && post("/escalation-dry-run", { body: { ...wanted, seconds } }), {

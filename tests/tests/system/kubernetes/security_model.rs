@@ -138,10 +138,10 @@ async fn ttl_ceiling() {
     let mut end = Instant::now();
     for flags in FLAGS {
         end = Instant::now() + Duration::from_secs(12);
-        assert!(fixture.ok("alice", &escalate(flags)).contains("the ceiling shortens it to 12s"));
+        assert!(fixture.ok("alice", &escalate(flags)).contains("the maximum shortens it to 12s"));
     }
     assert!(fixture.events("EscalationClamped", 2).await.starts_with("Warning"));
-    fixture.wait_for_end("the ceiling of the cluster", end).await;
+    fixture.wait_for_end("the maximum of the cluster", end).await;
     fixture.events("EscalationExpired", 2).await;
     // Charter still calls them active.
     fixture.stays([false; 2], Duration::from_secs(3)).await;

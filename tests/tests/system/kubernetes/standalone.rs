@@ -30,7 +30,7 @@ async fn start() -> Site {
     site
 }
 
-/// A binding as kube-escalate's own plug-in writes it, for far longer than the ceiling.
+/// A binding as kube-escalate's own plug-in writes it, for far longer than the maximum.
 fn endless_binding(name: &str, labels: Value) -> String {
     create(&json!({
         "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
@@ -166,7 +166,7 @@ async fn later_reconciles_compute_the_same_end(site: &Site, end: Instant) {
 
 /// 6. "Effective TTL elapsed — operator calls Delete"
 async fn operator_deletes_at_the_end(site: &Site, end: Instant) {
-    site.wait_for_end("the ceiling, without a Job", end).await;
+    site.wait_for_end("the maximum, without a Job", end).await;
     assert!(site.managed("clusterrolebindings").is_empty());
     site.ok("admin", "kubectl get clusterrolebinding unmanaged");
 }
@@ -229,11 +229,11 @@ async fn automatic_expiry(site: &Site) {
 /// "Operator clamps any requested expires-at beyond maxDuration (default 24h) on every reconcile"
 async fn ttl_ceiling(site: &Site) {
     assert!(
-        site.ok("alice", &escalate("--to cluster-admin", "48h")).contains("the ceiling shortens it to 1h")
+        site.ok("alice", &escalate("--to cluster-admin", "48h")).contains("the maximum shortens it to 1h")
     );
     site.events("EscalationClamped", 1).await;
     site.apply(&settings("1s").to_string());
-    site.wait_for_end("a lowered ceiling", Instant::now()).await;
+    site.wait_for_end("a lowered maximum", Instant::now()).await;
     site.events("EscalationExpired", 2).await;
     site.apply(&settings("1h").to_string());
     site.prints("alice", &escalate("--to cluster-admin", "1h"), "✓ Escalated").await;

@@ -56,7 +56,7 @@ async fn existing_bindings_are_taken_over() {
     fixture.ok("admin", &delete("later"));
     assert!(fixture.events("EscalationRevoked", 2).await.contains("alice → cluster-admin (cluster)"));
 
-    // A RoleBinding ends at the ceiling without the connector.
+    // A RoleBinding ends at the maximum without the connector.
     fixture.connector = None;
     wait_for_names(&fixture, &[]).await;
     assert!(!fixture.may_get("/api/v1/namespaces/payments/secrets", None).await);

@@ -6,7 +6,7 @@ use crate::{
     cmd::shared::{
         args::LimitArgs,
         eligibility_layouts::{TARGET, rules_text},
-        escalation_requests::{seconds_within_ceiling, warn_about_denies},
+        escalation_requests::{seconds_within_maximum, warn_about_denies},
         lists::list,
         names::user_name,
     },
@@ -111,7 +111,7 @@ pub(crate) struct Args {
 
 #[derive(Debug, Default, PartialEq, clap::Args)]
 struct RequestArgs {
-    /// How long, such as 30m; by default 1h. More than the ceiling is shortened
+    /// How long, such as 30m; by default 1h. More than the maximum is shortened
     #[arg(long = "for", alias = "duration")]
     #[arg(value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     seconds: Option<u32>,
@@ -295,12 +295,12 @@ async fn request(app: &App, client: &Client, target: EscalationCreate, args: Req
     };
     let warn_if_shortened = |seconds| {
         if args.seconds.is_some_and(|asked| seconds < asked) {
-            app.out.warn(&format!("warning: the ceiling shortens it to {}", duration_text(seconds)));
+            app.out.warn(&format!("warning: the maximum shortens it to {}", duration_text(seconds)));
         }
     };
     if !args.dry_run {
         if args.seconds.is_none() {
-            body.seconds = seconds_within_ceiling(client, &body).await.map_err(with_hint)?;
+            body.seconds = seconds_within_maximum(client, &body).await.map_err(with_hint)?;
         }
         let response = client.post("/escalations", &body).await.map_err(with_hint)?;
         warn_if_shortened(response.parse::<Escalation>()?.seconds);

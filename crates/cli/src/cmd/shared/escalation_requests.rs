@@ -4,9 +4,9 @@ use crate::{app::App, client::Client, exit::Outcome, output::text_of};
 use charter_api_types::{EscalationCreate, EscalationDenies, EscalationDryRun, SubjectKind};
 use serde_json::json;
 
-/// Returns the length that the ceiling leaves of a request. Asking for more would record that it was shortened, which
+/// Returns the length that the maximum leaves of a request. Asking for more would record that it was shortened, which
 /// is misleading if the user named no length.
-pub(crate) async fn seconds_within_ceiling(client: &Client, request: &EscalationCreate) -> Outcome<u32> {
+pub(crate) async fn seconds_within_maximum(client: &Client, request: &EscalationCreate) -> Outcome<u32> {
     let response = client.post_query("/escalation-dry-run", &[], request).await?;
     Ok(response.parse::<EscalationDryRun>()?.seconds)
 }

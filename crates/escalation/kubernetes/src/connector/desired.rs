@@ -26,7 +26,7 @@ pub(super) struct DesiredBinding {
     pub(super) now: Timestamp,
     /// When that answer arrived.
     pub(super) received: Option<Instant>,
-    /// Whether a ceiling made it shorter than it was requested.
+    /// Whether a maximum made it shorter than it was requested.
     pub(super) is_clamped: bool,
 }
 
@@ -135,8 +135,8 @@ pub(crate) fn gives(permissions: &[String], target: &Target) -> bool {
 /// Returns when an escalation ends in this cluster. That is a whole second, as in kube-escalate's annotation.
 pub(crate) fn end_in_cluster(settings: &Settings, escalation: &Escalation) -> Timestamp {
     let began_at = time(escalation.activated_at.unwrap_or(escalation.requested_at));
-    let ceiling = began_at.checked_add(settings.max_duration.duration()).unwrap_or(began_at);
-    Timestamp::from_second(time(escalation.ends_at).min(ceiling).as_second()).unwrap_or_default()
+    let maximum = began_at.checked_add(settings.max_duration.duration()).unwrap_or(began_at);
+    Timestamp::from_second(time(escalation.ends_at).min(maximum).as_second()).unwrap_or_default()
 }
 
 fn binding(

@@ -35,7 +35,7 @@ impl Reporter<'_> {
                 record,
                 "Warning",
                 "EscalationClamped",
-                &format!("shortened by a ceiling or an approver, {until}"),
+                &format!("shortened by a maximum or an approver, {until}"),
             );
         }
     }

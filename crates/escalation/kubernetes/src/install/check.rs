@@ -144,7 +144,7 @@ async fn can_be_bound_directly(
     let name = direct.users.first().map_or("check", String::as_str);
     let user = Identity { name: name.to_owned(), groups: direct.groups.clone() };
     let now = cluster.now().await?;
-    let escalation = DirectEscalation::new(settings, target, &user, "check", now, settings.direct_ceiling());
+    let escalation = DirectEscalation::new(settings, target, &user, "check", now, settings.direct_maximum());
     escalation.rehearse(&acting_as(config, &user)?).await?;
     let groups = direct.groups.iter().map(|group| format!("group:{group}"));
     let subjects: Vec<String> = direct.users.iter().cloned().chain(groups).collect();

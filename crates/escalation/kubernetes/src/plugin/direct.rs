@@ -31,8 +31,8 @@ pub(super) async fn run(
     let target = usable_target(session, role).await?;
     let escalation = DirectEscalation::new(settings, &target, user, reason, cluster.now().await?, requested);
     escalation.rehearse(cluster).await?;
-    if requested > settings.direct_ceiling() {
-        warn(&format!("warning: the ceiling shortens it to {}", settings.direct_ceiling()));
+    if requested > settings.direct_maximum() {
+        warn(&format!("warning: the maximum shortens it to {}", settings.direct_maximum()));
     }
     let timer = create_job(session, &escalation).await;
     let recorded = records(cluster).create(&PostParams::default(), &escalation.new_record()?).await;

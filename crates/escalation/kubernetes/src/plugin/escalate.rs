@@ -24,7 +24,7 @@ pub(super) struct Request {
     /// The role
     #[arg(long, value_name = "ROLE")]
     to: String,
-    /// How long, such as 30m or 1h30m. More than the ceiling is shortened
+    /// How long, such as 30m or 1h30m. More than the maximum is shortened
     #[arg(long, allow_hyphen_values = true)]
     duration: Seconds,
     /// Why
@@ -75,8 +75,8 @@ async fn through_charter(account: &Account<'_>, request: &Request) -> anyhow::Re
     }
     let end = end_in_cluster(&session.settings, &escalation);
     if escalation.seconds < request.duration.0 || end.as_second() < time(escalation.ends_at).as_second() {
-        let ceiling = Seconds(escalation.seconds).min(session.settings.max_duration);
-        warn(&format!("warning: the ceiling shortens it to {ceiling}"));
+        let maximum = Seconds(escalation.seconds).min(session.settings.max_duration);
+        warn(&format!("warning: the maximum shortens it to {maximum}"));
     }
     let status = wait_for_binding(account, &escalation).await?;
     print(&format!("✓ Escalated  requester={user}  role={role}  scope={scope}  expires={end}"))?;
@@ -93,7 +93,7 @@ async fn through_charter(account: &Account<'_>, request: &Request) -> anyhow::Re
     Ok(())
 }
 
-/// Charter does not know the ceiling of the cluster, and would refuse a new escalation while the old one is active.
+/// Charter does not know the maximum of the cluster, and would refuse a new escalation while the old one is active.
 async fn end_those_that_the_cluster_ended(account: &Account<'_>) -> anyhow::Result<()> {
     let session = account.session;
     let ended = session.cluster.status().await?.ended;
@@ -101,7 +101,7 @@ async fn end_those_that_the_cluster_ended(account: &Account<'_>) -> anyhow::Resu
     for escalation in open.iter().filter(|escalation| escalation.state == "active") {
         let end = end_in_cluster(&session.settings, escalation);
         if end.as_second() < time(escalation.ends_at).as_second() && end <= Timestamp::now() {
-            account.revoke(escalation.id, "the ceiling of the cluster has ended it").await?;
+            account.revoke(escalation.id, "the maximum of the cluster has ended it").await?;
         } else if ended.contains(&escalation.id) {
             account.revoke(escalation.id, "it was ended in the cluster").await?;
         }

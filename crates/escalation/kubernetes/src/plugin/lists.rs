@@ -82,7 +82,7 @@ pub(super) async fn targets(session: &Session) -> anyhow::Result<()> {
     for target in settings.direct_targets() {
         if direct::may_use(session, &target).await? {
             offers
-                .add(&target, settings.direct_ceiling(), if settings.standalone { "" } else { "--direct" })
+                .add(&target, settings.direct_maximum(), if settings.standalone { "" } else { "--direct" })
                 .await?;
         }
     }
@@ -111,14 +111,14 @@ struct Offers<'a> {
 impl Offers<'_> {
     async fn add_eligibility(&mut self, targets: &[Target], eligibility: Eligibility) -> anyhow::Result<()> {
         let settings = &self.session.settings;
-        let ceiling =
+        let maximum =
             eligibility.rules.max_seconds.map_or(settings.max_duration, Seconds).min(settings.max_duration);
         let needs = needs(&eligibility.rules);
         let reached: Vec<&Target> =
             targets.iter().filter(|target| settings.reaches(&eligibility.scope, target)).collect();
         if reached.iter().any(|target| target.charter_role() == eligibility.role) {
             for target in reached.iter().filter(|target| target.charter_role() == eligibility.role) {
-                self.add(target, ceiling, &needs).await?;
+                self.add(target, maximum, &needs).await?;
             }
             return Ok(());
         }
@@ -128,14 +128,14 @@ impl Offers<'_> {
                 eligibility.role.clone(),
                 target.scope(),
                 String::new(),
-                ceiling.to_string(),
+                maximum.to_string(),
                 needs.clone(),
             ]);
         }
         Ok(())
     }
 
-    async fn add(&mut self, target: &Target, ceiling: Seconds, needs: &str) -> anyhow::Result<()> {
+    async fn add(&mut self, target: &Target, maximum: Seconds, needs: &str) -> anyhow::Result<()> {
         let key = if target.kind == "Role" {
             format!("{}/{}", target.scope(), target.role)
         } else {
@@ -153,7 +153,7 @@ impl Offers<'_> {
             target.role.clone(),
             target.scope(),
             description,
-            ceiling.to_string(),
+            maximum.to_string(),
             needs.to_owned(),
         ]);
         Ok(())

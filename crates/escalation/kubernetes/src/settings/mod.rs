@@ -180,7 +180,7 @@ impl Settings {
         self.job_image.as_deref().unwrap_or("none")
     }
 
-    pub(crate) fn direct_ceiling(&self) -> Seconds {
+    pub(crate) fn direct_maximum(&self) -> Seconds {
         let own = self.direct.as_ref().and_then(|direct| direct.max_duration);
         own.unwrap_or(self.max_duration).min(self.max_duration)
     }

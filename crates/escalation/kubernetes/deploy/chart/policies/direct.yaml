@@ -94,7 +94,7 @@ spec:
         !variables.isNew || (
           variables.new.metadata.name.matches('^kube-escalate-direct-[0-9a-f]{20}$') &&
           'charter/direct' in variables.new.metadata.labels && !has(variables.new.metadata.finalizers))
-    - message: the Job of a direct escalation starts no pod, and is deleted at a deadline within the ceiling
+    - message: the Job of a direct escalation starts no pod, and is deleted at a deadline within the maximum
       expression: >-
         !variables.isNew || !variables.isJob || (
           variables.new.spec.parallelism == 0 && has(variables.new.spec.activeDeadlineSeconds) &&

@@ -63,7 +63,7 @@ spec:
           variables.new.metadata.annotations.all(key, !key.startsWith('connector.charter/')) &&
           variables.new.subjects.map(it, it.name) == variables.facts &&
           variables.new.subjects.all(it, it.kind == 'ServiceAccount'))
-    - message: a record has your own name, an offered role, a reason, and an end within the ceiling
+    - message: a record has your own name, an offered role, a reason, and an end within the maximum
       expression: >-
         request.operation != 'CREATE' || (
           variables.new.metadata.annotations['kube-escalate/requester'] == request.userInfo.username &&

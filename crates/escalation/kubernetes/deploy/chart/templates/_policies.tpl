@@ -36,8 +36,8 @@
 {{- end }}
 {{- $bindsAnywhere := or (eq $settings.cluster_wide "binding") (hasKey $settings "namespace_groups") }}
 {{- $listed := ternary (include "connector.boundRolesByPlace" $settings) "" $bindsAnywhere }}
-{{- $ceiling := include "connector.seconds" $settings.max_duration }}
-{{- $directCeiling := include "connector.seconds" ($direct.max_duration | default $settings.max_duration) }}
+{{- $maximum := include "connector.seconds" $settings.max_duration }}
+{{- $directMaximum := include "connector.seconds" ($direct.max_duration | default $settings.max_duration) }}
 {{- $values := dict
   "@KEEPS_ACCESS@" (eq $settings.during_outages "keep_access")
   "@ALLOW_RBAC_CHANGES@" (hasKey $settings "allow_rbac_changes")
@@ -46,7 +46,7 @@
   "@GROUP_OFFERS@" (include "connector.groupOffers" $settings)
   "@HAS_DIRECT@" (hasKey $settings "direct")
   "@DIRECT_OFFERS@" (include "connector.offers" (include "connector.rolesByPlace" $direct))
-  "@DIRECT_SECONDS_MAX@" (min $ceiling $directCeiling)
+  "@DIRECT_SECONDS_MAX@" (min $maximum $directMaximum)
 }}
 {{- range $files }}
   {{- $text := $.Files.Get (printf "policies/%s.yaml" .) | required (printf "the chart lacks the policy %s" .) }}

@@ -31,7 +31,7 @@ pub(super) fn policies(settings: &Settings) -> String {
         ("@GROUP_OFFERS@", group_offers(settings)),
         ("@HAS_DIRECT@", json!(settings.direct.is_some())),
         ("@DIRECT_OFFERS@", offers(&settings.direct_targets())),
-        ("@DIRECT_SECONDS_MAX@", json!(settings.direct_ceiling().0)),
+        ("@DIRECT_SECONDS_MAX@", json!(settings.direct_maximum().0)),
     ];
     let mut text = files.join("---\n");
     for (placeholder, value) in values {
