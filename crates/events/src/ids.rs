@@ -94,6 +94,8 @@ ids! {
     AccessReviewId,
     /// A second factor (not its secret).
     FactorId,
+    /// A ceiling.
+    CeilingId,
 }
 
 /// The bits of a UUID that hold its version.

@@ -27,8 +27,8 @@ pub use areas::*;
 pub use envelope::{CommandMeta, EventMeta, Head, StoredEvent};
 pub use identity::{Identity, InvalidIssuer, InvalidSubject, IssuedSubject, Issuer};
 pub use ids::{
-    AccessRequestId, AccessReviewId, AgentId, CommandId, EligibilityId, EscalationId, EventId, FactorId,
-    GrantId, GroupId, JobId, LogId, ObjectId, RoleId, SessionId, TokenId, UserId,
+    AccessRequestId, AccessReviewId, AgentId, CeilingId, CommandId, EligibilityId, EscalationId, EventId,
+    FactorId, GrantId, GroupId, JobId, LogId, ObjectId, RoleId, SessionId, TokenId, UserId,
 };
 pub use json::EventJson;
 pub use key::{Pattern, PatternKind, PermissionKey};

@@ -129,6 +129,7 @@ const CAUSES: Record<Schema<"SummaryCauseKind">, { before: Text; after: Text }> 
   role: { before: "The role changed: {grant}", after: "The role changed: {grant}" },
   placement: { before: "No longer inherited: {grant}", after: "Now inherited: {grant}" },
   object: { before: "The object is deleted: {grant}", after: "The object is new: {grant}" },
+  ceiling: { before: "Now capped by a ceiling: {grant}", after: "No longer capped by a ceiling: {grant}" },
   catalog: { before: "The permission is removed: {grant}", after: "The permission is new: {grant}" },
 };
 

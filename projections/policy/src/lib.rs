@@ -71,6 +71,7 @@ use features::Features;
 use state::entries::Entries;
 use state::{
     catalog::Catalog,
+    ceilings::Ceilings,
     credentials::Credentials,
     escalations::Escalations,
     grants::Grants,
@@ -98,6 +99,7 @@ pub struct Policy {
     global: Entries,
     /// The global entries that grant a role with a wildcard. There are few of them, and they are evaluated first.
     administrators: Entries,
+    ceilings: Ceilings,
     credentials: Credentials,
     escalations: Escalations,
     features: Features,

@@ -28,6 +28,8 @@ pub enum DecisionReason {
     UnknownPermission,
     /// The user has the permission, but the token with which they query their own access does not include it.
     TokenTooNarrow,
+    /// A ceiling caps the permission for the user, whatever is granted.
+    Ceiling,
 }
 
 impl DecisionReason {
@@ -40,6 +42,7 @@ impl DecisionReason {
             Self::InactiveSubject => "inactive_subject",
             Self::UnknownPermission => "unknown_permission",
             Self::TokenTooNarrow => "token_too_narrow",
+            Self::Ceiling => "ceiling",
         }
     }
 }
@@ -109,7 +112,7 @@ impl Decision {
 pub enum EffectiveState {
     /// The permission is allowed.
     Allowed,
-    /// A deny grant decided.
+    /// A deny or a ceiling decided.
     Denied,
     /// No grant matches, the user is inactive, or the token does not include the key.
     NotSet,
@@ -130,7 +133,7 @@ impl EffectiveEntry {
     pub(crate) fn new(key: PermissionKey, decision: Decision) -> Self {
         let state = match (decision.verdict, decision.because) {
             (Verdict::Allow, _) => EffectiveState::Allowed,
-            (Verdict::Deny, DecisionReason::Grant) => EffectiveState::Denied,
+            (Verdict::Deny, DecisionReason::Grant | DecisionReason::Ceiling) => EffectiveState::Denied,
             (Verdict::Deny, _) => EffectiveState::NotSet,
         };
         Self { key, state, decision }

@@ -89,6 +89,7 @@ impl Projection for AccessIndex {
             | Area::Credential(_)
             | Area::Escalation(_)
             | Area::Feature(_)
+            | Area::Ceiling(_)
             | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }

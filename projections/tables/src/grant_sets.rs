@@ -99,6 +99,7 @@ impl Projection for GrantSets {
             | Area::Credential(_)
             | Area::Escalation(_)
             | Area::Feature(_)
+            | Area::Ceiling(_)
             | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }

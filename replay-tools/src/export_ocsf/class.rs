@@ -8,9 +8,9 @@ use super::{
     entities::{entity, group, new_user, object, privileges, privileges_of, resource, role, user},
 };
 use charter_events::{
-    Actor, Area, CatalogEvent, CredentialEvent, Effect, EscalationEvent, Event, FactorEvent, FeatureEvent,
-    GrantEvent, GrantId, GrantIssued, GroupEvent, HistoryEvent, InstallationEvent, LogId, ObjectEvent,
-    OperationsEvent, PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
+    Actor, Area, CatalogEvent, CeilingEvent, CredentialEvent, Effect, EscalationEvent, Event, FactorEvent,
+    FeatureEvent, GrantEvent, GrantId, GrantIssued, GroupEvent, HistoryEvent, InstallationEvent, LogId,
+    ObjectEvent, OperationsEvent, PermissionKey, RoleEvent, Scope, Subject, TokenId, UserEvent, UserId,
 };
 use charter_policy::{
     Policy,
@@ -107,13 +107,9 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Object(ObjectEvent::Transferred(e)) => managed(UPDATE, object(before, e.object)),
         Area::Object(ObjectEvent::InheritanceChanged(e)) => managed(UPDATE, object(before, e.object)),
         Area::Object(ObjectEvent::Deleted(e)) => managed(DELETE, object(before, e.object)),
+        Area::Ceiling(event) => ceilings(before, event),
         Area::Escalation(event) => escalations(log_id, event),
-        Area::Feature(FeatureEvent::Factor(FactorEvent::Added(e))) => {
-            account(activity(10, "MFA Factor Enable"), user(before, e.user))
-        }
-        Area::Feature(FeatureEvent::Factor(FactorEvent::Removed(e))) => {
-            account(activity(11, "MFA Factor Disable"), user(before, e.user))
-        }
+        Area::Feature(FeatureEvent::Factor(event)) => factors(before, event),
         Area::Feature(event) => feature(before, log_id, event),
         Area::User(event) => accounts(before, event),
         Area::Credential(event) => credentials(before, actor, event),
@@ -139,6 +135,23 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::History(HistoryEvent::SetApplied(e)) => {
             managed(UPDATE, entity("set", &e.set, Some(e.set.as_str())))
         }
+    }
+}
+
+fn factors(before: &Policy, event: FactorEvent<'_>) -> ClassifiedEvent {
+    match event {
+        FactorEvent::Added(e) => account(activity(10, "MFA Factor Enable"), user(before, e.user)),
+        FactorEvent::Removed(e) => account(activity(11, "MFA Factor Disable"), user(before, e.user)),
+    }
+}
+
+fn ceilings(before: &Policy, event: CeilingEvent<'_>) -> ClassifiedEvent {
+    match event {
+        CeilingEvent::Set(e) => {
+            let activity = if before.ceiling(e.ceiling).is_some() { UPDATE } else { CREATE };
+            managed(activity, entity("ceiling", e.ceiling, Some(e.slug.as_str())))
+        }
+        CeilingEvent::Removed(e) => managed(DELETE, entity("ceiling", e.ceiling, None)),
     }
 }
 

@@ -80,6 +80,8 @@ pub enum DecisionReason {
     TokenTooNarrow,
     /// The object does not exist, or the caller may not know it. Only in a batch with `deny_unknown_objects`.
     UnknownObject,
+    /// A ceiling caps the permission for the user, whatever is granted.
+    Ceiling,
 }
 
 /// A decision: whether a user has a permission on a scope, and why.

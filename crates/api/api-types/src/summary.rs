@@ -200,6 +200,8 @@ pub enum SummaryCauseKind {
     Object,
     /// The permission was added to the catalog, or removed from it.
     Catalog,
+    /// A ceiling caps the grant in only one state.
+    Ceiling,
 }
 
 /// A grant through which access changes, and why.

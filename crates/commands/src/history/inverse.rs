@@ -253,6 +253,12 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Credential(CredentialEvent::SessionEnded(_) | CredentialEvent::SessionsEnded(_)) => {
             Undoability::NotUndone(NotUndoableReason::Session)
         }
+        Area::Ceiling(_) => {
+            Undoability::Impossible(NotUndoableReason::Feature(charter_policy::features::UndoAdvice {
+                code: "ceiling",
+                text: "a change of a ceiling can't be undone",
+            }))
+        }
         Area::Operations(_) => Undoability::Impossible(NotUndoableReason::Record),
         Area::History(_)
         | Area::Feature(FeatureEvent::Integration(

@@ -93,6 +93,7 @@ impl UndoTarget {
             | Area::Credential(_)
             | Area::Escalation(_)
             | Area::Feature(_)
+            | Area::Ceiling(_)
             | Area::History(_)
             | Area::Operations(_) => return None,
         })

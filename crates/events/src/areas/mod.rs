@@ -13,6 +13,7 @@ mod access_review;
 mod agent;
 mod app;
 mod catalog;
+mod ceiling;
 mod credential;
 mod escalation;
 mod factor;
@@ -117,6 +118,10 @@ areas! {
         History(HistoryEvent) in history {
             Undone = "history.undone" v 1 HistoryUndone;
             SetApplied = "history.set_applied" v 1 HistorySetApplied;
+        }
+        Ceiling(CeilingEvent) in ceiling {
+            Set = "ceiling.set" v 1 CeilingSet;
+            Removed = "ceiling.removed" v 1 CeilingRemoved;
         }
         Escalation(EscalationEvent) in escalation {
             EligibilityGiven = "escalation.eligibility_given" v 1 EligibilityGiven;

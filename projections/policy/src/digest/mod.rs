@@ -15,7 +15,7 @@ use crate::{
     containers::index::{GrantIx, GroupIx, ObjectIx, RoleIx, UserIx},
     digest::writer::DigestWriter,
 };
-use charter_events::{Actor, Scope, SealedProfile, Subject};
+use charter_events::{Actor, CeilingSet, Scope, SealedProfile, Subject};
 use uuid::Uuid;
 
 impl Policy {
@@ -68,6 +68,9 @@ impl Policy {
         self.digest_credentials(&mut digest);
         self.digest_operations(&mut digest);
         self.features.digest(&mut digest);
+        for ceiling in self.ceilings() {
+            write_ceiling(&mut digest, &ceiling);
+        }
         self.digest_escalations(&mut digest);
         digest.finish()
     }
@@ -227,4 +230,21 @@ impl Policy {
             digest.number(expires_at.as_micros() as u64);
         }
     }
+}
+
+fn write_ceiling(digest: &mut DigestWriter, ceiling: &CeilingSet) {
+    let write_groups = |digest: &mut DigestWriter, groups: &Vec<charter_events::GroupId>| {
+        digest.number(groups.len() as u64);
+        groups.iter().for_each(|group| digest.id(group.as_uuid()));
+    };
+    digest.tagged("ceiling", ceiling.ceiling.as_uuid());
+    digest.text(ceiling.slug.as_str());
+    digest.optional(ceiling.scope.object(), |digest, folder| digest.id(folder.as_uuid()));
+    digest.optional(ceiling.permissions.as_ref(), |digest, keys| {
+        digest.number(keys.len() as u64);
+        keys.iter().for_each(|key| digest.text(key.as_str()));
+    });
+    digest.optional(ceiling.binds.as_ref(), write_groups);
+    write_groups(digest, &ceiling.excepts);
+    digest.optional(ceiling.integration, |digest, service| digest.id(service.as_uuid()));
 }

@@ -95,6 +95,9 @@ impl Fold<'_> {
         if groups.grants(ix).is_some_and(|grants| !grants.is_empty()) {
             return Err(self.contradiction(&e.group, "it has grants"));
         }
+        if self.policy.ceilings.naming(ix).next().is_some() {
+            return Err(self.contradiction(&e.group, "a ceiling names it"));
+        }
         if let Some(facts) = groups.facts.get_mut(ix.as_usize()).and_then(Option::take) {
             groups.slugs.remove(&facts.slug);
         }

@@ -5,6 +5,7 @@
 
 mod built_in_group;
 mod catalog;
+mod ceiling;
 mod cluster;
 mod credential;
 mod escalation;
@@ -22,9 +23,9 @@ use crate::{
     features::FoldContext,
 };
 use charter_events::{
-    Area, CatalogEvent, ClockCorrected, CredentialEvent, Event, EventMeta, FeatureEvent, GrantEvent,
-    GroupEvent, GroupId, InstallationCreated, InstallationEvent, IntegrationEvent, ObjectEvent, ObjectId,
-    OperationsEvent, PermissionKey, ProjectionSkipped, RoleEvent, RoleId, UserEvent, UserId,
+    Area, CatalogEvent, CeilingEvent, ClockCorrected, CredentialEvent, Event, EventMeta, FeatureEvent,
+    GrantEvent, GroupEvent, GroupId, InstallationCreated, InstallationEvent, IntegrationEvent, ObjectEvent,
+    ObjectId, OperationsEvent, PermissionKey, ProjectionSkipped, RoleEvent, RoleId, UserEvent, UserId,
 };
 use std::sync::Arc;
 
@@ -105,6 +106,8 @@ impl Fold<'_> {
             Area::Credential(CredentialEvent::SessionsEnded(e)) => self.sessions_ended(e),
             Area::Operations(OperationsEvent::ProjectionSkipped(e)) => self.projection_skipped(e),
             Area::Operations(OperationsEvent::ClockCorrected(e)) => self.clock_corrected(e),
+            Area::Ceiling(CeilingEvent::Set(e)) => self.ceiling_set(e),
+            Area::Ceiling(CeilingEvent::Removed(e)) => self.ceiling_removed(e),
             Area::Feature(event) => self.feature_event(event),
             Area::Escalation(event) => self.escalation_event(event),
             Area::History(_)

@@ -113,6 +113,9 @@ impl Fold<'_> {
         if policy.objects.node(ix).is_some_and(|node| !node.entries.is_empty()) {
             return Err(self.contradiction(&e.object, "there are grants on it"));
         }
+        if policy.ceilings.has_any_at(ix) {
+            return Err(self.contradiction(&e.object, "there is a ceiling on it"));
+        }
         let owner = policy.objects.get(ix).map_or(UserIx::NONE, |facts| facts.owner);
         if let Some(owned) = policy.users.owned.get_mut(owner.as_usize()) {
             owned.remove(&ix);
@@ -122,7 +125,7 @@ impl Fold<'_> {
         Ok(())
     }
 
-    fn folder(&self, parent: Option<ObjectId>) -> Result<ObjectIx, FoldError> {
+    pub(super) fn folder(&self, parent: Option<ObjectId>) -> Result<ObjectIx, FoldError> {
         let Some(id) = parent else { return Ok(ObjectIx::NONE) };
         let ix = self.object(id)?;
         if !self.policy.objects.node(ix).is_some_and(Node::is_folder) {

@@ -104,7 +104,8 @@ struct Walk<'a> {
 #[derive(Default)]
 struct NotableChildren {
     folders: Vec<ObjectIx>,
-    /// The objects of the type that may lack what the folder allows: their inheritance is off, or they have a deny.
+    /// The objects of the type that may lack what the folder allows: their inheritance is off, or they have a deny or a
+    /// ceiling.
     exceptions: Vec<ObjectIx>,
 }
 
@@ -131,7 +132,8 @@ impl Walk<'_> {
             if node.is_folder() {
                 children.folders.push(child);
             }
-            if self.is_of_type(node) && (!node.inherits || self.with_deny.contains(&child)) {
+            let has_ceiling = || node.is_folder() && self.access.policy.ceilings.has_any_at(child);
+            if self.is_of_type(node) && (!node.inherits || has_ceiling() || self.with_deny.contains(&child)) {
                 children.exceptions.push(child);
             }
         }

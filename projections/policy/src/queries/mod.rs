@@ -4,6 +4,7 @@
 mod applicability;
 pub(crate) mod built_in_groups;
 mod catalog;
+mod ceilings;
 mod clusters;
 pub(crate) mod credential_makers;
 pub(crate) mod escalations;

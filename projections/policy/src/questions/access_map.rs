@@ -58,6 +58,14 @@ pub struct CellPart<'p> {
     pub until: Option<Timestamp>,
 }
 
+/// Keys with the same signature have the same decision for every user.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct KeySignature {
+    /// The contents that have the key, each with whether it has the key by a wildcard.
+    contents: Vec<(ContentIx, bool)>,
+    is_in_ceilings: Vec<bool>,
+}
+
 impl Policy {
     /// Begins a map of one permission, or of all that apply to each scope.
     pub const fn access_map<'p>(&'p self, only: Option<&'p PermissionKey>, now: Timestamp) -> AccessMap<'p> {
@@ -72,7 +80,8 @@ impl<'p> AccessMap<'p> {
         let target = policy.target(scope)?;
         let contents = self.contents_reaching(target);
         let evaluator = Evaluator::new(policy, self.now);
-        let mut classes: BTreeMap<Vec<(ContentIx, bool)>, KeyClass<'p>> = BTreeMap::new();
+        let ceilings: Vec<_> = policy.ceilings_over(target.object).collect();
+        let mut classes: BTreeMap<KeySignature, KeyClass<'p>> = BTreeMap::new();
         for known in policy.permissions() {
             let is_wanted = self
                 .only
@@ -80,7 +89,7 @@ impl<'p> AccessMap<'p> {
             let Some(example) = policy.registered_permission(known.key).filter(|_| is_wanted) else {
                 continue;
             };
-            self.steps += contents.len() as u64;
+            self.steps += (contents.len() + ceilings.len()) as u64;
             // A platform-wide wildcard is evaluated earlier than a key of the same role.
             let is_wildcard = |content: ContentIx| match content.unpack() {
                 RoleOrKeys::Role(role) => example.row.wildcard_roles.contains(role),
@@ -88,8 +97,11 @@ impl<'p> AccessMap<'p> {
             };
             let giving =
                 contents.iter().copied().filter(|content| evaluator.content_includes(*content, example));
-            let signature: Vec<_> = giving.map(|content| (content, is_wildcard(content))).collect();
-            if !signature.is_empty() {
+            let signature = KeySignature {
+                contents: giving.map(|content| (content, is_wildcard(content))).collect(),
+                is_in_ceilings: ceilings.iter().map(|ceiling| ceiling.has_key(example.key)).collect(),
+            };
+            if !signature.contents.is_empty() || signature.is_in_ceilings.contains(&true) {
                 let class =
                     classes.entry(signature).or_insert_with(|| KeyClass { example, keys: Arc::default() });
                 Arc::make_mut(&mut class.keys).push(known.key);
@@ -97,7 +109,7 @@ impl<'p> AccessMap<'p> {
         }
         let mut classes: Vec<_> = classes.into_iter().collect();
         // What most grants give comes first, so that counting users mostly needs one evaluation for each.
-        classes.sort_by_key(|(signature, _)| std::cmp::Reverse(signature.len()));
+        classes.sort_by_key(|(signature, _)| std::cmp::Reverse(signature.contents.len()));
         Some(MapRow { policy, now: self.now, target, classes: classes.into_iter().map(|it| it.1).collect() })
     }
 
@@ -212,7 +224,9 @@ impl<'p> MapRow<'p> {
             let mut addressed = subjects_of(principal).flat_map(|subject| entries.addressed_to(subject));
             addressed.any(|entry| is_active(self.policy, entry, self.now))
         };
-        if !self.entry_lists().any(is_addressed) {
+        if !self.entry_lists().any(is_addressed)
+            && self.policy.ceilings_over(self.target.object).next().is_none()
+        {
             return Vec::new();
         }
         let mut evaluator = Evaluator::new(self.policy, self.now);

@@ -1,8 +1,8 @@
 //! Evaluates whether a user has a permission on a scope at a time, and why. This is the only place where entries are
 //! matched and scopes decide. All queries use it, so no two queries can disagree.
 //!
-//! Steps, in order: inactive → unknown key → administrator → nearest scope with a matching entry → not set. At a scope,
-//! entries for the user come before those for their groups, and a deny before an allow.
+//! Steps, in order: inactive → unknown key → administrator → ceiling → nearest scope with a matching entry → not set.
+//! At a scope, entries for the user come before those for their groups, and a deny before an allow.
 
 use crate::{
     Decision, DecisionReason, Policy, SubjectKind, Verdict,
@@ -91,10 +91,11 @@ pub(crate) struct Evaluation {
     pub(crate) grants: SmallVec<[GrantIx; 4]>,
 }
 
-/// How it was decided, if any entry matched.
+/// How it was decided, if any entry or ceiling matched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ruling {
     Administrator,
+    Ceiling,
     Grant { verdict: Verdict, scope: ObjectIx, subject: SubjectKind },
 }
 
@@ -159,6 +160,12 @@ impl<'p> Evaluator<'p> {
         let mut found = Vec::new();
         self.add_administrator_grants(question, &mut found, evaluation);
         if evaluation.ruling.is_some() {
+            return 0;
+        }
+        if !self.policy.ceilings.is_empty()
+            && self.policy.is_capped(question.principal, question.requested.key, target.object)
+        {
+            evaluation.ruling = Some(Ruling::Ceiling);
             return 0;
         }
         let subjects = question.principal.subjects;
@@ -416,6 +423,7 @@ impl Policy {
     pub(crate) fn to_decision(&self, evaluation: &Evaluation, now: Timestamp) -> Decision {
         let (verdict, because, scope, subject) = match evaluation.ruling {
             None => return self.denied(DecisionReason::NotSet, now),
+            Some(Ruling::Ceiling) => return self.denied(DecisionReason::Ceiling, now),
             Some(Ruling::Administrator) => (Verdict::Allow, DecisionReason::Administrator, None, None),
             Some(Ruling::Grant { verdict, scope, subject }) => {
                 (verdict, DecisionReason::Grant, Some(self.scope_of(scope)), Some(subject))

@@ -4,7 +4,7 @@
 //! folder and an imaginary object, one and two levels down, without grants of their own.
 
 use super::{
-    evaluator::{Evaluator, Principal, Target, is_active, subjects_of},
+    evaluator::{Evaluator, Principal, RequestedPermission, Ruling, Target, is_active, subjects_of},
     integration_callers::Standing,
 };
 use crate::{
@@ -188,7 +188,19 @@ impl Policy {
     fn holds(&self, principal: Principal<'_>, item: &Pattern, target: Target, now: Timestamp) -> bool {
         let Some(key) = item.as_key() else { return self.holds_wildcard(principal, item, target, now) };
         let Some(requested) = self.registered_permission(&key) else { return false };
-        Evaluator::new(self, now).evaluate(principal, requested, target).allowed()
+        self.holds_key(principal, requested, target, now)
+    }
+
+    fn holds_key(
+        &self,
+        principal: Principal<'_>,
+        requested: RequestedPermission<'_>,
+        target: Target,
+        now: Timestamp,
+    ) -> bool {
+        let evaluation = Evaluator::new(self, now).evaluate(principal, requested, target);
+        evaluation.ruling == Some(Ruling::Administrator)
+            || (evaluation.allowed() && !self.is_capped_further_down(principal, requested.key, target.object))
     }
 
     /// A wildcard is held on a target where an active allow grant gives a wildcard that covers it, and where every key
@@ -203,9 +215,8 @@ impl Policy {
         work::count(self.catalog.registered.len() as u64);
         self.has_covering_grant(principal, wildcard, target, now)
             && self.catalog.registered.iter().filter(|(key, _)| wildcard.matches(key)).all(|(_, ix)| {
-                self.registered_permission_by_ix(*ix).is_some_and(|requested| {
-                    Evaluator::new(self, now).evaluate(principal, requested, target).allowed()
-                })
+                self.registered_permission_by_ix(*ix)
+                    .is_some_and(|requested| self.holds_key(principal, requested, target, now))
             })
     }
 }

@@ -113,7 +113,8 @@ impl Policy {
     }
 
     /// Returns all users who might be allowed, starting at a user, as ascending streams: the subjects of allow entries
-    /// that give the key, and those of administrators' entries.
+    /// that give the key, and those of administrators' entries. Under a ceiling that binds everyone, its excepted groups
+    /// take the place of the allow entries.
     fn candidate_users<'p>(
         &'p self,
         evaluator: &mut Evaluator<'p>,
@@ -144,11 +145,15 @@ impl Policy {
             matches!(entry.content.unpack(), RoleOrKeys::Role(role) if requested.row.wildcard_roles.contains(role))
                 && is_active(evaluator.policy, entry, evaluator.now)
         });
-        for scope in self.scope_chain(target) {
-            add_entries(scope.entries, &|evaluator, entry| {
-                entry.flags.reaches(scope.distance, target.is_folder)
-                    && evaluator.might_allow(entry, requested)
-            });
+        if let Some(excepted) = self.only_groups_with(requested.key, target.object) {
+            groups.extend(excepted);
+        } else {
+            for scope in self.scope_chain(target) {
+                add_entries(scope.entries, &|evaluator, entry| {
+                    entry.flags.reaches(scope.distance, target.is_folder)
+                        && evaluator.might_allow(entry, requested)
+                });
+            }
         }
         groups.sort_unstable();
         groups.dedup();

@@ -30,6 +30,7 @@ impl Head {
             recorded_at: self.recorded_at,
             installation: self.installation,
             features: self.features,
+            ceilings: self.ceilings,
             escalations: self.escalations,
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),
             clock_corrections: std::sync::Arc::new(self.clock_corrections),

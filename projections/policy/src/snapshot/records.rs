@@ -33,6 +33,7 @@ pub(super) struct Head {
     pub(super) clock_corrections: Vec<crate::ClockCorrection>,
     pub(super) escalations: crate::state::escalations::Escalations,
     pub(super) features: crate::features::Features,
+    pub(super) ceilings: crate::state::ceilings::Ceilings,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -32,6 +32,7 @@ impl Head {
             recorded_at: policy.recorded_at,
             installation: policy.installation.clone(),
             features: policy.features.clone(),
+            ceilings: policy.ceilings.clone(),
             escalations: policy.escalations.clone(),
             keys: keys(policy),
             types: types(policy),

@@ -3,6 +3,7 @@
 
 pub(crate) mod ancestry;
 pub(crate) mod catalog;
+pub(crate) mod ceilings;
 pub(crate) mod clock_corrections;
 pub(crate) mod credentials;
 pub(crate) mod entries;

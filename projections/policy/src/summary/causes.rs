@@ -27,6 +27,8 @@ pub enum CauseKind {
     Object,
     /// The permission was added to the catalog, or removed from it.
     Catalog,
+    /// A ceiling caps the grant in only one state.
+    Ceiling,
 }
 
 /// A grant through which access changes, and why.
@@ -69,6 +71,13 @@ impl ChangedDecision<'_> {
         };
         if let Some(kind) = self.what_is_missing(states, allowing.other()) {
             causes.extend(through_allows(kind));
+            return;
+        }
+        // No ceiling caps an administrator, so for them the cause is that they are an administrator in only one state.
+        if self.evaluation(allowing.other()).ruling == Some(Ruling::Ceiling)
+            && self.evaluation(allowing).ruling != Some(Ruling::Administrator)
+        {
+            causes.extend(through_allows(CauseKind::Ceiling));
             return;
         }
         let known = causes.len();

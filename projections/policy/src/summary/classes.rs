@@ -1,5 +1,5 @@
-//! Groups the users who decide alike at a scope: of their groups, the same ones have entries on its chain, and none of
-//! them has an entry of their own there.
+//! Groups the users who decide alike at a scope: of their groups, the same ones have entries on its chain or are named
+//! by a ceiling above it, and none of the users has an entry of their own there.
 
 use super::{
     key_set::KeySet,
@@ -29,7 +29,7 @@ impl ChainSubjects {
         entries.iter().for_each(|entry| self.change(entry.subject, -1));
     }
 
-    fn change(&mut self, subject: SubjectIx, by: i32) {
+    pub(super) fn change(&mut self, subject: SubjectIx, by: i32) {
         let (counts, index) = match subject.unpack() {
             UserOrGroup::User(user) => (&mut self.users, user.as_usize()),
             UserOrGroup::Group(group) => (&mut self.groups, group.as_usize()),

@@ -81,6 +81,10 @@ impl<'s, 'p> Comparison<'s, 'p> {
     fn note_grants(&mut self, side: Side) {
         let Some(principal) = self.states.principal(side, self.user) else { return };
         let policy = self.states.policy(side);
+        for ceiling in policy.ceilings_over(self.site.object) {
+            self.steps += 1;
+            split(&mut self.parts, &self.states.keys_of_ceiling(ceiling));
+        }
         for entry in addressed_to(&policy.administrators, principal) {
             self.has_administrator_grant = true;
             if let RoleOrKeys::Role(role) = entry.content.unpack() {

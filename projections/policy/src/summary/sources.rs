@@ -1,7 +1,10 @@
 //! Finds where decisions may begin to differ, without any evaluation.
 //!
-//! A decision depends only on whether the user is active, their groups, the key's row, the scope chain, and the entries
-//! on it. For each difference in these, the grants behind it are followed in the state in which they count.
+//! A decision depends only on whether the user is active, their groups, the key's row, the scope chain, the entries on
+//! it, and the ceilings above. For each difference in these, the grants behind it are followed in the state in which
+//! they count.
+
+mod ceilings;
 
 use super::{
     budget::Budget,
@@ -67,11 +70,13 @@ pub(super) fn find(
     search.add_changed_users()?;
     search.add_changed_grants()?;
     search.add_changed_keys()?;
+    search.add_changed_ceilings()?;
     for object in &tree.displaced {
         let is_compared =
             states.filter.scope.is_none_or(|only| tree.path(only).any(|above| above == *object));
         if is_compared {
             search.add_displaced(*object)?;
+            search.add_moved_between_ceilings(*object)?;
         }
     }
     Ok(search.sources)
@@ -96,6 +101,7 @@ impl Search<'_, '_> {
     fn add_changed_users(&mut self) -> Searched {
         let states = self.states;
         for user in changed_users(states) {
+            self.add_changed_caps_of(user)?;
             for side in PolicyPair::BOTH {
                 let Some(own) = states.principal(side, user) else { continue };
                 let other = states.principal(side.other(), user);

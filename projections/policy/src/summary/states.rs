@@ -10,6 +10,7 @@ use crate::{
     containers::index::{ContentIx, GrantIx, KeyIx, ObjectIx, RoleIx, RoleOrKeys, TypeIx, UserIx},
     questions::evaluator::{Evaluator, Principal},
     state::{
+        ceilings::Ceiling,
         grants::Grant,
         keys::{KeyHasher, KeyRow},
         objects::Node,
@@ -124,6 +125,14 @@ impl<'p> States<'p> {
             let matches = |row: &KeyRow| row.wildcard_roles.contains(role);
             self.all_keys.iter().filter(|key| rows.get(key.as_usize()).is_some_and(matches)).collect()
         })
+    }
+
+    /// Returns the compared keys that a ceiling caps.
+    pub(super) fn keys_of_ceiling(&self, ceiling: &Ceiling) -> KeySet {
+        match &ceiling.keys {
+            None => self.all_keys.clone(),
+            Some(keys) => keys.iter().copied().filter(|key| self.all_keys.contains(*key)).collect(),
+        }
     }
 
     /// Returns the keys that are compared on a scope.

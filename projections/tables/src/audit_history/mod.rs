@@ -5,6 +5,7 @@
 //! looks those up, and an erased user has none.
 
 mod access;
+mod ceilings;
 mod entry;
 mod escalations;
 mod members;
@@ -68,6 +69,7 @@ fn entry_of<'a>(entry: Entry<'a>, event: &Event) -> Result<Entry<'a>, ApplyError
         Area::Credential(event) => credential_entry(entry, event)?,
         Area::Operations(event) => operations_entry(entry, event),
         Area::History(event) => entry.history_event(event),
+        Area::Ceiling(event) => ceilings::entry(entry, event),
         Area::Escalation(event) => entry.escalation_event(event),
         Area::Feature(event) => feature_entry(entry, event),
     })

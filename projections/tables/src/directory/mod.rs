@@ -91,6 +91,7 @@ impl Projection for Directory {
             )
             | Area::Escalation(_)
             | Area::Feature(_)
+            | Area::Ceiling(_)
             | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }

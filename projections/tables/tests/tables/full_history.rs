@@ -1,7 +1,7 @@
 //! Tests all projections with a history that contains every event type.
 
 use crate::support::{changes_of, fold};
-use charter_events::*;
+use charter_events::{CeilingId, CeilingRemoved, CeilingSet, *};
 use charter_policy::Policy;
 use charter_tables::{PROJECTIONS, Value};
 use charter_testkit::{
@@ -20,7 +20,7 @@ pub(crate) fn full_history() -> Vec<(EventMeta, Event)> {
         .administrator("anna")
         .at("2026-02-01T08:00:00Z")
         .by("anna");
-    add_examples(add_deletions(add_resources(add_users(history)))).into_events()
+    add_examples(add_deletions(add_ceiling(add_resources(add_users(history))))).into_events()
 }
 
 /// The examples of each of these areas tell one story, in the order of the registry.
@@ -113,6 +113,20 @@ fn add_resources(history: History) -> History {
         .event(GrantKeysRemoved { grant: ids::grant("two keys"), keys: vec![parsed("mc.server.start")] })
         .event(PermissionsDeprecated { namespace: parsed("mc"), keys: vec![parsed("mc.server.start")] })
         .event(PermissionsRemoved { namespace: parsed("mc"), keys: vec![parsed("mc.server.start")] })
+}
+
+fn add_ceiling(history: History) -> History {
+    let ceiling = CeilingId::from_u128(1);
+    let set = CeilingSet {
+        ceiling,
+        slug: parsed("never-start"),
+        scope: charter_events::Scope::Global,
+        permissions: Some(vec![parsed("mc.server.start")]),
+        binds: Some(vec![ids::group("crew")]),
+        excepts: Vec::new(),
+        integration: None,
+    };
+    history.event(set).event(CeilingRemoved { ceiling })
 }
 
 fn add_deletions(history: History) -> History {

@@ -13,6 +13,7 @@ pub const fn decision_reason(reason: DecisionReason) -> dto::DecisionReason {
     match reason {
         DecisionReason::Administrator => dto::DecisionReason::Administrator,
         DecisionReason::Grant => dto::DecisionReason::Grant,
+        DecisionReason::Ceiling => dto::DecisionReason::Ceiling,
         DecisionReason::NotSet => dto::DecisionReason::NotSet,
         DecisionReason::InactiveSubject => dto::DecisionReason::InactiveSubject,
         DecisionReason::UnknownPermission => dto::DecisionReason::UnknownPermission,
@@ -145,6 +146,9 @@ pub fn summary(decision: &dto::Decision, permission: &PermissionKey) -> String {
         dto::DecisionReason::Grant => {
             let state = if decision.allowed { "allowed" } else { "denied" };
             format!("{state} by {grants}{subject}{scope}")
+        }
+        dto::DecisionReason::Ceiling => {
+            format!("denied: a ceiling caps `{permission}` here, whatever is granted")
         }
         dto::DecisionReason::NotSet => format!("not set: no grant allows or denies `{permission}` here"),
         dto::DecisionReason::InactiveSubject => "not set: the user is not active".to_owned(),

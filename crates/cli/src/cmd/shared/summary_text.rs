@@ -226,6 +226,8 @@ fn cause(cause: &SummaryCause) -> String {
         (SummaryCauseKind::Placement, false) => "no longer inherited",
         (SummaryCauseKind::Object, true) => "the object is new",
         (SummaryCauseKind::Object, false) => "the object is deleted",
+        (SummaryCauseKind::Ceiling, true) => "no longer capped by a ceiling",
+        (SummaryCauseKind::Ceiling, false) => "now capped by a ceiling",
         (SummaryCauseKind::Catalog, true) => "the permission is new",
         (SummaryCauseKind::Catalog, false) => "the permission is removed",
     };

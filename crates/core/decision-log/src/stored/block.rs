@@ -94,6 +94,7 @@ enum BlockReason {
     InactiveSubject,
     UnknownPermission,
     TokenTooNarrow,
+    Ceiling,
 }
 
 pub(crate) fn encode(rows: &[Row]) -> Result<Vec<u8>> {

@@ -7,7 +7,7 @@ use crate::{
     summary::{
         classes::Candidate,
         key_set::KeySet,
-        pair::Side,
+        pair::{PolicyPair, Side},
         sources::{Audience, Candidates},
     },
 };
@@ -31,8 +31,9 @@ impl Found {
 }
 
 impl Walk<'_, '_> {
-    /// Returns those of the scope's sources, and of the users with a difference above those whom an entry or a seal of
-    /// the scope concerns. An entry that only the first state has is a source, so those of the second are enough.
+    /// Returns those of the scope's sources, and of the users with a difference above those whom an entry, a seal or a
+    /// ceiling of the scope concerns. An entry that only the first state has is a source, so those of the second are
+    /// enough.
     pub(super) fn candidates(&mut self, object: ObjectIx) -> Result<Found, DiffBound> {
         let mut found = Found::default();
         let sources = self.sources.remove(&object).unwrap_or_default();
@@ -49,7 +50,9 @@ impl Walk<'_, '_> {
         }
         let watched = self.inheritances.watched.intersection(&compared);
         let Some(node) = self.states.node(object).filter(|_| !watched.is_empty()) else { return Ok(found) };
-        if !node.inherits || self.tree.displaced.contains(&object) {
+        let has_ceiling = node.is_folder()
+            && PolicyPair::BOTH.iter().any(|side| self.states.policy(*side).ceilings.has_any_at(object));
+        if !node.inherits || has_ceiling || self.tree.displaced.contains(&object) {
             self.budget.spend(self.inheritances.users.len())?;
             let users = self.inheritances.users.iter().copied();
             found.add(users.filter(|user| self.inheritances.watches(*user, &watched)), watched.clone());

@@ -14,7 +14,11 @@ use super::{
     states::{IndexMap, States},
     tree::Tree,
 };
-use crate::{DiffBound, containers::index::ObjectIx, state::entries::Entries};
+use crate::{
+    DiffBound,
+    containers::index::{ObjectIx, SubjectIx},
+    state::entries::Entries,
+};
 use record::ScopeRecord;
 use std::collections::BTreeSet;
 
@@ -114,9 +118,13 @@ impl<'p> Walk<'_, 'p> {
         self.budget.spend(entries.iter().map(|entries| entries.len()).sum::<usize>() / 4)?;
         entries.iter().for_each(|entries| self.chain.enter(entries));
 
+        let of_ceilings = self.groups_of_ceilings_over(site.object);
+        self.budget.spend(of_ceilings.len() / 4)?;
+        of_ceilings.iter().for_each(|group| self.chain.change(*group, 1));
         let from_above = |user| self.inheritances.number_of(user);
         let classes =
             classes::of_candidates(self.states, &self.chain, found.candidates, &found.key_sets, from_above);
+        of_ceilings.iter().for_each(|group| self.chain.change(*group, -1));
         let mut record = ScopeRecord::new(site, depth, self.findings.len());
         for class in &classes {
             match self.purpose {
@@ -167,6 +175,12 @@ impl<'p> Walk<'_, 'p> {
             }
         }
         entries
+    }
+
+    fn groups_of_ceilings_over(&self, object: ObjectIx) -> Vec<SubjectIx> {
+        let ceilings =
+            PolicyPair::BOTH.into_iter().flat_map(|side| self.states.policy(side).ceilings_over(object));
+        ceilings.flat_map(|ceiling| ceiling.named_groups()).map(SubjectIx::group).collect()
     }
 
     /// Notes the users for whom this object shows that a finding from above covers anything.

@@ -170,6 +170,7 @@ impl<'s> Reader<'s> {
                 | CredentialEvent::SessionsEnded(_),
             )
             | Area::Feature(_)
+            | Area::Ceiling(_)
             | Area::History(_)
             | Area::Operations(_) => Visibility::All,
         }

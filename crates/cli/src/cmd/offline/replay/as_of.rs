@@ -203,6 +203,7 @@ const fn reason_code(why: DecisionReason) -> &'static str {
         DecisionReason::Grant => "grant",
         DecisionReason::NotSet => "not_set",
         DecisionReason::InactiveSubject => "inactive_subject",
+        DecisionReason::Ceiling => "ceiling",
         DecisionReason::UnknownPermission => "unknown_permission",
         DecisionReason::TokenTooNarrow => "token_too_narrow",
     }

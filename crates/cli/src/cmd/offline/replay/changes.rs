@@ -319,6 +319,7 @@ const fn reason(why: charter_policy::DecisionReason) -> DecisionReason {
         charter_policy::DecisionReason::Grant => DecisionReason::Grant,
         charter_policy::DecisionReason::NotSet => DecisionReason::NotSet,
         charter_policy::DecisionReason::InactiveSubject => DecisionReason::InactiveSubject,
+        charter_policy::DecisionReason::Ceiling => DecisionReason::Ceiling,
         charter_policy::DecisionReason::UnknownPermission => DecisionReason::UnknownPermission,
         charter_policy::DecisionReason::TokenTooNarrow => DecisionReason::TokenTooNarrow,
     }

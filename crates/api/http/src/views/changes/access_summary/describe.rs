@@ -42,6 +42,7 @@ fn described(sides: &BeforeAndAfter, cause: &Cause, names: &UserNames) -> Option
             CauseKind::Role => dto::SummaryCauseKind::Role,
             CauseKind::Placement => dto::SummaryCauseKind::Placement,
             CauseKind::Object => dto::SummaryCauseKind::Object,
+            CauseKind::Ceiling => dto::SummaryCauseKind::Ceiling,
             CauseKind::Catalog => dto::SummaryCauseKind::Catalog,
         },
         decides_after: cause.decides_after,
