@@ -1,7 +1,9 @@
 //! Holding: which permissions a user lacks over the whole reach of a grant, now and until it expires.
 
-use super::{Mutation, Target, World, evaluator::includes};
-use charter_events::{Affects, ChildTypes, Content, Effect, Pattern, Scope, Timestamp, UserId};
+use super::{Mutation, Reason, Target, World, evaluator::includes};
+use charter_events::{
+    Affects, ChildTypes, Content, Effect, Pattern, PermissionKey, Scope, Timestamp, UserId,
+};
 use std::collections::BTreeSet;
 
 /// A scope, and how far a grant on it reaches.
@@ -129,14 +131,20 @@ impl World {
 
     fn holds(&self, user: UserId, item: &Pattern, target: Target, now: Timestamp) -> bool {
         if let Some(key) = item.as_key() {
-            return self.check(user, &key, target, now).allowed;
+            return self.holds_key(user, &key, target, now);
         }
         let active = self.users.iter().any(|u| u.id == user && u.active);
         let keys = self.keys.iter().filter(|key| self.matches(item, key));
-        let mut keys = keys.map(|key| self.check(user, key, target, now).allowed);
+        let mut keys = keys.map(|key| self.holds_key(user, key, target, now));
         active
             && (self.breaks(Mutation::HoldingNeedsNoWildcard) || self.has_wildcard(user, item, target, now))
             && (self.breaks(Mutation::HoldingNeedsWildcardOnly) || keys.all(|held| held))
+    }
+
+    fn holds_key(&self, user: UserId, key: &PermissionKey, target: Target, now: Timestamp) -> bool {
+        let answer = self.check(user, key, target, now);
+        answer.reason == Reason::Administrator
+            || (answer.allowed && !self.is_capped_inside(user, key, target))
     }
 
     /// Whether an active allow of the user gives a wildcard that covers the item. The allow must be global, or apply to

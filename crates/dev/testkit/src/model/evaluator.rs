@@ -38,6 +38,7 @@ impl From<Scope> for Target {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reason {
     Administrator,
+    Ceiling,
     Grant,
     NotSet,
     InactiveSubject,
@@ -101,6 +102,9 @@ impl World {
                 winner: None,
                 grants: administrator,
             };
+        }
+        if !self.ceilings_capping(user, key, target).is_empty() {
+            return no(Reason::Ceiling);
         }
         self.evaluate_scopes(user, key, target, now).unwrap_or_else(|| no(Reason::NotSet))
     }
@@ -207,7 +211,7 @@ impl World {
                 let answer = self.check(user, &key, scope, now);
                 let state = match (answer.allowed, answer.reason) {
                     (true, _) => State::Allowed,
-                    (false, Reason::Grant) => State::Denied,
+                    (false, Reason::Grant | Reason::Ceiling) => State::Denied,
                     (false, _) => State::NotSet,
                 };
                 (key, state, answer)

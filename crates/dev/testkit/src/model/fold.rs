@@ -27,6 +27,11 @@ impl World {
             Event::GroupMemberRemoved(e) if !self.breaks(Mutation::KeepRemovedMembers) => {
                 self.group_mut(e.group, |members| members.retain(|member| *member != e.user));
             }
+            Event::CeilingSet(e) => {
+                self.ceilings.retain(|known| known.ceiling != e.ceiling);
+                self.ceilings.push(charter_events::CeilingSet::clone(e));
+            }
+            Event::CeilingRemoved(e) => self.ceilings.retain(|known| known.ceiling != e.ceiling),
             Event::GrantIssued(e) => self.issue(e),
             Event::GrantRevoked(_) if self.breaks(Mutation::IgnoreRevocations) => {}
             Event::GrantRevoked(e) => self.grants.retain(|grant| grant.id != e.grant),

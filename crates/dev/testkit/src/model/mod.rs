@@ -4,6 +4,7 @@
 //! for how a pattern covers a key and how far a grant reaches. If the two disagree, one of them is wrong.
 
 mod answer_matrix;
+mod ceilings;
 mod delegation;
 mod diff;
 mod evaluator;
@@ -21,8 +22,8 @@ pub use list_filter::{Filter, ListQuestion};
 pub use mutation::Mutation;
 
 use charter_events::{
-    Affects, ChildTypes, Content, Effect, GrantId, GroupId, ObjectId, ObjectType, Pattern, PermissionKey,
-    RoleId, Scope, Subject, Timestamp, UserId,
+    Affects, CeilingSet, ChildTypes, Content, Effect, GrantId, GroupId, ObjectId, ObjectType, Pattern,
+    PermissionKey, RoleId, Scope, Subject, Timestamp, UserId,
 };
 
 /// The decision-relevant state of a user.
@@ -111,6 +112,8 @@ pub struct World {
     pub objects: Vec<Object>,
     /// All grants that have not ended.
     pub grants: Vec<Grant>,
+    /// All ceilings.
+    pub ceilings: Vec<CeilingSet>,
     /// The rule that this model breaks on purpose, if any.
     pub mutation: Option<Mutation>,
 }

@@ -5,6 +5,7 @@
 //! a difference.
 
 mod all_people;
+mod ceilings;
 mod edits;
 mod entities;
 mod initial_history;

@@ -171,6 +171,7 @@ fn strings(list: &Value) -> BTreeSet<String> {
 fn reason_code(because: Reason) -> &'static str {
     match because {
         Reason::Administrator => "administrator",
+        Reason::Ceiling => "ceiling",
         Reason::Grant => "grant",
         Reason::NotSet => "not_set",
         Reason::InactiveSubject => "inactive_subject",

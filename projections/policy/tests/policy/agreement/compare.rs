@@ -215,6 +215,7 @@ fn missing_matches_model(actual: &Result<(), MissingPermissions>, expected: &Mis
 pub(crate) fn matches_model(actual: &Decision, expected: &Answer) -> bool {
     let because = match expected.reason {
         model::Reason::Administrator => DecisionReason::Administrator,
+        model::Reason::Ceiling => DecisionReason::Ceiling,
         model::Reason::Grant => DecisionReason::Grant,
         model::Reason::NotSet => DecisionReason::NotSet,
         model::Reason::InactiveSubject => DecisionReason::InactiveSubject,

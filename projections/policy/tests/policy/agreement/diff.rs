@@ -74,7 +74,7 @@ fn row_set(diff: &Diff) -> BTreeSet<Difference> {
     found
 }
 
-fn assert_matches_model(cut: &SplitHistory) {
+pub(super) fn assert_matches_model(cut: &SplitHistory) {
     let [before, after] = cut.policies();
     let [world, later] = cut.worlds();
     let [at_before, at_after] = cut.at;

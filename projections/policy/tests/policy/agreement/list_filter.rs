@@ -46,7 +46,7 @@ fn filter_of(policy: &Policy, question: &ListQuestion, now: Timestamp) -> ListFi
     policy.list_filter(&query_of(question), FilterReader::Unrestricted, now).unwrap()
 }
 
-fn difference(history: &History, mutation: Option<Mutation>) -> Option<String> {
+pub(super) fn difference(history: &History, mutation: Option<Mutation>) -> Option<String> {
     let policy = folded(&history.events()).ok()?;
     let world = model_of(history, mutation);
     history.list_questions(&world, QUESTIONS).iter().find_map(|question| {

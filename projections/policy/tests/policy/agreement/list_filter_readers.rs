@@ -103,7 +103,7 @@ struct Counts {
 #[test]
 fn filter_shows_its_reader_only_what_checks_would() {
     let mut counts = Counts::default();
-    for history in histories() {
+    for history in histories().flat_map(|history| [history.with_ceilings(), history]) {
         let Some(world) = WorldWithReader::of(&history) else { continue };
         for question in history.list_questions(&model_of(&history, None), 12) {
             world.assert_rules(&question, &mut counts);

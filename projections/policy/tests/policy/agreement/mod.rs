@@ -6,6 +6,7 @@
     reason = "tests and what they share"
 )]
 
+mod ceilings;
 mod compare;
 mod cost;
 mod diff;

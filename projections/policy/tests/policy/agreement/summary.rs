@@ -116,7 +116,7 @@ fn assert_same(found: &BTreeSet<Difference>, expected: &BTreeSet<Difference>, cu
 }
 
 /// Returns whether anything differs.
-fn assert_matches_model(cut: &SplitHistory) -> bool {
+pub(super) fn assert_matches_model(cut: &SplitHistory) -> bool {
     let [before, after] = cut.policies();
     let [world, later] = cut.worlds();
     let [at_before, at_after] = cut.at;
