@@ -29,6 +29,7 @@ pub(crate) fn events_of(scenario: &Scenario) -> Result<(Vec<Event>, Names), Prob
     writer.groups(scenario)?;
     writer.objects(scenario)?;
     writer.grants(scenario)?;
+    writer.ceilings(scenario)?;
     writer.set_statuses(scenario);
     Ok((writer.events, writer.names))
 }

@@ -1,6 +1,7 @@
 //! The format of scenario files. Unknown and duplicate members are refused.
 
 use crate::{
+    ceilings::CeilingEntry,
     locate::Origin,
     references::{GrantName, ObjectRef, ScopeRef, Status, SubjectRef},
 };
@@ -34,6 +35,8 @@ pub struct Scenario {
     pub(crate) objects: List<ObjectEntry>,
     #[serde(default)]
     pub(crate) grants: List<GrantEntry>,
+    #[serde(default)]
+    pub(crate) ceilings: List<CeilingEntry>,
     #[serde(default)]
     pub(crate) checks: List<Check>,
     #[serde(default)]
@@ -121,6 +124,7 @@ pub(crate) struct ExpectedDecision {
     pub(crate) scope: Option<ScopeRef>,
     pub(crate) subject: Option<SubjectKind>,
     pub(crate) grants: Option<Vec<GrantName>>,
+    pub(crate) ceilings: Option<List<Slug>>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -134,6 +138,7 @@ pub(crate) enum Verdict {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum ExpectedReason {
     Administrator,
+    Ceiling,
     Grant,
     NotSet,
     InactiveSubject,
@@ -326,6 +331,7 @@ impl<'de> Deserialize<'de> for ExpectedDecision {
             scope: Option<ScopeRef>,
             subject: Option<SubjectKind>,
             grants: Option<List<GrantName>>,
+            ceilings: Option<List<Slug>>,
         }
         struct Either;
         impl<'de> Visitor<'de> for Either {
@@ -348,9 +354,15 @@ impl<'de> Deserialize<'de> for ExpectedDecision {
 
             fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Self::Value, A::Error> {
                 let long = Long::deserialize(MapAccessDeserializer::new(map))?;
-                let Long { verdict, because, scope, subject, grants } = long;
-                let expected =
-                    ExpectedDecision { verdict, because, scope, subject, grants: grants.map(|list| list.0) };
+                let Long { verdict, because, scope, subject, grants, ceilings } = long;
+                let expected = ExpectedDecision {
+                    verdict,
+                    because,
+                    scope,
+                    subject,
+                    ceilings,
+                    grants: grants.map(|list| list.0),
+                };
                 if expected == ExpectedDecision::default() {
                     return Err(de::Error::custom("it has no expected result"));
                 }

@@ -2,7 +2,7 @@
 
 use crate::references::{GrantName, ObjectRef};
 use charter_events::{GrantId, GroupId, ObjectId, RoleId, Scope, Slug, UserId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// Maps the names of a scenario to ids and back.
@@ -13,6 +13,7 @@ pub struct Names {
     pub(crate) roles: BTreeMap<Slug, RoleId>,
     pub(crate) objects: BTreeMap<ObjectRef, ObjectId>,
     pub(crate) grants: BTreeMap<GrantName, GrantId>,
+    pub(crate) ceilings: BTreeSet<Slug>,
     names: BTreeMap<Uuid, String>,
 }
 

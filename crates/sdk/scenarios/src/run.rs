@@ -122,6 +122,18 @@ impl QuestionRunner<'_> {
             expected.push(format!("as {}", if subject == SubjectKind::User { "user" } else { "group" }));
             got.push(format!("as {}", subject_kind(decision.subject)));
         }
+        if let Some(ceilings) = &q.expect.ceilings {
+            let user = self.user(q.user.as_str());
+            let capping = self.built.policy.ceilings_capping(
+                user,
+                &q.permission,
+                self.scope(q.on.as_ref()),
+                self.built.at,
+            );
+            let text = |names: BTreeSet<&str>| format!("capped by [{}]", joined(names));
+            expected.push(text(ceilings.iter().map(|name| name.as_str()).collect()));
+            got.push(text(capping.iter().map(|id| self.built.names.name_of(id.as_uuid())).collect()));
+        }
         if let Some(grants) = &q.expect.grants {
             let names: BTreeSet<&str> = grants.iter().map(|name| name.as_str()).collect();
             expected.push(format!("by [{}]", joined(names)));
@@ -283,6 +295,7 @@ const fn subject_kind(subject: Option<policy::SubjectKind>) -> &'static str {
 const fn reason_code(because: ExpectedReason) -> &'static str {
     match because {
         ExpectedReason::Administrator => policy::DecisionReason::Administrator.as_str(),
+        ExpectedReason::Ceiling => policy::DecisionReason::Ceiling.as_str(),
         ExpectedReason::Grant => policy::DecisionReason::Grant.as_str(),
         ExpectedReason::NotSet => policy::DecisionReason::NotSet.as_str(),
         ExpectedReason::InactiveSubject => policy::DecisionReason::InactiveSubject.as_str(),

@@ -16,8 +16,10 @@ use std::{collections::BTreeSet, path::PathBuf};
 
 fn files() -> Vec<PathBuf> {
     charter_test_services::Tool::VECTORS.require().unwrap();
-    let directory = std::env::var_os("CHARTER_VECTORS").unwrap();
-    let entries = std::fs::read_dir(directory).unwrap().map(|entry| entry.unwrap().path());
+    let directory = PathBuf::from(std::env::var_os("CHARTER_VECTORS").unwrap());
+    let folders = [directory.join("ceilings"), directory].into_iter().filter(|folder| folder.exists());
+    let entries =
+        folders.flat_map(|folder| std::fs::read_dir(folder).unwrap()).map(|entry| entry.unwrap().path());
     let files: Vec<_> =
         entries.filter(|path| path.extension().is_some_and(|ending| ending == "jsonl")).collect();
     assert!(!files.is_empty(), "the directory holds no `.jsonl` file");
@@ -105,6 +107,11 @@ impl<'a> ExpectedAnswers<'a> {
                 "because" => reason_code(got.reason) == value,
                 "scope" => got.winner.map(|winner| winner.0) == Some(self.scope(value)),
                 "subject" => got.winner.map(|winner| winner.1) == Some(value == "user"),
+                "ceilings" => {
+                    let ids = self.world.ceilings_capping(self.user(q), &key(q), self.scope(&q["on"]).into());
+                    let names = ids.iter().map(|id| self.names.name_of(id.as_uuid()).to_owned());
+                    names.collect::<BTreeSet<_>>() == strings(value)
+                }
                 "grants" => {
                     let names = strings(value).into_iter().map(|name| name.parse().unwrap());
                     let ids: BTreeSet<_> = names.map(|name| self.names.grant(&name).unwrap()).collect();
