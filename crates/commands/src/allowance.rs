@@ -1,8 +1,6 @@
 //! How many steps of [work](charter_policy::work) one command or query of a caller may take.
 
-use crate::{
-    BatchStep, Code, Command, Context, EscalationAction, Refusal, changes::Goal, offboarding::AccountEnd,
-};
+use crate::{Code, Command, Context, EscalationAction, Refusal};
 use charter_events::{Effect, GroupId, Scope, Subject, Timestamp};
 use charter_policy::{AccessControl, Caller, Policy};
 
@@ -17,10 +15,6 @@ const REVOCATIONS_FACTOR: u64 = 5;
 pub const CHEAP_COMMAND_STEPS: u64 = ORDINARY_COMMAND_STEPS / 100;
 /// The same for a query. A thousand checks in an ordinary policy stay below this.
 pub const CHEAP_QUERY_STEPS: u64 = 500_000;
-/// What a command costs besides its reads of the policy, also as a step of another command.
-pub(crate) const STEPS_OF_COMMAND: u64 = 200;
-/// What it costs to apply an event to a copy of the policy.
-pub(crate) const STEPS_OF_EVENT: u64 = 300;
 
 /// Users who have one of these platform-wide work on the whole installation, as directories and auditors do.
 const PLATFORM_KEYS: [&str; 8] = [
@@ -86,7 +80,7 @@ fn only_takes_away(policy: &Policy, command: &Command) -> bool {
         // The groups of an integration may have very many grants, which its own commands never have to read.
         Command::RemoveMember(it) => policy.integration_of_group(it.group).is_none() && !has_deny(it.group),
         Command::ActOnEscalation(it) => it.action == EscalationAction::Revoke,
-        Command::OffboardUser(it) => it.account == AccountEnd::LockOut,
+        Command::OffboardUser(it) => it.only_locks_out(),
         Command::SuspendUser(_)
         | Command::ScheduleDeletion(_)
         | Command::WithdrawEligibility(_)
@@ -101,18 +95,10 @@ fn only_takes_away(policy: &Policy, command: &Command) -> bool {
 
 /// Without any limit, an owner could occupy the writer by revoking a thousand grants that are each costly to check.
 fn is_list_of_revocations(policy: &Policy, command: &Command) -> bool {
-    let revokes = |step: &BatchStep| match step {
-        BatchStep::Command(it) => matches!(**it, Command::RevokeGrant(_)) && only_takes_away(policy, it),
-        BatchStep::JoinCreatedGroup(_) | BatchStep::IdentifyCreatedGroup(_) => false,
-    };
-    let removes_allows = |goal: &Goal| match goal {
-        Goal::NoGrant(grant) => grant.effect == Effect::Allow,
-        Goal::Access(access) => access.role.is_none(),
-        _ => false,
-    };
+    let revokes = |step: &Command| matches!(step, Command::RevokeGrant(_)) && only_takes_away(policy, step);
     match command {
-        Command::CommandBatch(batch) => batch.steps.iter().all(revokes),
-        Command::ApplyChanges(changes) => changes.items.iter().all(removes_allows),
+        Command::CommandBatch(batch) => batch.steps.iter().all(|step| step.command().is_some_and(revokes)),
+        Command::ApplyChanges(changes) => changes.items.iter().all(|goal| goal.only_removes_allows()),
         Command::AnswerAccessReview(answers) => answers.keep.is_empty(),
         _ => false,
     }

@@ -33,6 +33,15 @@ pub enum BatchStep {
 }
 
 impl BatchStep {
+    pub(crate) fn command(&self) -> Option<&Command> {
+        match self {
+            Self::Command(command) => Some(command),
+            Self::JoinCreatedGroup(_) | Self::IdentifyCreatedGroup(_) => None,
+        }
+    }
+}
+
+impl BatchStep {
     /// Creates the step for a command.
     pub fn of(command: impl Into<Command>) -> Self {
         Self::Command(Box::new(command.into()))

@@ -4,7 +4,7 @@ use crate::{
     Command, CommandEvents, Context, Guard,
     access_request_lapses::lapse_dependent_requests,
     agents::end_work_of_revoked_tokens,
-    allowance::{STEPS_OF_COMMAND, steps_for, too_costly},
+    allowance::{steps_for, too_costly},
     confinement::{decide_confined, has_steps, record_of_acting},
     context::require_event_limit,
     escalations::end_dependent_escalations,
@@ -20,6 +20,9 @@ use charter_policy::{
     Policy,
     work::{self, OutOfSteps},
 };
+
+/// What a command costs besides its reads of the policy, also as a step of another command.
+const STEPS_OF_COMMAND: u64 = 200;
 
 /// Decides a command against a policy.
 ///

@@ -5,11 +5,13 @@
 
 use crate::{
     Context, Guard,
-    allowance::STEPS_OF_EVENT,
     refusal::{Code, Refusal},
 };
 use charter_events::{Event, EventMeta, GrantId, Pattern, Scope, UserId};
 use charter_policy::{Policy, work};
+
+/// What it costs to apply an event to a copy of the policy.
+const STEPS_OF_EVENT: u64 = 300;
 
 /// Refuses events that would leave the installation without an administrator. If there was none before, nothing is
 /// refused; only `recover-admin` ends that state.

@@ -53,6 +53,12 @@ pub struct OffboardUser {
     pub keeps_issued_tokens: bool,
 }
 
+impl OffboardUser {
+    pub(crate) fn only_locks_out(&self) -> bool {
+        self.account == AccountEnd::LockOut
+    }
+}
+
 /// What an offboarding takes from a user.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Belongings {

@@ -1,8 +1,8 @@
 //! The state that every handler shares.
 
 use crate::{
-    budget, concurrency_limit::ConcurrencyLimits, config::HttpConfig, oidc::OidcState, problem::Problem,
-    rate_limit::RateLimiters,
+    concurrency_limit::ConcurrencyLimits, config::HttpConfig, costly_turns, oidc::OidcState,
+    problem::Problem, rate_limit::RateLimiters,
 };
 use charter_control::{BlockingPool, ControlPlane};
 use std::{
@@ -54,7 +54,7 @@ impl App {
             control,
             oidc: oidc.map(Arc::new),
             concurrency: ConcurrencyLimits::new(&config),
-            costly_turns: budget::turns(),
+            costly_turns: costly_turns::create(),
             rate_limiters: RateLimiters::new(&config),
             config: Arc::new(config),
             openapi_json: LazyLock::new(Box::new(render_openapi)),

@@ -4,12 +4,14 @@
 //! Must not know which routes or features exist, or contain a handler.
 
 pub mod app;
+mod attempt;
 pub mod body;
 pub mod budget;
 pub mod codes;
 pub mod concurrency_limit;
 pub mod config;
 pub mod cookies;
+mod costly_turns;
 pub mod cursor;
 pub mod digest;
 pub mod feature;

@@ -10,6 +10,7 @@ mod sign_in;
 mod tables;
 mod transparency_log;
 mod undo;
+pub(crate) mod unfinished;
 
 use crate::codes::{self, ErrorCode};
 use axum::{

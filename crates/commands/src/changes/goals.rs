@@ -120,3 +120,13 @@ pub enum Goal {
     /// The user is deleted, or awaits that.
     NoUser(UserRemoval),
 }
+
+impl Goal {
+    pub(crate) fn only_removes_allows(&self) -> bool {
+        match self {
+            Self::NoGrant(grant) => grant.effect == charter_events::Effect::Allow,
+            Self::Access(access) => access.role.is_none(),
+            _ => false,
+        }
+    }
+}

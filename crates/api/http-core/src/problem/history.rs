@@ -11,7 +11,7 @@ impl From<DiffError> for Problem {
             DiffError::Busy => {
                 Self::overloaded(codes::OVERLOADED, "too many comparisons are running: try again later")
             }
-            DiffError::TooCostly => crate::budget::Unfinished::TooCostly.into(),
+            DiffError::TooCostly => super::unfinished::Unfinished::TooCostly.into(),
             DiffError::Failed => Self::internal(),
         }
     }

@@ -2,8 +2,7 @@
 
 use super::AuthenticatedRequest;
 use crate::{
-    budget::attempt,
-    codes,
+    attempt, codes,
     cursor::{Cursor, CursorBinding},
     parameter::{CURSOR, LIMIT, PAGE_ROWS_MAX},
     problem::Problem,

@@ -1,7 +1,7 @@
 //! Puts what a request asks into the decision log.
 
 use super::{AuthenticatedRequest, prefers};
-use crate::{budget::attempt::record_once, cookies::PAGE_HEADER};
+use crate::{attempt::record_once, cookies::PAGE_HEADER};
 use charter_control::decision_log::{Asked, Asker, Question, Source};
 use charter_events::{ObjectId, Scope, UserId};
 use charter_policy::EffectiveEntry;

@@ -6,7 +6,7 @@
 
 use super::decisions::decision_if;
 use crate::{
-    budget::attempt::record_once,
+    attempt::record_once,
     codes::{self, Code},
     problem::Problem,
     request_context::{AuthenticatedRequest, READ_DECISIONS, core_key},

@@ -8,7 +8,7 @@ tokio::task_local! {
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Attempt {
+pub(crate) struct Attempt {
     has_turn: bool,
     page_rows_max: Option<usize>,
     has_read_page: Cell<bool>,
@@ -19,22 +19,22 @@ pub(super) struct Attempt {
 
 impl Attempt {
     /// Runs work as this attempt. Returns the attempt if the work was stopped.
-    pub(super) async fn run<T>(self, work: impl Future<Output = Result<T, OutOfSteps>>) -> Result<T, Self> {
+    pub(crate) async fn run<T>(self, work: impl Future<Output = Result<T, OutOfSteps>>) -> Result<T, Self> {
         CURRENT.scope(self, async { work.await.map_err(|OutOfSteps| CURRENT.get()) }).await
     }
 
-    pub(super) fn next_in_turn(self, page_rows_max: Option<usize>) -> Self {
+    pub(crate) fn next_in_turn(self, page_rows_max: Option<usize>) -> Self {
         let questions_recorded = self.questions_recorded.max(self.questions_asked.get());
         Self { has_turn: true, page_rows_max, questions_recorded, ..Self::default() }
     }
 
-    pub(super) const fn has_read_page(&self) -> bool {
+    pub(crate) const fn has_read_page(&self) -> bool {
         self.has_read_page.get()
     }
 }
 
 /// Whether the current work runs on a blocking thread, in its user's turn.
-pub(super) fn has_turn() -> bool {
+pub(crate) fn has_turn() -> bool {
     CURRENT.try_with(|attempt| attempt.has_turn).unwrap_or(false)
 }
 

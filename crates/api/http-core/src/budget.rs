@@ -3,66 +3,22 @@
 //! Work is first tried where it is, with few steps. Nearly all work ends there. Other work is stopped, waits for its
 //! user's turn, and starts again on a blocking thread with the whole allowance.
 
-pub(crate) mod attempt;
+pub use crate::problem::unfinished::Unfinished;
 
 use crate::{
-    codes::{self, Code},
-    problem::Problem,
+    attempt::{self, Attempt},
     request_context::AuthenticatedRequest,
 };
-use attempt::Attempt;
 use charter_commands::{Allowance, CHEAP_QUERY_STEPS};
-use charter_control::{BlockingPool, ClientKey};
+use charter_control::ClientKey;
 use charter_policy::work::{self, OutOfSteps};
 use futures_util::future::{BoxFuture, FutureExt};
-use std::{future::poll_fn, num::NonZero, task::Poll, thread::available_parallelism};
+use std::{future::poll_fn, task::Poll};
 use tokio::{runtime::Handle, sync::oneshot};
 use tracing::Instrument;
 
-/// How many users can have their whole share at the same time.
-const SHARES: usize = 4;
-const WAITING_MAX: usize = 512;
 /// A page that is too costly is tried again with at most so many rows.
 const SHORTER_PAGE_ROWS: [usize; 2] = [25, 1];
-
-/// Why work has no result.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Unfinished {
-    /// It takes more steps than its caller's allowance.
-    TooCostly,
-    /// Too much other costly work is waiting.
-    Busy,
-    /// It panicked, which was logged.
-    Failed,
-}
-
-impl From<Unfinished> for Problem {
-    fn from(cause: Unfinished) -> Self {
-        match cause {
-            Unfinished::TooCostly => Self::new(
-                Code::LimitExceeded,
-                "it takes too much work to answer this: ask about less at once, or ask an administrator",
-            ),
-            Unfinished::Busy => {
-                Self::overloaded(codes::OVERLOADED, "too many costly requests are waiting: try again later")
-            }
-            Unfinished::Failed => Self::internal(),
-        }
-    }
-}
-
-impl Unfinished {
-    /// Returns the problem of a response to a command that has succeeded. It must not read as a refusal.
-    pub fn after_command(self) -> Problem {
-        Problem::overloaded(codes::TIMEOUT, "the change was made, but its result can't be shown now")
-    }
-}
-
-/// Creates the turns for costly work. The share of one user is half of the processors.
-pub(crate) fn turns() -> BlockingPool {
-    let share = available_parallelism().map_or(1, NonZero::get).div_ceil(2);
-    BlockingPool::with_share(SHARES * share, share, WAITING_MAX)
-}
 
 /// Runs a handler that has no effect until it sends a command. `restart` starts the same handler again.
 ///
