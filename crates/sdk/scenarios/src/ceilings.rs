@@ -1,34 +1,14 @@
-//! The ceilings of a scenario: their format, their rules and their events.
+//! The ceilings of a scenario: their rules and their events.
 
 use crate::{
     error::Problem,
     event_writer::EventWriter,
-    file::{List, Scenario},
-    references::ObjectRef,
+    file::{CeilingEntry, Scenario, WordOrList},
 };
-use charter_events::{CeilingId, CeilingSet, GroupId, PermissionKey, Scope, Slug};
-use serde::Deserialize;
+use charter_events::{CeilingId, CeilingSet, GroupId, PermissionKey, Scope};
 use std::collections::BTreeMap;
 
 const CEILINGS_OF_SCOPE_MAX: usize = 100;
-
-#[derive(Debug, Clone, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct CeilingEntry {
-    name: Slug,
-    on: Option<ObjectRef>,
-    keys: WordOrList,
-    binds: WordOrList,
-    #[serde(default)]
-    excepts: List<String>,
-}
-
-#[derive(Debug, Clone, Deserialize)]
-#[serde(untagged, expecting = "expected a list of names, or one word")]
-enum WordOrList {
-    Word(String),
-    List(List<String>),
-}
 
 impl WordOrList {
     /// Returns `None` for the word that stands for everything.
@@ -103,40 +83,5 @@ impl EventWriter {
                 .ok_or_else(|| format!("`{name:.100}` is no group of the scenario"))
         };
         names.iter().map(find).collect()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use crate::{Format, parse, run};
-
-    fn report(ceiling: &str, expected: &str) -> String {
-        let text = format!(
-            "name: test\ncatalog: [{{key: a.b.c, object_types: [b]}}]\nusers: [carl]\ngroups: {{crew: [carl]}}\n\
-             objects: [{{type: b, name: x}}]\nceilings: [{{name: never, {ceiling}}}]\n\
-             checks: [{{user: carl, permission: a.b.c, expect: {{ceilings: [{expected}]}}}}]"
-        );
-        parse("test.yaml", text.as_bytes(), Format::Yaml)
-            .unwrap()
-            .iter()
-            .map(|it| run(it).to_string())
-            .collect()
-    }
-
-    #[test]
-    fn wrong_ceiling_or_expectation_is_reported_with_its_cause() {
-        for (ceiling, expected, cause) in [
-            ("keys: all, binds: everyone", "never", "needs a folder"),
-            ("keys: all, binds: everyone, on: 'b:x'", "never", "is no folder"),
-            ("keys: ['a.*'], binds: everyone", "never", "is no permission"),
-            ("keys: [a.b.c], binds: [carl]", "never", "is no group"),
-            ("keys: [a.b.c], binds: []", "never", "not empty"),
-            ("keys: [a.b.c], binds: crew", "never", "the word `everyone`"),
-            ("keys: [a.b.c], binds: [crew]", "nevre", "is no ceiling"),
-            ("keys: [a.b.c], binds: [crew]", "", "capped by [never]"),
-        ] {
-            let report = report(ceiling, expected);
-            assert!(report.contains(cause), "{report}");
-        }
     }
 }

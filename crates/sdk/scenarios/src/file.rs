@@ -1,7 +1,6 @@
 //! The format of scenario files. Unknown and duplicate members are refused.
 
 use crate::{
-    ceilings::CeilingEntry,
     locate::Origin,
     references::{GrantName, ObjectRef, ScopeRef, Status, SubjectRef},
 };
@@ -114,6 +113,24 @@ pub(crate) struct Check {
     pub(crate) permission: PermissionKey,
     pub(crate) on: Option<ObjectRef>,
     pub(crate) expect: ExpectedDecision,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CeilingEntry {
+    pub(crate) name: Slug,
+    pub(crate) on: Option<ObjectRef>,
+    pub(crate) keys: WordOrList,
+    pub(crate) binds: WordOrList,
+    #[serde(default)]
+    pub(crate) excepts: List<String>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+#[serde(untagged, expecting = "expected a list of names, or one word")]
+pub(crate) enum WordOrList {
+    Word(String),
+    List(List<String>),
 }
 
 /// The expected parts of a decision. Omitted parts are not compared.

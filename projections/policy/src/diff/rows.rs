@@ -4,7 +4,7 @@ use super::{Diff, DiffRow, DiffScope};
 use crate::{
     Decision, DecisionReason, Policy, Verdict,
     containers::index::{KeyIx, ObjectIx, UserIx},
-    questions::evaluator::{Evaluator, Principal, Target},
+    questions::evaluator::{Evaluator, Principal, Target, Wildcard},
     summary::{
         Budget, DiffBound, DiffChange, IndexMap, PolicyAt, PolicyPair, Region, RegionScopes, ResolvedFilter,
     },
@@ -73,6 +73,8 @@ enum AdministratorOn {
     Neither,
     One,
     Both,
+    /// A ceiling caps their wildcard in some state, so every scope is compared.
+    Capped,
 }
 
 /// One user in both states.
@@ -102,9 +104,9 @@ impl<'p> UserInState<'p> {
         }
     }
 
-    fn is_administrator(&mut self, key: KeyIx) -> bool {
+    fn wildcard(&mut self, key: KeyIx) -> Wildcard {
         let both = self.principal.zip(self.evaluator.policy.registered_permission_by_ix(key));
-        both.is_some_and(|(principal, requested)| self.evaluator.is_administrator(principal, requested))
+        both.map_or(Wildcard::Absent, |(principal, requested)| self.evaluator.wildcard(principal, requested))
     }
 
     /// Returns how many entries were visited since the last call.
@@ -151,7 +153,7 @@ impl<'p, 'b> UserComparison<'p, 'b> {
         for key in &region.keys {
             self.budget.spend(1)?;
             let is_covered = match self.administrator_on(*key) {
-                AdministratorOn::One => self.filter.scope.is_none(),
+                AdministratorOn::One | AdministratorOn::Capped => self.filter.scope.is_none(),
                 AdministratorOn::Both => self.filter.merges_administrators,
                 AdministratorOn::Neither => false,
             };
@@ -165,26 +167,28 @@ impl<'p, 'b> UserComparison<'p, 'b> {
     }
 
     fn administrator_on(&mut self, key: KeyIx) -> AdministratorOn {
-        let evaluate = || match (self.before.is_administrator(key), self.after.is_administrator(key)) {
-            (true, true) => AdministratorOn::Both,
-            (false, false) => AdministratorOn::Neither,
+        let evaluate = || match (self.before.wildcard(key), self.after.wildcard(key)) {
+            (Wildcard::Capped, _) | (_, Wildcard::Capped) => AdministratorOn::Capped,
+            (Wildcard::Everywhere, Wildcard::Everywhere) => AdministratorOn::Both,
+            (Wildcard::Absent, Wildcard::Absent) => AdministratorOn::Neither,
             _ => AdministratorOn::One,
         };
         *self.administrator_on.entry(key).or_insert_with(evaluate)
     }
 
-    fn keys_administered_on_one(&self) -> impl Iterator<Item = KeyIx> {
-        let one = self.administrator_on.iter().filter(|(_, found)| **found == AdministratorOn::One);
+    fn keys_with(&self, wanted: AdministratorOn) -> impl Iterator<Item = KeyIx> {
+        let one = self.administrator_on.iter().filter(move |(_, found)| **found == wanted);
         one.map(|(key, _)| *key)
     }
 
     /// Adds every scope for the keys for which the user is an administrator in one state, unless such a change is one
-    /// row.
+    /// row, and for the keys of a capped wildcard.
     fn add_every_scope(&mut self) -> Compared {
-        if self.filter.merges_administrators || self.filter.scope.is_some() {
+        if self.filter.scope.is_some() {
             return Ok(());
         }
-        let keys: Vec<KeyIx> = self.keys_administered_on_one().collect();
+        let unmerged = self.keys_with(AdministratorOn::One).filter(|_| !self.filter.merges_administrators);
+        let keys: Vec<KeyIx> = unmerged.chain(self.keys_with(AdministratorOn::Capped)).collect();
         let scopes = self.known.objects.nodes.len() + 1;
         self.budget.spend(keys.len().saturating_mul(scopes).saturating_mul(COMPARISON_STEPS))?;
         for key in keys {
@@ -201,8 +205,8 @@ impl<'p, 'b> UserComparison<'p, 'b> {
         self.pairs.dedup();
         if self.filter.merges_administrators {
             let mut everywhere = Vec::new();
-            for key in self.keys_administered_on_one().collect::<Vec<_>>() {
-                let gained = self.after.is_administrator(key);
+            for key in self.keys_with(AdministratorOn::One).collect::<Vec<_>>() {
+                let gained = self.after.wildcard(key) == Wildcard::Everywhere;
                 let change = if gained { DiffChange::Gained } else { DiffChange::Lost };
                 everywhere.extend(self.row(DiffScope::Everywhere, key, ObjectIx::NONE, Some(change))?);
             }

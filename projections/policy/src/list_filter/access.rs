@@ -19,8 +19,8 @@ pub(super) struct Access<'p> {
 
 impl Access<'_> {
     /// Whether the user has the permission everywhere, whatever denies it.
-    pub(super) fn is_administrator(&self) -> bool {
-        Evaluator::new(self.policy, self.now).is_administrator(self.principal, self.requested)
+    pub(super) fn allows_everywhere(&self) -> bool {
+        Evaluator::new(self.policy, self.now).allows_everywhere(self.principal, self.requested)
     }
 
     /// Whether the user has the permission on a target.

@@ -56,7 +56,7 @@ impl Policy {
         let access = Access { policy, principal, requested, now };
         let boundaries = self.grant_boundaries_after(principal, now, |scope| self.can_reach(scope, domain));
         let valid_until = boundaries.first().copied();
-        if domain.root == ObjectIx::NONE && access.is_administrator() {
+        if domain.root == ObjectIx::NONE && access.allows_everywhere() {
             return Ok(ListFilter { all: true, valid_until, ..empty });
         }
         let selection = walk::select(access, &Visibility::of(&of_reader, reader, query, now), domain)?;

@@ -46,7 +46,7 @@ impl<'p> Visibility<'p> {
         let read_access_to = |object_type: &str| access_to(&policy.object_type(object_type)?.definition.read);
         let read_decisions = read_decisions.and_then(access_to);
         Self {
-            sees_all: read_decisions.is_some_and(|access| access.is_administrator()),
+            sees_all: read_decisions.is_some_and(|access| access.allows_everywhere()),
             is_own_access: user == query.user,
             read_decisions,
             read_folders: read_access_to(FOLDER),

@@ -70,6 +70,11 @@ impl Policy {
             .collect()
     }
 
+    /// No ceiling caps an administrator. A narrower platform-wide wildcard than `*` is capped like any other grant.
+    pub(super) fn is_above_ceilings(&self, principal: Principal<'_>, now: Timestamp) -> bool {
+        self.has_grant_of_everything(principal, |grant| grant.is_active(now))
+    }
+
     fn has_grant_of_everything(&self, principal: Principal<'_>, counts: impl Fn(&Grant) -> bool) -> bool {
         let mut entries =
             subjects_of(principal).flat_map(|subject| self.administrators.addressed_to(subject));

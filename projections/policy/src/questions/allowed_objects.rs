@@ -82,7 +82,7 @@ impl Policy {
         else {
             return (AllowedObjects::default(), evaluator.visited);
         };
-        if evaluator.is_administrator(principal, requested) {
+        if evaluator.allows_everywhere(principal, requested) {
             return (self.all_objects(object_type, page), evaluator.visited);
         }
         let Some(type_ix) = self.catalog.type_ix(object_type) else {

@@ -25,7 +25,7 @@ impl Policy {
         if Evaluator::new(self, now).evaluate(principal, requested, target).ruling != Some(Ruling::Ceiling) {
             return Vec::new();
         }
-        let capping = self.ceilings_over(target.object).filter(|it| caps(it, principal, requested.key));
+        let capping = self.ceilings_over(target.object).filter(|it| it.caps(principal.groups, requested.key));
         capping.map(|ceiling| ceiling.id).collect()
     }
 
@@ -35,12 +35,6 @@ impl Policy {
         let scopes =
             std::iter::successors(first, |object| self.objects.node(*object).map(|node| node.parent));
         scopes.inspect(|_| work::count(1)).flat_map(|object| self.ceilings.at(object))
-    }
-
-    /// It is not inlined, so that the evaluation of a policy without ceilings stays as short as it can be.
-    #[inline(never)]
-    pub(super) fn is_capped(&self, principal: Principal<'_>, key: KeyIx, scope: ObjectIx) -> bool {
-        self.ceilings_over(scope).any(|ceiling| caps(ceiling, principal, key))
     }
 
     /// Whether a ceiling further down binds a group of the user. They then don't hold the permission here, or they
@@ -63,7 +57,8 @@ impl Policy {
         };
         // A ceiling that binds everyone names only the groups that it excepts, so it caps none of their members.
         let mut naming = principal.groups.iter().flat_map(|group| self.ceilings.naming(*group));
-        naming.any(|ceiling| caps(ceiling, principal, key) && lies_below(ceiling) && counts_here(ceiling))
+        naming
+            .any(|ceiling| ceiling.caps(principal.groups, key) && lies_below(ceiling) && counts_here(ceiling))
     }
 
     /// Returns the groups outside which a ceiling caps everyone. Of several such ceilings the nearest counts.
@@ -72,9 +67,4 @@ impl Policy {
             self.ceilings_over(scope).find(|ceiling| ceiling.binds.is_none() && ceiling.has_key(key))?;
         Some(&only.excepts)
     }
-}
-
-fn caps(ceiling: &Ceiling, principal: Principal<'_>, key: KeyIx) -> bool {
-    work::count(1 + ceiling.named_groups().count() as u64);
-    ceiling.has_key(key) && ceiling.applies_to(principal.groups)
 }

@@ -1,7 +1,7 @@
 //! Evaluates whether a user has a permission on a scope at a time, and why. This is the only place where entries are
 //! matched and scopes decide. All queries use it, so no two queries can disagree.
 //!
-//! Steps, in order: inactive → unknown key → administrator → ceiling → nearest scope with a matching entry → not set.
+//! Steps, in order: inactive → unknown key → ceiling → administrator → nearest scope with a matching entry → not set.
 //! At a scope, entries for the user come before those for their groups, and a deny before an allow.
 
 use crate::{
@@ -99,6 +99,15 @@ pub(crate) enum Ruling {
     Grant { verdict: Verdict, scope: ObjectIx, subject: SubjectKind },
 }
 
+/// What a user has of a key by platform-wide wildcards, which no deny limits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Wildcard {
+    Absent,
+    /// A ceiling caps the key somewhere.
+    Capped,
+    Everywhere,
+}
+
 impl Evaluation {
     pub(crate) fn allowed(&self) -> bool {
         matches!(self.ruling, Some(Ruling::Administrator | Ruling::Grant { verdict: Verdict::Allow, .. }))
@@ -157,15 +166,13 @@ impl<'p> Evaluator<'p> {
 
     /// Returns how many scopes were read.
     fn walk(&mut self, question: &Question<'p>, target: Target, evaluation: &mut Evaluation) -> u64 {
+        if !self.policy.ceilings.is_empty() && self.is_capped(question, target) {
+            evaluation.ruling = Some(Ruling::Ceiling);
+            return 0;
+        }
         let mut found = Vec::new();
         self.add_administrator_grants(question, &mut found, evaluation);
         if evaluation.ruling.is_some() {
-            return 0;
-        }
-        if !self.policy.ceilings.is_empty()
-            && self.policy.is_capped(question.principal, question.requested.key, target.object)
-        {
-            evaluation.ruling = Some(Ruling::Ceiling);
             return 0;
         }
         let subjects = question.principal.subjects;
@@ -207,16 +214,39 @@ impl<'p> Evaluator<'p> {
         }
     }
 
-    /// Whether the user is allowed the key everywhere, as an administrator.
-    pub(crate) fn is_administrator(
+    /// It is not inlined, so that the evaluation of a policy without ceilings stays as short as it can be.
+    #[inline(never)]
+    fn is_capped(&self, question: &Question<'p>, target: Target) -> bool {
+        let mut ceilings = self.policy.ceilings_over(target.object);
+        ceilings.any(|ceiling| ceiling.caps(question.principal.groups, question.requested.key))
+            && !self.policy.is_above_ceilings(question.principal, self.now)
+    }
+
+    /// Whether a platform-wide wildcard gives the user the key, and no ceiling caps it anywhere.
+    pub(crate) fn allows_everywhere(
         &mut self,
         principal: Principal<'p>,
         requested: RequestedPermission<'p>,
     ) -> bool {
+        self.wildcard(principal, requested) == Wildcard::Everywhere
+    }
+
+    pub(crate) fn wildcard(
+        &mut self,
+        principal: Principal<'p>,
+        requested: RequestedPermission<'p>,
+    ) -> Wildcard {
         let mut evaluation = Evaluation::default();
         let question = Question { principal, requested, is_folder: false };
         self.add_administrator_grants(&question, &mut Vec::new(), &mut evaluation);
-        evaluation.allowed()
+        if !evaluation.allowed() {
+            return Wildcard::Absent;
+        }
+        let ceilings = &self.policy.ceilings;
+        let is_capped = !ceilings.is_empty()
+            && !self.policy.is_above_ceilings(principal, self.now)
+            && ceilings.all().any(|ceiling| ceiling.caps(principal.groups, requested.key));
+        if is_capped { Wildcard::Capped } else { Wildcard::Everywhere }
     }
 
     /// Adds the active global grants, to the user or a group of theirs, of roles with a wildcard that matches.

@@ -4,7 +4,7 @@
 //! folder and an imaginary object, one and two levels down, without grants of their own.
 
 use super::{
-    evaluator::{Evaluator, Principal, RequestedPermission, Ruling, Target, is_active, subjects_of},
+    evaluator::{Evaluator, Principal, RequestedPermission, Target, is_active, subjects_of},
     integration_callers::Standing,
 };
 use crate::{
@@ -198,9 +198,9 @@ impl Policy {
         target: Target,
         now: Timestamp,
     ) -> bool {
-        let evaluation = Evaluator::new(self, now).evaluate(principal, requested, target);
-        evaluation.ruling == Some(Ruling::Administrator)
-            || (evaluation.allowed() && !self.is_capped_further_down(principal, requested.key, target.object))
+        Evaluator::new(self, now).evaluate(principal, requested, target).allowed()
+            && (!self.is_capped_further_down(principal, requested.key, target.object)
+                || self.is_above_ceilings(principal, now))
     }
 
     /// A wildcard is held on a target where an active allow grant gives a wildcard that covers it, and where every key

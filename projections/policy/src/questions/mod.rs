@@ -12,7 +12,6 @@ mod check;
 pub(crate) mod evaluator;
 pub(crate) mod held_permissions;
 mod integration_callers;
-mod overruled_denies;
 pub(crate) mod prepared_check;
 mod remaining_access;
 pub(crate) mod who_can;

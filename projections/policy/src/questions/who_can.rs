@@ -113,8 +113,8 @@ impl Policy {
     }
 
     /// Returns all users who might be allowed, starting at a user, as ascending streams: the subjects of allow entries
-    /// that give the key, and those of administrators' entries. Under a ceiling that binds everyone, its excepted groups
-    /// take the place of the allow entries.
+    /// that give the key, and those of administrators' entries. Under a ceiling that binds everyone, its excepted
+    /// groups take the place of the allow entries.
     fn candidate_users<'p>(
         &'p self,
         evaluator: &mut Evaluator<'p>,

@@ -1,6 +1,9 @@
 //! The ceilings, by their id, their scope and the groups that they name.
 
-use crate::containers::index::{GroupIx, KeyIx, ObjectIx};
+use crate::{
+    containers::index::{GroupIx, KeyIx, ObjectIx},
+    work,
+};
 use charter_events::{CeilingId, Slug, UserId};
 use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
@@ -30,6 +33,11 @@ impl Ceiling {
     pub(crate) fn applies_to(&self, groups: &[GroupIx]) -> bool {
         let is_in = |named: &Vec<GroupIx>| named.iter().any(|group| groups.binary_search(group).is_ok());
         self.binds.as_ref().is_none_or(is_in) && !is_in(&self.excepts)
+    }
+
+    pub(crate) fn caps(&self, groups: &[GroupIx], key: KeyIx) -> bool {
+        work::count(1 + self.named_groups().count() as u64);
+        self.has_key(key) && self.applies_to(groups)
     }
 
     pub(crate) fn named_groups(&self) -> impl Iterator<Item = GroupIx> {

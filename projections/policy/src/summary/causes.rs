@@ -73,13 +73,6 @@ impl ChangedDecision<'_> {
             causes.extend(through_allows(kind));
             return;
         }
-        // No ceiling caps an administrator, so for them the cause is that they are an administrator in only one state.
-        if self.evaluation(allowing.other()).ruling == Some(Ruling::Ceiling)
-            && self.evaluation(allowing).ruling != Some(Ruling::Administrator)
-        {
-            causes.extend(through_allows(CauseKind::Ceiling));
-            return;
-        }
         let known = causes.len();
         for side in PolicyPair::BOTH {
             for grant in self.evaluation(side).grants.iter().copied() {
@@ -91,7 +84,8 @@ impl ChangedDecision<'_> {
             }
         }
         if causes.len() == known {
-            causes.extend(through_allows(CauseKind::Placement));
+            let is_capped = self.evaluation(allowing.other()).ruling == Some(Ruling::Ceiling);
+            causes.extend(through_allows(if is_capped { CauseKind::Ceiling } else { CauseKind::Placement }));
         }
     }
 

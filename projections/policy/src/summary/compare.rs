@@ -11,7 +11,7 @@ use super::{
 use crate::{
     DiffBound,
     containers::index::{KeyIx, ObjectIx, RoleOrKeys, UserIx},
-    questions::evaluator::{Evaluation, Evaluator, Principal, Target, subjects_of},
+    questions::evaluator::{Evaluation, Evaluator, Principal, Target, Wildcard, subjects_of},
     state::entries::{Entries, Entry},
 };
 use charter_events::{Reach, Timestamp};
@@ -31,8 +31,8 @@ pub(super) struct Outcome {
     pub(super) keys: KeySet,
     pub(super) timeline: Timeline,
     pub(super) causes: Vec<CauseIx>,
-    /// Whether the user is an administrator in only one state. Then even unchanged denies and seals further down make a
-    /// difference.
+    /// Whether the user has a platform-wide wildcard in only one state, or a capped wildcard. Then even unchanged
+    /// denies, seals and ceilings further down make a difference.
     pub(super) administers_once: bool,
 }
 
@@ -137,9 +137,9 @@ impl<'s, 'p> Comparison<'s, 'p> {
     fn difference(&mut self, key: KeyIx, time: Option<Timestamp>, outcome: &mut Outcome) -> Difference {
         let mut difference = Difference::default();
         if self.has_administrator_grant {
-            let [before, after] = PolicyPair::BOTH.map(|side| self.administers(side, key, time));
-            outcome.administers_once |= before != after;
-            if before && after && !self.states.every_place {
+            let [before, after] = PolicyPair::BOTH.map(|side| self.wildcard(side, key, time));
+            outcome.administers_once |= before != after || before == Wildcard::Capped;
+            if [before, after] == [Wildcard::Everywhere; 2] && !self.states.every_place {
                 return difference;
             }
         }
@@ -161,12 +161,12 @@ impl<'s, 'p> Comparison<'s, 'p> {
         difference
     }
 
-    fn administers(&self, side: Side, key: KeyIx, time: Option<Timestamp>) -> bool {
+    fn wildcard(&self, side: Side, key: KeyIx, time: Option<Timestamp>) -> Wildcard {
         let principal = self.states.principal(side, self.user);
         let requested = self.states.policy(side).registered_permission_by_ix(key);
         let question = principal.zip(requested);
-        question.is_some_and(|(principal, requested)| {
-            self.evaluator(side, time).is_administrator(principal, requested)
+        question.map_or(Wildcard::Absent, |(principal, requested)| {
+            self.evaluator(side, time).wildcard(principal, requested)
         })
     }
 

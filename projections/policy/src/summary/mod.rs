@@ -22,6 +22,7 @@ mod findings;
 mod key_set;
 mod line_view;
 mod lines;
+mod overruled_denies;
 mod pair;
 mod regions;
 mod sources;

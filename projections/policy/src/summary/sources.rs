@@ -70,6 +70,7 @@ pub(super) fn find(
     search.add_changed_users()?;
     search.add_changed_grants()?;
     search.add_changed_keys()?;
+    search.add_changed_exemptions()?;
     search.add_changed_ceilings()?;
     for object in &tree.displaced {
         let is_compared =

@@ -1,7 +1,7 @@
 //! Ceilings, word for word as the decision model has them. It knows no ceilings of integrations.
 
 use super::{Target, World};
-use charter_events::{CeilingId, CeilingSet, GroupId, ObjectId, PermissionKey, Scope, UserId};
+use charter_events::{CeilingId, CeilingSet, GroupId, ObjectId, PermissionKey, Scope, Timestamp, UserId};
 use std::collections::BTreeSet;
 
 impl World {
@@ -20,6 +20,24 @@ impl World {
             ceiling.binds.is_some()
                 && self.is_about(ceiling, user, key)
                 && self.is_at_or_above(scope, ceiling.scope.object())
+        })
+    }
+
+    /// Whether the user has a permission by a platform-wide wildcard, and a ceiling caps it somewhere.
+    pub fn has_capped_wildcard(&self, user: UserId, key: &PermissionKey, now: Timestamp) -> bool {
+        self.ceilings.iter().any(|ceiling| self.is_about(ceiling, user, key))
+            && self.is_active(user)
+            && self.keys.contains(key)
+            && self.grants.iter().any(|grant| self.is_administrators(grant, user, key, now))
+            && !self.is_above_ceilings(user, now)
+    }
+
+    pub(super) fn is_above_ceilings(&self, user: UserId, now: Timestamp) -> bool {
+        self.grants.iter().any(|grant| {
+            (self.addressed_to_user(grant, user) || self.addressed_to_group_of(grant, user))
+                && grant.scope == Scope::Global
+                && self.is_grant_active(grant, now)
+                && self.wildcard_covers(&grant.content, "*")
         })
     }
 

@@ -1,6 +1,6 @@
 //! Holding: which permissions a user lacks over the whole reach of a grant, now and until it expires.
 
-use super::{Mutation, Reason, Target, World, evaluator::includes};
+use super::{Mutation, Target, World, evaluator::includes};
 use charter_events::{
     Affects, ChildTypes, Content, Effect, Pattern, PermissionKey, Scope, Timestamp, UserId,
 };
@@ -142,9 +142,8 @@ impl World {
     }
 
     fn holds_key(&self, user: UserId, key: &PermissionKey, target: Target, now: Timestamp) -> bool {
-        let answer = self.check(user, key, target, now);
-        answer.reason == Reason::Administrator
-            || (answer.allowed && !self.is_capped_inside(user, key, target))
+        self.check(user, key, target, now).allowed
+            && (!self.is_capped_inside(user, key, target) || self.is_above_ceilings(user, now))
     }
 
     /// Whether an active allow of the user gives a wildcard that covers the item. The allow must be global, or apply to
@@ -169,7 +168,7 @@ impl World {
         })
     }
 
-    fn wildcard_covers(&self, content: &Content, item: &str) -> bool {
+    pub(super) fn wildcard_covers(&self, content: &Content, item: &str) -> bool {
         let Content::Role(id) = content else { return false };
         self.roles
             .iter()

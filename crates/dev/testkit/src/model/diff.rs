@@ -38,6 +38,9 @@ impl World {
                 let administers = |world: &Self, now| {
                     world.check(user, key, Scope::Global, now).reason == Reason::Administrator
                 };
+                let every_place = every_place
+                    || self.has_capped_wildcard(user, key, at)
+                    || after.has_capped_wildcard(user, key, at_after);
                 let key = (*key).clone();
                 match (administers(self, at), administers(after, at_after)) {
                     (true, true) if !every_place => {}

@@ -87,6 +87,9 @@ impl World {
         if !self.keys.contains(key) && !self.breaks(Mutation::UnknownKeysAllowed) {
             return no(Reason::UnknownPermission);
         }
+        if !self.ceilings_capping(user, key, target).is_empty() && !self.is_above_ceilings(user, now) {
+            return no(Reason::Ceiling);
+        }
         let stopped = self.breaks(Mutation::InheritanceOffStopsAdministrators)
             && !self.scope_chain(target).iter().any(|(scope, _)| *scope == Scope::Global);
         let administrator: BTreeSet<_> = self
@@ -103,13 +106,16 @@ impl World {
                 grants: administrator,
             };
         }
-        if !self.ceilings_capping(user, key, target).is_empty() {
-            return no(Reason::Ceiling);
-        }
         self.evaluate_scopes(user, key, target, now).unwrap_or_else(|| no(Reason::NotSet))
     }
 
-    fn is_administrators(&self, grant: &Grant, user: UserId, key: &PermissionKey, now: Timestamp) -> bool {
+    pub(super) fn is_administrators(
+        &self,
+        grant: &Grant,
+        user: UserId,
+        key: &PermissionKey,
+        now: Timestamp,
+    ) -> bool {
         let Content::Role(id) = &grant.content else { return false };
         let wildcard = |pattern: &Pattern| {
             pattern.as_str().ends_with('*') || self.breaks(Mutation::LiteralGlobalKeyIsAdministrator)

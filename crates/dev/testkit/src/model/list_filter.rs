@@ -41,7 +41,10 @@ impl World {
     pub fn list_filter(&self, question: &ListQuestion, now: Timestamp) -> Filter {
         let check = |target: Target| self.check(question.user, &question.key, target, now);
         let everywhere = check(Scope::Global.into());
-        if question.within.is_none() && everywhere.reason == Reason::Administrator {
+        if question.within.is_none()
+            && everywhere.reason == Reason::Administrator
+            && !self.has_capped_wildcard(question.user, &question.key, now)
+        {
             return Filter { all: true, ..Filter::default() };
         }
         let is_folder = question.object_type == "folder";

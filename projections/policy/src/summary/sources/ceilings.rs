@@ -4,7 +4,7 @@
 
 use super::{Audience, Search, Searched};
 use crate::{
-    containers::index::{ObjectIx, UserIx},
+    containers::index::{ObjectIx, RoleOrKeys, UserIx},
     questions::evaluator::Target,
     state::{ancestry::Ancestry, entries::Entries},
     summary::{
@@ -20,6 +20,20 @@ impl Search<'_, '_> {
             for ceiling in states.policy(side).ceilings.differing_from(&states.policy(side.other()).ceilings)
             {
                 self.add_allows_within(side.other(), ceiling.scope, &states.keys_of_ceiling(ceiling))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// A role that gains `*` lifts its holders above all ceilings, also for the keys that it had before.
+    pub(super) fn add_changed_exemptions(&mut self) -> Searched {
+        let states = self.states;
+        let after = states.policy(Side::After);
+        for entry in after.administrators.iter().take_while(|_| !after.ceilings.is_empty()) {
+            let RoleOrKeys::Role(role) = entry.content.unpack() else { continue };
+            let exempts = |side| states.policy(side).roles.get(role).map(|facts| facts.holds_everything());
+            if exempts(Side::Before) != exempts(Side::After) {
+                self.add_grant(Side::After, entry.grant, None)?;
             }
         }
         Ok(())
@@ -75,6 +89,7 @@ impl Search<'_, '_> {
         let policy = self.states.policy(side);
         let target = top.to_option().map_or(Some(Target::GLOBAL), |object| policy.target_of_object(object));
         let Some(target) = target.filter(|_| !keys.is_empty()) else { return Ok(()) };
+        self.add_allows(side, &policy.administrators, top, keys)?;
         for scope in policy.scope_chain(target) {
             self.add_allows(side, scope.entries, top, keys)?;
         }

@@ -129,8 +129,9 @@ impl ModelComparison<'_> {
             let expected = self.world.allowed_objects(q.user, &q.key, object_type, now);
             let whole = self.policy.allowed_objects(q.user, &q.key, object_type, now, Page::ALL);
             let found: BTreeSet<_> = whole.objects.iter().copied().collect();
-            let everywhere =
-                self.world.check(q.user, &q.key, Scope::Global, now).reason == model::Reason::Administrator;
+            let everywhere = self.world.check(q.user, &q.key, Scope::Global, now).reason
+                == model::Reason::Administrator
+                && !self.world.has_capped_wildcard(q.user, &q.key, now);
             let right = found == expected
                 && found.len() == whole.objects.len()
                 && whole.next.is_none()

@@ -1,7 +1,6 @@
 //! Which denies some existing grants overrule.
 
-use super::evaluator::subjects_of;
-use crate::{Completeness, DiffFilter, Policy, SummaryOptions, work};
+use crate::{Completeness, DiffFilter, Policy, SummaryOptions, questions::evaluator::subjects_of, work};
 use charter_events::{Actor, Effect, EventMeta, GrantId, GrantRevoked, Subject, Timestamp};
 
 impl Policy {
