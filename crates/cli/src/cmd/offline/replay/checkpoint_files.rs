@@ -82,7 +82,8 @@ pub(super) fn read_text(path: &Path, bytes_max: usize) -> Outcome<String> {
     let limit = u64::try_from(bytes_max).unwrap_or(u64::MAX).saturating_add(1);
     let file = File::open(path).context(format_args!("read `{}`", path.display()))?;
     file.take(limit).read_to_string(&mut text).context(format_args!("read `{}`", path.display()))?;
-    Ok(text)
+    // A file that was mailed, or saved on Windows, says the same. No signed text has a carriage return.
+    Ok(text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
 }
 
 #[cfg(test)]
