@@ -9,7 +9,7 @@ use crate::{
     last_administrator::policy_after,
 };
 use charter_events::{
-    AccessReviewClosed, AccessReviewId, AccessReviewSettled, Effect, Event, ReviewItem, Subject,
+    AccessReviewClosed, AccessReviewId, AccessReviewSettled, Effect, Event, Reach, ReviewItem, Subject,
     UnansweredItem, UserId,
 };
 use charter_policy::{
@@ -184,11 +184,14 @@ fn at_date(
 
 /// Judges events and not items, because the end of an eligibility also ends the denies that rest on its escalations.
 fn lifts_deny(before: &Policy, event: &Event, ctx: &Context<'_>) -> bool {
-    let denies = |grant: GrantView<'_>| grant.effect == Effect::Deny && !grant.has_ended(ctx.now);
+    let denies = |grant: &GrantView<'_>| grant.effect == Effect::Deny && !grant.has_ended(ctx.now);
     match event {
-        Event::GrantRevoked(e) => before.grant(e.grant).is_some_and(denies),
+        Event::GrantRevoked(e) => before.grant(e.grant).as_ref().is_some_and(denies),
         Event::GroupMemberRemoved(e) => {
-            before.grants_of(Subject::Group(e.group)).any(denies) && may_gain(before, event, e.user, ctx)
+            let of_group = || before.grants_of(Subject::Group(e.group)).filter(denies);
+            let guards_later = || of_group().any(|deny| may_guard_later_contents(before, &deny, e.user));
+            work::within(STEPS_OF_COMPARISON_MAX, guards_later).unwrap_or(true)
+                || (of_group().next().is_some() && may_gain(before, event, e.user, ctx))
         }
         _ => false,
     }
@@ -211,4 +214,18 @@ fn may_gain(before: &Policy, departure: &Event, user: UserId, ctx: &Context<'_>)
     !is_compared
         || summary.completeness != Completeness::Whole
         || summary.lines().any(|line| line.change() == DiffChange::Gained)
+}
+
+/// A summary compares only the objects that exist. Where a grant has a limited reach, a deny can decide nothing on its
+/// folder, and still stop an allow on what is created there later.
+fn may_guard_later_contents(policy: &Policy, deny: &GrantView<'_>, user: UserId) -> bool {
+    let Some(folder) = deny.scope.object() else { return false };
+    let denied = policy.grant_content(deny.id);
+    let meets_deny = |grant: &GrantView<'_>| {
+        grant.scope.object().is_none_or(|above| above == folder || policy.is_below(folder, above))
+            && policy.grant_content(grant.id).iter().any(|item| denied.iter().any(|key| item.covers(key)))
+    };
+    let meeting =
+        || policy.subjects_of(user).flat_map(|subject| policy.grants_of(subject)).filter(meets_deny);
+    meeting().any(|grant| grant.reach != Reach::ALL) && meeting().any(|grant| grant.effect == Effect::Allow)
 }

@@ -193,7 +193,10 @@ impl AcceptedCommand<'_> {
         for user in &self.before.users {
             let still: Vec<GrantId> = denies(self.after, user.id, now).map(|grant| grant.id).collect();
             for deny in denies(self.before, user.id, now).filter(|deny| !still.contains(&deny.id)) {
-                if !self.ends_with_its_object(deny) && !self.could_lift(deny, columns) {
+                // At the date of a review, a deny that decides nothing keeps no membership. Any gain is still a fault.
+                let left_by_review = matches!(self.events.first(), Some(Event::AccessReviewSettled(_)))
+                    && self.after.grants.iter().any(|grant| grant.id == deny.id);
+                if !left_by_review && !self.ends_with_its_object(deny) && !self.could_lift(deny, columns) {
                     return Some(format!("{} is no longer denied by {deny:?}", user.id));
                 }
             }

@@ -68,11 +68,11 @@ impl Statistics {
     }
 }
 
-/// 100,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`.
+/// 120,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
 fn random_commands_never_escalate_permissions() {
-    let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 10_000 } else { 1_000 };
+    let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 10_000 } else { 1_200 };
     // The worlds are independent, so they run on all available threads.
     let threads = std::thread::available_parallelism().map_or(1, |count| count.get().min(8)) as u64;
     let mut all = Statistics::default();
