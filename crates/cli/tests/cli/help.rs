@@ -9,6 +9,7 @@ const WITHOUT_STATE: &[&str] = &[
     "charter deploy",
     "charter decisions why",
     "charter findings fix",
+    "charter review edit",
     "charter review keep",
     "charter review revoke",
     "charter review verify",

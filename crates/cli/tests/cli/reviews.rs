@@ -229,7 +229,8 @@ fn review_hides_what_caller_may_not_see_and_says_so() {
     let missing = own["not_shown"].to_string();
     assert!(missing.contains("core.user.read"), "{missing}");
     // Bob's lists are incomplete, and the report says so.
-    for what in ["where you lack core.grant.read", "owned objects that you can't see"] {
+    assert!(own["incomplete"].as_array().unwrap().contains(&json!("grants")), "{own}");
+    for what in ["account and groups", "owned objects that you can't see"] {
         assert!(missing.contains(what), "{what}: {missing}");
     }
     ada.run("user create carol").done();
@@ -265,11 +266,13 @@ fn assert_has_lines(text: &[String], lines: &[&str]) {
 }
 
 #[test]
-fn viewers_review_says_first_what_may_be_missing_and_reveals_none_of_it() {
+fn readers_review_says_first_what_may_be_missing_and_reveals_none_of_it() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(data.path());
     let ada = set_up_with_catalog(&server);
-    let vera = reviewer(&server, &ada, "--role viewer");
+    let reads =
+        ["user", "group", "role", "grant", "folder", "decision"].map(|it| format!("-p core.{it}.read"));
+    let vera = reviewer(&server, &ada, &reads.join(" "));
     ada.run("user create bob").done();
     let without_access = review_text(&vera, "bob");
     for command in [
@@ -306,6 +309,8 @@ fn viewers_review_says_first_what_may_be_missing_and_reveals_none_of_it() {
 
     ada.run("grant allow bob -p core.folder.read --on folder:eu").done();
     assert_has_lines(&review_text(&vera, "bob"), &["Grants: may be incomplete, 1 shown"]);
+    ada.run("grant allow vera -p core.audit.read").done();
+    assert_has_lines(&review_text(&vera, "bob"), &["Grants: 2", "Eligibilities: 0", "Owned objects: 0"]);
     let historical = review_text(&vera, &format!("bob --as-of {}", offset(&ada)));
     assert_has_lines(&historical, &["Grants: 2", "Eligibilities: 0", "API tokens: unknown"]);
 }
@@ -348,4 +353,16 @@ fn own_review_says_that_a_limited_token_hides_permissions() {
     let text = ada.run_in(&[("CHARTER_TOKEN", secret.trim())], "what me --all").done().stdout;
     assert!(text.contains("\npermissions that your token does not allow\n"), "{text}");
     assert!(text.contains("\nResulting permissions: may be incomplete\n"), "{text}");
+}
+
+#[test]
+fn question_without_an_object_does_not_look_complete() {
+    let data = tempfile::tempdir().unwrap();
+    let server = Server::start(data.path());
+    let ada = with_bob(&server);
+
+    let report = ada.run("what bob").done();
+    assert!(report.stdout.contains("server:s1"), "{report:?}");
+    let users = ada.run("who game.server.read").done();
+    assert!(users.stderr.contains("Only platform-wide access is listed"), "{users:?}");
 }

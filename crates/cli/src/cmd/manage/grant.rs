@@ -11,7 +11,6 @@ use crate::{
         previews::warn_of_gains,
         table_layouts::{GRANT, grant_in_words},
         times::{parse_end, parse_start},
-        values::is_true,
     },
     example::example,
     exit::{Exit, Failure, Outcome},
@@ -169,9 +168,6 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             query.extend(resolve_optional(&client, on).await?.map(|s| ("scope", s)));
             query.extend(role.map(|r| ("role", r)));
             list(app, &client, "/grants", &query, limit, &GRANT).await?;
-            if as_of.is_now() {
-                note_hidden_grants(app, &client).await?;
-            }
         }
         Verb::Get { grant, as_of } => {
             let mut grant = client.get(&route(&["grants", &grant])?, &as_of.query()).await?.body;
@@ -271,9 +267,7 @@ pub(super) fn subject_ref(text: &str) -> String {
 
 /// Says that a list of grants is partial, unless the caller may read all grants.
 pub(crate) async fn note_hidden_grants(app: &App, client: &Client) -> Outcome<()> {
-    let decision =
-        client.post_query("/check", &[], &serde_json::json!({"permission": "core.grant.read"})).await?;
-    if !is_true(&decision.body, "allowed") {
+    if client.list("/grants", &[], 1).await?.may_hide_rows != Some(false) {
         app.out.warn("Only your own grants are listed, and those on objects whose grants you may read.");
     }
     Ok(())
