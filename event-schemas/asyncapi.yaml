@@ -159,7 +159,7 @@ channels:
   access_review.settled:
     address: charter.{log}.access_review.settled
     title: access_review.settled
-    description: "What became of items without an answer when a review ended. The same command has the revocations."
+    description: "What became of items without an answer when a review ended. The same command has the revocations. Once every item has an outcome, a further such event says that the access behind the ended and revoked items was checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a source, it is not known whether the access remains."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -180,6 +180,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/access_review.started.v1'
+  access_review.terms_set:
+    address: charter.{log}.access_review.terms_set
+    title: access_review.terms_set
+    description: "A review got other terms than the usual ones, at its start or later."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_review.terms_set.v1'
   agent.bootstrap_issued:
     address: charter.{log}.agent.bootstrap_issued
     title: agent.bootstrap_issued
@@ -456,6 +468,30 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/catalog.permissions_removed.v1'
+  ceiling.removed:
+    address: charter.{log}.ceiling.removed
+    title: ceiling.removed
+    description: "A ceiling was removed."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/ceiling.removed.v1'
+  ceiling.set:
+    address: charter.{log}.ceiling.set
+    title: ceiling.set
+    description: "A ceiling was created, or got new terms."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/ceiling.set.v1'
   credential.password_changed:
     address: charter.{log}.credential.password_changed
     title: credential.password_changed
@@ -579,7 +615,7 @@ channels:
   escalation.clamped:
     address: charter.{log}.escalation.clamped
     title: escalation.clamped
-    description: "A request was shortened, by its ceiling or by the approver whose approval follows."
+    description: "A request was shortened, by its maximum or by the approver whose approval follows."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -1541,6 +1577,14 @@ operations:
       $ref: '#/channels/access_review.started'
     messages:
       - $ref: '#/channels/access_review.started/messages/v1'
+  access_review.terms_set:
+    action: send
+    summary: Charter publishes each `access_review.terms_set`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_review.terms_set'
+    messages:
+      - $ref: '#/channels/access_review.terms_set/messages/v1'
   agent.bootstrap_issued:
     action: send
     summary: Charter publishes each `agent.bootstrap_issued`.
@@ -1725,6 +1769,22 @@ operations:
       $ref: '#/channels/catalog.permissions_removed'
     messages:
       - $ref: '#/channels/catalog.permissions_removed/messages/v1'
+  ceiling.removed:
+    action: send
+    summary: Charter publishes each `ceiling.removed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/ceiling.removed'
+    messages:
+      - $ref: '#/channels/ceiling.removed/messages/v1'
+  ceiling.set:
+    action: send
+    summary: Charter publishes each `ceiling.set`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/ceiling.set'
+    messages:
+      - $ref: '#/channels/ceiling.set/messages/v1'
   credential.password_changed:
     action: send
     summary: Charter publishes each `credential.password_changed`.
@@ -2661,9 +2721,9 @@ components:
             ce-specversion: "1.0"
             ce-time: "2026-03-01T12:00:00Z"
             ce-type: "charter.access_review.closed.v1"
-            charter-hash: "d6635bf42f04b319599bc61411da8e41adea7ceeacab33cfdfab2502a9e4b654"
+            charter-hash: "132f179ff4adb90625bca3e868e368f8d2ee8b53761e37e0990a9a4e2fa0c6b5"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
-          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.closed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":5,"by":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"d6635bf42f04b319599bc61411da8e41adea7ceeacab33cfdfab2502a9e4b654"}
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.closed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":6,"by":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"132f179ff4adb90625bca3e868e368f8d2ee8b53761e37e0990a9a4e2fa0c6b5"}
     access_review.items_listed.v1:
       name: access_review.items_listed.v1
       title: access_review.items_listed, version 1
@@ -2739,13 +2799,13 @@ components:
             ce-specversion: "1.0"
             ce-time: "2026-03-01T12:00:00Z"
             ce-type: "charter.access_review.reminded.v1"
-            charter-hash: "1d7a5182cb13efe3dcc42345611a3ba99e7762698203e2261e797799a040037d"
+            charter-hash: "cf3861518d13c15b5fd88f0245772faa2b177fcd2e4ef3cd2c0d1d7af9e79591"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
-          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.reminded","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":3},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"1d7a5182cb13efe3dcc42345611a3ba99e7762698203e2261e797799a040037d"}
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.reminded","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":4},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"cf3861518d13c15b5fd88f0245772faa2b177fcd2e4ef3cd2c0d1d7af9e79591"}
     access_review.settled.v1:
       name: access_review.settled.v1
       title: access_review.settled, version 1
-      summary: "What became of items without an answer when a review ended. The same command has the revocations."
+      summary: "What became of items without an answer when a review ended. The same command has the revocations. Once every item has an outcome, a further such event says that the access behind the ended and revoked items was checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a source, it is not known whether the access remains."
       contentType: application/json
       headers:
         type: object
@@ -2778,9 +2838,9 @@ components:
             ce-specversion: "1.0"
             ce-time: "2026-03-01T12:00:00Z"
             ce-type: "charter.access_review.settled.v1"
-            charter-hash: "b8489a708fb9c61016352332d6ca3f873829f4a9bfcddb5a329fcd700c7277ff"
+            charter-hash: "79d4adcef4bb5cace795dd011b6d235f47f7bbf520922357c85d0e10b774dff4"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
-          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.settled","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":4,"ended":[],"revoked":[2],"unanswered":[{"item":3,"cause":"lifts_deny"}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"b8489a708fb9c61016352332d6ca3f873829f4a9bfcddb5a329fcd700c7277ff"}
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.settled","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":5,"ended":[],"revoked":[2],"unanswered":[{"item":3,"cause":"lifts_deny"}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"79d4adcef4bb5cace795dd011b6d235f47f7bbf520922357c85d0e10b774dff4"}
     access_review.started.v1:
       name: access_review.started.v1
       title: access_review.started, version 1
@@ -2820,6 +2880,45 @@ components:
             charter-hash: "2d591177a22d9d59d5663a6d87bee99d2f0f4321372ddc05c49e21d1dbb0c878"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.started","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","name":"Spring review","by":"019b0000-0000-7000-8000-0000000000a1","scope":{"kind":"object","id":"019b0000-0000-7000-8000-0000000000b1"},"due_at":"2026-03-15T12:00:00Z","only_scope":false,"only_changed":false,"revoke_unanswered":true,"items":3,"left_out":0},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"2d591177a22d9d59d5663a6d87bee99d2f0f4321372ddc05c49e21d1dbb0c878"}
+    access_review.terms_set.v1:
+      name: access_review.terms_set.v1
+      title: access_review.terms_set, version 1
+      summary: "A review got other terms than the usual ones, at its start or later."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_review.terms_set.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_review.terms_set
+              schema:
+                const: 1
+              payload:
+                $ref: './access_review.terms_set.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_review.terms_set.v1"
+            charter-hash: "ad4d19113bf6dffe578b16d3944478a5811d7e35aa17a4613ef662b3102b3241"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.terms_set","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":3,"by":"019b0000-0000-7000-8000-0000000000a1","due_at":"2026-03-15T12:00:00Z","reviewers":["019b0000-0000-7000-8000-0000000000a1"],"without_memberships":true,"repeats":true,"follows":"019b0000-0000-7000-8000-0000000000f6"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"ad4d19113bf6dffe578b16d3944478a5811d7e35aa17a4613ef662b3102b3241"}
     agent.bootstrap_issued.v1:
       name: agent.bootstrap_issued.v1
       title: agent.bootstrap_issued, version 1
@@ -3717,6 +3816,84 @@ components:
             charter-hash: "9341b5d274c87db549e98103b32614aaea053a701f1fb443d633b3406e6adfcc"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"catalog.permissions_removed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"namespace":"minecraft","keys":["minecraft.server.console","minecraft.server.rcon"]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"9341b5d274c87db549e98103b32614aaea053a701f1fb443d633b3406e6adfcc"}
+    ceiling.removed.v1:
+      name: ceiling.removed.v1
+      title: ceiling.removed, version 1
+      summary: "A ceiling was removed."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.ceiling.removed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: ceiling.removed
+              schema:
+                const: 1
+              payload:
+                $ref: './ceiling.removed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.ceiling.removed.v1"
+            charter-hash: "461f2ec470f186f43bdf8873cc6ecf77f5a11b32a3cd79738b5cfe85fd82b22e"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"ceiling.removed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"ceiling":"019b0000-0000-7000-8000-0000000000f9"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"461f2ec470f186f43bdf8873cc6ecf77f5a11b32a3cd79738b5cfe85fd82b22e"}
+    ceiling.set.v1:
+      name: ceiling.set.v1
+      title: ceiling.set, version 1
+      summary: "A ceiling was created, or got new terms."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.ceiling.set.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: ceiling.set
+              schema:
+                const: 1
+              payload:
+                $ref: './ceiling.set.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.ceiling.set.v1"
+            charter-hash: "3410f9fda610895eda34c189281fa18c0f6602e10fd8ce53db59d556b9484b21"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"ceiling.set","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"ceiling":"019b0000-0000-7000-8000-0000000000f9","slug":"never-stop","scope":{"kind":"object","id":"019b0000-0000-7000-8000-0000000000b1"},"permissions":["minecraft.server.stop"],"binds":["019b0000-0000-7000-8000-0000000000c1"],"excepts":["019b0000-0000-7000-8000-0000000000c2"],"integration":"019b0000-0000-7000-8000-0000000000a1"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"3410f9fda610895eda34c189281fa18c0f6602e10fd8ce53db59d556b9484b21"}
     credential.password_changed.v1:
       name: credential.password_changed.v1
       title: credential.password_changed, version 1
@@ -4110,7 +4287,7 @@ components:
     escalation.clamped.v1:
       name: escalation.clamped.v1
       title: escalation.clamped, version 1
-      summary: "A request was shortened, by its ceiling or by the approver whose approval follows."
+      summary: "A request was shortened, by its maximum or by the approver whose approval follows."
       contentType: application/json
       headers:
         type: object

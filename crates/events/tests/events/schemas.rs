@@ -157,6 +157,8 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "eligibility_given",
         "eligibility_withdrawn",
         "rolled_back",
+        "set",
+        "terms_set",
         "undone",
         "withdrawn",
     ];
