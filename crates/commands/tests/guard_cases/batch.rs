@@ -87,7 +87,7 @@ fn invalid_batch_is_refused() {
 }
 
 #[test]
-fn batch_with_too_many_group_grants_is_refused() {
+fn grants_of_a_group_do_not_limit_the_batch_of_an_administrator() {
     let mut w = World::with(|h| {
         let h = h.group("crowd", []);
         (0..200).fold(h, |h, number| {
@@ -99,8 +99,7 @@ fn batch_with_too_many_group_grants_is_refused() {
         })
     });
     let join = |_: usize| join("crowd", "c");
-    w.refused("root", batch((0..501).map(join)), Code::LimitExceeded);
-    w.ok("root", batch((0..500).map(join)));
+    w.ok("root", batch((0..501).map(join)));
 }
 
 #[test]

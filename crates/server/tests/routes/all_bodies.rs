@@ -21,6 +21,7 @@ fn undocumented_bodies_about_users() -> Vec<(&'static str, &'static str, Value)>
     vec![
         ("POST", "/users", json!({"username": "x"})),
         ("PATCH", "/users/bob", json!({})),
+        ("PATCH", "/access-reviews/{id}", json!({})),
         ("POST", "/users/bob/schedule-deletion", json!({})),
         ("POST", "/users/bob/offboard", json!({})),
         ("POST", "/users/bob/copy-access", json!({"from": "ada"})),

@@ -199,10 +199,13 @@ async fn removing_all_that_is_called_unused_changes_no_recorded_answer() {
         let effective = json!({"user": world.rng.pick(&USERS), "object": "doc:b"});
         world.ask("/allowed-objects", &list).await;
         world.ask("/effective", &effective).await;
-        let checks = world.questions(20);
-        for questions in checks.chunks(5) {
+        // A refused check is no use of a grant that would allow it later.
+        let mut checks = Vec::new();
+        for questions in world.questions(20).chunks(5) {
             for question in questions {
-                world.ask("/check", question).await;
+                if world.ask("/check", question).await["allowed"].as_bool().unwrap() {
+                    checks.push(question.clone());
+                }
             }
             world.make_change().await;
             world.site.pass(HOUR).await;
