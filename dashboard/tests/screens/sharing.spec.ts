@@ -137,6 +137,7 @@ test("why gives the verdict, the line of scopes, what lost, and a way to change 
 
   await ada.press(/^Prepare/);
   await ada.seesPreview({ gains: "Dmitri Danilov" });
+  await ada.overrule();
   await ada.confirm("Allow it");
   await ada.sees("Yes, Dmitri Danilov has “Restart a server” on Europe / The guild / Survival.");
   await ada.pick("Scope", "Evidence");
