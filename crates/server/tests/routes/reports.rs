@@ -6,10 +6,10 @@ use crate::{
     integrations::Docs,
     support::{Api, Reply},
 };
-use charter_events::{Event, Offset, Scope, Subject};
+use charter_events::{Event, Offset, ReviewedAccess, Scope, Subject};
 use charter_testkit::{Rng, model::World, short_or_full};
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 const AUDITOR: &str = "u3";
 const READS: [&str; 6] = [
@@ -22,6 +22,8 @@ const READS: [&str; 6] = [
 ];
 
 type Ids = BTreeSet<String>;
+/// The ids that the test has created, by the path of their list.
+type Created = BTreeMap<String, Ids>;
 
 struct Reader<'a> {
     api: &'a Api,
@@ -71,12 +73,44 @@ impl Reader<'_> {
         }
     }
 
-    async fn compare_all(&mut self, eligibilities: &Ids) {
+    async fn compare_map(&mut self) {
+        let Self { api, model, .. } = *self;
+        let key = "lib.doc.edit".parse().unwrap();
+        let reply = api.by(&self.secret, "POST", "/map", json!({"permission": key})).await;
+        let about = format!("{} asks for the map: {}", self.name, reply.text);
+        if reply.status == 403 && self.name != AUDITOR {
+            return;
+        }
+        let rows = reply.body["rows"].as_array().unwrap();
+        let is_whole = reply.body["gaps"] == json!([]);
+        assert!(is_whole || self.name != AUDITOR, "{about}");
+        for folder in model.objects.iter().filter(|object| object.object_type.is_folder()) {
+            let Some(row) = rows.iter().find(|row| row["scope"]["object"]["id"] == json!(folder.id)) else {
+                assert!(reply.body["gaps"].as_array().unwrap().contains(&json!("hidden_folders")), "{about}");
+                self.incomplete += 1;
+                continue;
+            };
+            let allowed = model.who_can(&key, Scope::Object(folder.id), api.control.now());
+            assert_eq!(row["users"], allowed.len(), "{about}");
+            for (index, column) in reply.body["columns"].as_array().unwrap().iter().enumerate() {
+                let Some(user) = column.pointer("/subject/user/id") else { continue };
+                let mut cells = row["cells"].as_array().unwrap().iter();
+                let is_shown = cells.any(|cell| cell["column"] == index && cell["access"]["allowed"] == 1);
+                assert_eq!(is_shown, allowed.iter().any(|(id, _)| json!(id) == *user), "{about}");
+            }
+        }
+        self.assert_names_nothing_hidden(&reply, &about);
+    }
+
+    async fn compare_all(&mut self, created: &Created) {
         let Self { api, model, .. } = *self;
         let now = api.control.now();
         let items = ["items", "/id"];
         self.compare("/grants", Value::Null, items, ids(model.grants.iter().map(|it| it.id))).await;
-        self.compare("/eligibilities", Value::Null, items, eligibilities.clone()).await;
+        for (path, expected) in created {
+            self.compare(path, Value::Null, items, expected.clone()).await;
+        }
+        self.compare_map().await;
         for path in ["/objects", "/objects?sort=folders_first"] {
             self.compare(path, Value::Null, items, ids(model.objects.iter().map(|it| it.id))).await;
         }
@@ -128,20 +162,67 @@ async fn add_readers(api: &Api, rng: &mut Rng) -> Ids {
     eligibilities
 }
 
+/// A further user asks for access and escalates on some objects, and each of those objects gets a review.
+async fn add_requests_and_reviews(api: &Api, rng: &mut Rng, created: &mut Created) {
+    let asker = api.user("asker").await;
+    for (kind, name) in OBJECTS.into_iter().filter(|_| rng.percent(50)) {
+        let object = format!("{kind}:{name}");
+        let steps = [
+            (
+                &api.admin,
+                "/eligibilities",
+                json!({"subject": "user:asker", "role": "reads", "scope": object}),
+            ),
+            (
+                &asker,
+                "/escalations",
+                json!({"role": "reads", "scope": object, "seconds": 3_600, "reason": "a test"}),
+            ),
+            (&asker, "/access-requests", json!({"object": object, "permissions": ["lib.doc.edit"]})),
+            (
+                &api.admin,
+                "/access-reviews",
+                json!({"name": "Autumn", "scope": object, "without_memberships": true}),
+            ),
+        ];
+        for (secret, path, body) in steps {
+            let reply = api.by(secret, "POST", path, body).await;
+            let id = reply.body["id"].as_str().unwrap_or_else(|| panic!("{path}: {}", reply.text));
+            created.entry(path.to_owned()).or_default().insert(id.to_owned());
+        }
+    }
+}
+
+/// Reads from the log what each review has to list.
+fn add_items_of_reviews(events: &[Event], created: &mut Created) {
+    for event in events {
+        let Event::AccessReviewItemsListed(listed) = event else { continue };
+        let items = listed.items.iter().map(|item| match &item.access {
+            ReviewedAccess::Grant(it) => it.grant.to_string(),
+            ReviewedAccess::Eligibility(it) => it.eligibility.to_string(),
+            ReviewedAccess::Membership(_) => panic!("the reviews leave out memberships"),
+        });
+        created.entry(format!("/access-reviews/{}/items", listed.review)).or_default().extend(items);
+    }
+}
+
 #[tokio::test]
 async fn report_equals_the_model_or_says_that_it_is_incomplete() {
     let mut incomplete = 0;
     for seed in 0..short_or_full(8, 200) {
         let api = RandomInstallation::new(seed).await.api;
-        let eligibilities = add_readers(&api, &mut Rng::part(seed, 62, 0)).await;
+        let rng = &mut Rng::part(seed, 62, 0);
+        let mut created = Created::from([("/eligibilities".to_owned(), add_readers(&api, rng).await)]);
+        add_requests_and_reviews(&api, rng, &mut created).await;
         let stored = api.control.events(Offset::ZERO, 10_000).await.unwrap();
         let events: Vec<_> =
             stored.iter().map(|it| Event::decode(&it.type_name, it.schema, &it.payload).unwrap()).collect();
         let model = World::of(&events);
+        add_items_of_reviews(&events, &mut created);
         for name in USERS {
             let secret = api.token(api.id_of(name), None).await;
             let mut reader = Reader { api: &api, model: &model, name, secret, incomplete: 0 };
-            reader.compare_all(&eligibilities).await;
+            reader.compare_all(&created).await;
             incomplete += reader.incomplete;
         }
     }

@@ -10,7 +10,7 @@ use charter_events::{AccessReviewId, Hash, Scope};
 use charter_http::views::access::reviews;
 use charter_http_core::{
     body::{Body, NoBody, Patch},
-    describe, names_of,
+    describe, filtered_page, names_of,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
@@ -50,12 +50,14 @@ pub(crate) const ITEM_STATE: Parameter =
 pub(crate) const ITEM_KIND: Parameter =
     Parameter::one_of("kind", names_of!(KINDS, |(name, _)| name), "Only items of this kind");
 
+filtered_page!(AccessReviewPage of dto::AccessReview as List_AccessReview);
+
 /// Lists access reviews, newest first.
 ///
 /// A caller sees those in which they can see an item, and with `core.audit.read` platform-wide all.
 #[describe(operation_id = "list_access_reviews", tag = "access-reviews",
-    responses((status = 200, description = "One page", body = dto::List<dto::AccessReview>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AccessReview>> {
+    responses((status = 200, description = "One page", body = AccessReviewPage)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<AccessReviewPage> {
     let page = request.page_from_query()?;
     let wants_closed = request.params.one_of(STATE)?.map(|state| state == "closed");
     let before: AccessReviewId = page.start.key.parse().unwrap_or(Uuid::max().into());
@@ -68,7 +70,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
         page.take_page_by_key(found.map(|it| it.id()), ToString::to_string)
     };
     let items = views::reviews(&request, ids).await;
-    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
+    let complete = request.has_core_permission_now(READ_HISTORY);
+    Ok(ApiResponse::ok(request.policy.version(), AccessReviewPage { items, next, complete }))
 }
 
 /// Returns an access review.
