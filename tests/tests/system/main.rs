@@ -15,6 +15,8 @@ mod durability;
 mod erasure;
 mod escalation;
 #[cfg(test)]
+mod exported_files;
+#[cfg(test)]
 mod faults;
 mod faults_nats;
 mod faults_postgres;

@@ -6,13 +6,14 @@ use charter_import_files::escape_formula;
 use serde_json::Value;
 
 /// Formats rows below their headings.
-pub(super) fn rows(shape: &TableLayout, rows: &[Value]) -> Outcome<String> {
+pub(super) fn rows(shape: &TableLayout, rows: &[Value], is_incomplete: bool) -> Outcome<String> {
     let mut csv = csv::Writer::from_writer(Vec::new());
-    csv.write_record(shape.columns.iter().filter_map(name)).context("write CSV")?;
+    let mark = |text: &str| is_incomplete.then(|| text.to_owned());
+    csv.write_record(shape.columns.iter().filter_map(name).chain(mark("incomplete"))).context("write CSV")?;
     for row in rows {
         let cells = shape.columns.iter().zip(shape.optional_cells(row));
         let cells = cells.filter(|(column, _)| name(column).is_some());
-        csv.write_record(cells.map(|(_, cell)| escape_formula(cell.unwrap_or_default())))
+        csv.write_record(cells.map(|(_, cell)| escape_formula(cell.unwrap_or_default())).chain(mark("yes")))
             .context("write CSV")?;
     }
     let bytes = csv.into_inner().map_err(csv::IntoInnerError::into_error).context("write CSV")?;
@@ -61,7 +62,7 @@ mod tests {
         ];
         let expected =
             "name,last_used\n\"a, \"\"b\"\"\",\n\"'=HYPERLINK(\"\"http://x\"\")\",yes\n'@sum,\"x, y\"\n";
-        assert_eq!(rows(&SHAPE, &given).unwrap(), expected);
+        assert_eq!(rows(&SHAPE, &given, false).unwrap(), expected);
     }
 
     #[test]

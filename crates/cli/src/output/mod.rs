@@ -36,12 +36,19 @@ pub(crate) struct Out {
     format: Format,
     quiet: bool,
     colour: bool,
+    is_incomplete: bool,
 }
 
 impl Out {
     /// Selects the format. `quiet` silences notes. Colours are only used on a terminal, and never with `NO_COLOR`.
     pub(crate) fn new(format: Format, quiet: bool) -> Self {
-        Self { format, quiet, colour: io::stdout().is_terminal() && !no_color() }
+        Self { format, quiet, colour: io::stdout().is_terminal() && !no_color(), is_incomplete: false }
+    }
+
+    /// Says whether the rows may lack what the caller can't see. A warning on stderr does not stay with a saved file,
+    /// so comma-separated values then get a last column `incomplete`.
+    pub(crate) const fn incomplete_if(self, is_incomplete: bool) -> Self {
+        Self { is_incomplete, ..self }
     }
 
     pub(crate) fn format(&self) -> Format {
@@ -56,7 +63,7 @@ impl Out {
             Format::Jsonl => rows.iter().try_for_each(|row| self.line(&row.to_string())),
             Format::Yaml => self.text(&yaml(&rows)?),
             Format::Name => rows.iter().try_for_each(|row| self.line(&shape.name_of(row))),
-            Format::Csv => self.text(&csv::for_stdout(csv::rows(shape, rows)?)),
+            Format::Csv => self.text(&csv::for_stdout(csv::rows(shape, rows, self.is_incomplete)?)),
         }
     }
 

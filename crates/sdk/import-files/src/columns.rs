@@ -57,6 +57,6 @@ impl Columns {
             "child_types",
         ],
         lists: &["permissions"],
-        listed: &["grant", "to", "what", "on", "reach", "until", "live"],
+        listed: &["grant", "to", "what", "on", "reach", "until", "live", "incomplete"],
     };
 }

@@ -265,14 +265,6 @@ pub(super) fn subject_ref(text: &str) -> String {
     if text.starts_with("group:") { text.to_owned() } else { format!("user:{}", without_user_prefix(text)) }
 }
 
-/// Says that a list of grants is partial, unless the caller may read all grants.
-pub(crate) async fn note_hidden_grants(app: &App, client: &Client) -> Outcome<()> {
-    if client.list("/grants", &[], 1).await?.may_hide_rows != Some(false) {
-        app.out.warn("Only your own grants are listed, and those on objects whose grants you may read.");
-    }
-    Ok(())
-}
-
 fn refuse_role(_: &str) -> Result<String, &'static str> {
     Err("a deny names permissions with `-p`, never a role")
 }

@@ -21,7 +21,7 @@ pub(crate) async fn list(
     if may_hide_rows == Some(true) {
         app.out.warn("incomplete: this list has only what you may see");
     }
-    app.out.rows(shape, &rows)?;
+    app.out.incomplete_if(may_hide_rows == Some(true)).rows(shape, &rows)?;
     if has_more {
         note_more(app, limit.limit);
     }

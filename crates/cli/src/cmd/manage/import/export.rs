@@ -4,12 +4,9 @@ use super::listed;
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::{
-        manage::grant::note_hidden_grants,
-        shared::{
-            table_layouts::USER_REF,
-            values::{counted, is_true},
-        },
+    cmd::shared::{
+        table_layouts::USER_REF,
+        values::{counted, is_true},
     },
     example::example,
     exit::{Exit, Failure, Outcome},
@@ -69,16 +66,22 @@ pub(crate) enum Verb {
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
-    let (layout, rows) = match verb {
+    let (layout, mut rows) = match verb {
         Verb::Users => (USERS, users(app, &client).await?),
         Verb::Groups => (GROUPS, groups(&client).await?),
-        Verb::Grants => {
-            note_hidden_grants(app, &client).await?;
-            (GRANTS, lines(&client, "/grants", listed::grant).await?)
-        }
+        Verb::Grants => (GRANTS, lines(&client, "/grants", listed::grant).await?),
     };
+    let is_incomplete =
+        matches!(verb, Verb::Grants) && client.list("/grants", &[], 1).await?.may_hide_rows != Some(false);
+    if is_incomplete {
+        app.out.warn("Only your own grants are listed, and those on objects whose grants you may read.");
+        for row in &mut rows {
+            row.insert("incomplete".to_owned(), true.into());
+        }
+    }
     let out = if app.out.format() == Format::Table { Out::new(Format::Csv, true) } else { app.out };
-    out.rows(&layout, &rows.into_iter().map(Value::Object).collect::<Vec<_>>())?;
+    out.incomplete_if(is_incomplete)
+        .rows(&layout, &rows.into_iter().map(Value::Object).collect::<Vec<_>>())?;
     Ok(Exit::Done)
 }
 

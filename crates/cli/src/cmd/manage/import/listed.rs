@@ -44,6 +44,7 @@ pub(super) fn group(group: &mut Members) -> Result<(), String> {
 }
 
 pub(super) fn grant(grant: &mut Members) -> Result<(), String> {
+    remove(grant, &["incomplete"]);
     if grant.get("subject").is_some_and(Value::is_object) {
         grant_from_json(grant);
     } else {
