@@ -37,18 +37,22 @@ function Gaps({ gaps, gap_count: count }: Known) {
   );
 }
 
-function extentText({ from, until, not_seen }: Known): string {
+function periodText({ from, until }: Known): string {
+  return from
+    ? t("Recorded decisions from {from} to {until}.", { from: shortTime(from), until: shortTime(until) })
+    : t("No decisions are recorded for this time.");
+}
+
+function unseenText({ not_seen }: Known): string {
   const unseen: Record<Schema<"UnseenDecisions">, string> = {
     followers: t("What followers decide is not seen."),
     rows_of_lists: t("Filters and lists are not seen row by row."),
   };
-  const time = from
-    ? t("Recorded decisions from {from} to {until}.", { from: shortTime(from), until: shortTime(until) })
-    : t("No decisions are recorded for this time.");
-  return [time, ...not_seen.map((it) => unseen[it])].join(" ");
+  return not_seen.map((it) => unseen[it]).join(" ");
 }
 
-export function Coverage({ coverage }: { coverage: Known }) {
+/** `isFolded` is for readers who are no operators: they see the period, and can unfold the rest. */
+export function Coverage({ coverage, isFolded }: { coverage: Known; isFolded?: boolean }) {
   const isOff = coverage.kept_days === 0;
   return (
     <div className="coverage">
@@ -63,7 +67,16 @@ export function Coverage({ coverage }: { coverage: Known }) {
       {(!isOff || coverage.from) && (
         <>
           {coverage.gap_count > 0 && <Gaps {...coverage} />}
-          <p className="small">{extentText(coverage)}</p>
+          {isFolded ? (
+            <details className="small">
+              <summary>{periodText(coverage)}</summary>
+              {unseenText(coverage)}
+            </details>
+          ) : (
+            <p className="small">
+              {periodText(coverage)} {unseenText(coverage)}
+            </p>
+          )}
         </>
       )}
     </div>
