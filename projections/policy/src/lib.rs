@@ -29,34 +29,41 @@ pub mod work;
 pub use caller::Caller;
 pub use diff::{Diff, DiffBounds, DiffRow, DiffScope};
 pub use error::{FoldError, SnapshotError};
-pub use features::access_requests::{
-    AccessRequest, AccessRequestAnswer, AccessRequestEnd, AccessRequestState,
+pub use features::{
+    access_requests::{AccessRequest, AccessRequestAnswer, AccessRequestEnd, AccessRequestState},
+    access_reviews::{
+        AccessReview, AccessSource, RemainingAccess, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome,
+    },
+    agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate},
+    apps::{AppDeploys, LastSwitch, StartedDeploy},
+    factors::Factor,
+    integrations::{FOLDER_PERMISSIONS, Integration},
+    modules::{InstalledModule, ModuleConnection, UninstallStage},
 };
-pub use features::access_reviews::{
-    AccessReview, AccessSource, RemainingAccess, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome,
-};
-pub use features::agents::{Agent, AgentCredential, CertificateFault, Job, JobState, SupersededCertificate};
-pub use features::apps::{AppDeploys, LastSwitch, StartedDeploy};
-pub use features::factors::Factor;
-pub use features::integrations::{FOLDER_PERMISSIONS, Integration};
-pub use features::modules::{InstalledModule, ModuleConnection, UninstallStage};
 pub use list_filter::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
-pub use queries::built_in_groups::BuiltInGroup;
-pub use queries::credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit};
-pub use queries::escalations::{escalation_grant, potential_grants};
-pub use queries::integration_types::long_type_name;
-pub use queries::privileges::{PRIVILEGED_KEYS, Privilege, privileged_keys_in};
+pub use queries::{
+    built_in_groups::BuiltInGroup,
+    credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit},
+    escalations::{escalation_grant, potential_grants},
+    integration_types::long_type_name,
+    privileges::{PRIVILEGED_KEYS, Privilege, privileged_keys_in},
+};
 pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,
     MissingPermissions, Page, Position, RequiredDuration, SubjectKind, Verdict, WhoCan,
 };
-pub use questions::access_control::{AccessControl, AccessError, At};
-pub use questions::access_map::{AccessMap, CellPart, MapRow};
-pub use questions::prepared_check::PreparedCheck;
-pub use state::clock_corrections::ClockCorrection;
-pub use state::escalations::{DirectUse, Escalation, EscalationNote, EscalationState};
-pub use state::name_index::INDEXED_TEXT_BYTES_MIN;
-pub use state::users::UserStatus;
+pub use questions::{
+    access_control::{AccessControl, AccessError, At},
+    access_map::{AccessMap, CellPart, MapRow},
+    prepared_check::PreparedCheck,
+};
+pub use state::{
+    ceilings::CeilingOrigin,
+    clock_corrections::ClockCorrection,
+    escalations::{DirectUse, Escalation, EscalationNote, EscalationState},
+    name_index::INDEXED_TEXT_BYTES_MIN,
+    users::UserStatus,
+};
 pub use summary::{
     Cause, CauseKind, Completeness, DiffBound, DiffChange, DiffFilter, ExceptionView, Extent, GroupOfLine,
     LineKind, LineView, PlaceView, Summary, SummaryOptions, Totals,
@@ -68,11 +75,11 @@ pub use views::{
 
 use charter_events::{DisplayName, Offset, Slug, Timestamp};
 use features::Features;
-use state::entries::Entries;
 use state::{
     catalog::Catalog,
     ceilings::Ceilings,
     credentials::Credentials,
+    entries::Entries,
     escalations::Escalations,
     grants::Grants,
     objects::Objects,

@@ -1,8 +1,11 @@
 //! Applies the events of ceilings.
 
 use super::{Fold, FoldResult};
-use crate::{FoldError, state::ceilings::Ceiling};
-use charter_events::{CeilingRemoved, CeilingSet, GroupId, PermissionKey};
+use crate::{
+    FoldError,
+    state::ceilings::{Ceiling, CeilingOrigin},
+};
+use charter_events::{Actor, CeilingRemoved, CeilingSet, GroupId, PermissionKey};
 use std::collections::BTreeSet;
 
 impl Fold<'_> {
@@ -19,6 +22,10 @@ impl Fold<'_> {
             self.policy.catalog.key(key.as_str()).ok_or_else(|| self.missing("permission", key))
         };
         let groups = |ids: &Vec<GroupId>| sorted(ids.iter().map(|id| self.group(*id)));
+        let set_by = match self.meta.actor {
+            Actor::User(user) | Actor::Service(user) => Some(user),
+            _ => None,
+        };
         let ceiling = Ceiling {
             id: e.ceiling,
             slug: e.slug.clone(),
@@ -27,6 +34,7 @@ impl Fold<'_> {
             binds: e.binds.as_ref().map(groups).transpose()?,
             excepts: groups(&e.excepts)?,
             integration: e.integration,
+            origin: CeilingOrigin { set_at: self.meta.recorded_at, set_by },
         };
         self.policy.ceilings.set(ceiling);
         Ok(())

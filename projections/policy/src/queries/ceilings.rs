@@ -3,9 +3,10 @@
 use crate::{
     Policy,
     containers::index::{GroupIx, KeyIx},
-    state::ceilings::Ceiling,
+    state::ceilings::{Ceiling, CeilingOrigin},
+    work,
 };
-use charter_events::{CeilingId, CeilingSet, GroupId};
+use charter_events::{CeilingId, CeilingSet, GroupId, Scope, Slug, UserId};
 use std::collections::BTreeSet;
 
 impl Policy {
@@ -19,7 +20,59 @@ impl Policy {
         self.ceilings.all().map(|ceiling| self.terms_of_ceiling(ceiling))
     }
 
+    /// Returns the ceilings whose ids come after an id, in the order of their ids.
+    pub fn ceilings_after(&self, last: Option<CeilingId>) -> impl Iterator<Item = CeilingSet> {
+        self.ceilings.after(last).map(|ceiling| self.terms_of_ceiling(ceiling))
+    }
+
+    /// Whether the installation has any ceiling.
+    pub fn has_ceilings(&self) -> bool {
+        !self.ceilings.is_empty()
+    }
+
+    /// Returns when a ceiling got its present terms, and from whom.
+    pub fn ceiling_origin(&self, id: CeilingId) -> Option<CeilingOrigin> {
+        self.ceilings.get(id).map(|ceiling| ceiling.origin)
+    }
+
+    /// Returns the ceilings on exactly this scope, in the order of their ids.
+    pub fn ceilings_at(&self, scope: Scope) -> impl Iterator<Item = CeilingSet> {
+        let here = self.target(scope).into_iter().flat_map(|target| self.ceilings.at(target.object));
+        here.map(|ceiling| self.terms_of_ceiling(ceiling))
+    }
+
+    /// Finds a ceiling by its scope and its slug.
+    pub fn ceiling_by_slug(&self, scope: Scope, slug: &Slug) -> Option<CeilingSet> {
+        let found = self.ceilings.at(self.target(scope)?.object).find(|ceiling| ceiling.slug == *slug)?;
+        Some(self.terms_of_ceiling(found))
+    }
+
+    /// Returns the ceilings on a scope, on the folders above it and on the platform, the nearest first.
+    pub fn ceilings_reaching(&self, scope: Scope) -> impl Iterator<Item = CeilingSet> {
+        let over = self.target(scope).into_iter().flat_map(|target| self.ceilings_over(target.object));
+        over.map(|ceiling| self.terms_of_ceiling(ceiling))
+    }
+
+    /// Returns the ceilings that name a group among those that they bind.
+    pub fn ceilings_binding(&self, group: GroupId) -> impl Iterator<Item = CeilingSet> {
+        let group = self.group_ix(group);
+        group.into_iter().flat_map(|group| self.ceilings.binding(group)).map(|it| self.terms_of_ceiling(it))
+    }
+
+    /// Returns the ceilings that except a group.
+    pub fn ceilings_excepting(&self, group: GroupId) -> impl Iterator<Item = CeilingSet> {
+        let group = self.group_ix(group);
+        group.into_iter().flat_map(|group| self.ceilings.excepting(group)).map(|it| self.terms_of_ceiling(it))
+    }
+
+    /// Counts the ceilings that an integration has made.
+    pub fn ceiling_count_of_integration(&self, service: UserId) -> usize {
+        self.ceilings.count_made_by(service)
+    }
+
     fn terms_of_ceiling(&self, ceiling: &Ceiling) -> CeilingSet {
+        let entries = ceiling.named_groups().count() + ceiling.keys.as_ref().map_or(0, Vec::len);
+        work::count(work::STEPS_OF_VIEW * (1 + entries as u64));
         let groups =
             |all: &Vec<GroupIx>| sorted(all.iter().map(|group| GroupId::new(self.groups.ids.id(group.0))));
         let keys =

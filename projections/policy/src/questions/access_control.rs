@@ -127,6 +127,21 @@ impl<'a> At<'a> {
         PreparedCheck::new(self.policy, user, permission, self.now)
     }
 
+    /// Whether a caller has a permission on all that they reach, so that no deny, no folder without inheritance and no
+    /// ceiling takes the permission away anywhere.
+    pub fn allows_everywhere(&self, actor: &Caller, permission: &PermissionKey) -> bool {
+        match self.checked_user(actor, permission) {
+            Ok(Some(user)) if self.has_no_integration(actor) => {
+                self.policy.allows_everywhere(user, permission, self.now)
+            }
+            Ok(Some(user)) => self.policy.integration_served_by(actor).is_some_and(|integration| {
+                self.check_caller(actor, user, permission, Scope::Object(integration.folder)).allowed()
+            }),
+            Ok(None) => true,
+            Err(_) => false,
+        }
+    }
+
     /// Returns the user to evaluate; `None` if the caller is not permission-checked.
     fn checked_user(
         &self,

@@ -55,9 +55,8 @@ impl Policy {
             let maker = ceiling.integration.and_then(|service| self.integration_of_service(service));
             maker.is_none_or(|maker| self.scope_of(scope).object().is_some_and(|id| self.lies_in(maker, id)))
         };
-        // A ceiling that binds everyone names only the groups that it excepts, so it caps none of their members.
-        let mut naming = principal.groups.iter().flat_map(|group| self.ceilings.naming(*group));
-        naming
+        let mut binding = principal.groups.iter().flat_map(|group| self.ceilings.binding(*group));
+        binding
             .any(|ceiling| ceiling.caps(principal.groups, key) && lies_below(ceiling) && counts_here(ceiling))
     }
 

@@ -139,11 +139,17 @@ pub(crate) struct Evaluator<'p> {
     pub(crate) policy: &'p Policy,
     pub(crate) now: Timestamp,
     pub(crate) visited: u64,
+    ignores_ceilings: bool,
 }
 
 impl<'p> Evaluator<'p> {
     pub(crate) const fn new(policy: &'p Policy, now: Timestamp) -> Self {
-        Self { policy, now, visited: 0 }
+        Self { policy, now, visited: 0, ignores_ceilings: false }
+    }
+
+    /// Creates an evaluator for explanations, which say what would be decided if there were no ceilings.
+    pub(super) const fn of_grants_alone(policy: &'p Policy, now: Timestamp) -> Self {
+        Self { ignores_ceilings: true, ..Self::new(policy, now) }
     }
 
     /// Evaluates a registered key for an active user on a target.
@@ -218,7 +224,8 @@ impl<'p> Evaluator<'p> {
     #[inline(never)]
     fn is_capped(&self, question: &Question<'p>, target: Target) -> bool {
         let mut ceilings = self.policy.ceilings_over(target.object);
-        ceilings.any(|ceiling| ceiling.caps(question.principal.groups, question.requested.key))
+        !self.ignores_ceilings
+            && ceilings.any(|ceiling| ceiling.caps(question.principal.groups, question.requested.key))
             && !self.policy.is_above_ceilings(question.principal, self.now)
     }
 

@@ -7,6 +7,7 @@ mod access_request_parties;
 mod access_review_items;
 mod administrators;
 mod allowed_objects;
+mod capped_access;
 mod caps;
 mod check;
 pub(crate) mod evaluator;

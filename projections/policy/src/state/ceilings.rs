@@ -4,10 +4,10 @@ use crate::{
     containers::index::{GroupIx, KeyIx, ObjectIx},
     work,
 };
-use charter_events::{CeilingId, Slug, UserId};
+use charter_events::{CeilingId, Slug, Timestamp, UserId};
 use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
-use std::sync::Arc;
+use std::{ops::Bound, sync::Arc};
 
 /// A ceiling in dense indexes. Its lists are sorted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +22,16 @@ pub(crate) struct Ceiling {
     pub(crate) binds: Option<Vec<GroupIx>>,
     pub(crate) excepts: Vec<GroupIx>,
     pub(crate) integration: Option<UserId>,
+    pub(crate) origin: CeilingOrigin,
+}
+
+/// When a ceiling got its present terms, and from whom.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CeilingOrigin {
+    /// The time of the event.
+    pub set_at: Timestamp,
+    /// The administrator, or the service of the integration.
+    pub set_by: Option<UserId>,
 }
 
 impl Ceiling {
@@ -51,7 +61,29 @@ pub(crate) struct Ceilings {
     by_id: OrdMap<CeilingId, Arc<Ceiling>>,
     /// Each list is in the order of the ids.
     by_scope: OrdMap<ObjectIx, Vec<Arc<Ceiling>>>,
-    by_group: OrdMap<GroupIx, OrdSet<CeilingId>>,
+    /// The two lists of groups have separate indexes, because a group such as Support may be excepted by the ceiling of
+    /// every customer. Only the ceilings that bind a group are read for each permission that its members hand on.
+    by_bound_group: CeilingIndex<GroupIx>,
+    by_excepted_group: CeilingIndex<GroupIx>,
+    by_integration: CeilingIndex<UserId>,
+}
+
+type CeilingIndex<K> = OrdMap<K, OrdSet<CeilingId>>;
+
+fn add_to<K: Ord + Copy>(index: &mut CeilingIndex<K>, keys: &[K], id: CeilingId) {
+    for key in keys {
+        index.entry(*key).or_default().insert(id);
+    }
+}
+
+fn remove_from<K: Ord + Copy>(index: &mut CeilingIndex<K>, keys: &[K], id: CeilingId) {
+    for key in keys {
+        let ids = index.entry(*key).or_default();
+        ids.remove(&id);
+        if ids.is_empty() {
+            index.remove(key);
+        }
+    }
 }
 
 impl Ceilings {
@@ -78,7 +110,24 @@ impl Ceilings {
 
     /// Returns the ceilings that bind or except a group.
     pub(crate) fn naming(&self, group: GroupIx) -> impl Iterator<Item = &Ceiling> {
-        self.by_group.get(&group).into_iter().flatten().filter_map(|id| self.get(*id))
+        self.binding(group).chain(self.excepting(group))
+    }
+
+    pub(crate) fn binding(&self, group: GroupIx) -> impl Iterator<Item = &Ceiling> {
+        self.by_bound_group.get(&group).into_iter().flatten().filter_map(|id| self.get(*id))
+    }
+
+    pub(crate) fn excepting(&self, group: GroupIx) -> impl Iterator<Item = &Ceiling> {
+        self.by_excepted_group.get(&group).into_iter().flatten().filter_map(|id| self.get(*id))
+    }
+
+    pub(crate) fn count_made_by(&self, service: UserId) -> usize {
+        self.by_integration.get(&service).map_or(0, OrdSet::len)
+    }
+
+    pub(crate) fn after(&self, last: Option<CeilingId>) -> impl Iterator<Item = &Ceiling> {
+        let start = last.map_or(Bound::Unbounded, Bound::Excluded);
+        self.by_id.range((start, Bound::Unbounded)).map(|(_, ceiling)| ceiling.as_ref())
     }
 
     /// Returns the ceilings that another state lacks, or has with other terms.
@@ -90,9 +139,9 @@ impl Ceilings {
     pub(crate) fn set(&mut self, ceiling: Ceiling) {
         self.remove(ceiling.id);
         let ceiling = Arc::new(ceiling);
-        for group in ceiling.named_groups() {
-            self.by_group.entry(group).or_default().insert(ceiling.id);
-        }
+        add_to(&mut self.by_bound_group, ceiling.binds.as_deref().unwrap_or_default(), ceiling.id);
+        add_to(&mut self.by_excepted_group, &ceiling.excepts, ceiling.id);
+        add_to(&mut self.by_integration, ceiling.integration.as_slice(), ceiling.id);
         let of_scope = self.by_scope.entry(ceiling.scope).or_default();
         of_scope.insert(of_scope.partition_point(|other| other.id < ceiling.id), Arc::clone(&ceiling));
         self.by_id.insert(ceiling.id, ceiling);
@@ -101,13 +150,9 @@ impl Ceilings {
     /// Returns whether the ceiling existed.
     pub(crate) fn remove(&mut self, id: CeilingId) -> bool {
         let Some(ceiling) = self.by_id.remove(&id) else { return false };
-        for group in ceiling.named_groups() {
-            let of_group = self.by_group.entry(group).or_default();
-            of_group.remove(&id);
-            if of_group.is_empty() {
-                self.by_group.remove(&group);
-            }
-        }
+        remove_from(&mut self.by_bound_group, ceiling.binds.as_deref().unwrap_or_default(), ceiling.id);
+        remove_from(&mut self.by_excepted_group, &ceiling.excepts, ceiling.id);
+        remove_from(&mut self.by_integration, ceiling.integration.as_slice(), ceiling.id);
         let of_scope = self.by_scope.entry(ceiling.scope).or_default();
         of_scope.retain(|other| other.id != id);
         if of_scope.is_empty() {

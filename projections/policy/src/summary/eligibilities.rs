@@ -14,7 +14,7 @@ use crate::{
     DiffBound, DiffChange,
     containers::index::{ContentIx, ObjectIx, RoleOrKeys, UserIx, UserOrGroup},
 };
-use charter_events::{Eligibility, EligibilityId, Scope};
+use charter_events::{Eligibility, EligibilityId, Scope, Subject};
 use std::collections::BTreeSet;
 
 /// What an eligibility lets its users ask for in one state.
@@ -40,9 +40,12 @@ pub(super) fn add_lines(
     let is_lasting = |object: &ObjectIx| PolicyPair::BOTH.iter().all(|side| exists(states, *side, *object));
     let moved: Vec<ObjectIx> = tree.displaced.iter().copied().filter(is_lasting).collect();
     let changed: Vec<UserIx> = changed_users(states).collect();
+    let has_same_ceilings = PolicyPair::BOTH.into_iter().all(|side| {
+        states.policy(side).ceilings.differing_from(&states.policy(side.other()).ceilings).next().is_none()
+    });
     for id in ids {
         budget.spend(1 + moved.len())?;
-        let has_same_terms = terms_are_the_same(states, id);
+        let has_same_terms = has_same_ceilings && terms_are_the_same(states, id);
         // Unless the terms or the tree differ, only these users can have come or gone.
         let suspects = (has_same_terms && moved.is_empty()).then_some(changed.as_slice());
         let [before, after] = PolicyPair::BOTH.map(|side| offer(states, side, id, suspects));
@@ -86,10 +89,14 @@ fn offer(states: &States<'_>, side: Side, id: EligibilityId, suspects: Option<&[
         }
         (UserOrGroup::Group(group), None) => policy.groups.members(group)?.iter().collect(),
     };
+    let content = policy.role(eligibility.role)?.permissions;
+    let is_capped =
+        |user| policy.is_wholly_capped(Subject::User(user), content, eligibility.scope, state.now);
     let can_ask = |user: &UserIx| {
         states.filter.user.is_none_or(|only| only == *user)
             && policy.active_principal_by_ix(*user).is_some_and(|principal| principal.includes(subject))
             && !policy.has_ended_for_giver(eligibility, policy.user_id(*user), state.now)
+            && !is_capped(policy.user_id(*user))
     };
     let administrator_keys = match eligibility.scope {
         Scope::Global => states.wildcard_keys_of(side, policy.role_ix(eligibility.role)?),
