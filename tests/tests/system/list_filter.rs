@@ -1,5 +1,5 @@
 //! On random worlds, the manual's statements select exactly the allowed objects: on SQLite, on PostgreSQL, and there
-//! with row-level security.
+//! with row-level security. Every second world has ceilings.
 
 use charter_events::ObjectId;
 use charter_policy::{FilterQuery, FilterReader, Page, Policy};
@@ -56,6 +56,7 @@ struct Application {
 impl Application {
     fn of(seed: u64) -> Self {
         let history = History::long(seed, 200);
+        let history = if seed % 2 == 1 { history.with_ceilings() } else { history };
         let events = history.events();
         let mut policy = Policy::new();
         for (meta, event) in &events {

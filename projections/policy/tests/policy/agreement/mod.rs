@@ -7,6 +7,7 @@
 )]
 
 mod ceilings;
+mod ceilings_in_small_worlds;
 mod compare;
 mod cost;
 mod diff;
