@@ -5,12 +5,12 @@
 
 use super::{DAY_SECONDS, calling_administrator, find, require_open, reviewers::Assignment, revocation};
 use crate::{
-    CommandEvents, Context, Guard, Refusal, authorize::require_system, batch::StagedPolicy, command::Decide,
-    last_administrator::policy_after,
+    CommandEvents, Context, Guard, Refusal, authorize::require_system, batch::StagedPolicy,
+    catalog::chunks::chunks, command::Decide, last_administrator::policy_after,
 };
 use charter_events::{
-    AccessReviewClosed, AccessReviewId, AccessReviewSettled, Effect, Event, Reach, ReviewItem, Subject,
-    UnansweredItem, UserId,
+    AccessReviewCeilingsListed, AccessReviewClosed, AccessReviewId, AccessReviewSettled, CeilingSet, Effect,
+    Event, Reach, ReviewItem, Subject, UnansweredItem, UserId,
 };
 use charter_policy::{
     AccessReview, Caller, Completeness, DiffChange, DiffFilter, GrantView, Policy, RemainingAccess,
@@ -117,8 +117,22 @@ fn add_close(
         );
         step += 1;
     }
+    for ceilings in ceilings_in_force(&after, review) {
+        events.push(AccessReviewCeilingsListed { review: id, step, ceilings }.into());
+        step += 1;
+    }
     events.push(AccessReviewClosed { review: id, step, by }.into());
     Ok(())
+}
+
+/// Returns the ceilings above, on and below the scope of a review, in parts that each fit one event.
+fn ceilings_in_force(policy: &Policy, review: &AccessReview) -> Vec<Vec<CeilingSet>> {
+    let scope = review.started.scope;
+    let meets_scope =
+        |it: &CeilingSet| policy.is_within(scope, it.scope) || policy.is_within(it.scope, scope);
+    let bytes =
+        |it: &CeilingSet| Event::from(it.clone()).encode().map_or(usize::MAX, |payload| payload.len());
+    chunks(policy.ceilings().filter(meets_scope).collect(), bytes)
 }
 
 /// What becomes of an item without an answer.
@@ -187,6 +201,7 @@ fn lifts_deny(before: &Policy, event: &Event, ctx: &Context<'_>) -> bool {
     let denies = |grant: &GrantView<'_>| grant.effect == Effect::Deny && !grant.has_ended(ctx.now);
     match event {
         Event::GrantRevoked(e) => before.grant(e.grant).as_ref().is_some_and(denies),
+        Event::GroupMemberRemoved(e) if before.ceilings_binding(e.group).next().is_some() => true,
         Event::GroupMemberRemoved(e) => {
             let of_group = || before.grants_of(Subject::Group(e.group)).filter(denies);
             let guards_later = || of_group().any(|deny| may_guard_later_contents(before, &deny, e.user));

@@ -4,7 +4,7 @@
 const CHUNK_BYTES_MAX: usize = charter_events::registry::PAYLOAD_BYTES_MAX / 2;
 
 /// Splits the list, in order, into parts that each fit one payload. `bytes` returns the size of an item.
-pub(super) fn chunks<T>(items: Vec<T>, bytes: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
+pub(crate) fn chunks<T>(items: Vec<T>, bytes: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
     let mut parts: Vec<Vec<T>> = Vec::new();
     let mut bytes_left = 0_usize;
     for item in items {

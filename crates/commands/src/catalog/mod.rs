@@ -2,7 +2,7 @@
 //! file.
 
 mod apply;
-mod chunks;
+pub(crate) mod chunks;
 mod document;
 mod integration_types;
 mod remove;

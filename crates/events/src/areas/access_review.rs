@@ -4,8 +4,8 @@
 //! only those can tell that none is missing.
 
 use crate::{
-    AccessReviewId, Affects, ChildTypes, Content, Effect, EligibilityId, GrantId, GroupId, Hash, RoleId,
-    Scope, Subject, Timestamp, UserId, registry::payload,
+    AccessReviewId, Affects, CeilingSet, ChildTypes, Content, Effect, EligibilityId, GrantId, GroupId, Hash,
+    RoleId, Scope, Subject, Timestamp, UserId, registry::payload,
 };
 use serde::{Deserialize, Serialize};
 
@@ -239,6 +239,18 @@ payload! {
 }
 
 payload! {
+    /// These ceilings were in force in the scope of a review when it was closed. A long list takes several events.
+    AccessReviewCeilingsListed {
+        /// The review.
+        review: AccessReviewId,
+        /// The number of this event in the review.
+        step: u32,
+        /// The terms of each ceiling.
+        ceilings: Vec<CeilingSet>,
+    }
+}
+
+payload! {
     /// A review ended. Each item is answered or settled, and no event of it follows.
     AccessReviewClosed {
         /// The review.
@@ -260,6 +272,7 @@ impl super::AccessReviewEvent<'_> {
             Self::TermsSet(e) => e.review,
             Self::Reminded(e) => e.review,
             Self::Settled(e) => e.review,
+            Self::CeilingsListed(e) => e.review,
             Self::Closed(e) => e.review,
         }
     }
@@ -273,6 +286,7 @@ impl super::AccessReviewEvent<'_> {
             Self::TermsSet(e) => e.step,
             Self::Reminded(e) => e.step,
             Self::Settled(e) => e.step,
+            Self::CeilingsListed(e) => e.step,
             Self::Closed(e) => e.step,
         }
     }

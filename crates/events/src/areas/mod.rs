@@ -204,6 +204,7 @@ areas! {
             ItemsListed = "access_review.items_listed" v 1 AccessReviewItemsListed;
             Answered = "access_review.answered" v 1 AccessReviewAnswered;
             TermsSet = "access_review.terms_set" v 1 AccessReviewTermsSet;
+            CeilingsListed = "access_review.ceilings_listed" v 1 AccessReviewCeilingsListed;
             Reminded = "access_review.reminded" v 1 AccessReviewReminded;
             Settled = "access_review.settled" v 1 AccessReviewSettled;
             Closed = "access_review.closed" v 1 AccessReviewClosed;

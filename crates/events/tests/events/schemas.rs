@@ -159,6 +159,7 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "rolled_back",
         "set",
         "terms_set",
+        "ceilings_listed",
         "undone",
         "withdrawn",
     ];

@@ -35,6 +35,9 @@ pub(super) fn details(before: &Policy, event: AccessReviewEvent<'_>) -> AuditDet
                 .new_value("note", e.note.as_str())
         }
         AccessReviewEvent::Reminded(_) => AuditDetails::of(format!("reminded the reviewers of {review}")),
+        AccessReviewEvent::CeilingsListed(_) => {
+            AuditDetails::of(format!("listed the ceilings in force for {review}"))
+        }
         AccessReviewEvent::TermsSet(e) => AuditDetails::of(format!("set the terms of {review}"))
             .optional_old_value("due_at", (e.due_at != started.due_at).then(|| started.due_at.to_string()))
             .new_value("due_at", e.due_at.to_string())
@@ -66,7 +69,9 @@ fn items(count: usize) -> String {
 pub(super) fn operation(before: &Policy, event: AccessReviewEvent<'_>) -> Operation {
     let activity = match event {
         AccessReviewEvent::Started(_) => Activity::Create,
-        AccessReviewEvent::ItemsListed(_) | AccessReviewEvent::TermsSet(_) => Activity::Update,
+        AccessReviewEvent::ItemsListed(_)
+        | AccessReviewEvent::TermsSet(_)
+        | AccessReviewEvent::CeilingsListed(_) => Activity::Update,
         AccessReviewEvent::Answered(_) => Activity::Other("Answer"),
         AccessReviewEvent::Reminded(_) => Activity::Other("Remind"),
         AccessReviewEvent::Settled(_) => Activity::Other("Settle"),

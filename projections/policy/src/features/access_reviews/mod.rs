@@ -72,6 +72,7 @@ impl Feature for AccessReviews {
             digest.tagged("access review", review.id().as_uuid());
             digest.debug(&review.started);
             review.terms.iter().for_each(|terms| digest.debug(terms));
+            review.ceilings().iter().for_each(|ceiling| digest.debug(ceiling));
             digest.number(review.next_step().into());
             digest.optional(review.closed, |digest, closed| digest.debug(&closed.by));
             for item in review.items() {

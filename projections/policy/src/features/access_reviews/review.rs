@@ -4,8 +4,8 @@ use super::RemainingAccess;
 use crate::features::feature::as_entries;
 use charter_events::{
     AccessReviewAnswered, AccessReviewEvent, AccessReviewId, AccessReviewSettled, AccessReviewStarted,
-    AccessReviewTermsSet, EventMeta, Offset, ReviewItem, ReviewedAccess, ReviewedMembership, Timestamp,
-    UserId,
+    AccessReviewTermsSet, CeilingSet, EventMeta, Offset, ReviewItem, ReviewedAccess, ReviewedMembership,
+    Timestamp, UserId,
 };
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -30,6 +30,8 @@ pub struct AccessReview {
     pub first_due_at: Timestamp,
     /// Whether its close has checked the access behind its ended and revoked items. Earlier releases did not.
     pub is_access_checked: bool,
+    #[serde(with = "as_json")]
+    ceilings: Arc<Vec<CeilingSet>>,
     #[serde(with = "as_entries")]
     remaining: OrdMap<u32, RemainingAccess>,
     /// The memberships that ended while it was open. They are no part of its evidence.
@@ -151,6 +153,7 @@ impl AccessReview {
             reminded_at: None,
             closed: None,
             items: Arc::default(),
+            ceilings: Arc::default(),
             outcomes: OrdMap::new(),
             steps: OrdMap::unit(0, meta.offset),
         }
@@ -183,6 +186,9 @@ impl AccessReview {
             }
             AccessReviewEvent::Settled(e) if self.has_all_outcomes() => self.record_remaining_access(e)?,
             AccessReviewEvent::Settled(e) => self.settle(e)?,
+            AccessReviewEvent::CeilingsListed(e) => {
+                Arc::make_mut(&mut self.ceilings).extend_from_slice(&e.ceilings)
+            }
             AccessReviewEvent::Closed(e) => self.close(ReviewClose { at, by: e.by })?,
         }
         self.steps.insert(event.step(), meta.offset);
@@ -248,6 +254,11 @@ impl AccessReview {
     /// Whether it takes answers.
     pub fn is_open(&self, now: Timestamp) -> bool {
         self.closed.is_none() && now < self.started.due_at
+    }
+
+    /// Returns the ceilings that were in force in its scope when it was closed.
+    pub fn ceilings(&self) -> &[CeilingSet] {
+        &self.ceilings
     }
 
     /// Whether its date has passed, and it still has to be closed.

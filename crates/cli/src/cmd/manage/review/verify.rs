@@ -7,7 +7,7 @@ use crate::{
     output::{TableLayout, as_sent, column, text_of},
 };
 use charter_api_types::ReviewEvidence;
-use charter_events::{Content, ReviewItem, ReviewedAccess, Scope, Subject};
+use charter_events::{CeilingSet, Content, GroupId, ReviewItem, ReviewedAccess, Scope, Subject};
 use charter_policy::{AccessReview, ReviewOutcome};
 use charter_replay_tools::review_evidence::{EvidenceStep, VerifiedReview, verify_evidence};
 use charter_transparency::VerifierKey;
@@ -67,6 +67,7 @@ pub(super) fn run(app: &App, args: &Args) -> Outcome<()> {
         "closed": review.closed,
         "outcomes": outcomes,
         "terms": review.terms,
+        "ceilings": review.ceilings(),
         "first_due_at": review.first_due_at,
         "access_checked": review.is_access_checked,
         "still_have": items_with_access(review),
@@ -124,7 +125,23 @@ fn summary(verified: &VerifiedReview, key: &VerifierKey, outcomes: &BTreeMap<&st
     } else if review.items().iter().any(|item| still_has(review, item).is_some()) {
         lines.push("It was not checked whether ended or revoked access remained in another way.".to_owned());
     }
+    lines.extend(review.ceilings().iter().map(ceiling_line));
     lines.join("\n")
+}
+
+fn ceiling_line(ceiling: &CeilingSet) -> String {
+    let groups = |ids: &[GroupId]| ids.iter().map(|id| format!("group:{id}")).collect::<Vec<_>>().join(", ");
+    let keys = ceiling.permissions.clone().map(|keys| content_text(&Content::Keys(keys)));
+    let bound = ceiling.binds.as_deref().map(groups);
+    let excepted = (!ceiling.excepts.is_empty()).then(|| format!(", except {}", groups(&ceiling.excepts)));
+    format!(
+        "Ceiling in force: {} on {} caps {} for {}{}",
+        ceiling.slug,
+        scope_text(ceiling.scope),
+        keys.as_deref().unwrap_or("all permissions"),
+        bound.as_deref().unwrap_or("everyone"),
+        excepted.unwrap_or_default()
+    )
 }
 
 fn items_with_access(review: &AccessReview) -> Vec<u32> {

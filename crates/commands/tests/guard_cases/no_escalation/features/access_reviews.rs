@@ -29,7 +29,7 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Access
     };
     match event {
         AccessReviewEvent::Started(e) => e.by == caller && is_administrator(),
-        AccessReviewEvent::ItemsListed(_) => is_administrator(),
+        AccessReviewEvent::ItemsListed(_) | AccessReviewEvent::CeilingsListed(_) => is_administrator(),
         AccessReviewEvent::Answered(e) => e.by == caller,
         AccessReviewEvent::TermsSet(e) => e.by == caller && is_administrator(),
         AccessReviewEvent::Reminded(_) => false,
