@@ -78,7 +78,11 @@ fn only_takes_away(policy: &Policy, command: &Command) -> bool {
     match command {
         Command::RevokeGrant(it) => policy.grant(it.grant).is_some_and(|grant| grant.effect == Effect::Allow),
         // The groups of an integration may have very many grants, which its own commands never have to read.
-        Command::RemoveMember(it) => policy.integration_of_group(it.group).is_none() && !has_deny(it.group),
+        Command::RemoveMember(it) => {
+            policy.integration_of_group(it.group).is_none()
+                && !has_deny(it.group)
+                && policy.ceilings_binding(it.group).next().is_none()
+        }
         Command::ActOnEscalation(it) => it.action == EscalationAction::Revoke,
         Command::OffboardUser(it) => it.only_locks_out(),
         Command::SuspendUser(_)

@@ -5,6 +5,7 @@ use crate::{
     access_request_lapses::lapse_dependent_requests,
     agents::end_work_of_revoked_tokens,
     allowance::{steps_for, too_costly},
+    ceilings::capped_allows::require_uncapped_allows,
     confinement::{decide_confined, has_steps, record_of_acting},
     context::require_event_limit,
     escalations::end_dependent_escalations,
@@ -64,6 +65,9 @@ fn decide_with_consequences(
     }
     require_within_limits(&decided.events, ctx)?;
     require_lasting_administrator(policy, &decided.events, ctx)?;
+    if !ctx.is_step {
+        require_uncapped_allows(policy, &decided, ctx)?;
+    }
     // Last, so that no caller is asked for a proof in vain.
     if is_one_step {
         require_demanded_proof(policy, command, &decided.events, ctx)?;
@@ -106,6 +110,7 @@ const fn may_be_large(event: &Event) -> bool {
             | Event::RolePermissionsChanged(_)
             | Event::GrantIssued(GrantIssued { content: Content::Keys(_), .. })
             | Event::GrantKeysRemoved(_)
+            | Event::CeilingSet(_)
             | Event::PermissionsRegistered(_)
             | Event::PermissionsDeprecated(_)
             | Event::PermissionsRemoved(_)

@@ -7,7 +7,7 @@ use crate::{
     refusal::{Code, Refusal},
 };
 use charter_events::{
-    Effect, GroupId, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId,
+    CeilingSet, Effect, GroupId, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId,
 };
 use charter_policy::{
     ContentView, GrantView, Integration, MissingPermissions, Policy, RequiredDuration, potential_grants,
@@ -115,6 +115,39 @@ pub(crate) fn require_holds_each_of_user(
                 |refusal| refusal.describe_not_held("this user has permissions that you don't have yourself"),
             )?;
         }
+    }
+    let exceptions = policy.joined_groups_of(user).flat_map(|group| policy.ceilings_excepting(group));
+    ctx.guard(Guard::HoldExceptionsOfUser, || {
+        require_capped_held(policy, ctx, exceptions, "a ceiling excepts this user")
+    })
+}
+
+/// Requires what it takes to free an account from some ceilings: as for lifting a deny, the caller permanently holds
+/// the permissions of each ceiling on its whole scope. For a ceiling on all permissions, they may share everything there.
+pub(crate) fn require_capped_held(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    ceilings: impl Iterator<Item = CeilingSet>,
+    situation: &str,
+) -> Result<(), Refusal> {
+    for ceiling in ceilings {
+        let needed = match &ceiling.permissions {
+            Some(keys) => items(keys),
+            None => vec![core_key("core.grant.manage")?.into()],
+        };
+        // The policy is asked directly, because `require_held` lets an integration's folder stand for the platform.
+        let held = policy.require_held(
+            ctx.caller,
+            &needed,
+            ceiling.scope,
+            Reach::ALL,
+            RequiredDuration::Until(None),
+            ctx.now,
+        );
+        held.map_err(|missing| {
+            not_held_refusal(&missing)
+                .describe_not_held(format!("{situation}, and you don't have the permissions that it caps"))
+        })?;
     }
     Ok(())
 }

@@ -199,6 +199,20 @@ guards! {
     HoldToReview,
     /// What a review revokes at its date lifts no deny.
     SilenceLiftsNoDeny,
+    /// Only a permanent administrator, or the integration that makes a ceiling, sets or removes the ceiling.
+    AdministratorForCeiling,
+    /// Only a caller who could remove a ceiling moves an object out from under the ceiling.
+    AdministratorToMoveOut,
+    /// To move an object under a ceiling, the caller holds `*` on the object and everything below it.
+    HoldToMoveUnderCeiling,
+    /// To take a user out of a bound group, the caller permanently holds what the ceiling caps.
+    HoldToUnbind,
+    /// To add a user to an excepted group, the caller permanently holds what the ceiling caps.
+    HoldToExcept,
+    /// To make a credential for a member of an excepted group, the caller permanently holds what the ceiling caps.
+    HoldExceptionsOfUser,
+    /// An allow to a user, a request, an escalation and a transfer must not be capped entirely.
+    NothingAboveCeiling,
 }
 
 #[cfg(feature = "mutants")]

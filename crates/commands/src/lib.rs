@@ -18,6 +18,7 @@ pub mod apps;
 mod authorize;
 mod batch;
 pub mod catalog;
+pub mod ceilings;
 pub mod changes;
 mod command;
 mod confinement;
@@ -151,6 +152,8 @@ commands! {
     "grant.issue" grants::IssueGrant;
     "grant.revoke" grants::RevokeGrant;
     "grant.expire" grants::ExpireGrants;
+    "ceiling.set" ceilings::SetCeiling;
+    "ceiling.remove" ceilings::RemoveCeiling;
     "user.register" users::RegisterUser;
     "user.invite" users::InviteUser;
     "user.accept_invitation" users::AcceptInvitation;

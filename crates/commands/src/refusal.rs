@@ -112,6 +112,8 @@ codes! {
     /// The owner's grant changes with a transfer and ends with the object. The role `owner` can't be assigned in
     /// another way.
     OwnerGrant "owner_grant" Conflict;
+    /// A ceiling caps every permission that the grant, request, escalation or transfer would give to the user.
+    AboveCeiling "above_ceiling" Conflict;
     /// No administrator would remain.
     LastAdministrator "last_administrator" Conflict;
     /// The folder is not empty.

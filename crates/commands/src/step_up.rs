@@ -3,10 +3,13 @@
 
 use crate::{
     Command, Context, Guard, Refusal,
+    delegation::items,
     privilege::{opened_accounts, subjects_given_privileges},
     proof_demand::{ProofDemand, needs_proof, own_factors_refusal},
 };
-use charter_events::{Content, Effect, Eligibility, EscalationId, Event, Pattern, Scope, Subject};
+use charter_events::{
+    CeilingSet, Content, Effect, Eligibility, EscalationId, Event, Pattern, Scope, Subject,
+};
 use charter_policy::{Caller, GrantView, Policy, privileged_keys_in};
 use std::collections::BTreeSet;
 
@@ -82,6 +85,10 @@ fn passes_privilege_on(policy: &Policy, command: &Command, events: &[Event], ctx
             && !grant.has_ended(ctx.now)
             && !policy.privileged_keys_of(&grant).is_empty()
     };
+    let caps_privilege = |ceiling: CeilingSet| {
+        let keys = items(ceiling.permissions.iter().flatten());
+        ceiling.scope == Scope::Global && keys.iter().flat_map(privileged_keys_in).next().is_some()
+    };
     let puts_privilege_in_force = |event: &Event| match event {
         Event::UserReactivated(e) => is_privileged(e.user),
         Event::UserDeletionCancelled(e) => is_privileged(e.user),
@@ -89,7 +96,11 @@ fn passes_privilege_on(policy: &Policy, command: &Command, events: &[Event], ctx
         Event::GrantEnded(e) => policy.grant(e.grant).is_some_and(denies_privilege),
         Event::GroupMemberRemoved(e) => {
             policy.grants_at_for(Scope::Global, Subject::Group(e.group)).any(denies_privilege)
+                || policy.ceilings_binding(e.group).any(caps_privilege)
         }
+        Event::GroupMemberAdded(e) => policy.ceilings_excepting(e.group).any(caps_privilege),
+        Event::CeilingSet(e) => policy.ceiling(e.ceiling).is_some_and(caps_privilege),
+        Event::CeilingRemoved(e) => policy.ceiling(e.ceiling).is_some_and(caps_privilege),
         Event::GrantIssued(e) => e.scope == Scope::Global && has_privileged_wildcard(policy, &e.content),
         _ => false,
     };

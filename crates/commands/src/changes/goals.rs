@@ -2,7 +2,8 @@
 
 use crate::{EditUser, RegisterUser, ScheduleDeletion};
 use charter_events::{
-    Content, DisplayName, Effect, ExternalId, ObjectType, Reach, RoleId, Sealed, Slug, Timestamp, UserId,
+    Content, DisplayName, Effect, ExternalId, ObjectType, PermissionKey, Reach, RoleId, Sealed, Slug,
+    Timestamp, UserId,
 };
 
 /// An object by its type and its id or external id. It is looked up when its item is decided, so an earlier item may
@@ -55,6 +56,17 @@ pub struct AccessGoal {
     pub expires_at: Option<Timestamp>,
 }
 
+/// A ceiling, known by its scope and slug. Its groups are ids or slugs.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CeilingGoal {
+    /// `None` is the whole platform.
+    pub scope: Option<ObjectName>,
+    pub slug: Slug,
+    pub permissions: Option<Vec<PermissionKey>>,
+    pub binds: Option<Vec<String>>,
+    pub excepts: Vec<String>,
+}
+
 /// A user in a group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Membership {
@@ -103,6 +115,9 @@ pub enum Goal {
     /// No such grant exists, whatever its times.
     NoGrant(GrantGoal),
     Access(AccessGoal),
+    Ceiling(CeilingGoal),
+    /// No ceiling has this scope and slug, whatever its terms.
+    NoCeiling(CeilingGoal),
     Group {
         slug: Slug,
         name: Option<DisplayName>,

@@ -7,6 +7,7 @@
 //! [`CHANGES_MAX`] items, and for items with so many grants to check, members to change or objects to hand over that
 //! they would delay other requests.
 
+mod ceilings;
 mod goals;
 mod grants;
 mod groups;
@@ -16,8 +17,8 @@ mod users;
 
 pub use crate::item_result::{ItemOutcome, ItemResult};
 pub use goals::{
-    AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, SubjectName, UserGoal,
-    UserRemoval,
+    AccessGoal, CeilingGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, SubjectName,
+    UserGoal, UserRemoval,
 };
 
 use crate::{
@@ -68,6 +69,8 @@ fn reach(staged: &mut StagedChanges<'_, '_>, goal: &Goal) -> Result<ItemResult, 
         Goal::Grant(goal) => staged.ensure_grant(goal),
         Goal::NoGrant(goal) => staged.remove_grant(goal),
         Goal::Access(goal) => staged.ensure_access(goal),
+        Goal::Ceiling(goal) => staged.ensure_ceiling(goal),
+        Goal::NoCeiling(goal) => staged.remove_ceiling(goal),
         Goal::Group { slug, name, members } => staged.ensure_group(slug, name.as_ref(), members.as_deref()),
         Goal::NoGroup(slug) => staged.remove_group(slug),
         Goal::Member(membership) => staged.ensure_member(membership),

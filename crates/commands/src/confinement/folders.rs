@@ -145,6 +145,11 @@ fn require_may_move(policy: &Policy, moved: &ObjectMoved, ctx: &Context<'_>) -> 
     }
     let Some(integration) = from else { return Ok(()) };
     ctx.guard(Guard::IntegrationResourcesStayInside, || {
+        let mut ceilings = with_subtree(policy, moved.object).flat_map(|id| policy.ceilings_at(Scope::Object(id)));
+        if let Some(ceiling) = ceilings.find(|ceiling| ceiling.integration.is_some()) {
+            let detail = format!("the integration made the ceiling `{}` there: remove the ceiling first", ceiling.slug);
+            return Err(Refusal::for_field(Code::InUse, "object", detail));
+        }
         let mut grants = with_subtree(policy, moved.object).flat_map(|id| policy.grants_at(Scope::Object(id)));
         let Some(grant) = grants.find(|grant| names_resource(policy, grant)) else { return Ok(()) };
         let detail = format!(

@@ -3,7 +3,7 @@
 //!
 //! Refusals: `integration_boundary`; `not_found`; `foreign_namespace`; `reserved_name`; `quota_exceeded`.
 
-use crate::{ApplyCatalog, Code, Command, CreateRole, IssueGrant, Refusal, RegisterUser};
+use crate::{ApplyCatalog, Code, Command, CreateRole, IssueGrant, Refusal, RegisterUser, SetCeiling};
 use charter_events::{
     Content, GroupId, ObjectId, ObjectType, RoleId, RoleScope, Scope, Subject, UserId, UserKind,
     names::{ACL_SET, APP},
@@ -16,11 +16,11 @@ pub(super) fn require_may_send(
     command: &Command,
     caller: &Caller,
 ) -> Result<(), Refusal> {
-    let sender = Sender { policy, integration };
+    let sender = Sender { policy, integration, is_for_user: matches!(caller, Caller::ActingFor { .. }) };
     if let Some(result) = sender.sharing(command) {
         return result;
     }
-    if matches!(caller, Caller::ActingFor { .. }) {
+    if sender.is_for_user {
         if matches!(command, Command::OpenAccessRequest(_) | Command::WithdrawAccessRequest(_)) {
             return Ok(());
         }
@@ -49,6 +49,10 @@ pub(super) fn require_within_quota(
     match command {
         Command::RegisterUser(_) => require_room("users", usage.users, quota.users),
         Command::CreateGroup(_) => require_room("groups", usage.groups, quota.groups),
+        Command::SetCeiling(it) if policy.ceiling_by_slug(it.scope, &it.slug).is_none() => {
+            let ceilings = policy.ceiling_count_of_integration(integration.service) as u64;
+            require_room("groups, and as many ceilings", ceilings, quota.groups)
+        }
         Command::CreateRole(_) => require_room("roles", usage.roles, quota.roles),
         Command::CreateObject(_) => require_room("objects", usage.objects, quota.objects),
         Command::IssueGrant(_) => require_room("grants", usage.grants, quota.grants),
@@ -84,6 +88,7 @@ fn found(field: &str, is_found: bool) -> Result<(), Refusal> {
 struct Sender<'a> {
     policy: &'a Policy,
     integration: &'a Integration,
+    is_for_user: bool,
 }
 
 impl Sender<'_> {
@@ -95,9 +100,11 @@ impl Sender<'_> {
             Command::DeleteObject(it) => self.below_folder(it.object),
             Command::SetInheritance(it) => self.below_folder(it.object),
             Command::MoveObject(it) => self.below_folder(it.object).and(self.parent(it.parent)),
-            Command::TransferObject(it) => {
-                self.below_folder(it.object).and(self.known_user("owner", it.owner))
-            }
+            Command::TransferObject(it) => self.below_folder(it.object).and(self.recipient(
+                "owner",
+                Subject::User(it.owner),
+                Scope::Object(it.object),
+            )),
             Command::IssueGrant(it) => self.issue_grant(it),
             Command::RevokeGrant(it) => {
                 found("grant", self.policy.grant(it.grant).is_some_and(|grant| self.contains(grant.scope)))
@@ -123,6 +130,10 @@ impl Sender<'_> {
             Command::DeleteGroup(it) => self.own_group(it.group),
             Command::AddMember(it) => self.own_group(it.group).and(self.known_user("user", it.user)),
             Command::RemoveMember(it) => self.own_group(it.group),
+            Command::SetCeiling(it) => self.set_ceiling(it),
+            Command::RemoveCeiling(it) => {
+                found("ceiling", self.policy.ceiling(it.ceiling).is_some_and(|it| self.contains(it.scope)))
+            }
             Command::RegisterUser(it) => require_plain_person(it),
             Command::EditUser(it) => self.own_user(it.user),
             Command::SuspendUser(it) => self.own_user(it.user),
@@ -139,7 +150,7 @@ impl Sender<'_> {
             return Err(self.outside_folder("scope"));
         }
         found("scope", self.contains(issue.scope))?;
-        found("subject", self.policy.is_known_to(self.integration, issue.subject))?;
+        self.recipient("subject", issue.subject, issue.scope)?;
         match &issue.content {
             Content::Keys(keys) => self.grantable("keys", keys.iter().map(|key| key.as_str()))?,
             Content::Role(id) => {
@@ -150,6 +161,24 @@ impl Sender<'_> {
             }
         }
         Ok(())
+    }
+
+    /// A user of one customer must not find out who the users of other customers are by trying to share with them.
+    fn recipient(&self, field: &str, subject: Subject, scope: Scope) -> Result<(), Refusal> {
+        let is_shut_out = self.is_for_user
+            && matches!(subject, Subject::User(user) if self.policy.is_shut_out(user, scope));
+        found(field, self.policy.is_known_to(self.integration, subject) && !is_shut_out)
+    }
+
+    fn set_ceiling(&self, set: &SetCeiling) -> Result<(), Refusal> {
+        if set.scope == Scope::Global {
+            return Err(self.outside_folder("scope"));
+        }
+        found("scope", self.contains(set.scope))?;
+        for (field, group) in set.named_groups() {
+            found(&field, self.policy.is_known_to(self.integration, Subject::Group(group)))?;
+        }
+        self.grantable("permissions", set.permissions.iter().flatten().map(|key| key.as_str()))
     }
 
     /// A permission that applies to a type of another namespace would keep that one from being removed.

@@ -147,6 +147,7 @@ fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
         Event::GroupMemberAdded(_) | Event::ObjectMoved(_) | Event::ObjectInheritanceChanged(_) => {
             has_self_given() || has_one_below_folder()
         }
+        Event::CeilingSet(_) => has_self_given(),
         Event::GrantEnded(_)
         | Event::UserSuspended(_)
         | Event::UserDeletionScheduled(_)

@@ -9,7 +9,10 @@ use super::{
     below_folder::{chain, levels_below},
     reason_pattern, require_token_covers, single_line, visible,
 };
-use crate::{Code, CommandEvents, Context, Guard, Limits, Refusal, command::Decide};
+use crate::{
+    Code, CommandEvents, Context, Guard, Limits, Refusal,
+    ceilings::capped_allows::require_uncapped_escalation, command::Decide,
+};
 use charter_events::{
     Eligibility, EligibilityId, EscalationClamped, EscalationId, EscalationRequest, EscalationRequested,
     EscalationRules, RoleId, Scope, Timestamp, UserId,
@@ -150,6 +153,7 @@ impl RequestEscalation {
             extends: earlier.map(|earlier| earlier.id),
             rules,
         };
+        require_uncapped_escalation(policy, ctx, &request)?;
         let unmet = [unmet_in_text(&request)?, unmet_in_state(policy, &request, earlier, ctx.now)].concat();
         Ok(EscalationPlan { expires_at: end_if_activated(policy, &request, ctx.now), request, unmet })
     }

@@ -2,14 +2,15 @@
 //!
 //! Refusals: `forbidden` without `core.group.manage`; `not_found`; `stale`; `invalid_state` for an erased user;
 //! `limit_exceeded`; `not_held` or `outlives_holder` for the content of any grant of the group that the caller does not
-//! permanently hold over its reach. This includes denies and grants that are not active yet.
+//! permanently hold over its reach. This includes denies and grants that are not active yet, and what the
+//! ceilings cap that except the group.
 
 use super::find_group;
 use crate::{
     CommandEvents, Context, Guard,
     authorize::{require_global, require_unchanged},
     command::Decide,
-    delegation::require_group_content_held,
+    delegation::{require_capped_held, require_group_content_held},
     refusal::{Code, Refusal},
 };
 use charter_events::{GroupId, GroupMemberAdded, UserId};
@@ -38,6 +39,14 @@ impl Decide for AddMember {
         // A membership never expires, so the caller must hold the content permanently.
         ctx.guard(Guard::HoldToAddMember, || {
             require_group_content_held(policy, ctx, group.id, RequiredDuration::Until(None))
+        })?;
+        ctx.guard(Guard::HoldToExcept, || {
+            require_capped_held(
+                policy,
+                ctx,
+                policy.ceilings_excepting(group.id),
+                "a ceiling excepts this group",
+            )
         })?;
         // This check comes last, so that callers who may add no member learn nothing about users.
         let user = policy.user(self.user).ok_or_else(|| Refusal::not_found("user"))?;

@@ -2,12 +2,13 @@
 //!
 //! Refusals: `forbidden` without `core.group.delete`; `not_found`; `stale`; `not_held` or `outlives_holder` for the
 //! content of a grant that the caller does not hold over its reach, for a deny permanently; `too_many_consequences`;
-//! `last_administrator`.
+//! `last_administrator`; `in_use` while a ceiling names the group.
 
 use super::find_group;
 use crate::{
     CommandEvents, Context, Guard,
     authorize::{require_global, require_unchanged},
+    ceilings::guards::require_no_ceiling_naming,
     command::Decide,
     context::require_event_limit,
     delegation::require_group_content_held,
@@ -31,6 +32,7 @@ impl Decide for DeleteGroup {
         ctx.guard(Guard::HoldToDeleteGroup, || {
             require_group_content_held(policy, ctx, group.id, RequiredDuration::Now)
         })?;
+        require_no_ceiling_naming(policy, group.id)?;
         let subject = Subject::Group(group.id);
         let consequences = policy.grant_count_of(subject).saturating_add(group.member_count);
         require_event_limit(ctx, consequences.saturating_add(1))?;

@@ -4,13 +4,15 @@
 //! `stale`; `not_held` or `outlives_holder` for the content of a grant of the group that the caller does not hold over
 //! its reach, for a deny permanently; `last_administrator`. The directory that provisions the group is asked only about
 //! denies: otherwise any user could keep a leaver in the group by sharing something with it.
+//!
+//! If a ceiling binds the group, every caller must permanently hold what the ceiling caps, also the member themselves.
 
 use super::find_group;
 use crate::{
     CommandEvents, Context, Guard,
     authorize::{core_key, require_global, require_token_permission, require_unchanged},
     command::Decide,
-    delegation::{group_grants_to_check, require_group_grants_held},
+    delegation::{group_grants_to_check, require_capped_held, require_group_grants_held},
     refusal::Refusal,
 };
 use charter_events::{Effect, GroupId, GroupMemberRemoved, Scope, Subject, UserId};
@@ -57,6 +59,9 @@ impl Decide for RemoveMember {
                 require_group_grants_held(policy, ctx, grants, RequiredDuration::Now)
             })?;
         }
+        ctx.guard(Guard::HoldToUnbind, || {
+            require_capped_held(policy, ctx, policy.ceilings_binding(group.id), "a ceiling binds this group")
+        })?;
         Ok(CommandEvents::single(GroupMemberRemoved { group: group.id, user: self.user }))
     }
 }

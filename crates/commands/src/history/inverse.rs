@@ -3,10 +3,10 @@
 use super::not_undoable::NotUndoableReason;
 use crate::{CreateGroup, CreateRole, IssueGrant};
 use charter_events::{
-    Area, Content, CredentialEvent, DisplayName, EndedBy, Event, ExternalId, FeatureEvent, GrantEvent,
-    GrantId, GrantIssued, GroupEvent, GroupId, IntegrationEvent, ObjectEvent, ObjectId, Pattern,
-    ProfileField, RoleEvent, RoleId, Scope, SealedProfile, SeededRole, Slug, Subject, Timestamp, TokenId,
-    UserEvent, UserId, UserKind,
+    Area, CeilingEvent, CeilingSet, Content, CredentialEvent, DisplayName, EndedBy, Event, ExternalId,
+    FeatureEvent, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId, IntegrationEvent, ObjectEvent,
+    ObjectId, Pattern, ProfileField, RoleEvent, RoleId, Scope, SealedProfile, SeededRole, Slug, Subject,
+    Timestamp, TokenId, UserEvent, UserId, UserKind,
 };
 use charter_policy::{ContentView, GrantView, Policy, features::undo_advice};
 use std::collections::{BTreeMap, BTreeSet};
@@ -71,6 +71,12 @@ pub(super) enum Inverse {
     },
     GrantRemoved {
         issue: IssueGrant,
+    },
+    Ceiling {
+        scope: Scope,
+        slug: Slug,
+        /// `None` while there is no such ceiling.
+        terms: Box<Change<Option<CeilingSet>>>,
     },
     ObjectCreated {
         object: ObjectId,
@@ -253,12 +259,7 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Credential(CredentialEvent::SessionEnded(_) | CredentialEvent::SessionsEnded(_)) => {
             Undoability::NotUndone(NotUndoableReason::Session)
         }
-        Area::Ceiling(_) => {
-            Undoability::Impossible(NotUndoableReason::Feature(charter_policy::features::UndoAdvice {
-                code: "ceiling",
-                text: "a change of a ceiling can't be undone",
-            }))
-        }
+        Area::Ceiling(event) => Undoability::Undo(ceiling_inverse(before, event)?),
         Area::Operations(_) => Undoability::Impossible(NotUndoableReason::Record),
         Area::History(_)
         | Area::Feature(FeatureEvent::Integration(
@@ -275,6 +276,15 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         ),
         Area::Escalation(_) => Undoability::NotUndone(NotUndoableReason::Escalation),
     })
+}
+
+fn ceiling_inverse(before: &Policy, event: CeilingEvent<'_>) -> Option<Inverse> {
+    let terms = match event {
+        CeilingEvent::Set(set) => Change { before: before.ceiling(set.ceiling), after: Some(set.clone()) },
+        CeilingEvent::Removed(removed) => Change { before: before.ceiling(removed.ceiling), after: None },
+    };
+    let known = terms.after.as_ref().or(terms.before.as_ref())?;
+    Some(Inverse::Ceiling { scope: known.scope, slug: known.slug.clone(), terms: Box::new(terms) })
 }
 
 fn role_inverse(before: &Policy, event: RoleEvent<'_>) -> Option<Inverse> {

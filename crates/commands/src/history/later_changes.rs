@@ -5,8 +5,8 @@
 
 use super::inverse::Inverse;
 use charter_events::{
-    Area, Event, GrantEvent, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, ProfileField, RoleEvent,
-    RoleId, Scope, Slug, Subject, UserEvent, UserId,
+    Area, CeilingEvent, Event, GrantEvent, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, ProfileField,
+    RoleEvent, RoleId, Scope, Slug, Subject, UserEvent, UserId,
 };
 use std::collections::BTreeSet;
 
@@ -19,6 +19,7 @@ pub(super) enum UndoTarget {
     GroupSlug(Slug),
     Member(GroupId, UserId),
     Grants(Subject, Scope),
+    Ceiling(Scope, Slug),
     Object(ObjectId),
     User(UserId),
 }
@@ -42,6 +43,7 @@ impl UndoTarget {
             Inverse::MemberAdded { group, user } | Inverse::MemberRemoved { group, user } => {
                 Self::Member(*group, *user)
             }
+            Inverse::Ceiling { scope, slug, .. } => Self::Ceiling(*scope, slug.clone()),
             Inverse::GrantRemoved { issue } => Self::Grants(issue.subject, issue.scope),
             Inverse::ObjectRenamed { object, .. }
             | Inverse::ObjectMoved { object, .. }
@@ -69,6 +71,7 @@ impl UndoTarget {
             Area::Group(GroupEvent::MemberAdded(e)) => Self::Member(e.group, e.user),
             Area::Group(GroupEvent::MemberRemoved(e)) => Self::Member(e.group, e.user),
             Area::Grant(GrantEvent::Issued(e)) => Self::Grants(e.subject, e.scope),
+            Area::Ceiling(CeilingEvent::Set(e)) => Self::Ceiling(e.scope, e.slug.clone()),
             Area::Object(ObjectEvent::Renamed(e)) => Self::Object(e.object),
             Area::Object(ObjectEvent::Moved(e)) => Self::Object(e.object),
             Area::Object(ObjectEvent::Transferred(e)) => Self::Object(e.object),
@@ -93,7 +96,7 @@ impl UndoTarget {
             | Area::Credential(_)
             | Area::Escalation(_)
             | Area::Feature(_)
-            | Area::Ceiling(_)
+            | Area::Ceiling(CeilingEvent::Removed(_))
             | Area::History(_)
             | Area::Operations(_) => return None,
         })
@@ -158,6 +161,7 @@ impl LaterChanges {
                 e.erase_at != *erase_at
             }
             (Inverse::GrantRemoved { .. }, Event::GrantRevoked(_))
+            | (Inverse::Ceiling { .. }, Event::CeilingSet(_))
             | (Inverse::RoleDeleted { .. }, Event::RoleCreated(_))
             | (Inverse::GroupDeleted { .. }, Event::GroupCreated(_))
             | (Inverse::MemberAdded { .. }, Event::GroupMemberRemoved(_))

@@ -11,12 +11,13 @@ use super::{
 };
 use crate::{
     AddMember, CancelDeletion, ChangeRole, Command, CommandBatch, DeleteGroup, DeleteObject, DeleteRole,
-    EditUser, IssueGrant, MoveObject, ReactivateUser, RemoveMember, RenameGroup, RenameObject, RevokeGrant,
-    RevokeToken, ScheduleDeletion, SetGroupExternalId, SetInheritance, SuspendUser, TransferObject,
-    groups::ChangeGroupSlug, module_with_files_of,
+    EditUser, IssueGrant, MoveObject, ReactivateUser, RemoveCeiling, RemoveMember, RenameGroup, RenameObject,
+    RevokeGrant, RevokeToken, ScheduleDeletion, SetCeiling, SetGroupExternalId, SetInheritance, SuspendUser,
+    TransferObject, groups::ChangeGroupSlug, module_with_files_of,
 };
 use charter_events::{
-    Content, GroupId, ObjectId, Offset, Pattern, RoleId, Scope, Subject, Timestamp, UserId, UserKind,
+    CeilingSet, Content, GroupId, ObjectId, Offset, Pattern, RoleId, Scope, Slug, Subject, Timestamp, UserId,
+    UserKind,
 };
 use charter_policy::{GrantView, Policy, UserStatus};
 use std::collections::BTreeMap;
@@ -138,6 +139,7 @@ impl UndoContext<'_> {
                 None => Err(StepPlan::NotNeeded(NotUndoableReason::Already)),
             },
             Inverse::GrantRemoved { issue } => self.reissue(issue),
+            Inverse::Ceiling { scope, slug, terms } => self.plan_ceiling(*scope, slug, terms),
             Inverse::TokenIssued { token } => match self.policy.token(*token) {
                 Some(_) => Ok(run(RevokeToken { token: *token })),
                 None => Err(StepPlan::NotNeeded(NotUndoableReason::Already)),
@@ -200,6 +202,28 @@ impl UndoContext<'_> {
             return Err(StepPlan::Impossible(NotUndoableReason::Superseded));
         }
         Ok(run(ChangeRole { role, name: None, add, remove }))
+    }
+
+    fn plan_ceiling(
+        &self,
+        scope: Scope,
+        slug: &Slug,
+        terms: &Change<Option<CeilingSet>>,
+    ) -> Result<StepPlan, StepPlan> {
+        let present = self.policy.ceiling_by_slug(scope, slug);
+        let Some(earlier) = terms.value_to_restore(&present)? else {
+            let created = present.ok_or(StepPlan::NotNeeded(NotUndoableReason::Already))?;
+            return Ok(run(RemoveCeiling { ceiling: created.ceiling }));
+        };
+        let restore = SetCeiling::from(earlier.clone());
+        let will_exist = |group: GroupId| {
+            self.policy.group(group).is_some() || self.effects.deleted.contains(&group.as_uuid())
+        };
+        let has_folder = scope.object().is_none_or(|folder| self.policy.object(folder).is_some());
+        if !has_folder || !restore.named_groups().all(|(_, group)| will_exist(group)) {
+            return Err(StepPlan::Impossible(NotUndoableReason::Gone));
+        }
+        Ok(run(restore))
     }
 
     fn plan_rejoin(&self, group: GroupId, user: UserId) -> Result<StepPlan, StepPlan> {
@@ -390,8 +414,7 @@ impl RecreatedIds {
         }
     }
 
-    /// Replaces old ids in a command. Only the group of a membership, and the subject and role of a grant, can refer to
-    /// a recreated resource.
+    /// Replaces old ids in a command. Only memberships, grants and ceilings can refer to a recreated resource.
     pub(super) fn with_new_ids(&self, command: &Command) -> Command {
         let new = |id: Uuid| self.0.get(&id).copied().unwrap_or(id);
         match command {
@@ -407,6 +430,13 @@ impl RecreatedIds {
                     *role = RoleId::new(new(role.as_uuid()));
                 }
                 issue.into()
+            }
+            Command::SetCeiling(set) => {
+                let mut set = set.clone();
+                for group in set.binds.iter_mut().flatten().chain(&mut set.excepts) {
+                    *group = GroupId::new(new(group.as_uuid()));
+                }
+                set.into()
             }
             other => other.clone(),
         }

@@ -3,7 +3,7 @@
 //!
 //! Refusals: `not_held` or `outlives_holder` unless the caller is a permanent administrator; `not_found`; `stale` if
 //! more would go than the preview showed; `in_use` while objects of its types lie outside its folder, or another
-//! namespace needs them.
+//! namespace needs them, or an administrator's ceiling names one of its folders or groups.
 
 use super::{find_integration, require_permanent_administrator};
 use crate::{
@@ -13,9 +13,9 @@ use crate::{
     last_administrator::apply_events,
 };
 use charter_events::{
-    CredentialTokenRevoked, EndedBy, Event, GrantEnded, GroupDeleted, IntegrationRemovalStarted,
-    IntegrationRemoved, Namespace, ObjectDeleted, ObjectId, Offset, Scope, UserDeletionCancelled,
-    UserDeletionScheduled, UserId,
+    CeilingRemoved, CeilingSet, CredentialTokenRevoked, EndedBy, Event, GrantEnded, GroupDeleted, GroupId,
+    IntegrationRemovalStarted, IntegrationRemoved, Namespace, ObjectDeleted, ObjectId, Offset, Scope,
+    UserDeletionCancelled, UserDeletionScheduled, UserId,
 };
 use charter_policy::{Integration, Policy};
 
@@ -39,12 +39,16 @@ impl Decide for RemoveIntegration {
             );
             return Err(Refusal::new(Code::Stale, detail));
         }
+        require_only_own_ceilings(policy, integration)?;
         if !integration.is_being_removed {
             return first_step(policy, integration).map(CommandEvents::new);
         }
         let events_max = ctx.limits.uninstall_step_events;
         let mut events = Vec::new();
         delete_content(policy, integration.folder, &mut events, events_max);
+        if events.is_empty() {
+            events.extend(ceiling_removals(policy, integration.folder));
+        }
         if events.is_empty() {
             events = next_role_or_groups(policy, integration, ctx)?;
         }
@@ -96,7 +100,30 @@ fn deletion(policy: &Policy, object: ObjectId) -> impl Iterator<Item = Event> {
     let grants = policy.grants_at(Scope::Object(object));
     let ended =
         grants.map(move |grant| Event::from(GrantEnded { grant: grant.id, by: EndedBy::Object(object) }));
-    ended.chain([ObjectDeleted { object }.into()])
+    ended.chain(ceiling_removals(policy, object)).chain([ObjectDeleted { object }.into()])
+}
+
+/// A ceiling goes only once its folder is empty, so that a removal in progress gives no user access.
+fn ceiling_removals(policy: &Policy, folder: ObjectId) -> impl Iterator<Item = Event> {
+    policy.ceilings_at(Scope::Object(folder)).map(|it| CeilingRemoved { ceiling: it.ceiling }.into())
+}
+
+fn require_only_own_ceilings(policy: &Policy, integration: &Integration) -> Result<(), Refusal> {
+    let is_own_group = |group: &GroupId| {
+        policy.integration_of_group(*group).is_some_and(|it| it.service == integration.service)
+    };
+    let is_in_the_way = |ceiling: &CeilingSet| {
+        policy.is_within(ceiling.scope, Scope::Object(integration.folder))
+            || ceiling.binds.iter().flatten().chain(&ceiling.excepts).any(is_own_group)
+    };
+    let mut of_others = policy.ceilings().filter(|ceiling| ceiling.integration != Some(integration.service));
+    let Some(ceiling) = of_others.find(is_in_the_way) else { return Ok(()) };
+    let detail = format!(
+        "the ceiling `{}` on `{}` names a folder or group of this integration: remove the ceiling first",
+        ceiling.slug,
+        policy.scope_name(ceiling.scope)
+    );
+    Err(Refusal::new(Code::InUse, detail))
 }
 
 /// A role and a group can share a grant on the folder, so one step never deletes both.

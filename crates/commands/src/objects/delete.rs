@@ -1,11 +1,12 @@
 //! Deletes an object or an empty folder and ends the grants on it.
 //!
 //! Refusals: `forbidden` without the type's manage permission; `not_found`; `stale`; `not_empty`;
-//! `too_many_consequences`.
+//! `in_use` for a folder with a ceiling; `too_many_consequences`.
 
 use crate::{
     CommandEvents, Context, Guard,
     authorize::{object_to_manage, require_unchanged},
+    ceilings::guards::require_no_ceiling_on,
     command::Decide,
     context::require_event_limit,
     refusal::{Code, Refusal},
@@ -34,6 +35,7 @@ impl Decide for DeleteObject {
             }
             Ok(())
         })?;
+        require_no_ceiling_on(policy, object.id)?;
         let scope = Scope::Object(object.id);
         require_event_limit(ctx, policy.grant_count_at(scope).saturating_add(1))?;
         let by = EndedBy::Object(object.id);

@@ -3,7 +3,7 @@
 //! Refusals: `forbidden` without `core.object.move` and `core.grant.manage` on the object, or without its create
 //! permission on the new parent (globally for the top); `not_found`; `stale`; `not_a_folder`; `cycle`;
 //! `limit_exceeded`; `not_held` or `outlives_holder` for the allows that start to apply and the denies that stop
-//! applying, unless the caller holds them on the object and everything below it.
+//! applying, unless the caller holds them on the object and everything below it; the same for crossing a ceiling.
 
 use super::{
     inheritance_guard::{InheritedGrants, require_widening_held},
@@ -12,6 +12,7 @@ use super::{
 use crate::{
     CommandEvents, Context, Guard,
     authorize::{core_key, object_with_permission, require_on_object, require_unchanged, type_definition},
+    ceilings::guards::require_may_cross_ceilings,
     command::Decide,
     refusal::{Code, Refusal},
 };
@@ -64,6 +65,7 @@ impl MoveObject {
         ctx.guard(Guard::ManageToMove, || {
             require_on_object(policy, ctx, "object", object, &core_key("core.grant.manage")?)
         })?;
+        require_may_cross_ceilings(policy, ctx, object, self.parent)?;
         if !object.inherits {
             return Ok(());
         }

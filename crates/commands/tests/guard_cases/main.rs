@@ -15,6 +15,7 @@ mod all_people;
 mod apps;
 mod batch;
 mod catalog;
+mod ceilings;
 mod commands;
 mod escalation;
 mod escalation_below_folder;
@@ -67,6 +68,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         accounts::CASES,
         all_people::CASES,
         catalog::CASES,
+        ceilings::CASES,
         expiry::CASES,
         factors::CASES,
         step_up::CASES,
