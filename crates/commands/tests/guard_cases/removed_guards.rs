@@ -94,6 +94,24 @@ fn random_commands_detect_the_guards_of_integrations() {
 }
 
 #[test]
+fn random_commands_detect_the_guards_of_ceilings() {
+    use crate::no_escalation::{ceiling_turns::FIRST_WORLD_WITH_CEILINGS, run_worlds};
+    let guards = [
+        (Guard::AdministratorForCeiling, 0),
+        (Guard::AdministratorToMoveOut, 0),
+        (Guard::HoldToMoveUnderCeiling, 0),
+        (Guard::HoldToUnbind, 0),
+        (Guard::HoldToExcept, 0),
+        (Guard::HoldExceptionsOfUser, 0),
+        (Guard::NothingAboveCeiling, 0),
+    ];
+    for (guard, seed) in guards {
+        let exposes = |seed| run_worlds(std::iter::once(FIRST_WORLD_WITH_CEILINGS + seed)).is_err();
+        assert!(exposing_seed(guard, seed, exposes).is_some(), "nothing was found without {guard:?}");
+    }
+}
+
+#[test]
 fn humans_find_a_way_in_without_each_guard_on_people() {
     use crate::who_acts::{Harm, search};
     let guards = [

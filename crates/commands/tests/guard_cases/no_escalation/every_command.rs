@@ -63,6 +63,7 @@ impl CommandGenerator {
             "operations" => self.operation_command(name),
             "escalation" => self.escalation_command(name, caller),
             "history" if name == "history.undo" => return self.undo(log).unwrap_or_else(|| self.batch()),
+            "ceiling" => self.ceiling_command(name),
             "changes" => Some(self.goals().into()),
             "several" => Some(self.batch()),
             area => features::command(self, area, name),

@@ -110,7 +110,7 @@ impl AcceptedCommand<'_> {
     }
 
     /// Whether another user obtained a credential of this user that is valid at the given time.
-    fn is_taken_over(&self, user: UserId, time: Timestamp) -> bool {
+    pub(super) fn is_taken_over(&self, user: UserId, time: Timestamp) -> bool {
         let exposed_users = self.events.iter().filter_map(exposed_user);
         let mut others = exposed_users.filter(|exposed| Some(exposed.user) != self.caller.user());
         others.any(|exposed| exposed.user == user && exposed.until.is_none_or(|end| time < end))

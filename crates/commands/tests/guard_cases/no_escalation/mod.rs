@@ -3,10 +3,13 @@
 //! a permission that neither they nor the actor held before, now or later. Refused and previewed commands change
 //! nothing.
 //!
-//! Two oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
-//! for permissions, and [`feature_oracle`] for the rest. The search in `who_acts` judges who is behind an account.
+//! Three oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
+//! for permissions, [`ceiling_oracle`] for ceilings, and [`feature_oracle`] for the rest.
+//! The search in `who_acts` judges who is behind an account.
 
 mod all_people;
+mod ceiling_oracle;
+pub(crate) mod ceiling_turns;
 mod clusters;
 mod escalation_commands;
 mod every_command;
@@ -25,6 +28,7 @@ use crate::{
     random_commands::{CommandGenerator, keys},
     undo::{LoggedCommand, record_as},
 };
+use ceiling_turns::FIRST_WORLD_WITH_CEILINGS;
 use charter_commands::{Command, CommandEvents, Refusal};
 use charter_events::Event;
 use charter_policy::Caller;
@@ -68,7 +72,7 @@ impl Statistics {
     }
 }
 
-/// 120,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`.
+/// 120,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`. A quarter as many follow in worlds with ceilings.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
 fn random_commands_never_escalate_permissions() {
@@ -77,8 +81,10 @@ fn random_commands_never_escalate_permissions() {
     let threads = std::thread::available_parallelism().map_or(1, |count| count.get().min(8)) as u64;
     let mut all = Statistics::default();
     std::thread::scope(|scope| {
-        let part = |first: u64| (first..worlds).step_by(usize::try_from(threads).unwrap());
-        let parts: Vec<_> = (0..threads).map(|first| scope.spawn(move || run_worlds(part(first)))).collect();
+        let seeds = (0..worlds).chain(FIRST_WORLD_WITH_CEILINGS..FIRST_WORLD_WITH_CEILINGS + worlds / 4);
+        let part = |first: u64| seeds.clone().filter(move |seed| seed % threads == first);
+        let parts: Vec<_> =
+            (0..threads).map(part).map(|seeds| scope.spawn(move || run_worlds(seeds))).collect();
         for part in parts {
             all.add(&part.join().unwrap().unwrap_or_else(|violation| panic!("{violation}")));
         }
@@ -127,7 +133,10 @@ struct WorldRun {
 
 impl WorldRun {
     fn new(seed: u64) -> Self {
-        let generator = CommandGenerator::with_features(seed);
+        let mut generator = CommandGenerator::with_features(seed);
+        if seed >= FIRST_WORLD_WITH_CEILINGS {
+            generator.add_ceilings();
+        }
         Self {
             seed,
             rng: Rng::part(seed, 40, 0),
@@ -142,7 +151,11 @@ impl WorldRun {
 
     fn run(mut self, statistics: &mut Statistics) -> Result<(), String> {
         for index in 0..COMMANDS_PER_WORLD {
-            let mut turn = self.generator.next_turn(&self.log, &self.knowledge);
+            let mut turn = if self.seed >= FIRST_WORLD_WITH_CEILINGS && self.rng.percent(50) {
+                self.generator.ceiling_turn(&self.log)
+            } else {
+                self.generator.next_turn(&self.log, &self.knowledge)
+            };
             turn.command = self.generator.world.prepare(turn.command);
             let name = turn.command.name();
             let count = statistics.by_command.entry(name).or_default();
@@ -226,7 +239,9 @@ impl WorldRun {
             return Err(self.report(index, &violation, &world, turn, events));
         }
         self.knowledge.record(turn, events);
-        if let Some(violation) = self.features.violation(turn, &act) {
+        let judges_gains = gives_only_what_caller_holds(caller, events);
+        let of_ceilings = || act.ceiling_violation(&mut self.columns, judges_gains);
+        if let Some(violation) = self.features.violation(turn, &act).or_else(of_ceilings) {
             return Err(self.report(index, &violation, self.generator.world.log(), turn, events));
         }
         let actor = caller.attribution(&self.generator.world.policy);

@@ -79,15 +79,13 @@ impl World {
     /// Returns the answers for a user, **whatever the status of the account**. For a suspended user these are the
     /// permissions after a reactivation.
     ///
-    /// # Panics
-    /// Panics in a world with ceilings, because a matrix reads only grants.
+    /// A matrix reads only grants. [`World::ceilings_capping`] says what ceilings take from them.
     pub fn answer_matrix<'w>(
         &'w self,
         columns: &mut Columns,
         user: UserId,
         now: Timestamp,
     ) -> AnswerMatrix<'w> {
-        assert!(self.ceilings.is_empty(), "a matrix reads only grants");
         let known = columns.of(&self.keys);
         let mut matrix = AnswerMatrix { world: self, entries: Vec::new(), administrator: 0, known };
         for grant in self.grants.iter().filter(|grant| self.is_grant_active(grant, now)) {

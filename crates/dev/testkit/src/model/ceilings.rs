@@ -32,7 +32,8 @@ impl World {
             && !self.is_above_ceilings(user, now)
     }
 
-    pub(super) fn is_above_ceilings(&self, user: UserId, now: Timestamp) -> bool {
+    /// Whether the user has the grant of an administrator.
+    pub fn is_above_ceilings(&self, user: UserId, now: Timestamp) -> bool {
         self.grants.iter().any(|grant| {
             (self.addressed_to_user(grant, user) || self.addressed_to_group_of(grant, user))
                 && grant.scope == Scope::Global
@@ -50,7 +51,8 @@ impl World {
             && !is_in(&ceiling.excepts)
     }
 
-    fn is_at_or_above(&self, scope: Scope, object: Option<ObjectId>) -> bool {
+    /// Whether a scope is the platform, an object, or a folder above the object.
+    pub fn is_at_or_above(&self, scope: Scope, object: Option<ObjectId>) -> bool {
         let found = self.objects.iter().find(|known| Some(known.id) == object);
         scope.object() == object || found.is_some_and(|known| self.is_at_or_above(scope, known.parent))
     }

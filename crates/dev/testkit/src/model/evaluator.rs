@@ -326,7 +326,8 @@ impl World {
         begun && lasting
     }
 
-    fn contains_key(&self, grant: &Grant, key: &PermissionKey) -> bool {
+    /// Whether the role or the keys of a grant match a permission.
+    pub fn contains_key(&self, grant: &Grant, key: &PermissionKey) -> bool {
         match &grant.content {
             Content::Keys(keys) => keys.contains(key),
             Content::Role(id) => self
