@@ -2,6 +2,7 @@
 //! included: they are encrypted, and only a holder of the user's key can read them.
 
 mod built_in_groups;
+mod ceilings;
 mod objects;
 mod roles;
 mod tables;
@@ -22,8 +23,8 @@ pub struct Directory;
 /// The tables of [`Directory`].
 pub static DIRECTORY: Spec = Spec {
     name: "directory",
-    about: "Users, groups, roles and objects.",
-    version: 3,
+    about: "Users, groups, roles, objects and ceilings.",
+    version: 4,
     tables: tables::TABLES,
 };
 
@@ -65,6 +66,7 @@ impl Projection for Directory {
             Area::Object(ObjectEvent::Transferred(e)) => rows.object_transferred(e),
             Area::Object(ObjectEvent::InheritanceChanged(e)) => rows.object_inheritance_changed(e),
             Area::Object(ObjectEvent::Deleted(e)) => rows.object_deleted(e.object),
+            Area::Ceiling(event) => rows.ceiling_changed(event),
             Area::User(UserEvent::Invited(e)) => rows.user_invited(e),
             Area::User(UserEvent::Registered(e)) => rows.user_registered(e),
             Area::User(UserEvent::ProfileChanged(e)) => {
@@ -91,7 +93,6 @@ impl Projection for Directory {
             )
             | Area::Escalation(_)
             | Area::Feature(_)
-            | Area::Ceiling(_)
             | Area::History(_)
             | Area::Operations(_) => Ok(()),
         }

@@ -12,6 +12,9 @@ pub(super) const GROUP_MEMBERS: usize = 2;
 pub(super) const ROLES: usize = 3;
 pub(super) const ROLE_PERMISSIONS: usize = 4;
 pub(super) const OBJECTS: usize = 5;
+pub(super) const CEILINGS: usize = 6;
+pub(super) const CEILING_PERMISSIONS: usize = 7;
+pub(super) const CEILING_GROUPS: usize = 8;
 
 const CHANGED_AT: Column =
     Column::new("changed_at", Int, "The offset of the last event that changed this row.");
@@ -134,5 +137,41 @@ pub(super) const TABLES: &[TableSpec] = &[
             &["position"],
             &["changed_at"],
         ],
+    },
+    TableSpec {
+        name: "ceilings",
+        about: "A ceiling. The tables of grants also have the grants that a ceiling caps.",
+        columns: &[
+            Column::new("ceiling_id", Uuid, "The id of the ceiling."),
+            Column::new("slug", Text, "The slug, which is unique on its scope."),
+            Column::maybe("folder_id", Uuid, "The id of the folder that it limits; null for the platform."),
+            Column::new("caps_all", Bool, "Whether it caps all permissions."),
+            Column::new("binds_everyone", Bool, "Whether it binds everyone."),
+            Column::maybe("integration_id", Uuid, "The service of the integration that made it."),
+            CHANGED_AT,
+        ],
+        key: 1,
+        indexes: &[&["folder_id"]],
+    },
+    TableSpec {
+        name: "ceiling_permissions",
+        about: "A permission that a ceiling caps. A ceiling on all permissions has no such rows.",
+        columns: &[
+            Column::new("ceiling_id", Uuid, "The id of the ceiling."),
+            Column::new("permission", Text, "The permission key."),
+        ],
+        key: 2,
+        indexes: &[&["permission"]],
+    },
+    TableSpec {
+        name: "ceiling_groups",
+        about: "A group that a ceiling binds or excepts.",
+        columns: &[
+            Column::new("ceiling_id", Uuid, "The id of the ceiling."),
+            Column::new("group_id", Uuid, "The id of the group."),
+            Column::new("relation", Text, "`binds` or `excepts`."),
+        ],
+        key: 3,
+        indexes: &[&["group_id"]],
     },
 ];

@@ -16,7 +16,9 @@ fn histories() -> Vec<(String, Vec<(EventMeta, Event)>)> {
     let crowded = (0..4).map(|seed| (format!("crowded {seed}"), History::crowded(seed).events()));
     let long = (0..2).map(|seed| (format!("long {seed}"), History::long(seed, 1_500).events()));
     let shared = (0..40).map(|seed| (format!("all people {seed}"), History::with_all_people(seed).events()));
+    let capped = (0..60).map(|seed| (format!("ceilings {seed}"), History::of(seed).with_ceilings().events()));
     small
+        .chain(capped)
         .chain(crowded)
         .chain(long)
         .chain(shared)
@@ -145,6 +147,42 @@ fn roles(policy: &Policy) -> Vec<Row> {
     }))
 }
 
+fn ceilings(policy: &Policy, events: &[(EventMeta, Event)]) -> Vec<Row> {
+    sorted(policy.ceilings().map(|it| {
+        let last_set = events
+            .iter()
+            .rfind(|(_, event)| matches!(event, Event::CeilingSet(e) if e.ceiling == it.ceiling));
+        vec![
+            uuid(it.ceiling.as_uuid()),
+            text(it.slug.as_str()),
+            Value::maybe(it.scope.object(), |folder| uuid(folder.as_uuid())),
+            Value::Bool(it.permissions.is_none()),
+            Value::Bool(it.binds.is_none()),
+            Value::maybe(it.integration, |service| uuid(service.as_uuid())),
+            int(last_set.unwrap().0.offset.get()),
+        ]
+    }))
+}
+
+fn ceiling_permissions(policy: &Policy) -> Vec<Row> {
+    sorted(policy.ceilings().flat_map(|it| {
+        it.permissions
+            .into_iter()
+            .flatten()
+            .map(move |key| vec![uuid(it.ceiling.as_uuid()), text(key.as_str())])
+    }))
+}
+
+fn ceiling_groups(policy: &Policy) -> Vec<Row> {
+    sorted(policy.ceilings().flat_map(|it| {
+        let bound = it.binds.into_iter().flatten().map(|group| (group, "binds"));
+        let named = bound.chain(it.excepts.into_iter().map(|group| (group, "excepts")));
+        named.map(move |(group, relation)| {
+            vec![uuid(it.ceiling.as_uuid()), uuid(group.as_uuid()), text(relation)]
+        })
+    }))
+}
+
 fn role_permissions(policy: &Policy) -> Vec<Row> {
     sorted(policy.roles().flat_map(|role| {
         role.permissions.iter().map(move |held| vec![uuid(role.id.as_uuid()), text(held.as_str())])
@@ -254,6 +292,9 @@ fn assert_tables_match(name: &str, folded: &Projected, events: &[(EventMeta, Eve
         ("directory", "roles", roles(policy)),
         ("directory", "role_permissions", role_permissions(policy)),
         ("directory", "objects", objects(policy, events)),
+        ("directory", "ceilings", ceilings(policy, events)),
+        ("directory", "ceiling_permissions", ceiling_permissions(policy)),
+        ("directory", "ceiling_groups", ceiling_groups(policy)),
         ("grant_sets", "grants", grants(policy)),
         ("access_index", "access_entries", access_entries(policy)),
     ] {
