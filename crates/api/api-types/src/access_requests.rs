@@ -153,6 +153,12 @@ pub struct AccessRequest {
     /// What the caller should know about the change, such as that it overrules a deny.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// While it is pending: those of its permissions that a ceiling caps for the requester, on the object or below.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub capped_permissions: Vec<String>,
+    /// Present if it is pending and can't be granted, because ceilings cap all of its permissions.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub above_ceiling: bool,
 }
 
 /// A role that can be asked for.

@@ -1,6 +1,7 @@
 //! Access reviews: owners keep or revoke each grant, membership and eligibility of a scope, by a date.
 
 use crate::{
+    ceilings::Ceiling,
     common::{GroupRef, RoleRef, ScopeRef, SubjectRef, UserRef},
     decision_log::{DecisionCoverage, LastUse},
     schema::{AffectsSchema, ChildTypesSchema, EffectSchema},
@@ -202,6 +203,13 @@ pub struct AccessReview {
     /// In the response to an answer: the revoked items whose access remains.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// How many ceilings were in force in its scope at its close. Absent if there were none, and unless `complete`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub ceiling_count: Option<u64>,
+    /// The first 100 of those ceilings. The evidence has all of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ceilings: Vec<Ceiling>,
 }
 
 /// What an item is.

@@ -274,6 +274,9 @@ pub struct Escalation {
     /// What the caller should know about the change, such as that it overrules a deny.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// While it is open: the permissions of the role that a ceiling caps for its user, on its scope or below.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub capped_permissions: Vec<String>,
 }
 
 /// What a requester could do if their request began now.

@@ -26,7 +26,8 @@ pub struct FindingList {
     pub grants_of_unknown_use: u64,
     /// How many denies were too large or too many to be examined.
     pub denies_not_examined: u64,
-    /// How many findings there are of each kind that was looked for, whatever the filters are.
+    /// How many findings there are of each kind that was looked for, whatever the filters are. The kind
+    /// `capped_grant` is always looked for, and listed only if it was found.
     pub counts: Vec<FindingCount>,
     /// The findings of this page.
     pub items: Vec<Finding>,
@@ -74,7 +75,7 @@ pub struct Finding {
     /// Whether the fix needs a group of approvers. It is empty until the parameter `approvers` names one.
     pub needs_approvers: bool,
     /// The requests that fix it, in order. Each is a body for the preview of a command. The grant of the last
-    /// administrator has none.
+    /// administrator and the grant of an owner have none.
     pub fix: Vec<FixStep>,
 }
 
@@ -96,11 +97,13 @@ pub enum FindingKind {
     UnusedPermissions,
     /// An allow that was not used.
     UnusedGrant,
+    /// An allow that gives nothing, because ceilings cap all of it for all of its users.
+    CappedGrant,
 }
 
 impl FindingKind {
     /// All kinds, in the order of a list.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::PlatformWildcard,
         Self::SelfService,
         Self::SuspendedUser,
@@ -108,6 +111,7 @@ impl FindingKind {
         Self::RarelyUsed,
         Self::UnusedPermissions,
         Self::UnusedGrant,
+        Self::CappedGrant,
     ];
 
     /// Returns its name in the API.
@@ -120,6 +124,7 @@ impl FindingKind {
             Self::RarelyUsed => "rarely_used",
             Self::UnusedPermissions => "unused_permissions",
             Self::UnusedGrant => "unused_grant",
+            Self::CappedGrant => "capped_grant",
         }
     }
 

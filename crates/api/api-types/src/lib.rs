@@ -12,6 +12,7 @@ mod agents;
 mod apps;
 mod audit;
 mod catalog;
+mod ceilings;
 mod changes;
 mod clusters;
 mod common;
@@ -70,6 +71,7 @@ pub use catalog::{
     CatalogApplied, CatalogDocument, CatalogObjectType, CatalogPermission, NamespaceNode, ObjectTypeInfo,
     Permission, Permissions, ResourceNode,
 };
+pub use ceilings::{Ceiling, CeilingTerms};
 pub use changes::{
     AccessChange, ChangeScope, DiffResponse, DiffVersion, EligibilityChange, EligibilityChanges, LaterGain,
     LaterGains, PreviewEvent, PreviewRequest, PreviewResponse,

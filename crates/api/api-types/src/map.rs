@@ -1,6 +1,7 @@
 //! The map of access: groups and users across, the folder tree down.
 
 use crate::{
+    ceilings::Ceiling,
     common::{ScopeRef, SubjectRef, is_false},
     grants::Grant,
 };
@@ -78,6 +79,10 @@ pub struct MapAccess {
     /// Present if others decide too, which the caller may not read.
     #[serde(default, skip_serializing_if = "is_false")]
     pub hidden_grants: bool,
+    /// How many permissions a grant would allow, if no ceiling capped them. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub capped: Option<u32>,
 }
 
 /// Where an eligibility is given.
@@ -148,6 +153,9 @@ pub struct MapRow {
     pub users: Option<u64>,
     /// The cells that are not empty.
     pub cells: Vec<MapCell>,
+    /// The ceilings on this very scope, if the caller may read its grants.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ceilings: Vec<Ceiling>,
 }
 
 /// A group, or a user.

@@ -1,10 +1,11 @@
 //! Permission checks and searches. Every decision comes from the same evaluation and contains its reason.
 
 use crate::{
+    ceilings::Ceiling,
     common::{GroupRef, ObjectRef, ScopeRef, SubjectKind, UserRef},
     grants::Grant,
 };
-use charter_events::{GrantId, Offset, PermissionKey, Timestamp, UserId};
+use charter_events::{CeilingId, GrantId, Offset, PermissionKey, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -113,6 +114,11 @@ pub struct Decision {
     /// same, but that means nothing.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub does_not_apply: bool,
+    /// If the reason is `ceiling`: the ids of all ceilings that cap the user, the nearest first. A list of changes
+    /// leaves them out.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Uuid>)]
+    pub ceilings: Vec<CeilingId>,
 }
 
 /// The decisions of a batch.
@@ -180,6 +186,13 @@ pub struct Explanation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub details: Option<crate::ExplanationDetails>,
+    /// The capping ceilings that the caller may see. `decision` has the ids of all of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ceilings: Vec<Ceiling>,
+    /// If a ceiling decides: what the grants alone would decide. `grants` and `overruled` then explain this decision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub decision_without_ceilings: Option<Decision>,
 }
 
 /// A search for the users who have a permission on a scope.

@@ -54,6 +54,7 @@ fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/apps/x/x/deploy", json!({})),
         ("POST", "/apps/x/x/rollback", json!({})),
         ("POST", "/apps/x/x/collect", json!({})),
+        ("POST", "/ceilings", json!({"slug": "x", "scope": "global"})),
         ("POST", "/eligibilities", json!({"subject": "user:x", "role": "x", "scope": "global"})),
         ("POST", "/escalations", json!({"seconds": 1})),
         ("POST", "/escalation-dry-run", json!({"seconds": 1})),

@@ -4,7 +4,7 @@ use crate::support::{Api, access_table, parameter_names};
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 51] = [
+const MISSPELT: [(&str, &str, &str, u16); 52] = [
     ("/access-requests", "state", "pendng", 400),
     ("/access-requests", "view", "mine", 400),
     ("/access-reviews", "state", "opn", 400),
@@ -12,6 +12,7 @@ const MISSPELT: [(&str, &str, &str, u16); 51] = [
     ("/access-reviews/{id}/items", "state", "keep", 400),
     ("/access-reviews/{id}/items", "kind", "member", 400),
     ("/objects/{type}/{id}/request-options", "permission", "minecraft.server.restrat", 422),
+    ("/ceilings", "scope", "folder:europa", 404),
     ("/eligibilities", "user", "alicia", 404),
     ("/escalations", "user", "alicia", 404),
     ("/escalations", "state", "activ", 400),

@@ -29,6 +29,7 @@ fn assert_same_response(existing: &Reply, missing: &Reply, about: &str) {
 /// Ids of existing resources, by kind.
 struct ExistingIds {
     grant: String,
+    ceiling: String,
     eligibility: String,
     escalation: String,
     access_request: String,
@@ -64,6 +65,7 @@ impl ExistingIds {
             grant,
             access_request: access_request.body["id"].as_str().unwrap().to_owned(),
             access_review: crate::access_reviews::start(api, "global").await,
+            ceiling: crate::ceilings::create_unused(api, 0).await,
             eligibility: eligibility["id"].as_str().unwrap().to_owned(),
             escalation: escalation.ok(201).body["id"].as_str().unwrap().to_owned(),
             token: issued.body["token"]["id"].as_str().unwrap().to_owned(),
@@ -92,6 +94,7 @@ impl ExistingIds {
             path if path.contains("/operations/") => (self.operation.as_str(), ""),
             path if path.contains("/jobs/") => (self.job.as_str(), ""),
             path if path.contains("/agents/") => ("eu-1", ""),
+            path if path.contains("/ceilings/") => (self.ceiling.as_str(), ""),
             path if path.contains("/eligibilities/") => (self.eligibility.as_str(), ""),
             path if path.contains("/escalations/") || path.contains("/requests/") => {
                 (self.escalation.as_str(), "")

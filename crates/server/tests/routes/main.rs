@@ -32,6 +32,7 @@ mod authzen_certification;
 mod authzen_store_outage;
 mod built_in_groups;
 mod catalog;
+mod ceilings;
 mod changes;
 mod clusters;
 mod cookies;

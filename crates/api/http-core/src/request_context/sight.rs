@@ -6,7 +6,6 @@ use crate::{
     rule::{Gate, READ_HISTORY},
 };
 use charter_events::PermissionKey;
-use charter_policy::{AccessControl, DecisionReason};
 
 /// The permissions to read what is also in the log. The profiles of users are encrypted there, so `core.user.read` is
 /// not among them.
@@ -42,12 +41,11 @@ impl AuthenticatedRequest {
     /// Whether the caller has a permission to read on every scope. This is the member `complete` of a list whose rows
     /// need that permission. It depends only on the caller, so it does not reveal whether any row is hidden.
     ///
-    /// A platform-wide grant is not enough, because a deny or a folder without inheritance may stop it.
+    /// A platform-wide grant is not enough, because a deny, a ceiling or a folder without inheritance may stop it.
     pub fn reads_everywhere(&self, key: &str) -> bool {
         let Ok(key) = core_key(key) else { return false };
-        let decision = self.policy.at(self.now).is_allowed(&self.caller, &key, self.widest_scope());
         self.as_of.is_some()
-            || decision.is_ok_and(|decision| decision.because == DecisionReason::Administrator)
+            || self.policy.at(self.now).allows_everywhere(&self.caller, &key)
             || self.reads_as_auditor(&key)
     }
 }

@@ -61,6 +61,7 @@ pub(super) fn decision_if(
         policy_version: decision.version,
         at: decision.at,
         does_not_apply: false,
+        ceilings: Vec::new(),
     }
 }
 

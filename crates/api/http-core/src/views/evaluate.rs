@@ -13,7 +13,9 @@ use crate::{
 };
 use charter_api_types as dto;
 use charter_control::decision_log::Asker;
-use charter_events::{InvalidName, ObjectId, ObjectReference, ObjectType, PermissionKey, Scope, UserId};
+use charter_events::{
+    CeilingId, InvalidName, ObjectId, ObjectReference, ObjectType, PermissionKey, Scope, UserId,
+};
 use charter_policy::{
     AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, PreparedCheck, Verdict,
 };
@@ -36,6 +38,24 @@ pub struct QuestionSubject {
 }
 
 impl QuestionSubject {
+    /// Returns the ceilings that cap a decision about this user.
+    pub fn capping_ceilings(
+        self,
+        request: &AuthenticatedRequest,
+        decision: &Decision,
+        permission: &PermissionKey,
+        scope: Scope,
+    ) -> Vec<CeilingId> {
+        if decision.because != DecisionReason::Ceiling {
+            return Vec::new();
+        }
+        let policy = self.policy(request);
+        match self.user.filter(|user| policy.user(*user).is_some_and(|it| it.is_active())) {
+            Some(user) => policy.ceilings_capping(user, permission, scope, request.now),
+            None => policy.ceilings_capping_member(None, permission, scope, request.now),
+        }
+    }
+
     /// Returns the policy that answers the question. Callers get the answers that their own commands would.
     pub fn policy(self, request: &AuthenticatedRequest) -> Cow<'_, Policy> {
         if self.is_caller {
@@ -227,6 +247,7 @@ impl<'a> Questions<'a> {
         let may_see = !self.subject.is_caller && decision.scope.is_some_and(reads_decisions);
         dto::Decision {
             does_not_apply: !self.request.policy.permission_applies(permission, scope),
+            ceilings: self.subject.capping_ceilings(self.request, decision, permission, scope),
             ..decision_if(self.request, decision, may_see)
         }
     }
@@ -247,7 +268,7 @@ fn check(
         Some(decision) if subject.may_see_accounts || decision.because != DecisionReason::InactiveSubject => {
             decision
         }
-        _ => not_set(request),
+        _ => decision_for_stranger(request, permission, scope),
     }
 }
 
@@ -263,11 +284,16 @@ pub fn decision_without_token(
     })
 }
 
-/// Returns the decision for a user without grants.
-fn not_set(request: &AuthenticatedRequest) -> Decision {
+/// Returns the decision for a user without grants and groups. It stands in for an account whose status is hidden.
+pub fn decision_for_stranger(
+    request: &AuthenticatedRequest,
+    permission: &PermissionKey,
+    scope: Scope,
+) -> Decision {
+    let capping = request.policy.ceilings_capping_member(None, permission, scope, request.now);
     Decision {
         verdict: Verdict::Deny,
-        because: DecisionReason::NotSet,
+        because: if capping.is_empty() { DecisionReason::NotSet } else { DecisionReason::Ceiling },
         scope: None,
         subject: None,
         grants: SmallVec::new(),
@@ -304,7 +330,10 @@ pub fn effective(
     }
     for entry in &mut entries {
         if !subject.may_see_accounts && entry.decision.because == DecisionReason::InactiveSubject {
-            entry.decision = not_set(request);
+            entry.decision = decision_for_stranger(request, &entry.key, scope);
+            if entry.decision.because == DecisionReason::Ceiling {
+                entry.state = EffectiveState::Denied;
+            }
         }
     }
     Ok((subject, entries))

@@ -1,16 +1,18 @@
 //! Converts views of the policy to API responses. What a caller may see is checked here, next to the conversion.
 
+mod ceilings;
 mod decisions;
 mod evaluate;
 mod lists;
 mod resources;
 
+pub use ceilings::{can_see_ceiling, ceiling};
 pub use decisions::{
     allowed_user, decision, decision_reason, effective_permission, permission_state, summary,
 };
 pub use evaluate::{
-    QuestionSubject, Questions, decision_without_token, effective, question_object, question_subject,
-    question_type, require_in_catalog,
+    QuestionSubject, Questions, decision_for_stranger, decision_without_token, effective, question_object,
+    question_subject, question_type, require_in_catalog,
 };
 pub use lists::{
     AllowedObjectsPage, GrantFilter, allowed_objects, grants as list_grants, objects, objects_in,

@@ -255,7 +255,7 @@ pub fn scope_ref(request: &AuthenticatedRequest, scope: Scope) -> dto::ScopeRef 
 }
 
 /// Converts a scope. With `may_see`, its object is shown even if the caller may not know it otherwise.
-fn scope_ref_if(request: &AuthenticatedRequest, scope: Scope, may_see: bool) -> dto::ScopeRef {
+pub(super) fn scope_ref_if(request: &AuthenticatedRequest, scope: Scope, may_see: bool) -> dto::ScopeRef {
     scope_ref_by(request, scope, may_see, |object| object_ref(request, object))
 }
 

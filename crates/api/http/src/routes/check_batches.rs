@@ -122,6 +122,7 @@ fn unknown_object(request: &AuthenticatedRequest) -> dto::Decision {
         policy_version: request.policy.version(),
         at: request.now,
         does_not_apply: false,
+        ceilings: Vec::new(),
     }
 }
 

@@ -1,6 +1,7 @@
 //! The access table of the core, and its handlers, one file for each area. A handler parses the request, calls a use
 //! case, and builds the response.
 
+mod ceilings;
 mod changes;
 mod check_batches;
 mod check_bodies;
@@ -188,6 +189,13 @@ pub(crate) const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch + ForUsers + Restartable;
     read   GET    "/api/v1/grants/{id}", SignedIn, [AS_OF], grants::get + ForUsers + Names("grant");
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke + ForUsers + Names("grant");
+
+    read   GET    "/api/v1/ceilings", Key("core.grant.read"),
+           [LIMIT, CURSOR, ceilings::SCOPE, AS_OF], ceilings::list + ForUsers;
+    write  POST   "/api/v1/ceilings", Key("core.grant.manage"), [], ceilings::set + ForIntegrations;
+    read   GET    "/api/v1/ceilings/{id}", Key("core.grant.read"), [AS_OF], ceilings::get + ForUsers + Names("ceiling");
+    write  DELETE "/api/v1/ceilings/{id}", Key("core.grant.manage"), [],
+           ceilings::remove + ForIntegrations + Names("ceiling");
 
     write  POST   "/api/v1/changes", SignedIn, [], changes::apply + ForUsers + Restartable;
 

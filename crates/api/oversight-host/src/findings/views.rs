@@ -17,6 +17,7 @@ pub(crate) const fn kind_of(finding: &Finding) -> FindingKind {
         Finding::RarelyUsed { .. } => FindingKind::RarelyUsed,
         Finding::UnusedPermissions { .. } => FindingKind::UnusedPermissions,
         Finding::UnusedGrant(_) => FindingKind::UnusedGrant,
+        Finding::CappedGrant(_) => FindingKind::CappedGrant,
     }
 }
 
@@ -66,9 +67,11 @@ pub(crate) async fn describe(
         Finding::PlatformWildcard(id)
         | Finding::SuspendedUser(id)
         | Finding::DenyWithoutEffect(id)
+        | Finding::CappedGrant(id)
         | Finding::UnusedGrant(id) => {
             let grant = policy.grant(*id)?;
-            shown.fix.extend((!makes_last_administrators(policy, &grant, request.now)).then(|| revoke(*id)));
+            let can_end = !grant.is_owner_grant && !makes_last_administrators(policy, &grant, request.now);
+            shown.fix.extend(can_end.then(|| revoke(*id)));
             shown.grant = views::grants(request, &[grant]).await.pop();
         }
     }

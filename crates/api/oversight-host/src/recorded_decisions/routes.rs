@@ -170,7 +170,7 @@ async fn explain_check(
 ) -> Result<dto::Explanation, Problem> {
     let evaluated = row.question.evaluate(&then.policy, permission, scope, then.now);
     let is_limited_by_token = row.answer.reason() == Some(DecisionReason::TokenTooNarrow);
-    let hid_account = row.answer.reason() == Some(DecisionReason::NotSet)
+    let hid_account = matches!(row.answer.reason(), Some(DecisionReason::NotSet | DecisionReason::Ceiling))
         && evaluated.because == DecisionReason::InactiveSubject;
     let decision = match row.answer.reason().filter(|_| is_limited_by_token || hid_account) {
         Some(reason) => denied(&evaluated, reason),
@@ -183,8 +183,9 @@ async fn explain_check(
         )));
     }
     let does_not_apply = !then.policy.permission_applies(permission, scope);
-    let shown = dto::Decision { does_not_apply, ..views::decision(then, &decision) };
     let subject = QuestionSubject { user: Some(row.question.user), is_caller: false, may_see_accounts: true };
+    let ceilings = subject.capping_ceilings(then, &decision, permission, scope);
+    let shown = dto::Decision { does_not_apply, ceilings, ..views::decision(then, &decision) };
     let without_token = is_limited_by_token.then_some(evaluated);
     let check = Evaluated { subject, permission, scope, decision: &decision, without_token };
     let mut explained = explanation(then, check, shown).await;

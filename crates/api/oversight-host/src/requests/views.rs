@@ -1,7 +1,7 @@
 //! Access requests as the API shows them, and what can be asked for.
 
 use charter_api_types as dto;
-use charter_events::{Content, ObjectType, Pattern, PermissionKey, Scope, UserId};
+use charter_events::{Content, ObjectType, Pattern, PermissionKey, Scope, Subject, UserId};
 use charter_http_core::{
     request_context::AuthenticatedRequest,
     views::{UserNames, object_ref, permission, role_ref},
@@ -53,6 +53,9 @@ fn convert(request: &AuthenticatedRequest, it: &AccessRequest, names: &UserNames
     let items = if lists_permissions { request.policy.content_items(&asked.content) } else { Vec::new() };
     let object_type = asked.reference.split(':').next().and_then(|name| name.parse().ok());
     let given = object_type.iter().flat_map(|object_type| matching(request, &items, object_type));
+    let pending_on = object.filter(|_| state == AccessRequestState::Pending).map(|it| Scope::Object(it.id));
+    let capped =
+        pending_on.map(|scope| request.policy.capped_permissions(asked.user, &items, scope, request.now));
     dto::AccessRequest {
         id: it.id().as_uuid(),
         user: names.user(asked.user),
@@ -81,6 +84,8 @@ fn convert(request: &AuthenticatedRequest, it: &AccessRequest, names: &UserNames
         can_answer: can_answer(request, it),
         overrules_deny: state == AccessRequestState::Pending
             && object.is_some_and(|object| would_overrule_deny(request, asked.user, &items, &object)),
+        capped_permissions: capped.iter().flatten().map(ToString::to_string).collect(),
+        above_ceiling: pending_on.is_some() && request.policy.is_request_capped(it, request.now),
         warnings: Vec::new(),
     }
 }
@@ -172,10 +177,17 @@ pub(crate) async fn options(
         })
     };
     let gives = |role: &RoleView<'_>, key| role.permissions.iter().any(|item| item.matches(key));
+    let is_capped = |role: &RoleView<'_>| {
+        let scope = wanted.object.map_or(Scope::Global, |object| Scope::Object(object.id));
+        let needed =
+            wanted.permission.map_or_else(|| role.permissions.to_vec(), |key| vec![key.clone().into()]);
+        policy.is_wholly_capped(Subject::User(request.user), &needed, scope, request.now)
+    };
     let mut roles: Vec<_> = policy
         .roles()
         .filter(|role| wanted.permission.map_or(role.seeded.is_none(), |key| gives(role, key)))
         .filter(|role| counts_there(role) && policy.is_requestable(&request.caller, role, wanted.object_type))
+        .filter(|role| !is_capped(role))
         .map(|role| {
             let keys = matching(request, role.permissions, wanted.object_type).map(|known| known.key.clone());
             (role, dto::RequestableRole { role: role_ref(&role), permissions: keys.collect() })

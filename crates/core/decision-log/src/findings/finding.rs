@@ -14,6 +14,7 @@ pub enum Finding {
     RarelyUsed { grant: GrantId, days: usize },
     UnusedPermissions { role: RoleId, permissions: Vec<Pattern> },
     UnusedGrant(GrantId),
+    CappedGrant(GrantId),
 }
 
 impl Finding {
@@ -24,6 +25,7 @@ impl Finding {
             | Self::SuspendedUser(grant)
             | Self::DenyWithoutEffect(grant)
             | Self::RarelyUsed { grant, .. }
+            | Self::CappedGrant(grant)
             | Self::UnusedGrant(grant) => grant.as_uuid(),
             Self::SelfService(eligibility) => eligibility.as_uuid(),
             Self::UnusedPermissions { role, .. } => role.as_uuid(),

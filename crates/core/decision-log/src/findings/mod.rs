@@ -35,6 +35,12 @@ pub(crate) fn find(usage: &Usage, window: Option<Window>) -> Findings {
     }
     let self_service = policy.eligibilities().filter(|it| it.rules.approvals == 0 && !it.rules.break_glass);
     findings.all.extend(self_service.map(|eligibility| Finding::SelfService(eligibility.id)));
+    if policy.has_ceilings() {
+        let lasting = policy.grants().filter(|grant| grant.is_owner_grant || can_be_revoked(grant));
+        findings
+            .all
+            .extend(lasting.filter(|grant| is_capped(usage, grant)).map(|it| Finding::CappedGrant(it.id)));
+    }
     denies::examine(usage, &mut findings);
     findings.all.sort_unstable();
     findings
@@ -44,6 +50,12 @@ fn is_platform_wildcard(policy: &Policy, grant: &GrantView<'_>) -> bool {
     let ContentView::Role(role) = grant.content else { return false };
     grant.scope == Scope::Global
         && policy.role(role).is_some_and(|role| role.permissions.iter().any(Pattern::is_wildcard))
+}
+
+fn is_capped(usage: &Usage, grant: &GrantView<'_>) -> bool {
+    let policy = &usage.policy;
+    grant.effect == Effect::Allow
+        && policy.is_wholly_capped(grant.subject, &policy.grant_content(grant.id), grant.scope, usage.now)
 }
 
 fn is_suspended(policy: &Policy, subject: Subject) -> bool {

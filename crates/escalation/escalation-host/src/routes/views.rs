@@ -1,7 +1,7 @@
 //! Escalations as the API shows them.
 
 use charter_api_types as dto;
-use charter_events::Scope;
+use charter_events::{Pattern, Scope};
 use charter_http::views::access::eligibilities::{object_of, rules, scope_path};
 use charter_http_core::{request_context::AuthenticatedRequest, views::UserNames};
 use charter_policy::{DirectUse, Escalation, EscalationNote};
@@ -49,6 +49,7 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
                 .map_or_else(Vec::new, |_| scope_path(request, escalation.request.scope)),
             role_permissions: role(escalation)
                 .map_or_else(Vec::new, |role| role.permissions.iter().map(ToString::to_string).collect()),
+            capped_permissions: capped_permissions(request, escalation),
             state: escalation.state(request.now).as_str().to_owned(),
             ends_at: escalation.ends_at,
             seconds: escalation.request.seconds,
@@ -82,4 +83,16 @@ fn direct(direct: &DirectUse) -> dto::DirectEscalation {
         expires_at: direct.expires_at,
         ended_at: direct.ended_at,
     }
+}
+
+/// No ceiling reaches a direct escalation, or an escalation that makes its user an administrator.
+fn capped_permissions(request: &AuthenticatedRequest, escalation: &Escalation) -> Vec<String> {
+    let asked = &escalation.request;
+    let can_be_capped = escalation.state(request.now).is_open() && escalation.direct.is_none();
+    let Some(role) = request.policy.role(asked.role).filter(|_| can_be_capped) else { return Vec::new() };
+    if asked.scope == Scope::Global && role.permissions.contains(&Pattern::all()) {
+        return Vec::new();
+    }
+    let capped = request.policy.capped_permissions(asked.user, role.permissions, asked.scope, request.now);
+    capped.iter().map(ToString::to_string).collect()
 }

@@ -6,8 +6,7 @@ mod names;
 mod nodes;
 mod recording;
 
-use crate::modules::error::ModuleError;
-use crate::nodes::Nodes;
+use crate::{modules::error::ModuleError, nodes::Nodes};
 use charter_commands::{
     Code, Command, CreateObject, DeleteObject, MoveObject, RecordModuleAction, TransferObject,
 };
@@ -16,7 +15,7 @@ use charter_events::{
     ModuleActed, Namespace, ObjectId, ObjectReference, PermissionKey, Scope, UserId, names::FOLDER,
 };
 use charter_module_protocol::{self as wire, GLOBAL, HostReply, host_call::Call};
-use charter_policy::{AccessControl, At, Caller, DecisionReason, Page, Policy, Position};
+use charter_policy::{AccessControl, At, Caller, Page, Policy, Position};
 use std::{fmt::Display, str::FromStr};
 
 /// The most scopes of a batch, and the most objects of a page.
@@ -102,7 +101,7 @@ impl CallContext<'_> {
         let decision = self.check(key, scope)?;
         let place = match scope {
             Some(scope) if decision.allowed() => return Ok(scope),
-            None if decision.because == DecisionReason::Administrator => {
+            None if self.access.allows_everywhere(&self.caller, key) => {
                 return Err(ModuleError::new(Code::NotFound, "no such object"));
             }
             Some(Scope::Global) => "platform-wide",

@@ -54,7 +54,7 @@ impl Resources {
         let repeated = |count| list(count, |_| ordinary[0].clone());
         Some(match (path, member) {
             (_, "evaluations" | "checks") => repeated(1_000),
-            ("/access-requests" | "/grants", "permissions") => repeated(100),
+            ("/access-requests" | "/ceilings" | "/grants", "permissions") => repeated(100),
             ("/catalog/{namespace}", "permissions") => {
                 let added = (0..200).map(|number| json!({"key": format!("minecraft.extra.action{number}")}));
                 ordinary.as_array()?.iter().cloned().chain(added).collect()
@@ -67,6 +67,8 @@ impl Resources {
             (_, "acts_for") | ("/invitations", "groups") => {
                 list(GROUPS, |number| json!(format!("many-{number}")))
             }
+            (_, "binds") => repeated(100),
+            (_, "excepts") => list(GROUPS.min(100), |number| json!(format!("many-{number}"))),
             (_, "reviewers") => json!(maze::guests()[..20]),
             (_, "members") => self.members.clone(),
             (_, "Operations" | "emails") => repeated(100),

@@ -13,8 +13,8 @@ use charter_api_types as dto;
 use charter_commands::{
     ApplyChanges, Code, ScheduleDeletion,
     changes::{
-        AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, SubjectName,
-        UserRemoval,
+        AccessGoal, CeilingGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects,
+        SubjectName, UserRemoval,
     },
 };
 use charter_control::{Request, RequestMeta, WantedUser};
@@ -59,7 +59,7 @@ impl<'a> Goals<'a> {
 
     pub(super) async fn add(&mut self, item: &ChangeItem) -> Result<(), Problem> {
         let not_one = || {
-            let detail = "must have exactly one of `user`, `group`, `member`, `object`, `grant` and `access`";
+            let detail = "must have exactly one of `user`, `group`, `member`, `object`, `grant`, `access` and `ceiling`";
             Problem::invalid_member(codes::INVALID_VALUE, "", detail)
         };
         if kinds_of(item).len() > 1 {
@@ -82,6 +82,8 @@ impl<'a> Goals<'a> {
             ChangeItem { grant: Some(grant), remove: false, .. } => Goal::Grant(self.grant(grant)?),
             ChangeItem { grant: Some(grant), .. } => self.no_grant(grant)?,
             ChangeItem { access: Some(access), remove, .. } => self.access(access, *remove)?,
+            ChangeItem { ceiling: Some(terms), remove: false, .. } => Goal::Ceiling(self.ceiling(terms)?),
+            ChangeItem { ceiling: Some(terms), .. } => Goal::NoCeiling(self.ceiling(terms)?),
             _ => return Err(not_one()),
         };
         self.items.push(goal);
@@ -243,7 +245,7 @@ impl<'a> Goals<'a> {
         Ok(GrantGoal {
             subject: self.subject(&item.subject)?,
             content: content(self.request, item)?,
-            scope: (item.scope != "global").then(|| self.object_name(&item.scope, "scope")).transpose()?,
+            scope: self.scope(&item.scope)?,
             effect: item.effect.unwrap_or_default(),
             reach: Reach {
                 affects: item.affects.unwrap_or_default(),
@@ -252,6 +254,15 @@ impl<'a> Goals<'a> {
             not_before: item.not_before,
             expires_at: item.expires_at,
         })
+    }
+
+    fn ceiling(&self, terms: &dto::CeilingTerms) -> Result<CeilingGoal, Problem> {
+        let dto::CeilingTerms { slug, scope, permissions, binds, excepts } = terms.clone();
+        Ok(CeilingGoal { scope: self.scope(&scope)?, slug, permissions, binds, excepts })
+    }
+
+    fn scope(&self, text: &str) -> Result<Option<ObjectName>, Problem> {
+        (text != "global").then(|| self.object_name(text, "scope")).transpose()
     }
 
     /// The command first checks what the caller may do, and only then reports an unknown user.

@@ -21,7 +21,7 @@ pub(crate) struct ChangesRequest {
 }
 
 /// One thing that should exist as described, or with `remove` should not exist. It has exactly one of `user`, `group`,
-/// `member`, `object`, `grant` and `access`.
+/// `member`, `object`, `grant`, `access` and `ceiling`.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ChangeItem {
@@ -37,6 +37,8 @@ pub(super) struct ChangeItem {
     pub(super) grant: Option<dto::GrantCreate>,
     /// The only role of a user or group on an object.
     pub(super) access: Option<AccessItem>,
+    /// A ceiling, known by its scope and slug.
+    pub(super) ceiling: Option<dto::CeilingTerms>,
     /// Whether it should not exist.
     #[serde(default)]
     pub(super) remove: bool,

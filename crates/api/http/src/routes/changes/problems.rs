@@ -1,6 +1,7 @@
 //! Says in a problem which item it is about, and which of its members.
 
 use super::items::ChangeItem;
+use crate::routes::ceilings::named_in_terms;
 use charter_http_core::problem::Problem;
 
 /// Returns the kinds that an item has. It should have one.
@@ -12,6 +13,7 @@ pub(super) fn kinds_of(item: &ChangeItem) -> Vec<&'static str> {
         ("object", item.object.is_some()),
         ("grant", item.grant.is_some()),
         ("access", item.access.is_some()),
+        ("ceiling", item.ceiling.is_some()),
     ];
     kinds.into_iter().filter(|(_, is_present)| *is_present).map(|(kind, _)| kind).collect()
 }
@@ -46,6 +48,9 @@ pub(super) fn named_in(mut problem: Problem, item: &ChangeItem) -> Problem {
     }
     if let Some(grant) = &item.grant {
         problem = named_in_grant(problem, &grant.subject, &grant.scope, grant.role.as_deref());
+    }
+    if let Some(terms) = &item.ceiling {
+        problem = named_in_terms(problem, terms);
     }
     if let Some(access) = &item.access {
         problem = named_in_grant(problem, &access.subject, &access.scope, access.role.as_deref());

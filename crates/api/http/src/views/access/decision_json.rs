@@ -69,6 +69,7 @@ impl Writer {
             policy_version,
             at,
             does_not_apply,
+            ceilings,
         } = decision;
         self.raw(if *allowed { r#"{"allowed":true"# } else { r#"{"allowed":false"# });
         self.raw(match verdict {
@@ -96,6 +97,10 @@ impl Writer {
         self.moment(*policy_version, *at)?;
         if *does_not_apply {
             self.raw(r#","does_not_apply":true"#);
+        }
+        if !ceilings.is_empty() {
+            self.raw(r#","ceilings":"#);
+            self.value(ceilings)?;
         }
         self.raw("}");
         Ok(())

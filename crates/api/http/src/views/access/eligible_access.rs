@@ -3,7 +3,9 @@
 use super::{eligibilities::eligibilities, reach::scope_chain};
 use crate::views::{BeforeAndAfter, UserNames};
 use charter_api_types as dto;
-use charter_events::{Eligibility, EligibilityId, Event, Pattern, PermissionKey, Scope, Subject, UserId};
+use charter_events::{
+    Content, Eligibility, EligibilityId, Event, Pattern, PermissionKey, Scope, Subject, UserId,
+};
 use charter_http_core::request_context::{AuthenticatedRequest, PAGE_ROWS_MAX};
 use charter_policy::Policy;
 use std::collections::BTreeMap;
@@ -24,9 +26,16 @@ pub(crate) async fn on_scope(
 ) -> Option<dto::EligibleAccess> {
     let policy = &request.policy;
     let matches = |item: &Pattern| permission.is_none_or(|key| item.matches(key));
+    let is_capped = |it: &Eligibility| {
+        let of_role = || policy.content_items(&Content::Role(it.role));
+        let makes_administrator = it.scope == Scope::Global && of_role().contains(&Pattern::all());
+        let content = permission.map_or_else(of_role, |key| vec![key.clone().into()]);
+        !makes_administrator && policy.is_wholly_capped(it.subject, &content, scope, request.now)
+    };
     let found = reaching(request, scope, matches)
         .into_iter()
         .filter(|it| subjects.is_none_or(|subjects| subjects.contains(&it.subject)))
+        .filter(|it| !(policy.has_ceilings() && is_capped(it)))
         .filter(|it| !matches!(it.subject, Subject::User(user) if policy.has_ended_for_giver(it, user, request.now)));
     let (visible, hidden): (Vec<&Eligibility>, Vec<&Eligibility>) =
         found.partition(|it| can_see(request, it));

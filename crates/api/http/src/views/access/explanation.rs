@@ -3,8 +3,11 @@
 use super::subject_access;
 use crate::views::{self, QuestionSubject, UserNames};
 use charter_api_types as dto;
-use charter_events::{PermissionKey, Scope, Subject};
-use charter_http_core::request_context::AuthenticatedRequest;
+use charter_events::{CeilingId, PermissionKey, Scope, Subject, UserId};
+use charter_http_core::{
+    request_context::AuthenticatedRequest,
+    views::{can_see_ceiling, ceiling},
+};
 use charter_policy::{Decision, DecisionReason};
 
 /// A check that was evaluated on the policy of the request.
@@ -24,7 +27,11 @@ pub async fn explanation(
     shown: dto::Decision,
 ) -> dto::Explanation {
     let Evaluated { subject, permission, scope, decision, without_token } = evaluated;
-    let deciding = &without_token.as_ref().unwrap_or(decision).grants;
+    let without_ceilings = (decision.because == DecisionReason::Ceiling).then(|| {
+        let user = Subject::User(subject.user.unwrap_or(UserId::UNKNOWN));
+        subject.policy(request).check_grants_alone(user, permission, scope, request.now)
+    });
+    let deciding = &without_token.as_ref().or(without_ceilings.as_ref()).unwrap_or(decision).grants;
     let visible_grants: Vec<_> = deciding
         .iter()
         .filter_map(|id| request.policy.grant(*id))
@@ -40,6 +47,11 @@ pub async fn explanation(
     if let Some(decision) = &decision_without_token {
         let summary_without_token = views::summary(decision, permission);
         summary.push_str(&format!("; without the limits of the token: {summary_without_token}"));
+    }
+    let decision_without_ceilings =
+        without_ceilings.as_ref().map(|decision| views::decision(request, decision));
+    if let Some(decision) = &decision_without_ceilings {
+        summary.push_str(&format!("; without ceilings: {}", views::summary(decision, permission)));
     }
     let mut causes = Vec::new();
     if decision.because == DecisionReason::NotSet {
@@ -65,7 +77,14 @@ pub async fn explanation(
         causes,
         token_allows: None,
         decision_without_token,
+        decision_without_ceilings,
+        ceilings: visible_ceilings(request, &shown.ceilings),
         decision: shown,
         grants: views::grants(request, &visible_grants).await,
     }
+}
+
+fn visible_ceilings(request: &AuthenticatedRequest, ids: &[CeilingId]) -> Vec<dto::Ceiling> {
+    let all = ids.iter().filter_map(|id| request.policy.ceiling(*id));
+    all.filter(|terms| can_see_ceiling(request, terms)).map(|terms| ceiling(request, &terms)).collect()
 }

@@ -1,6 +1,7 @@
 //! Who has which access, and why. These views explain decisions, and never make them.
 
 pub(super) mod access_changes;
+pub(crate) mod ceiling_warnings;
 pub(crate) mod decision_json;
 pub mod eligibilities;
 pub mod eligible_access;

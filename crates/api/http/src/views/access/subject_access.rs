@@ -3,9 +3,9 @@
 use super::reach::{grants_reaching, matches_key};
 use crate::views::{can_see_grant, decision_reason, denies, scope_ref};
 use charter_api_types as dto;
-use charter_events::{GrantId, PermissionKey, Scope, Subject};
-use charter_http_core::request_context::AuthenticatedRequest;
-use charter_policy::{Decision, DecisionReason, GrantView, ObjectView};
+use charter_events::{GrantId, PermissionKey, Scope, Subject, UserId};
+use charter_http_core::{request_context::AuthenticatedRequest, views::decision_for_stranger};
+use charter_policy::{DecisionReason, GrantView, ObjectView};
 
 /// How one permission of a subject was decided.
 struct Outcome {
@@ -32,9 +32,13 @@ pub(crate) fn permissions(
     applicable
         .map(|known| {
             let outcome = match subject {
-                Subject::User(user) => {
-                    user_outcome(request, &policy.check(user, known.key, scope, request.now))
-                }
+                Subject::User(user) => user_outcome(request, user, known.key, scope),
+                Subject::Group(_) if is_capped(request, subject, known.key, scope) => Outcome {
+                    state: dto::PermissionState::Denied,
+                    reason: DecisionReason::Ceiling,
+                    scope: None,
+                    grants: Vec::new(),
+                },
                 Subject::Group(_) => group_outcome(request, &global, &grants, known.key),
             };
             let source = explained.then(|| dto::PermissionSource {
@@ -78,20 +82,34 @@ pub(crate) fn overruled<'a, 'p>(
     })
 }
 
-fn user_outcome(request: &AuthenticatedRequest, decision: &Decision) -> Outcome {
-    let hides_status = decision.because == DecisionReason::InactiveSubject
-        && !request.has_core_permission("core.user.read", Scope::Global);
+/// Whether a ceiling caps a user, or a member of a group who is in no other group.
+pub(crate) fn is_capped(
+    request: &AuthenticatedRequest,
+    subject: Subject,
+    key: &PermissionKey,
+    scope: Scope,
+) -> bool {
+    let policy = &request.policy;
+    let capping = || match subject {
+        Subject::User(user) => policy.ceilings_capping(user, key, scope, request.now),
+        Subject::Group(group) => policy.ceilings_capping_member(Some(group), key, scope, request.now),
+    };
+    policy.has_ceilings() && !capping().is_empty()
+}
+
+fn user_outcome(request: &AuthenticatedRequest, user: UserId, key: &PermissionKey, scope: Scope) -> Outcome {
+    let mut decision = request.policy.check(user, key, scope, request.now);
+    if decision.because == DecisionReason::InactiveSubject
+        && !request.has_core_permission("core.user.read", Scope::Global)
+    {
+        decision = decision_for_stranger(request, key, scope);
+    }
     let state = match (decision.allowed(), decision.because) {
         (true, _) => dto::PermissionState::Allowed,
-        (false, DecisionReason::Grant) => dto::PermissionState::Denied,
+        (false, DecisionReason::Grant | DecisionReason::Ceiling) => dto::PermissionState::Denied,
         (false, _) => dto::PermissionState::NotSet,
     };
-    Outcome {
-        state,
-        reason: if hides_status { DecisionReason::NotSet } else { decision.because },
-        scope: decision.scope,
-        grants: decision.grants.to_vec(),
-    }
+    Outcome { state, reason: decision.because, scope: decision.scope, grants: decision.grants.to_vec() }
 }
 
 /// Returns what a group gives: the nearest scope with a matching grant decides, and a deny wins over an allow. This is

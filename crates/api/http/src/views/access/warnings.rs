@@ -66,6 +66,7 @@ async fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>, subjec
     let mut warnings = Vec::from_iter(
         keys.is_empty().then(|| "the grant gives nothing: no permission of the role applies here".to_owned()),
     );
+    warnings.extend(super::ceiling_warnings::for_grant(request, grant));
     warnings.extend(longer_grant(request, grant, &keys));
     warnings.extend(subject.strip_prefix("group:").and_then(|slug| renamed_group(request, slug)));
     if let (Subject::User(user), Effect::Allow) = (grant.subject, grant.effect) {

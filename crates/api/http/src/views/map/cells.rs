@@ -5,7 +5,7 @@ use super::{
     reader::Reader,
     tree::{Row, Tree},
 };
-use crate::views::access::{eligible_access, reach::matches_key};
+use crate::views::access::{eligible_access, reach::matches_key, subject_access::is_capped};
 use charter_api_types::{MapEligibility, MapGap};
 use charter_events::{
     Effect, Eligibility, GrantId, Pattern, PermissionKey, RoleId, Scope, Subject, Timestamp,
@@ -26,6 +26,7 @@ const INSIDE_GRANTS_MAX: usize = 20_000;
 pub(super) struct Access {
     pub(super) allowed: usize,
     pub(super) denied: usize,
+    pub(super) capped: usize,
     pub(super) is_allowed_here: bool,
     pub(super) is_denied_here: bool,
     pub(super) until: Option<Timestamp>,
@@ -152,8 +153,9 @@ impl<'a> Grid<'a> {
 
     fn cell(&self, row: &GridRow<'a>, subject: Subject, eligibilities: &[&Eligibility]) -> Cell {
         let parts = self.visible_parts(&row.shown, subject);
-        let asked =
-            eligibilities.iter().filter(|it| self.is_eligible(subject, it) && self.adds_to(row, it, &parts));
+        let asked = eligibilities
+            .iter()
+            .filter(|it| self.is_eligible(subject, it) && self.adds_to(row, subject, it, &parts));
         let place = |it: &&Eligibility| {
             if it.scope == row.row.scope { MapEligibility::Here } else { MapEligibility::Inherited }
         };
@@ -178,7 +180,10 @@ impl<'a> Grid<'a> {
     fn visible_parts(&self, side: &Side<'a>, subject: Subject) -> Vec<CellPart<'a>> {
         let policy = &side.request.policy;
         let mut parts = side.evaluated.cell(subject);
-        parts.retain(|part| {
+        parts.retain_mut(|part| {
+            if part.decision.because == DecisionReason::Ceiling && !self.explain_capped(side, subject, part) {
+                return false;
+            }
             let mut grants = part.decision.grants.iter().filter_map(|id| policy.grant(*id));
             let is_listed = |grant: &GrantView<'_>| {
                 part.keys.first().is_some_and(|key| side.evaluated.lists_user_through(key, grant.id))
@@ -196,6 +201,20 @@ impl<'a> Grid<'a> {
         parts
     }
 
+    /// Gives a capped part the grants that would decide without ceilings. Returns whether the part is to be shown:
+    /// under a ceiling that binds everyone, each cell would otherwise have a mark.
+    fn explain_capped(&self, side: &Side<'a>, subject: Subject, part: &mut CellPart<'a>) -> bool {
+        let Some(key) = part.keys.first() else { return false };
+        let by_grants = side.request.policy.check_grants_alone(subject, key, side.scope, side.request.now);
+        if by_grants.allowed() {
+            part.decision.grants = by_grants.grants;
+        } else {
+            part.decision = by_grants;
+        }
+        // That a user is capped shows which groups they are in.
+        !part.decision.grants.is_empty() && (self.reader.reads_groups || matches!(subject, Subject::Group(_)))
+    }
+
     fn access(&self, side: &Side<'a>, parts: &[CellPart<'a>]) -> Access {
         let mut access = Access::default();
         for CellPart { keys, decision, .. } in parts {
@@ -204,6 +223,8 @@ impl<'a> Grid<'a> {
             if decision.allowed() {
                 access.allowed += keys.len();
                 access.is_allowed_here |= is_here;
+            } else if decision.because == DecisionReason::Ceiling {
+                access.capped += keys.len();
             } else {
                 access.denied += keys.len();
                 access.is_denied_here |= is_here;
@@ -243,13 +264,21 @@ impl<'a> Grid<'a> {
     }
 
     /// Whether the role of an eligibility has a permission that is neither allowed nor denied in a cell.
-    fn adds_to(&self, row: &GridRow<'a>, eligibility: &Eligibility, parts: &[CellPart<'a>]) -> bool {
+    fn adds_to(
+        &self,
+        row: &GridRow<'a>,
+        subject: Subject,
+        eligibility: &Eligibility,
+        parts: &[CellPart<'a>],
+    ) -> bool {
         let policy = &self.reader.request.policy;
         let items = self.items_of(eligibility.role);
+        let makes_administrator = eligibility.scope == Scope::Global && items.contains(&Pattern::all());
         policy.permissions().map(|known| known.key).any(|key| {
             self.permission.map_or_else(|| policy.permission_applies(key, row.row.scope), |only| only == key)
                 && items.iter().any(|item| item.matches(key))
                 && !parts.iter().any(|part| part.keys.binary_search(&key).is_ok())
+                && (makes_administrator || !is_capped(self.reader.request, subject, key, row.row.scope))
         })
     }
 

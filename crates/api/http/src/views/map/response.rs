@@ -7,7 +7,10 @@ use super::{
 use crate::views::{self, UserNames, as_user};
 use charter_api_types as dto;
 use charter_events::{GrantId, Scope, Subject};
-use charter_http_core::request_context::AuthenticatedRequest;
+use charter_http_core::{
+    request_context::AuthenticatedRequest,
+    views::{can_see_ceiling, ceiling},
+};
 use std::collections::BTreeSet;
 
 /// `before` is the state before a previewed change, and otherwise the same as `request`.
@@ -61,7 +64,9 @@ fn row(request: &AuthenticatedRequest, computed: &ComputedRow, grants: &[GrantId
     let row = &computed.row;
     let object = row.scope.object().and_then(|id| request.policy.object(id));
     let cells = computed.cells.iter().enumerate().filter(|(_, it)| !is_empty(it));
+    let ceilings = request.policy.ceilings_at(row.scope).filter(|terms| can_see_ceiling(request, terms));
     dto::MapRow {
+        ceilings: ceilings.map(|terms| ceiling(request, &terms)).collect(),
         scope: views::scope_ref(request, row.scope),
         level: number(row.level),
         inherits: object.is_none_or(|object| object.inherits),
@@ -75,7 +80,8 @@ fn row(request: &AuthenticatedRequest, computed: &ComputedRow, grants: &[GrantId
 }
 
 const fn is_empty(cell: &Cell) -> bool {
-    cell.access.allowed + cell.access.denied + cell.allows_inside + cell.denies_inside == 0
+    cell.access.allowed + cell.access.denied + cell.access.capped + cell.allows_inside + cell.denies_inside
+        == 0
         && cell.can_ask.is_none()
         && cell.change.is_none()
 }
@@ -99,6 +105,7 @@ fn access(access: &Access, grants: &[GrantId]) -> dto::MapAccess {
     dto::MapAccess {
         allowed: number(access.allowed),
         denied: number(access.denied),
+        capped: (access.capped > 0).then(|| number(access.capped)),
         allowed_here: access.is_allowed_here,
         denied_here: access.is_denied_here,
         until: access.until,

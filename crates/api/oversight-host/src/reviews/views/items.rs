@@ -129,6 +129,7 @@ impl Converter<'_> {
                         && !grant.has_ended(self.request.now)
                         && (self.complete || can_see_grant(self.request, &grant))
                 });
+                shown.lifts_deny |= policy.ceilings_binding(it.group).next().is_some();
             }
         }
         shown

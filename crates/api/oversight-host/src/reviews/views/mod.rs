@@ -15,7 +15,7 @@ use charter_events::AccessReviewId;
 use charter_http_core::{
     budget::run_part,
     request_context::AuthenticatedRequest,
-    views::{UserNames, scope_ref},
+    views::{UserNames, ceiling, scope_ref},
 };
 use charter_policy::AccessReview;
 use standing::Standings;
@@ -40,6 +40,8 @@ pub(crate) async fn reviews(
     shown
 }
 
+const CEILINGS_SHOWN_MAX: usize = 100;
+
 /// A review has no counts if they take too much work.
 fn convert(
     request: &AuthenticatedRequest,
@@ -51,6 +53,7 @@ fn convert(
     let complete = reviewer(request, review).sees_all();
     let is_administrator = request.policy.is_administrator(request.user, request.now)
         && request.require_unlimited_token().is_ok();
+    let ceilings = if complete { review.ceilings() } else { &[] };
     dto::AccessReview {
         id: review.id().as_uuid(),
         name: started.name.clone(),
@@ -75,6 +78,8 @@ fn convert(
         warnings: Vec::new(),
         complete,
         left_out: complete.then_some(started.left_out),
+        ceiling_count: (!ceilings.is_empty()).then_some(ceilings.len() as u64),
+        ceilings: ceilings.iter().take(CEILINGS_SHOWN_MAX).map(|terms| ceiling(request, terms)).collect(),
         uncounted: counts.is_none(),
         counts: counts.unwrap_or_default(),
         can_close: is_administrator && review.is_open(request.now),

@@ -287,6 +287,7 @@ fn access_changes(before: &Policy, after: &Policy, diff: &Diff) -> Vec<AccessCha
         policy_version: made.version,
         at: made.at,
         does_not_apply: false,
+        ceilings: Vec::new(),
     };
     let rows = diff.rows.iter().filter_map(|row| {
         let scope = match row.scope {
