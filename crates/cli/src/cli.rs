@@ -88,6 +88,9 @@ pub(crate) enum Verb {
     /// Deploy an app with its access rules, or roll it back
     #[command(display_order = MANAGE)]
     Deploy(cmd::manage::deploy::Args),
+    /// Limit what anyone can be given
+    #[command(subcommand, display_order = MANAGE)]
+    Ceiling(cmd::manage::ceiling::Verb),
     /// Ask for access to an object, and answer such requests
     #[command(subcommand, display_order = MANAGE)]
     Request(cmd::manage::request::Verb),

@@ -26,6 +26,7 @@ impl Verb {
                 | Self::Request(_)
                 | Self::Review(_)
                 | Self::Escalate(_)
+                | Self::Ceiling(_)
                 | Self::Eligibility(_)
                 | Self::Agent(_)
                 | Self::Deploy(_)
@@ -96,6 +97,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Request(verb) => manage::request::run(app, verb).await,
         Verb::Review(verb) => manage::review::run(app, verb).await,
         Verb::Escalate(args) => manage::escalate::run(app, args).await,
+        Verb::Ceiling(verb) => manage::ceiling::run(app, verb).await,
         Verb::Eligibility(verb) => manage::eligibility::run(app, verb).await,
         Verb::Agent(verb) => manage::agent::run(app, verb).await,
         Verb::Deploy(args) => manage::deploy::run(app, args).await,

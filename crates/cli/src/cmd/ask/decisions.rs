@@ -10,7 +10,7 @@ use crate::{
         lists::note_more,
         names::{parse_permission, without_user_prefix},
         object_names::resolve_optional,
-        table_layouts::{ALLOWED_USER, EFFECTIVE, GRANT, OBJECT_REF},
+        table_layouts::{ALLOWED_USER, CEILING, EFFECTIVE, GRANT, OBJECT_REF},
         values::{counted, is_true},
     },
     example::example,
@@ -143,6 +143,14 @@ pub(super) async fn explain(app: &App, args: Check) -> Outcome {
     let summary = if decision.does_not_apply { DOES_NOT_APPLY } else { &explanation.summary };
     app.out.value(&answer.body, || format!("{}, {summary}", yes_or_no(app, &decision)))?;
     if app.out.format() == Format::Table && !decision.does_not_apply {
+        if let Some(ceilings) = answer.body.get("ceilings").and_then(Value::as_array) {
+            app.out.line("")?;
+            app.out.rows(&CEILING, ceilings)?;
+        }
+        let hidden_ceilings = decision.ceilings.len().saturating_sub(explanation.ceilings.len());
+        if hidden_ceilings > 0 {
+            app.out.note(&format!("Not shown: {} that you can't see.", counted(hidden_ceilings, "ceiling")));
+        }
         let grants = answer.body.get("grants").and_then(Value::as_array).cloned().unwrap_or_default();
         if !grants.is_empty() {
             app.out.line("")?;
@@ -203,7 +211,7 @@ pub(crate) async fn where_(app: &App, args: Where) -> Outcome {
     if found.has_omissions {
         note_incomplete(app);
     }
-    app.out.rows(&OBJECT_REF, &found.rows)?;
+    app.out.incomplete_if(found.has_omissions).rows(&OBJECT_REF, &found.rows)?;
     if found.has_more {
         note_more(app, args.limit.limit);
     }

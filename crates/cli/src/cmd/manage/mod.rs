@@ -4,6 +4,7 @@ pub(crate) mod acl;
 pub(crate) mod agent;
 pub(crate) mod catalog;
 mod catalog_types;
+pub(crate) mod ceiling;
 pub(crate) mod deploy;
 pub(crate) mod eligibility;
 pub(crate) mod escalate;

@@ -7,7 +7,7 @@ use crate::{
     exit::{Exit, Outcome, ResultExt},
     output::Format,
 };
-use charter_api_types::{Change, PreviewResponse, SummaryLineKind};
+use charter_api_types::{Change, PreviewResponse, SummaryCauseKind, SummaryLineKind};
 use reqwest::Method;
 use serde_json::Value;
 use std::fmt::Write;
@@ -60,7 +60,7 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
 }
 
 /// Says who would gain and lose by a previewed change.
-fn access_text(preview: &PreviewResponse) -> String {
+pub(crate) fn access_text(preview: &PreviewResponse) -> String {
     match &preview.summary {
         Some(summary) => summary_text::whole(summary).join("\n"),
         None => {
@@ -125,11 +125,13 @@ pub(crate) async fn warn_of_gains(app: &App, client: &Client, path: &str) -> Out
     }
     if summary.gaining > 0 {
         let users = counted(summary.gaining, "user");
+        let mut causes = summary.lines.iter().flat_map(|line| &line.causes);
+        let leaves_ceiling = causes.any(|cause| cause.kind == SummaryCauseKind::Ceiling);
+        let why = if leaves_ceiling { "a ceiling no longer binds them" } else { "a deny ends" };
         let access = summary.lines.iter().filter(|line| line.kind == SummaryLineKind::Access);
         let gains = access.filter(|line| line.change == Change::Gained).flat_map(summary_text::line);
-        let text: Vec<String> = std::iter::once(format!("warning: a deny ends, which gives {users} access"))
-            .chain(gains)
-            .collect();
+        let text: Vec<String> =
+            std::iter::once(format!("warning: {why}, which gives {users} access")).chain(gains).collect();
         app.out.warn(&text.join("\n"));
     }
     Ok(())

@@ -44,6 +44,18 @@ pub(crate) const ROLE: TableLayout = TableLayout {
     view: as_sent,
 };
 
+pub(crate) const CEILING: TableLayout = TableLayout {
+    columns: &[column("CEILING", "/slug"), column("ON", "/on"), column("SAYS", "/summary")],
+    name: "/slug",
+    view: ceiling_in_words,
+};
+
+fn ceiling_in_words(row: &Value) -> Cow<'_, Value> {
+    Cow::Owned(
+        json!({"slug": row.get("slug"), "on": grant_in_words(row).get("on"), "summary": row.get("summary")}),
+    )
+}
+
 pub(crate) const GROUP: TableLayout = TableLayout {
     columns: &[column("GROUP", "/slug"), column("NAME", "/name"), column("MEMBERS", "/members")],
     name: "/slug",
