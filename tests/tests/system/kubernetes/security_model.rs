@@ -269,6 +269,19 @@ async fn rbac_boundary() {
 }
 
 #[tokio::test]
+async fn ceiling_on_a_part_of_a_role_removes_its_binding() {
+    let fixture = Fixture::start().await;
+    for (role, _) in TARGETS {
+        fixture.ok("admin", &format!("charter role edit {role} --add core.grant.read"));
+    }
+    fixture.ok("admin", "charter group create contractors\ncharter group add contractors alice");
+    fixture.escalate(600).await;
+    fixture
+        .ok("admin", "charter ceiling set partly --on global --never contractors -p core.grant.read --yes");
+    fixture.wait_for_end("a ceiling", Instant::now()).await;
+}
+
+#[tokio::test]
 async fn escalated_user_cannot_prolong_their_access() {
     let mut fixture = Fixture::start().await;
     fixture.ok(

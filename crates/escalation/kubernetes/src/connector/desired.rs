@@ -105,6 +105,10 @@ async fn bindings_of(
     if given.is_empty() {
         return Ok(Confirmation::Refused("the settings of the cluster do not offer this role there"));
     }
+    // A binding can't leave out a part of its role.
+    if !escalation.capped_permissions.is_empty() {
+        return Ok(Confirmation::Refused("a ceiling caps all or a part of this role"));
+    }
     let user = charter.user(&escalation.user.id.to_string()).await?;
     let Some(name) = settings.cluster_user(&user) else {
         return Ok(Confirmation::Refused("the user has no name that the cluster could know them by"));
