@@ -3,6 +3,7 @@
 mod abuse;
 mod agents;
 mod both;
+mod ceilings;
 mod lifecycle;
 mod limits;
 mod minetest;
@@ -78,6 +79,14 @@ impl Drop for ModuleFolder {
 impl Fixture {
     /// Starts one server on SQLite, or several on PostgreSQL with one module folder.
     async fn new(module: &'static str, servers: usize) -> Self {
+        Self::configured(module, servers, |installation| installation).await
+    }
+
+    async fn configured(
+        module: &'static str,
+        servers: usize,
+        configure: impl FnOnce(Installation) -> Installation,
+    ) -> Self {
         match module {
             "echo" => charter_test_services::Tool::GO.require().unwrap(),
             "minetest" => charter_test_services::Tool::MINETEST.require().unwrap(),
@@ -91,7 +100,7 @@ impl Fixture {
             .unwrap()
             .with_env("CHARTER_DECISION_DAYS", "1")
             .with_env("CHARTER_MODULE_FOLDER", folder.path().to_str().unwrap());
-        let fleet = Fleet::start(installation, servers).await.unwrap();
+        let fleet = Fleet::start(configure(installation), servers).await.unwrap();
         Self { admin: fleet.admin(0).unwrap(), fleet, module, folder }
     }
 
