@@ -1,7 +1,7 @@
 //! Expands the description to the whole company.
 
 use crate::description::{Description, Folder, Grant, Person};
-use charter_api_types::{CatalogDocument, DemoEscalation, EligibilityCreate, RoleCreate};
+use charter_api_types::{CatalogDocument, CeilingTerms, DemoEscalation, EligibilityCreate, RoleCreate};
 
 const DESCRIPTION: &str = include_str!("company.yaml");
 const CATALOG: &str = include_str!("../../../cli/examples/minecraft.yaml");
@@ -30,6 +30,8 @@ pub struct Company {
     pub grants: Vec<Grant>,
     /// Who may ask for which role.
     pub eligibilities: Vec<EligibilityCreate>,
+    /// The limits that no grant overrides.
+    pub ceilings: Vec<CeilingTerms>,
     /// The requests that wait for an approver.
     pub escalations: Vec<DemoEscalation>,
 }
@@ -81,6 +83,7 @@ impl Company {
             objects,
             grants: [description.grants, shares].concat(),
             eligibilities: description.eligibilities,
+            ceilings: description.ceilings,
             escalations: description.escalations,
         })
     }

@@ -151,6 +151,11 @@ eligibilities:
   - {subject: "group:on-call", role: game-operator, scope: "folder:eu-production-player-data",
      rules: {break_glass: true, approvers: team-leads, max_seconds: 1800}}
 
+ceilings:
+  - {slug: contractors-never-download, scope: "folder:eu", binds: [contractors],
+     permissions: [minecraft.world.download]}
+  - {slug: only-data-protection, scope: "folder:na-production-player-data", excepts: [data-protection]}
+
 escalations:
   - user: dev.patel
     request: {role: server-admin, scope: "folder:eu-production", seconds: 7200,

@@ -1,6 +1,6 @@
 //! The format of `company.yaml`.
 
-use charter_api_types::{DemoEscalation, EligibilityCreate, RoleCreate};
+use charter_api_types::{CeilingTerms, DemoEscalation, EligibilityCreate, RoleCreate};
 use charter_events::PermissionKey;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -25,6 +25,7 @@ pub(crate) struct Description {
     pub(crate) owners: BTreeMap<String, String>,
     pub(crate) grants: Vec<Grant>,
     pub(crate) eligibilities: Vec<EligibilityCreate>,
+    pub(crate) ceilings: Vec<CeilingTerms>,
     pub(crate) escalations: Vec<DemoEscalation>,
 }
 

@@ -21,6 +21,7 @@ impl Company {
             .map(|group| post(&format!("/groups/{}/members", group.slug), json!({"add": group.members})));
         let is_folder = |object: &&Object| object.object_type == "folder";
         let eligibilities = self.eligibilities.iter().map(|it| post("/eligibilities", json!(it)));
+        let ceilings = self.ceilings.iter().map(|it| post("/ceilings", json!(it)));
         let suspensions = self.people.iter().filter(|person| person.status == Status::Suspended).map(suspend);
         let stages = vec![
             in_order([catalog].into_iter().chain(roles)),
@@ -28,7 +29,7 @@ impl Company {
             in_order(groups.chain(members)),
             in_order(self.objects.iter().filter(is_folder).map(create_object)),
             concurrent(self.objects.iter().filter(|object| !is_folder(object)).map(create_object)),
-            in_order([self.access(now)].into_iter().chain(eligibilities).chain(suspensions)),
+            in_order([self.access(now)].into_iter().chain(eligibilities).chain(ceilings).chain(suspensions)),
         ];
         DemoPlan { stages, escalations: self.escalations.clone() }
     }
