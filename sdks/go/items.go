@@ -14,6 +14,8 @@ type Change struct {
 	Grant  *GrantItem  `json:"grant,omitempty"`
 	Remove bool        `json:"remove,omitempty"`
 	Access *AccessItem `json:"access,omitempty"`
+
+	Ceiling *CeilingItem `json:"ceiling,omitempty"`
 }
 
 // UserItem is a user as they should be, known by ExternalID. An empty name stays as it is.
@@ -133,4 +135,17 @@ type Result struct {
 
 func (o Outcome) isKnown() bool {
 	return o == Created || o == Changed || o == Removed || o == Unchanged || o == Repeated
+}
+
+// CeilingItem is a limit that no grant overrides, known by Scope and Slug. It replaces all terms of that ceiling.
+type CeilingItem struct {
+	Slug string `json:"slug"`
+	// Scope is a folder, such as "folder:acme".
+	Scope string `json:"scope"`
+	// Permissions are those that it caps. If it is empty, the ceiling caps all permissions.
+	Permissions []string `json:"permissions,omitempty"`
+	// Binds has the groups whose members it binds. If it is empty, the ceiling binds everyone.
+	Binds []string `json:"binds,omitempty"`
+	// Excepts has the groups whose members it does not cap.
+	Excepts []string `json:"excepts,omitempty"`
 }

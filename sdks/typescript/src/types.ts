@@ -64,6 +64,18 @@ export type GrantItem<Permission extends string = string, Type extends string = 
   child_types?: "all" | "containers" | "objects";
 };
 
+/** A limit that no grant overrides, known by its scope and slug. It replaces all terms of that ceiling. */
+interface CeilingItem<Permission extends string> {
+  slug: string;
+  scope: ObjectKey<"folder">;
+  /** Without the list, it caps all permissions. */
+  permissions?: readonly (Permission | `core.${string}`)[];
+  /** The groups whose members it binds. Without the list, it binds everyone. */
+  binds?: readonly string[];
+  /** The groups whose members it does not cap. */
+  excepts?: readonly string[];
+}
+
 /** Something that should exist or, with `remove`, should not. Its members are spelled as in the API. */
 export type Change<Permission extends string = string, Type extends string = string> = { remove?: boolean } & (
   | {
@@ -83,6 +95,7 @@ export type Change<Permission extends string = string, Type extends string = str
   | { object: ObjectItem<Type> }
   | { grant: GrantItem<Permission, Type> }
   | { access: { subject: Subject; scope: ObjectKey<Type | "folder">; role?: string; expires_at?: Date | string } }
+  | { ceiling: CeilingItem<Permission> }
 );
 
 /** What became of a change. */

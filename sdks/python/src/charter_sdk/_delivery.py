@@ -81,7 +81,7 @@ class Delivery:
         refusals.append(refusal)
 
     def _may_take_access_away(self, change: Change) -> bool:
-        if change.get("remove") or "members" in change.get("group", {}):
+        if change.get("remove") or "ceiling" in change or "members" in change.get("group", {}):
             return True
         if "user" in change:
             return change["user"].get("active") is False

@@ -13,6 +13,7 @@ _KEYS = {
     "object": ["type", "external_id"],
     "grant": ["subject", "scope", "role", "permissions", "effect", "affects", "child_types"],
     "access": ["subject", "scope"],
+    "ceiling": ["slug", "scope"],
 }
 _DEFAULTS = {"effect": "allow", "affects": "all", "child_types": "all"}
 
@@ -34,7 +35,7 @@ def _remainder(pending: Change, later: Change) -> Change | None:
     later_members = cast(Mapping[str, Any], later)[kind]
     if _identity(kind, pending_members) != _identity(kind, later_members):
         return pending
-    if pending.get("remove") or later.get("remove") or kind in ("grant", "access"):
+    if pending.get("remove") or later.get("remove") or kind in ("grant", "access", "ceiling"):
         return None
     still_open = {name: value for name, value in pending_members.items() if name not in later_members}
     if not still_open:

@@ -52,6 +52,14 @@ class AccessItem(TypedDict, total=False):
     expires_at: str
 
 
+class CeilingItem(TypedDict, total=False):
+    slug: Required[str]
+    scope: Required[str]
+    permissions: list[str]
+    binds: list[str]
+    excepts: list[str]
+
+
 class Change(TypedDict, total=False):
     """One thing that should exist as described, or with `remove` should not exist."""
 
@@ -61,6 +69,7 @@ class Change(TypedDict, total=False):
     object: ObjectItem
     grant: GrantItem
     access: AccessItem
+    ceiling: CeilingItem
     remove: bool
 
 

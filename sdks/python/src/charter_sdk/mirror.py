@@ -180,6 +180,10 @@ def _references_of(change: Change) -> list[str]:
         return [f"group:{change['member']['group']}", f"user:{change['member']['user']}"]
     if "group" in change:
         return [f"user:{name}" for name in change["group"].get("members", [])]
+    if "ceiling" in change:
+        ceiling = change["ceiling"]
+        groups = [*ceiling.get("binds", []), *ceiling.get("excepts", [])]
+        return [ceiling["scope"], *(f"group:{name}" for name in groups)]
     share = change.get("grant") or change.get("access")
     return [] if share is None else [share["subject"], share["scope"], f"role:{share.get('role', '')}"]
 

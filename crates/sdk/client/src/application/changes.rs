@@ -123,7 +123,8 @@ impl Charter {
     }
 
     /// States 1 to 1,000 items, all or none, and returns what became of each. An item is a
-    /// [`ChangeItem`](crate::types::ChangeItem), or anything with the same JSON.
+    /// [`ChangeItem`](crate::types::ChangeItem), or any JSON that `POST /changes` takes, such as an object whose member
+    /// `ceiling` has [`CeilingTerms`](crate::types::CeilingTerms).
     pub async fn apply(&self, changes: &[impl Serialize]) -> Result<Vec<ItemResult>, Error> {
         self.send_changes(Changes { changes, dry_run: false }).await
     }
