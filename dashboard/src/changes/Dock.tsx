@@ -30,11 +30,14 @@ interface DockProps<Response> {
   inverse?: (response: Response) => ApiRequest;
   /** The parameters of the address that can change without losing the edits. */
   harmless?: string[];
+  /** Whether the page itself shows who gains and loses. */
+  isPreviewedAbove?: boolean;
   onSaved: () => void;
   onDiscard: () => void;
 }
 
-export function Dock<Response>({ count, request, object, inverse, harmless, onSaved, onDiscard }: DockProps<Response>) {
+export function Dock<Response>(props: DockProps<Response>) {
+  const { count, request, object, inverse, harmless, onSaved, onDiscard } = props;
   const save = useSave<Response>();
   const [reason, setReason] = useState("");
   const form = useRef<HTMLFormElement>(null);
@@ -95,7 +98,7 @@ export function Dock<Response>({ count, request, object, inverse, harmless, onSa
               {errorMessage(error)}
             </Note>
           )}
-          <Consequences {...previewed} object={object} />
+          {!props.isPreviewedAbove && <Consequences {...previewed} object={object} />}
         </div>
         <div>
           <label className="field">

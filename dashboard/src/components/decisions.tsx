@@ -13,7 +13,7 @@ export const stateName = (state: PermissionState) =>
 export const stateOfGrant = (grant: Pick<Grant, "effect">) => (grant.effect === "allow" ? "allowed" : "denied");
 
 export function stateOfDecision({ allowed, reason_code }: Schema<"Decision">): PermissionState {
-  return allowed ? "allowed" : reason_code === "grant" ? "denied" : "not_set";
+  return allowed ? "allowed" : ["grant", "ceiling"].includes(reason_code) ? "denied" : "not_set";
 }
 
 export function State({ state }: { state: PermissionState }) {
@@ -38,6 +38,7 @@ export interface Outcome {
 /** Says in a few words where a state comes from. `own` is the subject that the decision is about. */
 export function origin({ reason, scope, grants: [grant] }: Outcome, own?: string): string {
   if (reason === "inactive_subject") return t("the account is not active");
+  if (reason === "ceiling") return t("a ceiling, which no grant overrules");
   if (reason === "administrator")
     return t("{role}, which no deny affects", { role: grant?.role?.name ?? t("A platform-wide wildcard") });
   if (!scope) return "";
@@ -91,7 +92,7 @@ export function TrackHeads({ stops }: { stops: Stop[] }) {
 
 /** One cell for each stop. The line runs on until one of them decides. */
 export function Track({ stops, outcome }: { stops: Stop[]; outcome: Outcome }) {
-  if (outcome.reason === "administrator" || outcome.reason === "inactive_subject") {
+  if (["administrator", "ceiling", "inactive_subject"].includes(outcome.reason)) {
     return (
       <td className="any" colSpan={stops.length}>
         {t("no scope is checked")}

@@ -38,6 +38,7 @@ import { fullTime, shortTime } from "../i18n/format";
 import { rich, t } from "../i18n/texts";
 import { address, Link, useAddress, useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
+import { CappedBecause } from "./ceilings/notes";
 
 type Explanation = Schema<"Explanation">;
 
@@ -103,6 +104,7 @@ function Verdict(answer: Answer) {
   const title = answer.isRecorded ? pastTitle : presentTitle;
   useTitle(title);
   const because = () => {
+    if (reason === "ceiling") return <CappedBecause explanation={explanation} object={object} />;
     if (reason === "inactive_subject") return t("The account is not active, so no grant counts.");
     if (reason === "administrator")
       return rich("{role} is granted platform-wide with a wildcard. No scope is checked, and no deny counts.", {
@@ -171,6 +173,7 @@ function Chain({ explanation: { scopes = [] }, outcome }: Answer) {
 }
 
 function whyLost(grant: Grant, { reason, scope, grants: [winner] }: Outcome): string {
+  if (reason === "ceiling") return t("A ceiling comes before every grant");
   if (reason === "administrator" || !scope) return t("A platform-wide wildcard comes first");
   if (scopeReference(scope) !== scopeReference(grant.scope)) return t("{scope} is nearer", { scope: scopeName(scope) });
   return grant.subject.group && winner?.subject.user
@@ -198,7 +201,7 @@ function Rules({ outcome, object }: Answer) {
             head: t("Counts?"),
             cell: (grant) =>
               decides(grant) ? (
-                <strong>{t("Decides")}</strong>
+                <strong>{outcome.reason === "ceiling" ? t("Would decide without ceilings") : t("Decides")}</strong>
               ) : (
                 <>
                   {stateOfGrant(grant) === outcome.state ? t("Says the same") : t("Overruled")}

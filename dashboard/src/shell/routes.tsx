@@ -10,6 +10,8 @@ import { Account, Appearance, OwnSignIns } from "../screens/Account";
 import { AppPage } from "../screens/apps/AppPage";
 import { Apps } from "../screens/apps/Apps";
 import { Differences } from "../screens/apps/Differences";
+import { CeilingEditor } from "../screens/ceilings/CeilingEditor";
+import { Ceilings } from "../screens/ceilings/Ceilings";
 import { DecisionPage } from "../screens/decisions/DecisionPage";
 import { Decisions } from "../screens/decisions/Decisions";
 import { Find } from "../screens/find/Find";
@@ -51,6 +53,8 @@ const present = (permission?: string): Needs => ({ permission, presentOnly: true
 const SCREENS = [
   screen("/find", <Find />),
   screen("/map", <MapPage />),
+  screen("/map/ceilings", <Ceilings />),
+  screen("/map/ceilings/:id", <CeilingEditor />, present()),
   screen(
     "/objects/:type?/:id?",
     <Browser>

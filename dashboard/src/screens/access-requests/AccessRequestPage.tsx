@@ -15,6 +15,7 @@ import { duration, fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { CappedRequest } from "../ceilings/notes";
 import { Withdraw } from "./Withdraw";
 import { type AccessRequest, contentOf, headlineOf, lapseOf, placeOf, statusOf, targetOf } from "./words";
 
@@ -46,9 +47,11 @@ function GrantDialog({ request }: { request: AccessRequest }) {
 function Answer({ request }: { request: AccessRequest }) {
   return (
     <p className="actions actions--start">
-      <DialogButton label={t("Grant")} main>
-        <GrantDialog request={request} />
-      </DialogButton>
+      {!request.above_ceiling && (
+        <DialogButton label={t("Grant")} main>
+          <GrantDialog request={request} />
+        </DialogButton>
+      )}
       <Change
         label={t("Decline")}
         title={t("Decline the request of {user}", { user: userName(request.user) })}
@@ -85,6 +88,7 @@ function Details({ request }: { request: AccessRequest }) {
     <>
       <Heading title={headlineOf(request)} />
       {request.overrules_deny && <OverruledByYes request={request} />}
+      <CappedRequest request={request} />
       <p className="because">
         <strong className={request.can_answer ? "marked" : undefined}>
           {request.can_answer ? t("It waits for your answer.") : `${statusOf(request)}.`}

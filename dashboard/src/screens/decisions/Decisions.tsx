@@ -50,7 +50,7 @@ function Filters({ about }: { about: About }) {
 
 function Result({ allowed, reason_code }: Recorded) {
   if (allowed === undefined) return <span className="quiet">{t("Several answers")}</span>;
-  const refusal = reason_code === "grant" ? "deny" : "unset";
+  const refusal = reason_code === "grant" || reason_code === "ceiling" ? "deny" : "unset";
   const shape = allowed ? "allow" : refusal;
   return (
     <span className={`state ${shape}`}>

@@ -72,7 +72,12 @@ function Content({ finding, describe }: { finding: Finding; describe: (key: stri
   );
 }
 
-function OfKind({ kind, count, findings, days }: Schema<"FindingCount"> & { findings: Finding[]; days: number }) {
+export function OfKind({
+  kind,
+  count,
+  findings,
+  days,
+}: Schema<"FindingCount"> & { findings: Finding[]; days: number }) {
   const { describe } = usePermissions();
   const { title, about } = KINDS[kind];
   return (

@@ -79,6 +79,8 @@ function ChooseApprovers({ finding, name, days }: FixProps) {
 
 export function Fix(props: FixProps) {
   const { kind, fix, needs_approvers } = props.finding;
+  if (props.finding.grant?.owner_grant)
+    return <span className="small">{t("Transfer the object to another owner")}</span>;
   if (fix.length === 0 && !needs_approvers) return <span className="small">{t("One administrator has to stay")}</span>;
   return (
     <DialogButton label={KINDS[kind].fix} of={props.name}>

@@ -46,6 +46,11 @@ export const KINDS: Record<Finding["kind"], KindWords> = {
     about: t("No holder of the role used these permissions."),
     fix: t("Remove from the role"),
   },
+  capped_grant: {
+    title: t("Grants that give nothing"),
+    about: t("A ceiling caps them. They would count again if the ceiling were removed."),
+    fix: t("Revoke"),
+  },
   unused_grant: {
     title: t("Unused grants"),
     about: t("No recorded request needed them."),

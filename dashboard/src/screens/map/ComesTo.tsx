@@ -20,7 +20,7 @@ const distinct = (texts: string[]) => [...new Set(texts)].join("; ");
 
 export function ComesTo({ map, row, describe }: { map: AccessMap; row: MapRow; describe: Describe }) {
   const cell = row.cells.find((it) => it.column === map.columns.length - 1);
-  const { allowed = 0, denied = 0, until, hidden_grants } = cell?.access ?? {};
+  const { allowed = 0, denied = 0, capped = 0, until, hidden_grants } = cell?.access ?? {};
   const grants = cell ? grantsOf(map, cell) : [];
   const allows = grants.filter((grant) => grant.effect === "allow");
   const inside = row.cells.reduce((sum, it) => sum + it.allows_inside, 0);
@@ -32,7 +32,8 @@ export function ComesTo({ map, row, describe }: { map: AccessMap; row: MapRow; d
   };
   const roles = distinct(allows.map((grant) => grantContent(grant, describe))) || t("Allowed");
   const nothing = denied > 0 ? t("Denied") : inside > 0 ? t("Grants only inside") : t("Nothing");
-  const state = allowed === 0 ? nothing : denied > 0 ? t("{roles}, some denied", { roles }) : roles;
+  const uncapped = allowed === 0 ? nothing : denied > 0 ? t("{roles}, some denied", { roles }) : roles;
+  const state = capped > 0 ? `${uncapped}, ${t("{count} capped by a ceiling", { count: capped })}` : uncapped;
   const shape = allowed > 0 ? "allow" : denied > 0 ? "deny" : "unset";
   const through = distinct([...grants.map(source), ...(hidden_grants ? [t("a grant that you may not see")] : [])]);
   return (

@@ -32,6 +32,10 @@ export function Legend({ map }: { map: AccessMap }) {
         {t("Denied: nothing left, some left")}
       </li>
       <li>
+        {mark("mk--capped")}
+        {t("Capped by a ceiling")}
+      </li>
+      <li>
         {mark("mk--time")}
         <i className="w2 tm" />
         {t("For a time")}

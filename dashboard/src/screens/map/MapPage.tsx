@@ -16,6 +16,7 @@ import { useCaller } from "../../shell/caller";
 import type { AccessMap, MapRow } from "./cells";
 import { Grid, type Position } from "./Grid";
 import { Legend } from "./Legend";
+import { MapTabs } from "./MapTabs";
 import { Gaps } from "./parts";
 import { Reason } from "./Reason";
 import { TimeSlider } from "./TimeSlider";
@@ -214,6 +215,7 @@ export function MapPage() {
           </button>
         )}
       </Heading>
+      <MapTabs />
       <QuestionBar map={query.isPlaceholderData ? undefined : map} />
       {caller.can("core.audit.read") && <TimeSlider shownAt={map?.at ?? ""} />}
       {query.error && <Failure error={query.error} />}

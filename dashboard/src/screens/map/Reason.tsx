@@ -6,6 +6,7 @@ import { period } from "../../components/grantWords";
 import { grantContent, objectPage, onScope, scopeName, subjectName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { address, Link } from "../../shell/address";
+import { sentenceOf } from "../ceilings/words";
 import { type AccessMap, type Describe, grantsOf, insideText } from "./cells";
 import type { Position } from "./Grid";
 
@@ -22,12 +23,14 @@ export function Reason({ map, position, permission, describe, onClose }: Props) 
   const subject = map.columns[position.column]?.subject;
   if (!row || !subject) return null;
   const cell = row.cells.find((it) => it.column === position.column);
-  const { allowed = 0, denied = 0, hidden_grants } = cell?.access ?? {};
+  const { allowed = 0, denied = 0, capped = 0, hidden_grants } = cell?.access ?? {};
   const grants = cell ? grantsOf(map, cell) : [];
   const verdict = permission
-    ? `${describe(permission)}: ${allowed > 0 ? t("Allowed") : denied > 0 ? t("Denied") : t("Not set")}`
+    ? `${describe(permission)}: ${allowed > 0 ? t("Allowed") : denied + capped > 0 ? t("Denied") : t("Not set")}`
     : t("{allowed} allowed, {denied} denied", { allowed, denied });
   const notes = [
+    capped > 0 && t("{count} capped by a ceiling", { count: capped }),
+    ...(row.ceilings ?? []).map((ceiling) => sentenceOf(ceiling, describe)),
     hidden_grants && t("A grant that you may not see allows something here."),
     !row.inherits && t("Inheritance is off: no grant from above counts here."),
     cell?.can_ask && t("They can ask for a role here, for a time."),

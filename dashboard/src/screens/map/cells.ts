@@ -66,6 +66,7 @@ export function labelOf(map: AccessMap, row: MapRow, cell: MapCell, describe: De
   });
   const parts = [
     ...new Set(named),
+    access.capped && t("{count} capped by a ceiling", { count: access.capped }),
     access.hidden_grants && t("allowed by a grant that you may not see"),
     access.until && t("until {time}", { time: shortTime(access.until) }),
     cell.can_ask && t("can ask for more"),
@@ -138,6 +139,8 @@ function markOf({ access, can_ask }: MapCell, letters: string): DrawnCell["mark"
   const time = access.until ? ["mk--time"] : [];
   if (access.denied_here)
     return { classes: access.allowed > 0 ? ["mk--deny", "mk--some"] : ["mk--deny", ...time], text: "" };
+  if (access.capped)
+    return { classes: access.allowed > 0 ? ["mk--capped"] : ["mk--capped", "mk--useless"], text: letters };
   if (access.allowed_here) return { classes: time, text: letters };
   if (can_ask === "here") return { classes: ["mk--ask"], text: "?" };
   return access.allowed > 0 ? { classes: ["mk--from"], text: letters } : undefined;

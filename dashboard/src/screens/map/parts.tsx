@@ -92,6 +92,12 @@ export function Place({ map, index, onToggle }: { map: AccessMap; index: number;
           {t("inheritance off")}
         </em>
       )}
+      {row.ceilings && (
+        <em>
+          <Icon name="ceiling" />
+          {t("{count} ceiling|{count} ceilings", { count: row.ceilings.length })}
+        </em>
+      )}
       {row.more_folders > 0 && <em>{t("{count} more not shown", { count: row.more_folders })}</em>}
     </div>
   );

@@ -36,9 +36,12 @@ export function OwnAccess({ object }: { object: CharterObject }) {
   ];
   const remedy: Column<Entry> = {
     head: t("How to get it"),
-    cell: (it) => (
-      <HowToGet permission={nameOf(it)} permissionKey={it.permission} eligibility={it.eligibility} object={object} />
-    ),
+    cell: (it) =>
+      it.reason_code === "ceiling" ? (
+        t("A ceiling forbids it.")
+      ) : (
+        <HowToGet permission={nameOf(it)} permissionKey={it.permission} eligibility={it.eligibility} object={object} />
+      ),
   };
   return (
     <Loaded query={query}>

@@ -15,6 +15,7 @@ import { useCaller } from "../../shell/caller";
 import { Approval } from "./Approval";
 import { Ask } from "./Ask";
 import { awaitsDecision, confirmationText, headline, isOpen, rulesText, stateName, target } from "./words";
+import { CappedRequest } from "../ceilings/notes";
 
 type Action = "activate" | "revoke" | "review";
 
@@ -145,6 +146,7 @@ export function RequestPage() {
       {(it) => (
         <>
           <Heading title={headline(it)} />
+          <CappedRequest request={it} />
           <blockquote className="quote">{it.reason}</blockquote>
           <Times escalation={it} />
           {!as_of && awaitsDecision(it, caller.user.id) && <Approval escalation={it} />}

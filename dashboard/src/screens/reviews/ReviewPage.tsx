@@ -15,6 +15,7 @@ import { Items } from "./Items";
 import { useMarks } from "./marks";
 import type { Review } from "./review";
 import { Progress } from "./Reviews";
+import { CeilingsOfReview } from "../ceilings/notes";
 
 function titleOf({ state, counts, complete, uncounted }: Review): string {
   if (uncounted) return t("Too many items to count");
@@ -141,6 +142,7 @@ function Content({ review }: { review: Review }) {
       )}
       {review.state === "closed" && review.complete && <Evidence review={review} />}
       <Items marks={marks} review={review} />
+      <CeilingsOfReview review={review} />
     </div>
   );
 }
