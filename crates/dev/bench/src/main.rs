@@ -80,6 +80,8 @@ enum Part {
     Revocations,
     /// Adding a member to a group with many grants; at the first size only
     Members,
+    /// An application with 10,000 customers, each under a ceiling; at the first size only
+    Customers,
     /// Other requests while two users send their costliest ones; at the first size only
     Hostile,
     /// Later pages of a long list of allowed objects; at the first size only
@@ -122,6 +124,7 @@ impl Part {
                 | Self::Stream
                 | Self::Revocations
                 | Self::Members
+                | Self::Customers
                 | Self::Hostile
                 | Self::Pages
         )
@@ -210,6 +213,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Commands => served::commands::run(&mut report, world)?,
                 Part::Servers => served::commands::run_on_postgres(&mut report, world)?,
                 Part::Revocations => served::revocations::run(&mut report, world)?,
+                Part::Customers => served::customers::run(&mut report, world)?,
                 Part::Members => served::members::run(&mut report, world)?,
                 Part::Hostile => served::hostile::run(&mut report, world)?,
                 Part::Pages => served::pages::run(&mut report, world)?,

@@ -5,6 +5,7 @@ pub(crate) mod bare_decisions;
 pub(crate) mod cerbos;
 pub(crate) mod checks;
 pub(crate) mod commands;
+pub(crate) mod customers;
 pub(crate) mod decision_log;
 pub(crate) mod hostile;
 pub(crate) mod lists;
