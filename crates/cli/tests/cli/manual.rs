@@ -122,6 +122,11 @@ fn later_person_gets_what_all_people_have_as_printed() {
 }
 
 #[test]
+fn ceiling_beats_a_nearer_grant_as_documented() {
+    assert!(run_page("administer/ceilings.md").contains("denied: a ceiling caps"));
+}
+
+#[test]
 fn integration_shares_for_its_users_as_printed() {
     let terminal = after_setup();
     save_files(&read_page("integrate/first-app.md"), terminal.folder());
