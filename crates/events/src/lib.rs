@@ -8,6 +8,7 @@
 pub mod access;
 pub mod areas;
 pub mod envelope;
+mod home_slugs;
 pub mod identity;
 pub mod ids;
 pub mod json;
@@ -25,6 +26,7 @@ pub use access::{Affects, ChildTypes, Content, Effect, Reach, RoleScope, Scope, 
 // The registry names what it exports, so a new area changes no other file.
 pub use areas::*;
 pub use envelope::{CommandMeta, EventMeta, Head, StoredEvent};
+pub use home_slugs::{QualifiedSlug, SlugInHome};
 pub use identity::{Identity, InvalidIssuer, InvalidSubject, IssuedSubject, Issuer};
 pub use ids::{
     AccessRequestId, AccessReviewId, AgentId, CeilingId, CommandId, EligibilityId, EscalationId, EventId,

@@ -20,6 +20,7 @@ mod factor;
 mod grant;
 mod group;
 mod history;
+mod home;
 mod installation;
 mod integration;
 mod module;
@@ -208,6 +209,9 @@ areas! {
             Reminded = "access_review.reminded" v 1 AccessReviewReminded;
             Settled = "access_review.settled" v 1 AccessReviewSettled;
             Closed = "access_review.closed" v 1 AccessReviewClosed;
+        }
+        Home(HomeEvent) in home {
+            Declared = "home.declared" v 1 HomeDeclared;
         }
     }
 }

@@ -11,6 +11,7 @@ pub mod apps;
 mod description;
 pub mod factors;
 mod feature;
+mod homes;
 pub mod integrations;
 pub mod modules;
 
@@ -30,4 +31,5 @@ features! {
     AccessRequest => access_requests::AccessRequests;
     Factor => factors::Factors;
     AccessReview => access_reviews::AccessReviews;
+    Home => homes::Homes;
 }

@@ -284,7 +284,10 @@ impl Policy {
 
     /// Returns the slug of a role, or its id if it is gone.
     pub fn role_name(&self, role: RoleId) -> String {
-        self.role(role).map_or_else(|| role.to_string(), |role| role.slug.to_string())
+        self.role(role).map_or_else(
+            || role.to_string(),
+            |role| self.slug_for(&crate::Caller::System, role.slug.as_str()),
+        )
     }
 
     /// Returns a scope as users type it.

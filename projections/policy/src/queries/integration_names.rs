@@ -64,7 +64,7 @@ impl Policy {
     /// Finds a group by its id, or by its slug as the caller writes it. The callers of an integration find its own
     /// groups first, and besides only those that it was given.
     pub fn group_by_name(&self, caller: &Caller, name: &str) -> Option<GroupId> {
-        let plain = self.resolve_group(name);
+        let plain = self.resolve_group(&self.slug_to_look_up(caller, name));
         let Some(integration) = self.integration_of_caller(caller) else { return plain };
         let own = match name {
             OWN_USERS => Some(integration.all_users()),
@@ -76,7 +76,7 @@ impl Policy {
     /// Finds a role by its id, or by its slug as the caller writes it. The callers of an integration find its own roles
     /// first, and besides only those that it may grant.
     pub fn role_by_name(&self, caller: &Caller, name: &str) -> Option<RoleId> {
-        let plain = self.resolve_role(name);
+        let plain = self.resolve_role(&self.slug_to_look_up(caller, name));
         let Some(integration) = self.integration_of_caller(caller) else { return plain };
         let own = self.role_by_slug(&integration.stored_slug(name));
         own.into_iter().chain(plain).find(|id| self.is_role_known_to(integration, *id))
@@ -86,6 +86,7 @@ impl Policy {
     pub fn is_role_known_to(&self, integration: &Integration, role: RoleId) -> bool {
         match self.integration_of_role(role) {
             Some(owner) => owner.service == integration.service,
+            None if self.home_of_role(role).is_some() => false,
             None => self.role(role).is_some_and(|role| integration.may_grant(role.permissions)),
         }
     }

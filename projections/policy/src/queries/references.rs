@@ -2,7 +2,7 @@
 //! name, then as an external id. No name parses as a UUID, and no external id is the id of an object, so no text has
 //! two meanings.
 
-use crate::Policy;
+use crate::{Caller, Policy};
 use charter_events::{
     ExternalId, GroupId, ObjectId, ObjectReference, RoleId, UserId,
     reference::{REFERENCE_BYTES_MAX, parse_id},
@@ -13,7 +13,7 @@ impl Policy {
     pub fn resolve_role(&self, text: &str) -> Option<RoleId> {
         match parse_id(text).map(RoleId::new) {
             Some(id) => self.role(id).map(|_| id),
-            None => self.role_by_slug(text),
+            None => self.role_by_slug(&self.slug_to_look_up(&Caller::System, text)),
         }
     }
 
@@ -21,7 +21,7 @@ impl Policy {
     pub fn resolve_group(&self, text: &str) -> Option<GroupId> {
         match parse_id(text).map(GroupId::new) {
             Some(id) => (self.group(id).is_some() || self.built_in_group(id).is_some()).then_some(id),
-            None => self.group_by_slug(text),
+            None => self.group_by_slug(&self.slug_to_look_up(&Caller::System, text)),
         }
     }
 

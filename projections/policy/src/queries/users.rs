@@ -112,6 +112,9 @@ impl Policy {
     /// Whether a user is the directory that provisions a group: the service that created it. Its external id does not
     /// tell, because not every directory sends one, and a user who edits groups could set it.
     pub fn provisions(&self, user: UserId, group: GroupId) -> bool {
+        if self.home_of_group(group).is_some() {
+            return false;
+        }
         let facts = self.group_ix(group).and_then(|ix| self.groups.get(ix));
         facts.is_some_and(|facts| facts.created_by_service == Some(user))
     }

@@ -86,6 +86,12 @@ impl Policy {
     /// An integration learns nothing of users whom it can't name.
     fn is_known_requester(&self, caller: &Caller, request: &AccessRequest) -> bool {
         let requester = Subject::User(request.asked.user);
-        self.integration_of_caller(caller).is_none_or(|integration| self.is_known_to(integration, requester))
+        // A user of another customer can ask for any object, and must not appear among this customer's requests.
+        let is_outsider = matches!(caller, Caller::ActingFor { .. })
+            && self.requested_scope(request).is_some_and(|scope| self.is_shut_out(request.asked.user, scope));
+        !is_outsider
+            && self
+                .integration_of_caller(caller)
+                .is_none_or(|integration| self.is_known_to(integration, requester))
     }
 }

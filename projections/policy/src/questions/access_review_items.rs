@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 impl Policy {
     /// Returns the grants and eligibilities on a scope and, unless `only_scope`, below it, and then the memberships of
-    /// the groups that those name. Returns `None` if there are more than `items_max`.
+    /// the groups that those name or that have their home there. Returns `None` if there are more than `items_max`.
     ///
     /// The grants of owners can't be revoked, and those of escalations end by themselves, so neither is among them.
     pub fn access_to_review(
@@ -29,6 +29,9 @@ impl Policy {
             found.extend(self.grants_at(at).filter(|it| self.is_reviewable(it, now)).map(|it| of_grant(&it)));
             found.extend(self.eligibilities_at(at).map(of_eligibility));
             groups.extend(self.eligibilities_at(at).filter_map(|it| it.rules.approvers));
+            if let Some(home) = at.object().filter(|folder| self.is_home(*folder)) {
+                groups.extend(self.groups_of_home(home));
+            }
             if found.len() > items_max {
                 return None;
             }

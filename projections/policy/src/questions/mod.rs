@@ -12,6 +12,7 @@ mod caps;
 mod check;
 pub(crate) mod evaluator;
 pub(crate) mod held_permissions;
+mod hidden_in_homes;
 mod integration_callers;
 pub(crate) mod prepared_check;
 mod remaining_access;

@@ -2,7 +2,7 @@
 
 use super::Entry;
 use charter_events::{CeilingEvent, CeilingSet, GroupId};
-use charter_policy::Policy;
+use charter_policy::{Caller, Policy};
 
 pub(super) fn entry<'a>(mut entry: Entry<'a>, event: CeilingEvent<'_>) -> Entry<'a> {
     let policy = entry.before;
@@ -24,8 +24,11 @@ pub(super) fn entry<'a>(mut entry: Entry<'a>, event: CeilingEvent<'_>) -> Entry<
 /// `*` stands for all permissions, and for everyone.
 fn lists(policy: &Policy, terms: &CeilingSet) -> [(&'static str, Vec<String>); 3] {
     let all = || vec!["*".to_owned()];
-    let slug =
-        |id: &GroupId| policy.group(*id).map_or_else(|| id.to_string(), |group| group.slug.to_string());
+    let slug = |id: &GroupId| {
+        policy
+            .group(*id)
+            .map_or_else(|| id.to_string(), |group| policy.slug_for(&Caller::System, group.slug.as_str()))
+    };
     let keys =
         terms.permissions.as_ref().map_or_else(all, |keys| keys.iter().map(ToString::to_string).collect());
     let binds = terms.binds.as_ref().map_or_else(all, |groups| groups.iter().map(slug).collect());

@@ -28,6 +28,7 @@ pub(super) struct Entry<'a> {
     grant: Option<GrantId>,
     object: Option<ObjectId>,
     scope: Option<Scope>,
+    home: Option<ObjectId>,
     names: Members,
     old: Members,
     new: Members,
@@ -46,6 +47,7 @@ impl<'a> Entry<'a> {
             grant: None,
             object: None,
             scope: None,
+            home: None,
             names: Members::default(),
             old: Members::default(),
             new: Members::default(),
@@ -70,6 +72,22 @@ impl<'a> Entry<'a> {
             Some(integration) => self.name("through", integration.name.as_str()),
             None => self,
         }
+    }
+
+    /// Sets the home of what the entry is about.
+    pub(super) fn in_home(mut self, event: &Event) -> Self {
+        let place = self.object.and_then(|object| super::homes::place_of(self.before, event, object));
+        if place.as_ref().is_some_and(|place| place.is_private) {
+            self.names.insert("private", true.into());
+        }
+        let of_group = || self.before.home_of_group(self.group?);
+        let of_role = || self.before.home_of_role(self.role?);
+        let home = match event {
+            Event::GroupCreated(e) => self.before.home_of_slug(e.slug.as_str()),
+            Event::RoleCreated(e) => self.before.home_of_slug(e.slug.as_str()),
+            _ => place.map(|place| place.home).or_else(of_group).or_else(of_role),
+        };
+        Self { home, ..self }
     }
 
     /// Sets the user that the entry is about.
@@ -226,6 +244,7 @@ impl<'a> Entry<'a> {
             self.old.to_value(),
             self.new.to_value(),
             search,
+            id(self.home.map(ObjectId::as_uuid)),
         ]);
         row
     }

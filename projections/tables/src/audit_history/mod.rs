@@ -8,6 +8,7 @@ mod access;
 mod ceilings;
 mod entry;
 mod escalations;
+mod homes;
 mod members;
 mod objects;
 mod operations;
@@ -34,7 +35,7 @@ pub struct AuditHistory;
 pub static AUDIT_HISTORY: Spec = Spec {
     name: "audit_history",
     about: "The history: who changed what, when and why.",
-    version: 3,
+    version: 4,
     tables: tables::TABLES,
 };
 
@@ -49,7 +50,10 @@ impl Projection for AuditHistory {
         recorded: RecordedEvent<'_>,
         out: &mut Changes,
     ) -> Result<(), ApplyError> {
-        let row = entry_of(Entry::new(before), recorded.event)?.through(recorded).row(recorded.stored);
+        let row = entry_of(Entry::new(before), recorded.event)?
+            .through(recorded)
+            .in_home(recorded.event)
+            .row(recorded.stored);
         out.insert(tables::AUDIT_ENTRIES, tables::KEY_COLUMNS, row);
         Ok(())
     }

@@ -52,6 +52,11 @@ pub(super) const TABLES: &[TableSpec] = &[TableSpec {
             Text,
             "What searches use, in lower case, with and without accents: type, names, permission keys and reason.",
         ),
+        Column::sparse(
+            "home_id",
+            Uuid,
+            "The id of the nearest home of the object, group or role at that time.",
+        ),
     ],
     key: KEY_COLUMNS,
     indexes: &[
@@ -63,6 +68,7 @@ pub(super) const TABLES: &[TableSpec] = &[TableSpec {
         &["role_id", "event_offset"],
         &["grant_id", "event_offset"],
         &["object_id", "event_offset"],
+        &["home_id", "event_offset"],
         &["command_id"],
     ],
 }];

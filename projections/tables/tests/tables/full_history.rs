@@ -126,7 +126,11 @@ fn add_ceiling(history: History) -> History {
         excepts: Vec::new(),
         integration: None,
     };
-    history.event(set).event(CeilingRemoved { ceiling })
+    history
+        .event(set)
+        .event(CeilingRemoved { ceiling })
+        .folder("home", None)
+        .event(HomeDeclared { folder: ids::folder("home") })
 }
 
 fn add_deletions(history: History) -> History {

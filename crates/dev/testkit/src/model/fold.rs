@@ -3,7 +3,7 @@
 use super::{Grant, Group, Mutation, Object, Role, User, World};
 use charter_events::{
     Content, Effect, Event, GrantIssued, GroupId, IntegrationResource, Pattern, PermissionKey,
-    PermissionsRemoved, RoleCreated, RolePermissionsChanged, UserId, UserKind,
+    PermissionsRemoved, RoleCreated, RolePermissionsChanged, SlugInHome, UserId, UserKind,
 };
 
 impl World {
@@ -21,7 +21,10 @@ impl World {
             Event::RoleCreated(e) => self.create_role(e),
             Event::RolePermissionsChanged(e) => self.change_role(e),
             Event::RoleDeleted(e) => self.roles.retain(|role| role.id != e.role),
-            Event::GroupCreated(e) => self.groups.push(Group { id: e.group, members: Vec::new() }),
+            Event::GroupCreated(e) => {
+                self.groups.push(Group { id: e.group, members: Vec::new() });
+                self.group_homes.extend(SlugInHome::parse(e.slug.as_str()).map(|slug| (e.group, slug.home)));
+            }
             Event::GroupDeleted(e) => self.groups.retain(|group| group.id != e.group),
             Event::GroupMemberAdded(e) => self.group_mut(e.group, |members| members.push(e.user)),
             Event::GroupMemberRemoved(e) if !self.breaks(Mutation::KeepRemovedMembers) => {
@@ -99,6 +102,7 @@ impl World {
                 .map(|key| Pattern::from(key.clone()))
                 .collect();
         }
+        self.role_homes.extend(SlugInHome::parse(e.slug.as_str()).map(|slug| (e.role, slug.home)));
         self.roles.push(Role { id: e.role, permissions });
     }
 

@@ -43,6 +43,19 @@ impl Integration {
         state
     }
 
+    /// Adds the groups and roles of the homes in its folder to what belongs to it.
+    #[must_use]
+    pub fn with_homes(mut self, world: &World) -> Self {
+        let groups = world.group_homes.iter().map(|(id, home)| (IntegrationResource::Group(*id), *home));
+        let roles = world.role_homes.iter().map(|(id, home)| (IntegrationResource::Role(*id), *home));
+        for (resource, home) in groups.chain(roles) {
+            if self.contains(world, home) {
+                self.resources.push(resource);
+            }
+        }
+        self
+    }
+
     /// Whether a user or group is one of its own.
     pub fn owns(&self, subject: Subject) -> bool {
         match subject {

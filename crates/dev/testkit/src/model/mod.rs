@@ -25,6 +25,7 @@ use charter_events::{
     Affects, CeilingSet, ChildTypes, Content, Effect, GrantId, GroupId, ObjectId, ObjectType, Pattern,
     PermissionKey, RoleId, Scope, Subject, Timestamp, UserId,
 };
+use std::collections::BTreeMap;
 
 /// The decision-relevant state of a user.
 #[derive(Debug, Clone)]
@@ -114,6 +115,10 @@ pub struct World {
     pub grants: Vec<Grant>,
     /// All ceilings.
     pub ceilings: Vec<CeilingSet>,
+    /// The home of each group that was created in a home.
+    pub group_homes: BTreeMap<GroupId, ObjectId>,
+    /// The home of each role that was created in a home.
+    pub role_homes: BTreeMap<RoleId, ObjectId>,
     /// The rule that this model breaks on purpose, if any.
     pub mutation: Option<Mutation>,
 }

@@ -3,7 +3,8 @@
 use charter_events::{GroupId, IntegrationCounts, Namespace, ObjectId, Offset, Pattern, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 
-/// The permissions of `core` that sharing needs. An integration has them in its folder, and can grant them there.
+/// The permissions of `core` that sharing and homes need. An integration has them in its folder, and can grant them
+/// there.
 pub const FOLDER_PERMISSIONS: &[&str] = &[
     "core.decision.read",
     "core.folder.create",
@@ -11,8 +12,17 @@ pub const FOLDER_PERMISSIONS: &[&str] = &[
     "core.folder.read",
     "core.grant.manage",
     "core.grant.read",
+    "core.group.create",
+    "core.group.delete",
+    "core.group.edit",
+    "core.group.manage",
+    "core.group.read",
     "core.object.move",
     "core.object.transfer",
+    "core.role.create",
+    "core.role.delete",
+    "core.role.edit",
+    "core.role.read",
 ];
 
 /// The platform-wide permissions that commands ask for when an integration manages its catalog, users, groups and

@@ -108,8 +108,12 @@ impl Policy {
             .is_some_and(|service| self.integration_of_service(*service).is_none_or(|it| it.is_being_removed))
     }
 
-    /// Returns the integration that a group belongs to: one that it created, or the built-in one of its users.
+    /// Returns the integration that a group belongs to: the integration created the group, or has its home in its
+    /// folder, or the group is the built-in group of its users.
     pub fn integration_of_group(&self, group: GroupId) -> Option<&Integration> {
+        if let Some(home) = self.home_of_group(group) {
+            return self.integration_of_object(home);
+        }
         let creator = self.features.integrations.groups.get(&group).copied();
         self.integration_of_service(creator.unwrap_or(group.service_of_all_users()))
     }
@@ -124,6 +128,9 @@ impl Policy {
 
     /// Returns the integration that a role belongs to.
     pub fn integration_of_role(&self, role: RoleId) -> Option<&Integration> {
+        if let Some(home) = self.home_of_role(role) {
+            return self.integration_of_object(home);
+        }
         self.integration_of_service(*self.features.integrations.roles.get(&role)?)
     }
 
@@ -156,12 +163,12 @@ impl Policy {
         belonging_to(&self.features.integrations.users, service)
     }
 
-    /// Returns the groups that an integration created, in the order of their ids.
+    /// Returns the groups that an integration created outside of homes, in the order of their ids.
     pub fn groups_of_integration(&self, service: UserId) -> impl Iterator<Item = GroupId> {
         belonging_to(&self.features.integrations.groups, service)
     }
 
-    /// Returns the roles of an integration, in the order of their ids.
+    /// Returns the roles that an integration created outside of homes, in the order of their ids.
     pub fn roles_of_integration(&self, service: UserId) -> impl Iterator<Item = RoleId> {
         belonging_to(&self.features.integrations.roles, service)
     }

@@ -45,8 +45,17 @@ impl Policy {
                 let service = self.features.integrations.users.remove(&e.user);
                 self.subtract_usage(service, IntegrationCounts { users: 1, ..NONE });
             }
+            Event::GroupCreated(e) => {
+                let service = self.service_at(self.home_of_slug(e.slug.as_str()));
+                self.add_usage(service, IntegrationCounts { groups: 1, ..NONE }, offset);
+            }
+            // A home's role counts against no quota. It still outdates the preview of a removal.
+            Event::RoleCreated(e) => {
+                self.add_usage(self.service_at(self.home_of_slug(e.slug.as_str())), NONE, offset)
+            }
             Event::GroupDeleted(e) => {
-                let service = self.features.integrations.groups.remove(&e.group);
+                let of_home = self.service_at(self.home_of_group(e.group));
+                let service = self.features.integrations.groups.remove(&e.group).or(of_home);
                 self.subtract_usage(service, IntegrationCounts { groups: 1, ..NONE });
             }
             Event::RoleDeleted(e) => {
