@@ -14,7 +14,7 @@ pub use charter_policy::PRIVILEGED_KEYS;
 
 /// The revision of this catalog. Raise it by one with every change below, so that an older build never overwrites a
 /// newer catalog.
-pub const REVISION: u32 = 7;
+pub const REVISION: u32 = 8;
 
 /// The scopes besides the platform where a key can be granted directly.
 #[derive(Clone, Copy)]
@@ -57,11 +57,11 @@ const PERMISSIONS: &[(&str, On, &str)] = &[
     ("core.folder.read", On::Folder, "See folders"),
     ("core.grant.manage", On::Any, "Grant and revoke access, up to your own"),
     ("core.grant.read", On::Any, "See who has which access"),
-    ("core.group.create", On::Platform, "Create groups"),
-    ("core.group.delete", On::Platform, "Delete groups"),
-    ("core.group.edit", On::Platform, "Rename groups"),
-    ("core.group.manage", On::Platform, "Add and remove members of groups"),
-    ("core.group.read", On::Platform, "See groups and their members"),
+    ("core.group.create", On::Folder, "Create groups"),
+    ("core.group.delete", On::Folder, "Delete groups"),
+    ("core.group.edit", On::Folder, "Rename groups"),
+    ("core.group.manage", On::Folder, "Add and remove members of groups"),
+    ("core.group.read", On::Folder, "See groups and their members"),
     ("core.module.install", On::Platform, "Install modules and register their permissions"),
     ("core.module.read", On::Platform, "See modules"),
     ("core.module.uninstall", On::Platform, "Uninstall modules and remove their permissions"),
@@ -70,10 +70,10 @@ const PERMISSIONS: &[(&str, On, &str)] = &[
     ("core.permission.read", On::Platform, "See the catalog of permissions"),
     ("core.projection.read", On::Platform, "See the state of projections"),
     ("core.projection.rebuild", On::Platform, "Rebuild projections"),
-    ("core.role.create", On::Platform, "Create roles"),
-    ("core.role.delete", On::Platform, "Delete roles"),
-    ("core.role.edit", On::Platform, "Rename roles and change their permissions"),
-    ("core.role.read", On::Platform, "See roles"),
+    ("core.role.create", On::Folder, "Create roles"),
+    ("core.role.delete", On::Folder, "Delete roles"),
+    ("core.role.edit", On::Folder, "Rename roles and change their permissions"),
+    ("core.role.read", On::Folder, "See roles"),
     ("core.user.create", On::Platform, "Create and invite users"),
     ("core.user.delete", On::Platform, "Delete and restore users"),
     ("core.user.edit", On::Platform, "Edit users and reset their credentials"),

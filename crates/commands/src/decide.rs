@@ -10,6 +10,7 @@ use crate::{
     context::require_event_limit,
     escalations::end_dependent_escalations,
     factors::require_no_way_past_factors,
+    homes::boundary::require_homes_respected,
     last_administrator::require_lasting_administrator,
     privilege::{require_confirmed_gainers, require_trusted_opener},
     purpose::require_purpose,
@@ -53,6 +54,7 @@ fn decide_with_consequences(
     // Each step of a command with steps has passed here, on the policy that the steps before it left.
     let is_one_step = !has_steps(command);
     if is_one_step {
+        ctx.guard(Guard::StaysInHome, || require_homes_respected(policy, &decided.events))?;
         require_no_way_past_factors(policy, &decided.events, ctx)?;
         require_trusted_opener(policy, command, &decided.events, ctx)?;
         require_confirmed_gainers(policy, &decided.events, ctx)?;

@@ -3,14 +3,16 @@
 
 use crate::{
     Context, Guard,
-    authorize::core_key,
+    authorize::{core_key, require_unrestricted_token},
     refusal::{Code, Refusal},
 };
 use charter_events::{
-    CeilingSet, Effect, GroupId, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId,
+    CeilingSet, Effect, GroupId, ObjectId, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp,
+    UserId,
 };
 use charter_policy::{
-    ContentView, GrantView, Integration, MissingPermissions, Policy, RequiredDuration, potential_grants,
+    Caller, ContentView, GrantView, Integration, MissingPermissions, Policy, RequiredDuration,
+    potential_grants,
 };
 
 /// Requires the caller to hold the content over a reach and for a duration.
@@ -85,6 +87,11 @@ pub(crate) fn require_group_grants_held<'p>(
             Effect::Allow => allows,
             Effect::Deny => RequiredDuration::Until(None),
         };
+        // A user who shares with a home's group trusts its managers, also where nothing is inherited.
+        let grant = match home_of_subject(policy, grant.subject) {
+            Some(home) => GrantView { scope: Scope::Object(home), reach: Reach::ALL, ..grant },
+            None => grant,
+        };
         require_content_held(policy, ctx, &grant, duration).map_err(|refusal| {
             refusal.describe_not_held("this group has permissions that you don't have yourself")
         })?;
@@ -123,7 +130,7 @@ pub(crate) fn require_holds_each_of_user(
 }
 
 /// Requires what it takes to free an account from some ceilings: as for lifting a deny, the caller permanently holds
-/// the permissions of each ceiling on its whole scope. For a ceiling on all permissions, they may share everything there.
+/// the permissions of each ceiling on its whole scope. If it caps all permissions, they may share everything there.
 pub(crate) fn require_capped_held(
     policy: &Policy,
     ctx: &Context<'_>,
@@ -236,4 +243,23 @@ pub(crate) fn not_held_refusal(missing: &MissingPermissions) -> Refusal {
     refusal.missing = missing.items.iter().map(ToString::to_string).collect();
     refusal.more = missing.more;
     refusal
+}
+
+pub(crate) fn require_administrator_or_integration(
+    policy: &Policy,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    match ctx.caller {
+        // A module holds every permission, and is still no administrator.
+        Caller::Module(_) => Err(Refusal::new(Code::NotHeld, "only an administrator can do this")),
+        caller if policy.integration_served_by(caller).is_some() => require_unrestricted_token(ctx),
+        _ => require_administrator(policy, ctx, RequiredDuration::Until(None)),
+    }
+}
+
+pub(crate) fn home_of_subject(policy: &Policy, subject: Subject) -> Option<ObjectId> {
+    match subject {
+        Subject::Group(group) => policy.home_of_group(group),
+        Subject::User(_) => None,
+    }
 }

@@ -213,6 +213,10 @@ guards! {
     HoldExceptionsOfUser,
     /// An allow to a user, a request, an escalation and a transfer must not be capped entirely.
     NothingAboveCeiling,
+    /// Only a permanent administrator, or an integration in its folder, makes a folder a home.
+    AdministratorForHome,
+    /// The groups and roles of a home are used only at or below that home.
+    StaysInHome,
 }
 
 #[cfg(feature = "mutants")]

@@ -36,6 +36,7 @@ pub mod groups;
 mod guard;
 pub mod handover;
 pub mod history;
+pub mod homes;
 pub mod installation;
 pub mod integrations;
 mod item_result;
@@ -154,6 +155,7 @@ commands! {
     "grant.expire" grants::ExpireGrants;
     "ceiling.set" ceilings::SetCeiling;
     "ceiling.remove" ceilings::RemoveCeiling;
+    "home.declare" homes::DeclareHome;
     "user.register" users::RegisterUser;
     "user.invite" users::InviteUser;
     "user.accept_invitation" users::AcceptInvitation;

@@ -114,6 +114,8 @@ codes! {
     OwnerGrant "owner_grant" Conflict;
     /// A ceiling caps every permission that the grant, request, escalation or transfer would give to the user.
     AboveCeiling "above_ceiling" Conflict;
+    /// A group or role that belongs to a folder would be used outside that folder.
+    OutsideHome "outside_home" Conflict;
     /// No administrator would remain.
     LastAdministrator "last_administrator" Conflict;
     /// The folder is not empty.

@@ -11,8 +11,12 @@ pub struct Group {
     /// The id of the group.
     #[schema(value_type = Uuid)]
     pub id: GroupId,
-    /// The unique name of the group.
+    /// The unique name of the group. In a home it is `<folder>/<slug>`.
     pub slug: String,
+    /// The folder that the group belongs to, and on which `core.group.*` is asked for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub home: Option<crate::ObjectRef>,
     /// Present for a built-in group, such as `@people`. Its members follow from the accounts, and it can't be changed.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub built_in: bool,

@@ -27,6 +27,7 @@ mod gateway;
 mod goals;
 mod grants;
 mod groups;
+mod homes;
 mod integrations;
 mod invitations;
 mod keys;
@@ -111,6 +112,7 @@ pub use grants::{
     Grant, GrantBatch, GrantBatchResponse, GrantCreate, InheritanceChange, ObjectVersion, OwnerChange,
 };
 pub use groups::{Group, GroupCreate, GroupPatch, MembersChange};
+pub use homes::HomeRemoval;
 pub use integrations::{
     Integration, IntegrationCounts, IntegrationCreate, IntegrationCreated, IntegrationPatch,
     IntegrationQuota, IntegrationRemoval, IntegrationRemove, IntegrationStatus,

@@ -32,6 +32,9 @@ pub struct ObjectRow {
     pub owner: Option<UserRef>,
     /// Whether the object takes the grants of the folders above it.
     pub inherits: bool,
+    /// Present for a folder that can have groups and roles of its own.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub home: bool,
     /// The permissions that the caller has on the object, in byte order. A user interface can hide actions by it; the
     /// server checks every request again.
     pub permissions: Vec<String>,

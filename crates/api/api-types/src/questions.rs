@@ -253,6 +253,10 @@ pub struct UserAccess {
 /// One page of the users who have a permission.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WhoCanResponse {
+    /// Present if an integration asks for a member of a home's group. The response then leaves out the accounts of the
+    /// installation's own staff, such as its administrators.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub without_staff: bool,
     /// The users on this page.
     pub users: Vec<UserAccess>,
     /// Who may escalate to a role with the permission. Only on the first page, and absent if no one may.

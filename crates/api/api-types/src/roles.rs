@@ -14,8 +14,12 @@ pub struct Role {
     /// The id of the role.
     #[schema(value_type = Uuid)]
     pub id: RoleId,
-    /// The unique name of the role. It never changes.
+    /// The unique name of the role. In a home it is `<folder>/<slug>`. The slug never changes.
     pub slug: String,
+    /// The folder that the role belongs to, and on which `core.role.*` is asked for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub home: Option<crate::ObjectRef>,
     /// The display name.
     pub name: String,
     /// The scopes that the role can be granted on. They never change.

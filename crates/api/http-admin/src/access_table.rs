@@ -2,8 +2,8 @@
 
 use crate::{
     accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins},
-    history::{audit, transparency_log, undo},
-    upkeep::{backups, clock, keys, operations, projections},
+    history::{audit, home_history, transparency_log, undo},
+    upkeep::{backups, clock, home_removal, keys, operations, projections},
 };
 use charter_http::views::lists::search;
 use charter_http_core::{
@@ -64,6 +64,8 @@ const ROUTES: &[Route] = routes! {
            [LIMIT, CURSOR, audit::ACTOR, audit::SUBJECT, audit::OBJECT, audit::TYPE, audit::FROM, audit::TO,
             search::TEXT, audit::INHERITED],
            audit::list;
+    read   GET    "/api/v1/homes/{id}/history", Key("core.grant.read"), [LIMIT, CURSOR], home_history::list + ForUsers;
+    read   GET    "/api/v1/homes/{id}/removal", Key("core.grant.read"), [], home_removal::plan + ForIntegrations;
 
     write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
 

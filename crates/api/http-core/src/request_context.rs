@@ -23,6 +23,7 @@ use std::{
     sync::{Arc, atomic::AtomicUsize},
 };
 
+mod homes;
 mod integration;
 mod pagination;
 mod recording;
@@ -284,6 +285,11 @@ impl AuthenticatedRequest {
     pub fn require_anywhere(&self, key: &PermissionKey) -> Result<(), Problem> {
         if !self.caller.token_allows(key) {
             return Err(AccessError::TokenTooNarrow { permission: key.clone() }.into());
+        }
+        // Another customer may have shared something with all users. This refusal would show that, so it is left to the
+        // check on the object.
+        if self.is_for_customer() {
+            return Ok(());
         }
         let is_covered =
             || self.policy.integration_served_by(&self.caller).is_some_and(|it| it.covers(key.as_str()));

@@ -33,7 +33,7 @@ pub use charter_http_core::{
     oidc::{CALLBACK_PATH, IdentityProvider},
     public_url::{InvalidUrl, PublicUrl},
     request_context::PAGE_ROWS_MAX,
-    rule::{Gate, RouteRule, TypeKey},
+    rule::{Gate, Mark, RouteRule, TypeKey},
 };
 pub use charter_http_server::{
     CONNECTIONS_MAX, Routes, ServerOptions, Tls, TlsError, raise_open_files_limit, serve, serve_with,

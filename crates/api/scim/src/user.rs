@@ -199,5 +199,7 @@ pub(crate) fn sees_groups(request: &AuthenticatedRequest) -> bool {
 
 /// Whether a directory sees a group. It matches groups by name, so it must not find a built-in one or an integration's.
 pub(crate) fn is_directory_group(policy: &Policy, group: &GroupView<'_>) -> bool {
-    !group.is_built_in && policy.integration_of_group(group.id).is_none()
+    !group.is_built_in
+        && policy.integration_of_group(group.id).is_none()
+        && policy.home_of_group(group.id).is_none()
 }

@@ -4,15 +4,18 @@
 use super::revocation;
 use crate::{Code, Context, Limits, Refusal, user_budgets::UserBudgets};
 use charter_events::{
-    GroupId, ReviewItem, ReviewedAccess, ReviewedMembership, Scope, Subject, Timestamp, UserId, UserKind,
+    GroupId, ObjectId, ReviewItem, ReviewedAccess, ReviewedMembership, Scope, Subject, Timestamp, UserId,
+    UserKind,
 };
-use charter_policy::{AccessControl, AccessReview, Caller, Policy, ReviewOutcome, work};
+use charter_policy::{AccessControl, AccessReview, Caller, Page, Policy, ReviewOutcome, work};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
 /// Once the checks of one owner have taken so many steps, further items pass over that owner. Otherwise any owner could
 /// make a review too costly to read.
 const STEPS_PER_OWNER: u64 = 100_000_000;
+/// The most users with `core.group.manage` on a home among whom a reviewer is searched.
+const MANAGERS_MAX: usize = 100;
 
 /// One caller before one review. It remembers what many items have in common.
 pub struct Reviewer<'a> {
@@ -60,8 +63,11 @@ impl<'a> Reviewer<'a> {
             ReviewedAccess::Eligibility(_) => &["core.escalation.configure"],
             ReviewedAccess::Membership(_) => &["core.group.manage", "core.group.read"],
         };
-        let manages =
-            || needed.iter().all(|key| has(self.policy, &self.caller, key, item.access.scope(), self.now));
+        let manages = || {
+            needed
+                .iter()
+                .all(|key| has(self.policy, &self.caller, key, managed_at(self.policy, item), self.now))
+        };
         self.sees_all || ((self.review.closed.is_none() || self.has_answered(item)) && manages())
     }
 
@@ -149,6 +155,23 @@ fn has(policy: &Policy, caller: &Caller, key: &str, scope: Scope, now: Timestamp
     key.parse().is_ok_and(|key| policy.at(now).require(caller, &key, scope).is_ok())
 }
 
+/// Returns the scope on which the permissions to manage an item are asked.
+fn managed_at(policy: &Policy, item: &ReviewItem) -> Scope {
+    match item.access {
+        ReviewedAccess::Membership(it) => policy.scope_of_group(it.group),
+        ReviewedAccess::Grant(_) | ReviewedAccess::Eligibility(_) => item.access.scope(),
+    }
+}
+
+/// Returns users who manage the groups of a home by a grant on a folder. They know its members better than the users
+/// who manage all groups.
+fn managers_of(policy: &Policy, home: ObjectId, now: Timestamp) -> Vec<UserId> {
+    let Ok(key) = "core.group.manage".parse() else { return Vec::new() };
+    let found =
+        policy.who_can(&key, Scope::Object(home), now, Page { after: None, limit: MANAGERS_MAX }).users;
+    found.iter().filter(|it| matches!(it.how.scope, Some(Scope::Object(_)))).map(|it| it.user).collect()
+}
+
 /// Finds the user whom each item of a review waits for.
 pub struct Assignment<'a> {
     policy: &'a Policy,
@@ -156,6 +179,7 @@ pub struct Assignment<'a> {
     now: Timestamp,
     administrators: Vec<UserId>,
     reviewers: BTreeMap<UserId, Reviewer<'a>>,
+    managers: BTreeMap<ObjectId, Vec<UserId>>,
     owner_budgets: UserBudgets,
 }
 
@@ -164,18 +188,31 @@ impl<'a> Assignment<'a> {
         let mut administrators = policy.administrators(now);
         administrators.sort_by_key(|user| (*user != review.started.by, *user));
         let owner_budgets = UserBudgets::new(STEPS_PER_OWNER.min(work::steps_left() / 2));
-        Self { policy, review, now, administrators, reviewers: BTreeMap::new(), owner_budgets }
+        Self {
+            policy,
+            review,
+            now,
+            administrators,
+            reviewers: BTreeMap::new(),
+            managers: BTreeMap::new(),
+            owner_budgets,
+        }
     }
 
-    /// Returns the first who can answer: a chosen reviewer, the object's owner, the owners of the folders above it, the
-    /// starter, or another administrator.
+    /// Returns the first who can answer: a chosen reviewer, a manager of the group's home, the object's owner, the
+    /// owners of the folders above it, the starter, or another administrator.
     pub fn reviewer_of(&mut self, item: &ReviewItem) -> Option<UserId> {
         let Self { policy, review, now, .. } = *self;
-        let object = item.access.scope().object();
+        let object = managed_at(policy, item).object();
         let upwards =
             object.into_iter().flat_map(|object| std::iter::once(object).chain(policy.ancestors(object)));
         let chosen = review.terms.iter().flat_map(|terms| terms.reviewers.iter().copied());
-        let mut candidates = chosen.chain(upwards.filter_map(|object| policy.object(object)?.owner));
+        let home = object.filter(|_| matches!(item.access, ReviewedAccess::Membership(_)));
+        let managers =
+            home.map(|home| &*self.managers.entry(home).or_insert_with(|| managers_of(policy, home, now)));
+        let mut candidates = chosen
+            .chain(managers.into_iter().flatten().copied())
+            .chain(upwards.filter_map(|object| policy.object(object)?.owner));
         let mut can_answer = |user: UserId| {
             let new = || Reviewer::new(policy, review, Caller::of(user), now);
             self.reviewers.entry(user).or_insert_with(new).can_answer(item)

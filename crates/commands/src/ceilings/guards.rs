@@ -2,11 +2,10 @@
 
 use crate::{
     Code, Context, Guard, Refusal,
-    authorize::require_unrestricted_token,
-    delegation::{require_administrator, require_held},
+    delegation::{require_administrator_or_integration, require_held},
 };
 use charter_events::{CeilingSet, GroupId, ObjectId, Pattern, Reach, Scope};
-use charter_policy::{Caller, ObjectView, Policy, RequiredDuration};
+use charter_policy::{ObjectView, Policy, RequiredDuration};
 
 /// Requires a permanent administrator, or an integration that acts as itself.
 pub(super) fn require_may_set_ceilings(policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
@@ -19,15 +18,6 @@ pub(super) fn require_may_change(
     ceiling: &CeilingSet,
 ) -> Result<(), Refusal> {
     ctx.guard(Guard::AdministratorForCeiling, || require_maker_if_integration(policy, ctx, ceiling))
-}
-
-fn require_administrator_or_integration(policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
-    match ctx.caller {
-        // A module holds every permission, and is still no administrator.
-        Caller::Module(_) => Err(Refusal::new(Code::NotHeld, "only an administrator can do this")),
-        caller if policy.integration_served_by(caller).is_some() => require_unrestricted_token(ctx),
-        _ => require_administrator(policy, ctx, RequiredDuration::Until(None)),
-    }
 }
 
 fn require_maker_if_integration(

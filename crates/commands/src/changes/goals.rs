@@ -1,9 +1,9 @@
 //! What the items of a request say should hold.
 
-use crate::{EditUser, RegisterUser, ScheduleDeletion};
+use crate::{CreateObject, EditUser, RegisterUser, ScheduleDeletion};
 use charter_events::{
-    Content, DisplayName, Effect, ExternalId, ObjectType, PermissionKey, Reach, RoleId, Sealed, Slug,
-    Timestamp, UserId,
+    Content, DisplayName, Effect, ExternalId, ObjectType, PermissionKey, QualifiedSlug, Reach, RoleId,
+    Sealed, Slug, Timestamp, UserId,
 };
 
 /// An object by its type and its id or external id. It is looked up when its item is decided, so an earlier item may
@@ -23,6 +23,8 @@ pub struct ObjectGoal {
     pub parent: Option<Option<ObjectName>>,
     pub owner: Option<UserId>,
     pub inherits: Option<bool>,
+    /// Whether the folder is to be a home. A home stays a home in any case.
+    pub is_home: bool,
 }
 
 /// The subject of a grant.
@@ -75,6 +77,15 @@ pub struct Membership {
     pub user: UserId,
 }
 
+/// A user who is to have no group, allow or object at or below a home.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Leaver {
+    pub home: ObjectName,
+    pub user: UserId,
+    /// The new owner of their objects there.
+    pub heir: UserId,
+}
+
 /// A user as they should be. Names are encrypted, so the server has compared them beforehand.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum UserGoal {
@@ -110,6 +121,11 @@ pub struct UserRemoval {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Goal {
     Object(ObjectGoal),
+    /// A new object, on which the user who is acted for has a role in place of owning it.
+    UnownedObject {
+        create: CreateObject,
+        creator_role: RoleId,
+    },
     NoObject(ObjectName),
     Grant(GrantGoal),
     /// No such grant exists, whatever its times.
@@ -119,14 +135,16 @@ pub enum Goal {
     /// No ceiling has this scope and slug, whatever its terms.
     NoCeiling(CeilingGoal),
     Group {
-        slug: Slug,
+        slug: QualifiedSlug,
         name: Option<DisplayName>,
         /// All members.
         members: Option<Vec<UserId>>,
     },
-    NoGroup(Slug),
+    NoGroup(QualifiedSlug),
     Member(Membership),
     NoMember(Membership),
+    Leaver(Leaver),
+    NoRole(RoleId),
     User {
         names: UserGoal,
         /// With `None`, a suspended user stays suspended and a deleted user is not restored.

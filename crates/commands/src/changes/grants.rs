@@ -120,10 +120,10 @@ impl StagedChanges<'_, '_> {
             return Ok(false);
         }
         let mut issue = self.to_command(goal);
-        // A group that an integration was given may have been taken from it since, and still have the grant.
+        // A group may have the grant although the caller can't read the group, or an integration may no longer name it.
         if let SubjectName::Group(name) = &goal.subject
-            && self.policy().group_by_name(self.ctx.caller, name).is_none()
-            && let Some(group) = self.policy().group_by_name(&Caller::System, name)
+            && let Some(group) =
+                [self.ctx.caller, &Caller::System].iter().find_map(|it| self.policy().group_by_name(it, name))
         {
             issue.subject = Subject::Group(group);
         }

@@ -4,21 +4,23 @@
 use super::{goals::Membership, staged::StagedChanges};
 use crate::{
     AddMember, CreateGroup, DeleteGroup, RemoveMember, RenameGroup,
-    authorize::require_global,
+    authorize::object_with_permission,
     core_catalog::parse_constant,
+    homes::management::require_for_group,
     item_result::{ItemOutcome, ItemResult},
     refusal::{Code, Refusal},
 };
-use charter_events::{DisplayName, GroupId, Slug, UserId};
+use charter_events::{DisplayName, GroupId, ObjectId, QualifiedSlug, Slug, SlugInHome, UserId};
 use std::collections::BTreeSet;
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_group(
         &mut self,
-        slug: &Slug,
+        slug: &QualifiedSlug,
         name: Option<&DisplayName>,
         members: Option<&[UserId]>,
     ) -> Result<ItemResult, Refusal> {
+        let slug = &self.slug_to_store(slug)?;
         let mut result = self.ensure_named_group(slug, name)?;
         let Some(members) = members else { return Ok(result) };
         let members_differed = self.set_members(self.own_group_id(slug), members)?;
@@ -32,7 +34,7 @@ impl StagedChanges<'_, '_> {
     /// Makes these users the only members. Returns whether anything differed.
     fn set_members(&mut self, group: GroupId, members: &[UserId]) -> Result<bool, Refusal> {
         // The result shows who the members are, so an unchanged list needs the permission too.
-        require_global(self.policy(), self.ctx, "core.group.manage")?;
+        require_for_group(self.policy(), self.ctx, group, "core.group.manage")?;
         let wanted: BTreeSet<UserId> = members.iter().copied().collect();
         let leaving: Vec<UserId> =
             self.policy().members(group).filter(|user| !wanted.contains(user)).collect();
@@ -53,7 +55,8 @@ impl StagedChanges<'_, '_> {
     fn ensure_named_group(&mut self, slug: &Slug, name: Option<&DisplayName>) -> Result<ItemResult, Refusal> {
         let group = self.own_group_id(slug);
         let exists = self.policy().group(group).is_some();
-        let new_name = name.cloned().map_or_else(|| parse_constant(slug.as_str()), Ok)?;
+        let local = SlugInHome::parse(slug.as_str()).map_or(slug.as_str(), |slug| slug.local);
+        let new_name = name.cloned().map_or_else(|| parse_constant(local), Ok)?;
         match self.send(CreateGroup { slug: slug.clone(), name: new_name }) {
             Err(refusal) if refusal.code == Code::NameTaken && exists => {}
             created => return created.map(ItemResult::created),
@@ -68,8 +71,11 @@ impl StagedChanges<'_, '_> {
         Ok(ItemResult::updated(Some(group.as_uuid()), changed))
     }
 
-    pub(super) fn remove_group(&mut self, slug: &Slug) -> Result<ItemResult, Refusal> {
-        let group = self.own_group_id(slug);
+    pub(super) fn remove_group(&mut self, slug: &QualifiedSlug) -> Result<ItemResult, Refusal> {
+        if self.is_missing_in_home(&slug.to_string(), "core.group.delete")? {
+            return Ok(ItemResult::gone(false));
+        }
+        let group = self.own_group_id(&self.slug_to_store(slug)?);
         let exists = self.policy().group(group).is_some();
         match self.send(DeleteGroup { group }) {
             Err(refusal) if refusal.code == Code::NotFound && !exists => Ok(ItemResult::gone(false)),
@@ -78,6 +84,9 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn ensure_member(&mut self, membership: &Membership) -> Result<ItemResult, Refusal> {
+        if self.is_missing_in_home(&membership.group, "core.group.manage")? {
+            return Err(Refusal::not_found("group"));
+        }
         let group = self.group_id(&membership.group);
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
@@ -86,6 +95,9 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn remove_member(&mut self, membership: &Membership) -> Result<ItemResult, Refusal> {
+        if self.is_missing_in_home(&membership.group, "core.group.manage")? {
+            return Ok(ItemResult::gone(false));
+        }
         let group = self.group_id(&membership.group);
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
@@ -98,5 +110,30 @@ impl StagedChanges<'_, '_> {
             }
             removed => removed.map(|_| ItemResult::gone(was_member)),
         }
+    }
+
+    fn slug_to_store(&self, name: &QualifiedSlug) -> Result<Slug, Refusal> {
+        let stored = self.policy().slug_to_store(self.ctx.caller, name);
+        stored.map_err(|fault| Refusal::for_field(Code::LimitExceeded, "slug", fault.to_string()))
+    }
+
+    /// Whether a name such as `acme/design` finds no group. A caller who can't tell, or lacks `key` on that home, is
+    /// refused: a member who is still in a hidden group must not be reported as removed.
+    fn is_missing_in_home(&self, name: &str, key: &'static str) -> Result<bool, Refusal> {
+        let policy = self.policy();
+        let home = SlugInHome::parse(&policy.slug_to_look_up(self.ctx.caller, name)).map(|slug| slug.home);
+        let names_home = home.is_some() || name.contains('/');
+        if !names_home || self.group_id(name) != GroupId::UNKNOWN {
+            return Ok(false);
+        }
+        if home.and_then(|home| policy.object(home)).is_none()
+            && policy.integration_served_by(self.ctx.caller).is_some()
+        {
+            return Ok(true);
+        }
+        for key in [key, "core.group.read"] {
+            object_with_permission(policy, self.ctx, "group", home.unwrap_or(ObjectId::UNKNOWN), key)?;
+        }
+        Ok(true)
     }
 }

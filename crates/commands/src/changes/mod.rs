@@ -11,14 +11,16 @@ mod ceilings;
 mod goals;
 mod grants;
 mod groups;
+mod leavers;
 mod objects;
+mod roles;
 mod staged;
 mod users;
 
 pub use crate::item_result::{ItemOutcome, ItemResult};
 pub use goals::{
-    AccessGoal, CeilingGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, SubjectName,
-    UserGoal, UserRemoval,
+    AccessGoal, CeilingGoal, Goal, GrantGoal, Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects,
+    SubjectName, UserGoal, UserRemoval,
 };
 
 use crate::{
@@ -65,6 +67,7 @@ impl Decide for ApplyChanges {
 fn reach(staged: &mut StagedChanges<'_, '_>, goal: &Goal) -> Result<ItemResult, Refusal> {
     match goal {
         Goal::Object(goal) => staged.ensure_object(goal),
+        Goal::UnownedObject { create, creator_role } => staged.create_without_owner(create, *creator_role),
         Goal::NoObject(name) => staged.remove_object(name),
         Goal::Grant(goal) => staged.ensure_grant(goal),
         Goal::NoGrant(goal) => staged.remove_grant(goal),
@@ -75,6 +78,8 @@ fn reach(staged: &mut StagedChanges<'_, '_>, goal: &Goal) -> Result<ItemResult, 
         Goal::NoGroup(slug) => staged.remove_group(slug),
         Goal::Member(membership) => staged.ensure_member(membership),
         Goal::NoMember(membership) => staged.remove_member(membership),
+        Goal::Leaver(leaver) => staged.ensure_has_left(leaver),
+        Goal::NoRole(role) => staged.remove_role(*role),
         Goal::User { names, active } => staged.ensure_user(names, *active),
         Goal::NoUser(removal) => staged.remove_user(removal),
     }

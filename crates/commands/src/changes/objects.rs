@@ -5,14 +5,18 @@ use super::{
     staged::StagedChanges,
 };
 use crate::{
-    CreateObject, DeleteObject, MoveObject, ReactivateUser, RenameObject, SetInheritance, SuspendUser,
-    TransferObject,
+    CreateObject, DeclareHome, DeleteObject, IssueGrant, MoveObject, ReactivateUser, RenameObject,
+    SetInheritance, SuspendUser, TransferObject,
     authorize::{can_see, has_permission, require_unchanged, type_definition},
+    batch::StagedPolicy,
     item_result::ItemResult,
     refusal::{Code, Refusal},
 };
-use charter_events::{DisplayName, EndedBy, Event, GrantId, ObjectCreated, ObjectId, Scope, UserId};
-use charter_policy::{ObjectView, UserStatus};
+use charter_events::{
+    Affects, ChildTypes, Content, DisplayName, Effect, EndedBy, Event, GrantId, ObjectCreated, ObjectId,
+    RoleId, Scope, Subject, UserId,
+};
+use charter_policy::{Caller, ObjectView, UserStatus};
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_object(&mut self, goal: &ObjectGoal) -> Result<ItemResult, Refusal> {
@@ -21,7 +25,11 @@ impl StagedChanges<'_, '_> {
         let Some(object) = found else { return self.create_object(goal) };
         require_unchanged(self.ctx, object.changed_at)?;
         let id = object.id;
-        let changed = self.update_object(id, goal)?;
+        let mut changed = self.update_object(id, goal)?;
+        if goal.is_home && !self.policy().is_home(id) {
+            self.send_for("home", DeclareHome { folder: id })?;
+            changed.push("home");
+        }
         Ok(ItemResult::updated(Some(id.as_uuid()), changed))
     }
 
@@ -57,6 +65,45 @@ impl StagedChanges<'_, '_> {
         let steps = self.staged.events.split_off(first_event);
         let merged = as_one_creation(steps, &self.existing(object)?);
         self.staged.events.extend(merged);
+        if goal.is_home {
+            self.send_for("home", DeclareHome { folder: object })?;
+        }
+        Ok(ItemResult::created(created))
+    }
+
+    /// The guards judge this as if the user created the object and gave themselves the role. The log gets no owner.
+    pub(super) fn create_without_owner(
+        &mut self,
+        create: &CreateObject,
+        role: RoleId,
+    ) -> Result<ItemResult, Refusal> {
+        let &Caller::ActingFor { user, .. } = self.ctx.caller else {
+            let detail = "`creator_role` is for an integration that acts for a user";
+            return Err(Refusal::for_field(Code::IntegrationBoundary, "creator_role", detail));
+        };
+        let mut trial = StagedPolicy::new(self.policy());
+        let created = trial.decide_next(&create.clone().into(), self.ctx)?;
+        let object = created.map_or(ObjectId::UNKNOWN, ObjectId::new);
+        let own_role = IssueGrant {
+            subject: Subject::User(user),
+            content: Content::Role(role),
+            scope: Scope::Object(object),
+            effect: Effect::Allow,
+            not_before: None,
+            expires_at: None,
+            affects: Affects::All,
+            child_types: ChildTypes::All,
+        };
+        let named = |refusal| Refusal { field: Some("creator_role".to_owned()), ..refusal };
+        trial.decide_next(&own_role.into(), self.ctx).map_err(named)?;
+
+        let owner_grant = trial.policy().object(object).and_then(|object| object.owner_grant);
+        let without_owner = trial.events.into_iter().filter_map(|event| match event {
+            Event::ObjectCreated(e) => Some(ObjectCreated { owner: None, ..e }.into()),
+            Event::GrantIssued(e) if Some(e.grant) == owner_grant => None,
+            other => Some(other),
+        });
+        self.staged.add(without_owner.collect(), self.ctx)?;
         Ok(ItemResult::created(created))
     }
 

@@ -7,7 +7,7 @@ use crate::{
     batch::StagedPolicy,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, GroupId, ObjectId, ObjectType, Scope, Slug};
+use charter_events::{Event, GroupId, ObjectId, ObjectType, Scope, Slug, SlugInHome};
 use charter_policy::{ObjectView, Policy};
 use uuid::Uuid;
 
@@ -64,14 +64,19 @@ impl<'a, 'c> StagedChanges<'a, 'c> {
 
     /// Returns the id of a group, as [`Self::object_id`] does.
     pub(super) fn group_id(&self, name: &str) -> GroupId {
-        self.policy().group_by_name(self.ctx.caller, name).unwrap_or(GroupId::UNKNOWN)
+        let found = self.policy().group_by_name(self.ctx.caller, name);
+        let is_shown =
+            |group: &GroupId| !self.policy().is_group_hidden(self.ctx.caller, *group, self.ctx.now);
+        found.filter(is_shown).unwrap_or(GroupId::UNKNOWN)
     }
 
     /// Returns the id of the group that the caller would create with this slug. An integration can name others too.
     pub(super) fn own_group_id(&self, slug: &Slug) -> GroupId {
         match self.policy().integration_of_caller(self.ctx.caller) {
-            Some(integration) => self.group_id(&integration.stored_slug(slug.as_str())),
-            None => self.group_id(slug.as_str()),
+            Some(integration) if SlugInHome::parse(slug.as_str()).is_none() => {
+                self.group_id(&integration.stored_slug(slug.as_str()))
+            }
+            _ => self.group_id(slug.as_str()),
         }
     }
 

@@ -3,7 +3,10 @@
 //! Refusals: `integration_boundary`; `not_held` or `outlives_holder` for a move across the boundary, unless the caller
 //! is a permanent administrator; `in_use`; `reserved_name`; `name_taken`.
 
-use crate::{Code, Context, Guard, Refusal, delegation::require_administrator};
+use crate::{
+    Code, Context, Guard, Refusal, delegation::require_administrator,
+    homes::boundary::require_no_groups_or_roles,
+};
 use charter_events::{
     ExternalId, Namespace, ObjectEvent, ObjectId, ObjectMoved, ObjectType, Scope, names::FOLDER,
 };
@@ -60,6 +63,7 @@ pub(crate) fn require_content_fits(
     }
     let mut types = with_subtree(policy, object).filter_map(|id| policy.type_of_object(id));
     types.try_for_each(|object_type| require_type_fits(policy, name, object_type))?;
+    require_no_groups_or_roles(policy, object)?;
     require_distinct_keys(policy, name, object)
 }
 
@@ -144,6 +148,7 @@ fn require_may_move(policy: &Policy, moved: &ObjectMoved, ctx: &Context<'_>) -> 
         })?;
     }
     let Some(integration) = from else { return Ok(()) };
+    require_no_groups_or_roles(policy, moved.object)?;
     ctx.guard(Guard::IntegrationResourcesStayInside, || {
         let mut ceilings = with_subtree(policy, moved.object).flat_map(|id| policy.ceilings_at(Scope::Object(id)));
         if let Some(ceiling) = ceilings.find(|ceiling| ceiling.integration.is_some()) {

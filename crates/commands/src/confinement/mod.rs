@@ -11,7 +11,7 @@ mod senders;
 pub(crate) use folders::require_content_fits;
 
 use crate::{Code, Command, CommandEvents, Context, Guard, Refusal};
-use charter_events::{Event, IntegrationActed, IntegrationResource, IntegrationResourceAdded};
+use charter_events::{Event, IntegrationActed, IntegrationResource, IntegrationResourceAdded, SlugInHome};
 use charter_policy::{Caller, Integration, Policy};
 
 /// Decides a command, with the rules of integrations.
@@ -57,11 +57,10 @@ fn decide_for(
     command: &Command,
     ctx: &mut Context<'_>,
 ) -> Result<CommandEvents, Refusal> {
-    ctx.guard(Guard::IntegrationCommands, || {
-        senders::require_may_send(policy, integration, command, ctx.caller)
-    })?;
+    ctx.guard(Guard::IntegrationCommands, || senders::require_may_send(policy, integration, command, ctx))?;
     let renamed = names::with_stored_names(policy, integration, command, ctx.caller)?;
     let mut decided = renamed.as_ref().unwrap_or(command).decide(policy, ctx)?;
+    ctx.guard(Guard::IntegrationCommands, || senders::require_known_member(policy, integration, command))?;
     ctx.guard(Guard::IntegrationCommands, || senders::require_within_quota(policy, integration, command))?;
     let added =
         |resource| Event::from(IntegrationResourceAdded { integration: integration.service, resource });
@@ -71,11 +70,16 @@ fn decide_for(
     Ok(decided)
 }
 
-const fn created_resource(event: &Event) -> Option<IntegrationResource> {
+/// A home's group or role needs no record, because it belongs to the integration by the place of its home.
+fn created_resource(event: &Event) -> Option<IntegrationResource> {
     match event {
         Event::UserRegistered(e) => Some(IntegrationResource::User(e.user)),
-        Event::GroupCreated(e) => Some(IntegrationResource::Group(e.group)),
-        Event::RoleCreated(e) => Some(IntegrationResource::Role(e.role)),
+        Event::GroupCreated(e) if SlugInHome::parse(e.slug.as_str()).is_none() => {
+            Some(IntegrationResource::Group(e.group))
+        }
+        Event::RoleCreated(e) if SlugInHome::parse(e.slug.as_str()).is_none() => {
+            Some(IntegrationResource::Role(e.role))
+        }
         _ => None,
     }
 }

@@ -1,7 +1,7 @@
 //! Puts the names that an integration chooses into its own space.
 
 use crate::{Command, CreateGroup, CreateObject, CreateRole, Refusal, RenameObject};
-use charter_events::{ExternalId, Slug};
+use charter_events::{ExternalId, Slug, SlugInHome};
 use charter_policy::{Caller, Integration, Policy};
 
 const EXTERNAL_ID_CHARS_MAX: usize = 256;
@@ -47,6 +47,9 @@ fn folder_key(integration: &Integration, key: &ExternalId) -> Result<ExternalId,
 }
 
 fn slug(integration: &Integration, slug: &Slug) -> Result<Slug, Refusal> {
+    if SlugInHome::parse(slug.as_str()).is_some() {
+        return Ok(slug.clone());
+    }
     integration.stored_slug(slug.as_str()).parse().map_err(|_| too_long(integration, "slug", SLUG_CHARS_MAX))
 }
 

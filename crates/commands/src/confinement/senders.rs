@@ -3,9 +3,12 @@
 //!
 //! Refusals: `integration_boundary`; `not_found`; `foreign_namespace`; `reserved_name`; `quota_exceeded`.
 
-use crate::{ApplyCatalog, Code, Command, CreateRole, IssueGrant, Refusal, RegisterUser, SetCeiling};
+use crate::{
+    ApplyCatalog, Code, Command, Context, CreateRole, IssueGrant, Refusal, RegisterUser, SetCeiling,
+};
 use charter_events::{
-    Content, GroupId, ObjectId, ObjectType, RoleId, RoleScope, Scope, Subject, UserId, UserKind,
+    Content, GroupId, ObjectId, ObjectType, RoleId, RoleScope, Scope, Slug, SlugInHome, Subject, UserId,
+    UserKind,
     names::{ACL_SET, APP},
 };
 use charter_policy::{Caller, FOLDER_PERMISSIONS, Integration, Policy};
@@ -14,13 +17,13 @@ pub(super) fn require_may_send(
     policy: &Policy,
     integration: &Integration,
     command: &Command,
-    caller: &Caller,
+    ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    let sender = Sender { policy, integration, is_for_user: matches!(caller, Caller::ActingFor { .. }) };
+    let sender = Sender { policy, integration, is_for_user: matches!(ctx.caller, Caller::ActingFor { .. }) };
     if let Some(result) = sender.sharing(command) {
         return result;
     }
-    if sender.is_for_user {
+    if sender.is_for_user && !concerns_home(policy, command, ctx) {
         if matches!(command, Command::OpenAccessRequest(_) | Command::WithdrawAccessRequest(_)) {
             return Ok(());
         }
@@ -28,6 +31,24 @@ pub(super) fn require_may_send(
     }
     let result = sender.management(command);
     result.unwrap_or_else(|| Err(refusal(format!("an integration can't send `{}`", command.name()))))
+}
+
+/// Whether a command manages a group or role of a home that the caller may know.
+fn concerns_home(policy: &Policy, command: &Command, ctx: &Context<'_>) -> bool {
+    let is_group =
+        |id| policy.home_of_group(id).is_some() && !policy.is_group_hidden(ctx.caller, id, ctx.now);
+    let is_role = |id| policy.home_of_role(id).is_some() && !policy.is_role_hidden(ctx.caller, id, ctx.now);
+    match command {
+        Command::CreateGroup(it) => SlugInHome::parse(it.slug.as_str()).is_some(),
+        Command::CreateRole(it) => SlugInHome::parse(it.slug.as_str()).is_some(),
+        Command::RenameGroup(it) => is_group(it.group),
+        Command::DeleteGroup(it) => is_group(it.group),
+        Command::AddMember(it) => is_group(it.group),
+        Command::RemoveMember(it) => is_group(it.group),
+        Command::ChangeRole(it) => is_role(it.role),
+        Command::DeleteRole(it) => is_role(it.role),
+        _ => false,
+    }
 }
 
 /// Judges a command that was accepted otherwise. So an integration at its quota still learns that something exists,
@@ -53,7 +74,9 @@ pub(super) fn require_within_quota(
             let ceilings = policy.ceiling_count_of_integration(integration.service) as u64;
             require_room("groups, and as many ceilings", ceilings, quota.groups)
         }
-        Command::CreateRole(_) => require_room("roles", usage.roles, quota.roles),
+        Command::CreateRole(it) if policy.home_of_slug(it.slug.as_str()).is_none() => {
+            require_room("roles", usage.roles, quota.roles)
+        }
         Command::CreateObject(_) => require_room("objects", usage.objects, quota.objects),
         Command::IssueGrant(_) => require_room("grants", usage.grants, quota.grants),
         Command::OpenAccessRequest(_) => {
@@ -63,6 +86,16 @@ pub(super) fn require_within_quota(
         }
         _ => Ok(()),
     }
+}
+
+/// Judges a command that was accepted otherwise.
+pub(super) fn require_known_member(
+    policy: &Policy,
+    integration: &Integration,
+    command: &Command,
+) -> Result<(), Refusal> {
+    let Command::AddMember(add) = command else { return Ok(()) };
+    found("user", policy.may_act_for(integration, add.user))
 }
 
 fn require_plain_person(register: &RegisterUser) -> Result<(), Refusal> {
@@ -120,14 +153,17 @@ impl Sender<'_> {
         Some(match command {
             Command::ApplyCatalog(it) => self.catalog(&it.with_stored_types(self.policy)),
             Command::StateRevision(_) => Ok(()),
-            Command::CreateRole(it) => self.create_role(it),
+            Command::DeclareHome(it) => self.below_folder(it.folder),
+            Command::CreateRole(it) => self.create_role(it).and(self.home(&it.slug)),
             Command::ChangeRole(it) => {
                 self.own_role(it.role).and(self.grantable("add", it.add.iter().map(|item| item.as_str())))
             }
             Command::DeleteRole(it) => self.own_role(it.role),
-            Command::CreateGroup(_) => Ok(()),
+            Command::CreateGroup(it) => self.home(&it.slug),
             Command::RenameGroup(it) => self.own_group(it.group),
             Command::DeleteGroup(it) => self.own_group(it.group),
+            // `require_known_member` follows the guards, so that only a user who may add members learns who exists.
+            Command::AddMember(it) if self.is_for_user => self.own_group(it.group),
             Command::AddMember(it) => self.own_group(it.group).and(self.known_user("user", it.user)),
             Command::RemoveMember(it) => self.own_group(it.group),
             Command::SetCeiling(it) => self.set_ceiling(it),
@@ -216,6 +252,13 @@ impl Sender<'_> {
             return Err(Refusal::for_field(Code::IntegrationBoundary, "scope", detail));
         }
         self.grantable("permissions", create.permissions.iter().map(|item| item.as_str()))
+    }
+
+    /// A user has no permission outside the integration's folder, so the command itself hides such a home from them.
+    fn home(&self, slug: &Slug) -> Result<(), Refusal> {
+        let is_inside =
+            SlugInHome::parse(slug.as_str()).is_none_or(|slug| self.contains(Scope::Object(slug.home)));
+        found("home", self.is_for_user || is_inside)
     }
 
     fn contains(&self, scope: Scope) -> bool {

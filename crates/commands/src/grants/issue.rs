@@ -55,7 +55,7 @@ impl Decide for IssueGrant {
         let (content, required) = self.valid_content(policy, ctx, object.as_ref())?;
         ctx.guard(Guard::HoldToIssue, || {
             require_held(policy, ctx, &required, self.scope, reach, duration)
-                .map_err(|refusal| refusal.describe_not_held(self.not_held_detail(policy)))
+                .map_err(|refusal| refusal.describe_not_held(self.not_held_detail(policy, ctx)))
         })?;
         self.require_owner_not_denied(policy, ctx, object.as_ref())?;
         self.require_subject(policy)?;
@@ -123,10 +123,13 @@ impl IssueGrant {
         }
     }
 
-    fn not_held_detail(&self, policy: &Policy) -> String {
+    fn not_held_detail(&self, policy: &Policy, ctx: &Context<'_>) -> String {
         match &self.content {
             Content::Role(id) => {
-                let slug = policy.role(*id).map(|role| role.slug.to_string()).unwrap_or_default();
+                let slug = policy
+                    .role(*id)
+                    .map(|role| policy.slug_for(ctx.caller, role.slug.as_str()))
+                    .unwrap_or_default();
                 format!("you can't grant the role `{slug}`: you don't have all of its permissions")
             }
             Content::Keys(_) => "you can't grant or deny permissions that you don't have yourself".to_owned(),

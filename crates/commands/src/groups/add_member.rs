@@ -8,9 +8,10 @@
 use super::find_group;
 use crate::{
     CommandEvents, Context, Guard,
-    authorize::{require_global, require_unchanged},
+    authorize::require_unchanged,
     command::Decide,
     delegation::{require_capped_held, require_group_content_held},
+    homes::management::require_for_group,
     refusal::{Code, Refusal},
 };
 use charter_events::{GroupId, GroupMemberAdded, UserId};
@@ -27,7 +28,7 @@ pub struct AddMember {
 
 impl Decide for AddMember {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.group.manage")?;
+        require_for_group(policy, ctx, self.group, "core.group.manage")?;
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         if policy.is_member(group.id, self.user) {

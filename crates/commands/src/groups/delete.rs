@@ -6,13 +6,9 @@
 
 use super::find_group;
 use crate::{
-    CommandEvents, Context, Guard,
-    authorize::{require_global, require_unchanged},
-    ceilings::guards::require_no_ceiling_naming,
-    command::Decide,
-    context::require_event_limit,
-    delegation::require_group_content_held,
-    refusal::Refusal,
+    CommandEvents, Context, Guard, authorize::require_unchanged, ceilings::guards::require_no_ceiling_naming,
+    command::Decide, context::require_event_limit, delegation::require_group_content_held,
+    homes::management::require_for_group, refusal::Refusal,
 };
 use charter_events::{EndedBy, Event, GrantEnded, GroupDeleted, GroupId, GroupMemberRemoved, Subject};
 use charter_policy::{Policy, RequiredDuration};
@@ -26,7 +22,7 @@ pub struct DeleteGroup {
 
 impl Decide for DeleteGroup {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.group.delete")?;
+        require_for_group(policy, ctx, self.group, "core.group.delete")?;
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         ctx.guard(Guard::HoldToDeleteGroup, || {

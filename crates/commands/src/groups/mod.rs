@@ -40,6 +40,7 @@ fn require_free_slug(policy: &Policy, ctx: &Context<'_>, slug: &Slug) -> Result<
     require_not_an_id(ctx, "slug", slug.as_str())?;
     ctx.guard(Guard::NamesUnique, || match policy.group_by_slug(slug.as_str()) {
         Some(_) => {
+            let slug = policy.slug_for(ctx.caller, slug.as_str());
             Err(Refusal::for_field(Code::NameTaken, "slug", format!("there is already a group `{slug}`")))
         }
         None => Ok(()),

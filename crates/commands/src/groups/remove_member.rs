@@ -13,6 +13,7 @@ use crate::{
     authorize::{core_key, require_global, require_token_permission, require_unchanged},
     command::Decide,
     delegation::{group_grants_to_check, require_capped_held, require_group_grants_held},
+    homes::management::require_for_group,
     refusal::Refusal,
 };
 use charter_events::{Effect, GroupId, GroupMemberRemoved, Scope, Subject, UserId};
@@ -33,7 +34,7 @@ impl Decide for RemoveMember {
         if leaves {
             require_token_permission(ctx, &core_key("core.group.manage")?)?;
         } else {
-            require_global(policy, ctx, "core.group.manage")?;
+            require_for_group(policy, ctx, self.group, "core.group.manage")?;
         }
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;

@@ -4,10 +4,8 @@
 
 use super::find_group;
 use crate::{
-    CommandEvents, Context,
-    authorize::{require_global, require_unchanged},
-    command::Decide,
-    refusal::Refusal,
+    CommandEvents, Context, authorize::require_unchanged, command::Decide,
+    homes::management::require_for_group, refusal::Refusal,
 };
 use charter_events::{DisplayName, GroupId, GroupRenamed};
 use charter_policy::Policy;
@@ -23,7 +21,7 @@ pub struct RenameGroup {
 
 impl Decide for RenameGroup {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.group.edit")?;
+        require_for_group(policy, ctx, self.group, "core.group.edit")?;
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         if *group.name == self.name {

@@ -5,10 +5,8 @@
 
 use super::find_group;
 use crate::{
-    CommandEvents, Context,
-    authorize::{require_global, require_unchanged},
-    command::Decide,
-    refusal::Refusal,
+    CommandEvents, Context, authorize::require_unchanged, command::Decide,
+    homes::management::require_for_group, refusal::Refusal,
 };
 use charter_events::{ExternalId, GroupExternalIdChanged, GroupId};
 use charter_policy::Policy;
@@ -24,7 +22,7 @@ pub struct SetGroupExternalId {
 
 impl Decide for SetGroupExternalId {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.group.edit")?;
+        require_for_group(policy, ctx, self.group, "core.group.edit")?;
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         if group.external_id == self.external_id.as_ref() {

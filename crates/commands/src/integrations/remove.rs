@@ -14,8 +14,8 @@ use crate::{
 };
 use charter_events::{
     CeilingRemoved, CeilingSet, CredentialTokenRevoked, EndedBy, Event, GrantEnded, GroupDeleted, GroupId,
-    IntegrationRemovalStarted, IntegrationRemoved, Namespace, ObjectDeleted, ObjectId, Offset, Scope,
-    UserDeletionCancelled, UserDeletionScheduled, UserId,
+    GroupMemberRemoved, IntegrationRemovalStarted, IntegrationRemoved, Namespace, ObjectDeleted, ObjectId,
+    Offset, RoleDeleted, Scope, UserDeletionCancelled, UserDeletionScheduled, UserId,
 };
 use charter_policy::{Integration, Policy};
 
@@ -91,16 +91,34 @@ fn delete_content(policy: &Policy, folder: ObjectId, events: &mut Vec<Event>, ev
         if events.len() >= events_max || !delete_content(policy, child, events, events_max) {
             return false;
         }
+        let mut departures = departures(policy, child);
+        events.extend(departures.by_ref().take(events_max));
+        if departures.next().is_some() {
+            return false;
+        }
         events.extend(deletion(policy, child));
     }
     true
+}
+
+/// Empties the groups of a home.
+fn departures(policy: &Policy, folder: ObjectId) -> impl Iterator<Item = Event> {
+    let groups = policy.is_home(folder).then(|| policy.groups_of_home(folder)).into_iter().flatten();
+    groups.flat_map(|group| policy.members(group).map(move |user| GroupMemberRemoved { group, user }.into()))
 }
 
 fn deletion(policy: &Policy, object: ObjectId) -> impl Iterator<Item = Event> {
     let grants = policy.grants_at(Scope::Object(object));
     let ended =
         grants.map(move |grant| Event::from(GrantEnded { grant: grant.id, by: EndedBy::Object(object) }));
-    ended.chain(ceiling_removals(policy, object)).chain([ObjectDeleted { object }.into()])
+    let home = policy.is_home(object).then_some(object);
+    let groups = home.into_iter().flat_map(|home| policy.groups_of_home(home));
+    let roles = home.into_iter().flat_map(|home| policy.roles_of_home(home));
+    ended
+        .chain(ceiling_removals(policy, object))
+        .chain(groups.map(|group| GroupDeleted { group }.into()))
+        .chain(roles.map(|role| RoleDeleted { role }.into()))
+        .chain([ObjectDeleted { object }.into()])
 }
 
 /// A ceiling goes only once its folder is empty, so that a removal in progress gives no user access.
@@ -157,7 +175,8 @@ fn erasure(policy: &Policy, user: UserId, ctx: &Context<'_>) -> Vec<Event> {
 
 fn last_step(policy: &Policy, integration: &Integration, ctx: &Context<'_>) -> Result<Vec<Event>, Refusal> {
     require_namespace_unused(policy, integration)?;
-    let mut events: Vec<Event> = deletion(policy, integration.folder).collect();
+    let mut events: Vec<Event> = departures(policy, integration.folder).collect();
+    events.extend(deletion(policy, integration.folder));
     // Its users have left it with their deletion.
     let all_users = policy.group(integration.all_users());
     events.extend(all_users.map(|group| Event::from(GroupDeleted { group: group.id })));

@@ -1,7 +1,7 @@
 //! Deletes an object or an empty folder and ends the grants on it.
 //!
 //! Refusals: `forbidden` without the type's manage permission; `not_found`; `stale`; `not_empty`;
-//! `in_use` for a folder with a ceiling; `too_many_consequences`.
+//! `in_use` for a folder with a ceiling, a group or a role; `too_many_consequences`.
 
 use crate::{
     CommandEvents, Context, Guard,
@@ -9,6 +9,7 @@ use crate::{
     ceilings::guards::require_no_ceiling_on,
     command::Decide,
     context::require_event_limit,
+    homes::boundary::require_no_groups_or_roles,
     refusal::{Code, Refusal},
 };
 use charter_events::{EndedBy, Event, GrantEnded, ObjectDeleted, ObjectId, Scope};
@@ -36,6 +37,7 @@ impl Decide for DeleteObject {
             Ok(())
         })?;
         require_no_ceiling_on(policy, object.id)?;
+        require_no_groups_or_roles(policy, object.id)?;
         let scope = Scope::Object(object.id);
         require_event_limit(ctx, policy.grant_count_at(scope).saturating_add(1))?;
         let by = EndedBy::Object(object.id);

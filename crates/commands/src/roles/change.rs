@@ -11,14 +11,13 @@ use super::{
 };
 use crate::{
     CommandEvents, Context, Guard,
-    authorize::{require_global, require_unchanged},
+    authorize::require_unchanged,
     command::Decide,
     delegation::{require_held, uses_of_role},
+    homes::management::require_for_role,
     refusal::{Code, Refusal},
 };
-use charter_events::{
-    DisplayName, Event, Pattern, Reach, RoleId, RolePermissionsChanged, RoleRenamed, Scope,
-};
+use charter_events::{DisplayName, Event, Pattern, Reach, RoleId, RolePermissionsChanged, RoleRenamed};
 use charter_policy::{Policy, RequiredDuration, RoleView};
 
 /// Renames a role or changes its permissions.
@@ -36,7 +35,7 @@ pub struct ChangeRole {
 
 impl Decide for ChangeRole {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.role.edit")?;
+        require_for_role(policy, ctx, self.role, "core.role.edit")?;
         let role = policy.role(self.role).ok_or_else(|| Refusal::not_found("role"))?;
         require_unchanged(ctx, role.changed_at)?;
         require_unprotected(ctx, &role)?;
@@ -95,9 +94,20 @@ fn require_may_add(
         return Ok(());
     }
     ctx.guard(Guard::HoldRoleGlobally, || {
-        require_held(policy, ctx, added, Scope::Global, Reach::ALL, RequiredDuration::Until(None))
-            .map_err(|refusal| refusal.describe_not_held(ADDED_NOT_HELD))
+        require_held(
+            policy,
+            ctx,
+            added,
+            policy.scope_of_role(role.id),
+            Reach::ALL,
+            RequiredDuration::Until(None),
+        )
+        .map_err(|refusal| refusal.describe_not_held(ADDED_NOT_HELD))
     })?;
+    // A user who grants a home's role trusts its managers, also behind a folder that does not inherit.
+    if policy.home_of_role(role.id).is_some() {
+        return Ok(());
+    }
     ctx.guard(Guard::HoldRoleAtGrants, || {
         for grant in uses_of_role(policy, role.id).filter(|grant| !grant.has_ended(ctx.now)) {
             require_held(
@@ -125,6 +135,13 @@ pub(super) fn require_may_reduce(
         return Ok(());
     }
     ctx.guard(Guard::HoldToReduceRole, || {
-        require_held(policy, ctx, role.permissions, Scope::Global, Reach::ALL, RequiredDuration::Now)
+        require_held(
+            policy,
+            ctx,
+            role.permissions,
+            policy.scope_of_role(role.id),
+            Reach::ALL,
+            RequiredDuration::Now,
+        )
     })
 }

@@ -2,18 +2,18 @@
 //!
 //! Refusals: `forbidden` without `core.role.create`; `not_held` or `outlives_holder` for content that the caller does
 //! not permanently hold globally; `unknown_permission`; `deprecated_permission`; `limit_exceeded`; `name_taken`;
-//! `reserved_name`.
+//! `reserved_name`. For a role of a home, the home takes the place of the platform.
 
 use super::content::{ADDED_NOT_HELD, valid_items};
 use crate::{
     CommandEvents, Context, Guard,
-    authorize::require_global,
     command::Decide,
     delegation::require_held,
+    homes::management::{ROLES_PER_HOME_MAX, require_may_create},
     refusal::{Code, Refusal},
     reserved::require_not_an_id,
 };
-use charter_events::{DisplayName, Pattern, Reach, RoleCreated, RoleId, RoleScope, Scope, Slug};
+use charter_events::{DisplayName, ObjectId, Pattern, Reach, RoleCreated, RoleId, RoleScope, Scope, Slug};
 use charter_policy::{Policy, RequiredDuration};
 
 /// Creates a role.
@@ -31,7 +31,7 @@ pub struct CreateRole {
 
 impl Decide for CreateRole {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.role.create")?;
+        let home = require_may_create(policy, ctx, &self.slug, "core.role.create", "core.role.read")?;
         require_not_an_id(ctx, "slug", self.slug.as_str())?;
         // The name comes first: a program that states its roles at each start goes on to edit the existing role, which
         // may keep a permission that has been deprecated since.
@@ -39,14 +39,18 @@ impl Decide for CreateRole {
             Some(_) => Err(Refusal::for_field(
                 Code::NameTaken,
                 "slug",
-                format!("there is already a role `{}`", self.slug),
+                format!("there is already a role `{}`", policy.slug_for(ctx.caller, self.slug.as_str())),
             )),
             None => Ok(()),
         })?;
+        if let Some(home) = home {
+            self.require_fits(policy, home)?;
+        }
+        let scope = home.map_or(Scope::Global, Scope::Object);
         let permissions = valid_items(policy, ctx, "permissions", &self.permissions)?;
         // The content of a role never expires, so the caller must hold it permanently.
         ctx.guard(Guard::HoldRoleGlobally, || {
-            require_held(policy, ctx, &permissions, Scope::Global, Reach::ALL, RequiredDuration::Until(None))
+            require_held(policy, ctx, &permissions, scope, Reach::ALL, RequiredDuration::Until(None))
                 .map_err(|refusal| refusal.describe_not_held(ADDED_NOT_HELD))
         })?;
         let role = RoleId::new(ctx.ids.next());
@@ -59,5 +63,18 @@ impl Decide for CreateRole {
             seeded: None,
         };
         Ok(CommandEvents::created(role.as_uuid(), vec![created.into()]))
+    }
+}
+
+impl CreateRole {
+    fn require_fits(&self, policy: &Policy, home: ObjectId) -> Result<(), Refusal> {
+        if self.scope != RoleScope::Object {
+            let detail = "a role that belongs to a folder is granted on objects: its scope must be `object`";
+            return Err(Refusal::for_field(Code::OutsideHome, "scope", detail));
+        }
+        if policy.roles_of_home(home).count() >= ROLES_PER_HOME_MAX {
+            return Err(Refusal::limit("slug", "roles in one home", ROLES_PER_HOME_MAX));
+        }
+        Ok(())
     }
 }

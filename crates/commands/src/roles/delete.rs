@@ -5,11 +5,8 @@
 
 use super::{change::require_may_reduce, require_unprotected};
 use crate::{
-    CommandEvents, Context,
-    authorize::{require_global, require_unchanged},
-    command::Decide,
-    context::require_event_limit,
-    refusal::Refusal,
+    CommandEvents, Context, authorize::require_unchanged, command::Decide, context::require_event_limit,
+    homes::management::require_for_role, refusal::Refusal,
 };
 use charter_events::{EndedBy, Event, GrantEnded, RoleDeleted, RoleId};
 use charter_policy::Policy;
@@ -23,7 +20,7 @@ pub struct DeleteRole {
 
 impl Decide for DeleteRole {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.role.delete")?;
+        require_for_role(policy, ctx, self.role, "core.role.delete")?;
         let role = policy.role(self.role).ok_or_else(|| Refusal::not_found("role"))?;
         require_unchanged(ctx, role.changed_at)?;
         require_unprotected(ctx, &role)?;

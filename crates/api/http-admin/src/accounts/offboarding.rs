@@ -126,7 +126,8 @@ pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::
     let objects = || has.objects.iter().filter_map(|id| policy.object(*id)).filter(|it| request.can_see(it));
     let grants = has.grants.iter().filter_map(|id| policy.grant(*id));
     let eligibilities = has.eligibilities.iter().filter_map(|id| policy.eligibility(*id));
-    let groups = has.groups.iter().filter_map(|id| policy.group(*id)).map(|group| views::group_ref(&group));
+    let groups =
+        has.groups.iter().filter_map(|id| policy.group(*id)).map(|group| views::group_ref(&request, &group));
     let mut shown = dto::Belongings {
         owns_objects: !has.objects.is_empty(),
         object_count: objects().count() as u64,

@@ -104,7 +104,12 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     let texts = text_filters(&request, may_read_all).await?;
     let selection = Selection::of(filters).and_any_of(&actors).and_any_of(&texts);
     let found = match inherited {
-        Some(history) => read_inherited(&request, &page, &history.narrow(selection), &history).await?,
+        Some(history) => {
+            read_matching(&request, &page, &history.narrow(selection), |offset, row| {
+                history.includes(offset, row)
+            })
+            .await?
+        }
         None => read_page(&request, &page, &selection).await?,
     };
     let mut items = entries(&request, &found.rows, may_read_all).await;
@@ -114,10 +119,10 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 }
 
 /// The rows of one page.
-struct Found {
-    rows: Vec<Row>,
+pub(super) struct Found {
+    pub(super) rows: Vec<Row>,
     /// The offset before which the next page begins, if there may be one.
-    continues_before: Option<u64>,
+    pub(super) continues_before: Option<u64>,
 }
 
 impl Found {
@@ -138,11 +143,11 @@ async fn read_page(
     Ok(Found::first_of(rows, page.limit))
 }
 
-async fn read_inherited(
+pub(super) async fn read_matching(
     request: &AuthenticatedRequest,
     page: &PageRequest,
     candidates: &Selection,
-    history: &InheritedHistory,
+    matches: impl Fn(u64, &Row) -> bool,
 ) -> Result<Found, Problem> {
     let mut before = page.after().map(Position::get);
     let mut rows = Vec::new();
@@ -150,7 +155,7 @@ async fn read_inherited(
         let read = candidates.read(request, before, CANDIDATE_ROWS).await?;
         let is_last = read.len() < CANDIDATE_ROWS;
         before = read.last().map(|(offset, _)| *offset);
-        rows.extend(read.into_iter().filter(|(offset, row)| history.includes(*offset, row)));
+        rows.extend(read.into_iter().filter(|(offset, row)| matches(*offset, row)));
         if is_last || rows.len() > page.limit {
             return Ok(Found::first_of(rows, page.limit));
         }

@@ -2,11 +2,13 @@
 
 use charter_api_types as dto;
 use charter_commands::{Purpose, RecordedReason};
-use charter_events::{CommandId, GrantId, GroupId, ObjectId, Offset, RoleId, Timestamp, UserId};
+use charter_events::{CommandId, GrantId, GroupId, ObjectId, Offset, RoleId, Scope, Timestamp, UserId};
 use charter_http_core::{
     request_context::AuthenticatedRequest,
-    views::{UserNames, external_id, object_path},
+    rule::READ_HISTORY,
+    views::{UserNames, object_path},
 };
+use charter_policy::ObjectView;
 use charter_tables::{AUDIT_HISTORY, Row, Value};
 use serde_json::{Map, Value as Json};
 use uuid::Uuid;
@@ -108,7 +110,7 @@ fn entry(
             let now = request.policy.group(GroupId::new(id));
             resource(
                 id,
-                now.map(|view| (view.name.to_string(), view.reference.to_owned())),
+                now.map(|view| (view.name.to_string(), request.slug(view.reference))),
                 historical_name("group"),
             )
         }),
@@ -116,14 +118,24 @@ fn entry(
             let now = request.policy.role(RoleId::new(id));
             resource(
                 id,
-                now.map(|view| (view.name.to_string(), view.slug.to_string())),
+                now.map(|view| (view.name.to_string(), request.slug(view.slug.as_str()))),
                 historical_name("role"),
             )
         }),
         object: cells.id("object_id").map(|id| {
-            let view = request.policy.object(ObjectId::new(id));
-            let now =
-                view.map(|it| (it.name.to_string(), format!("{}:{}", it.object_type, external_id(&it))));
+            // An object that has left a home is still in its history, which must not show what became of the object.
+            let is_known = |view: &ObjectView<'_>| {
+                may_read_all
+                    || request.can_see(view)
+                    || request.has_core_permission(READ_HISTORY, Scope::Object(view.id))
+            };
+            let view = request.policy.object(ObjectId::new(id)).filter(is_known);
+            let now = view.map(|it| {
+                (
+                    it.name.to_string(),
+                    format!("{}:{}", request.type_name(it.object_type), request.external_id(&it)),
+                )
+            });
             let path = view.map(|view| object_path(request, &view)).unwrap_or_default();
             dto::AuditResource { path, ..resource(id, now, historical_name("object")) }
         }),
@@ -168,6 +180,9 @@ fn with_user_names(
         if let Some(user) = user_of(side.get(member)) {
             side.insert(member.to_owned(), serde_json::json!(names.user(user)));
         }
+    }
+    if let Some(Json::String(slug)) = side.get_mut("slug") {
+        *slug = request.slug(slug);
     }
     let folder = side.get("parent").and_then(Json::as_str).and_then(|id| id.parse::<ObjectId>().ok());
     let can_see = |folder: ObjectId| request.policy.object(folder).is_some_and(|view| request.can_see(&view));

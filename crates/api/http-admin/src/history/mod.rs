@@ -3,6 +3,7 @@
 pub(crate) mod audit;
 mod audit_entries;
 mod audit_rows;
+pub(crate) mod home_history;
 mod inherited_history;
 pub(crate) mod transparency_log;
 pub(crate) mod undo;

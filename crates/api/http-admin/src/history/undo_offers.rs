@@ -9,7 +9,8 @@ use serde_json::{Value as Json, json};
 use std::collections::HashSet;
 
 /// The beginnings of the event types that prevent the undo of their whole command.
-const FINAL_TYPES: [&str; 9] = [
+const FINAL_TYPES: [&str; 10] = [
+    "home.",
     "installation.",
     "catalog.",
     "module.",
@@ -63,7 +64,12 @@ impl Offer<'_> {
     }
 
     fn may(&self, key: &str) -> bool {
-        self.request.has_core_permission(key, Scope::Global)
+        let policy = &self.request.policy;
+        let current =
+            self.entry.group.as_ref().or(self.entry.role.as_ref()).and_then(|it| it.reference.as_deref());
+        let slug = current.or_else(|| self.before("slug")?.as_str()).unwrap_or_default();
+        let home = policy.home_of_slug(&policy.slug_to_look_up(&self.request.caller, slug));
+        self.request.has_core_permission(key, home.map_or(Scope::Global, Scope::Object))
     }
 
     fn before(&self, member: &str) -> Option<&Json> {
@@ -127,7 +133,7 @@ impl Offer<'_> {
     fn for_group(&self, change: &str) -> Option<bool> {
         let policy = &self.request.policy;
         if change == "deleted" {
-            let is_free = policy.group_by_slug(self.before("slug")?.as_str()?).is_none();
+            let is_free = policy.resolve_group(self.before("slug")?.as_str()?).is_none();
             return Some(is_free && self.may("core.group.create"));
         }
         let group = policy.group(self.group()?)?;
@@ -148,7 +154,7 @@ impl Offer<'_> {
     fn for_role(&self, change: &str) -> Option<bool> {
         let policy = &self.request.policy;
         if change == "deleted" {
-            let is_free = policy.role_by_slug(self.before("slug")?.as_str()?).is_none();
+            let is_free = policy.resolve_role(self.before("slug")?.as_str()?).is_none();
             return Some(is_free && self.may("core.role.create"));
         }
         let role = policy.role(RoleId::new(self.entry.role.as_ref()?.id))?;

@@ -98,18 +98,12 @@ impl AuthenticatedRequest {
 
     /// Finds a group by id or slug.
     pub fn resolve_group(&self, text: &str) -> Option<GroupId> {
-        match self.integration() {
-            Some(_) => self.policy.group_by_name(&self.caller, text),
-            None => self.policy.resolve_group(text),
-        }
+        self.policy.group_by_name(&self.caller, text).filter(|group| self.may_name_group(*group))
     }
 
     /// Finds a role by id or slug.
     pub fn resolve_role(&self, text: &str) -> Option<RoleId> {
-        match self.integration() {
-            Some(_) => self.policy.role_by_name(&self.caller, text),
-            None => self.policy.resolve_role(text),
-        }
+        self.policy.role_by_name(&self.caller, text).filter(|role| self.may_name_role(*role))
     }
 
     /// Returns the external id of an object as the caller writes it or, without one, its id.

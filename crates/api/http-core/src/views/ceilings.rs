@@ -15,7 +15,7 @@ pub fn ceiling(request: &AuthenticatedRequest, terms: &CeilingSet) -> dto::Ceili
     let policy = &request.policy;
     // The ceilings of a closed review may name a group that has been deleted since.
     let group = |id: &GroupId| match policy.group(*id) {
-        Some(group) => group_ref(&group),
+        Some(group) => group_ref(request, &group),
         None => dto::GroupRef { id: *id, slug: id.to_string(), name: "Deleted group".to_owned() },
     };
     let maker = terms.integration.and_then(|service| policy.integration_of_service(service));

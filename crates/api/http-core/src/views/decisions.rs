@@ -112,7 +112,7 @@ pub fn allowed_user(
             .through
             .iter()
             .filter_map(|id| request.policy.group(*id))
-            .map(|g| group_ref(&g))
+            .map(|g| group_ref(request, &g))
             .collect(),
         scope: user.how.scope.map(|scope| scope_ref(request, scope)),
         grants: user.how.grants.to_vec(),

@@ -187,7 +187,11 @@ impl<'a> Questions<'a> {
         if self.subject.user.is_none() && self.subject.may_see_accounts {
             return Err(Problem::no_such("user", self.name.unwrap_or_default()).with_field("user"));
         }
-        Ok(self.subject)
+        let request = self.request;
+        let is_outsider = |user: &UserId| {
+            request.is_outsider(*user, scope) && !request.policy.is_administrator(*user, request.now)
+        };
+        Ok(QuestionSubject { user: self.subject.user.filter(|user| !is_outsider(user)), ..self.subject })
     }
 
     /// Evaluates whether the user has a permission on an object, or platform-wide. Problems name the fields

@@ -22,11 +22,14 @@ pub struct UserNames {
 }
 
 impl UserNames {
-    /// Decrypts the names of these users.
+    /// Decrypts the names of these users. A customer's user gets no names of staff accounts.
     pub async fn of(request: &AuthenticatedRequest, users: impl IntoIterator<Item = UserId>) -> Self {
         let mut ids: Vec<UserId> = users.into_iter().collect();
         ids.sort_unstable();
         ids.dedup();
+        if request.is_for_customer() {
+            ids.retain(|user| !request.is_staff(*user));
+        }
         let profiles = request.app.control.accounts().profiles(&ids).await;
         let (own_users, others): (Vec<UserId>, Vec<UserId>) =
             ids.into_iter().partition(|user| request.is_own_user(*user));
@@ -141,10 +144,11 @@ pub fn user(request: &AuthenticatedRequest, view: &UserView<'_>, names: &UserNam
 }
 
 /// Converts a group.
-pub fn group(view: &GroupView<'_>) -> dto::Group {
+pub fn group(request: &AuthenticatedRequest, view: &GroupView<'_>) -> dto::Group {
     dto::Group {
         id: view.id,
-        slug: view.reference.to_owned(),
+        slug: request.slug(view.reference),
+        home: home_ref(request, view.reference),
         built_in: view.is_built_in,
         name: view.name.to_string(),
         external_id: view.external_id.map(ToString::to_string),
@@ -153,21 +157,27 @@ pub fn group(view: &GroupView<'_>) -> dto::Group {
     }
 }
 
+fn home_ref(request: &AuthenticatedRequest, stored_slug: &str) -> Option<dto::ObjectRef> {
+    let home = request.policy.object(request.policy.home_of_slug(stored_slug)?)?;
+    Some(object_ref(request, &home))
+}
+
 /// Converts a role to the short form in which other resources name it.
-pub fn role_ref(role: &RoleView<'_>) -> dto::RoleRef {
-    dto::RoleRef { id: role.id, slug: role.slug.to_string(), name: role.name.to_string() }
+pub fn role_ref(request: &AuthenticatedRequest, role: &RoleView<'_>) -> dto::RoleRef {
+    dto::RoleRef { id: role.id, slug: request.slug(role.slug.as_str()), name: role.name.to_string() }
 }
 
 /// Names a group in another resource.
-pub fn group_ref(view: &GroupView<'_>) -> dto::GroupRef {
-    dto::GroupRef { id: view.id, slug: view.reference.to_owned(), name: view.name.to_string() }
+pub fn group_ref(request: &AuthenticatedRequest, view: &GroupView<'_>) -> dto::GroupRef {
+    dto::GroupRef { id: view.id, slug: request.slug(view.reference), name: view.name.to_string() }
 }
 
 /// Converts a role.
-pub fn role(view: &RoleView<'_>) -> dto::Role {
+pub fn role(request: &AuthenticatedRequest, view: &RoleView<'_>) -> dto::Role {
     dto::Role {
         id: view.id,
-        slug: view.slug.to_string(),
+        slug: request.slug(view.slug.as_str()),
+        home: home_ref(request, view.slug.as_str()),
         name: view.name.to_string(),
         scope: view.scope,
         permissions: view.permissions.to_vec(),
@@ -237,6 +247,7 @@ pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &Use
         parent_hidden: view.parent.is_some() && parent.is_none(),
         owner: view.owner.map(|owner| names.user(owner)),
         inherits: view.inherits,
+        home: request.policy.is_home(view.id),
         grant_count: request
             .has_core_permission("core.grant.read", Scope::Object(view.id))
             .then(|| request.policy.grant_count_at(Scope::Object(view.id)) as u64),
@@ -296,7 +307,12 @@ pub fn subject_ref(request: &AuthenticatedRequest, subject: Subject, names: &Use
             };
             dto::SubjectRef {
                 user: None,
-                group: request.policy.group(id).as_ref().map(group_ref).or_else(unused),
+                group: request
+                    .policy
+                    .group(id)
+                    .as_ref()
+                    .map(|group| group_ref(request, group))
+                    .or_else(unused),
             }
         }
     }
@@ -307,10 +323,7 @@ pub fn grant(request: &AuthenticatedRequest, view: &GrantView<'_>, names: &UserN
     let (role, permissions) = match &view.content {
         ContentView::Role(id) => {
             let role = request.policy.role(*id);
-            (
-                role.map(|r| dto::RoleRef { id: r.id, slug: r.slug.to_string(), name: r.name.to_string() }),
-                None,
-            )
+            (role.map(|role| role_ref(request, &role)), None)
         }
         ContentView::Keys(keys) => (None, Some(keys.iter().map(|key| (*key).clone()).collect())),
     };

@@ -163,7 +163,7 @@ pub(crate) async fn who_can(
     request.require("core.decision.read", scope)?;
     let filter = [&format!("{scope:?}"), question.permission.as_str()];
     let page = request.page_from_body(&filter, question.limit, question.cursor.as_deref())?;
-    let found = request.policy.who_can(&question.permission, scope, request.now, page.page());
+    let found = who_can_details::allowed_users(&request, &question.permission, scope, page.page());
     let names = UserNames::of(&request, found.users.iter().map(|user| user.user)).await;
     let eligibilities = match question.cursor {
         None => eligible_access::on_scope(&request, scope, Some(&question.permission), None).await,
@@ -183,6 +183,7 @@ pub(crate) async fn who_can(
         }
     };
     let answer = dto::WhoCanResponse {
+        without_staff: request.is_for_customer(),
         details,
         eligibilities,
         does_not_apply: !request.policy.permission_applies(&question.permission, scope),

@@ -1,6 +1,6 @@
 //! The routes for groups and their members.
 
-use super::roles::slug_as_name;
+use super::{homes, own_resources, roles::slug_as_name};
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
 use charter_commands::{
@@ -8,50 +8,90 @@ use charter_commands::{
     RemoveMember, RenameGroup,
 };
 use charter_control::{Receipt, is_id};
-use charter_events::{GroupId, Scope, UserId};
+use charter_events::{DisplayName, GroupId, QualifiedSlug, Scope, SlugInHome, UserId};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
-    describe,
+    describe, filtered_page,
     problem::Problem,
-    request_context::AuthenticatedRequest,
+    request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::{GroupView, Position};
 
+filtered_page!(GroupPage of dto::Group as List_Group);
+
 /// Lists all groups.
+///
+/// The groups of a home take `core.group.read` on that home. An integration gets them only with `home`.
 ///
 /// Without `q` and `sort`, the oldest group comes first.
 #[describe(operation_id = "list_groups", tag = "groups",
-    responses((status = 200, description = "One page of groups", body = dto::List<dto::Group>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Group>> {
-    if request.integration().is_some() {
-        return super::own_resources::groups(&request);
-    }
-    request.require("core.group.read", Scope::Global)?;
+    responses((status = 200, description = "One page of groups", body = GroupPage)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GroupPage> {
+    let policy = &request.policy;
     let page = request.page_from_query()?;
-    let (views, next): (Vec<_>, _) = if views::lists::search::is_requested(&request, &[]) {
-        let (ids, next) = views::lists::search::groups(&request, &page).await?;
-        (ids.into_iter().filter_map(|id| request.policy.group(GroupId::new(id))).collect(), next)
+    let is_on_page = |group: &GroupView<'_>| page.after().is_none_or(|after| group.position > after);
+    let home = homes::listed_home(&request, "core.group.read")?;
+    let (found, next) = if let Some(home) = home {
+        let mut rest: Vec<_> =
+            policy.groups_of_home(home).filter_map(|id| policy.group(id)).filter(is_on_page).collect();
+        rest.sort_by_key(|group| group.position);
+        page.take_page(rest.into_iter(), |group| group.position)
+    } else if request.integration().is_some() {
+        own_resources::require_plain_list(&request, "core.group.read")?;
+        let own =
+            policy.groups_after(page.after()).filter(|group| own_resources::is_own_group(&request, group));
+        page.take_page(own, |group| group.position)
     } else {
-        page.take_page(request.policy.groups_after(page.after()), |group| group.position)
+        page_of_installation(&request, &page).await?
     };
-    Ok(ApiResponse::ok(
-        request.policy.version(),
-        dto::List { items: views.iter().map(views::group).collect(), next },
-    ))
+    let items = found.iter().map(|group| views::group(&request, group)).collect();
+    let complete = home.is_some() || homes::reads_all_homes(&request, "core.group.read");
+    Ok(ApiResponse::ok(policy.version(), GroupPage { items, next, complete }))
+}
+
+async fn page_of_installation<'a>(
+    request: &'a AuthenticatedRequest,
+    page: &PageRequest,
+) -> Result<(Vec<GroupView<'a>>, Option<String>), Problem> {
+    request.require("core.group.read", Scope::Global)?;
+    let policy = &request.policy;
+    let is_shown = |group: &GroupView<'_>| request.may_name_group(group.id);
+    if !views::lists::search::is_requested(request, &[]) {
+        return Ok(page.take_page(policy.groups_after(page.after()).filter(is_shown), |group| group.position));
+    }
+    let leaves_out = !homes::reads_all_homes(request, "core.group.read");
+    let among =
+        leaves_out.then(|| policy.groups().filter(is_shown).map(|group| group.id.as_uuid()).collect());
+    let (ids, next) = views::lists::search::groups(request, page, among).await?;
+    Ok((ids.into_iter().filter_map(|id| policy.group(GroupId::new(id))).collect(), next))
+}
+
+// The struct of this name in `charter_api_types` is public, so its `slug` can't change its type.
+/// A group to create.
+#[derive(Debug, serde::Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct GroupCreate {
+    /// The unique name of the group, or `<folder>/<slug>` in a home. Only administrators can change it.
+    #[schema(value_type = String, pattern = "^([ -~]{1,256}/)?[a-z0-9][a-z0-9_.-]{0,127}$", example = "ops")]
+    slug: QualifiedSlug,
+    /// The display name. Without it, the slug is shown.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    name: Option<DisplayName>,
 }
 
 /// Creates a group.
 #[describe(operation_id = "create_group", tag = "groups",
-    request_body = dto::GroupCreate,
+    request_body = GroupCreate,
     responses((status = 201, description = "The new group", body = dto::Group)))]
-pub(crate) async fn create(
-    request: AuthenticatedRequest,
-    body: Body<dto::GroupCreate>,
-) -> ApiResult<dto::Group> {
+pub(crate) async fn create(request: AuthenticatedRequest, body: Body<GroupCreate>) -> ApiResult<dto::Group> {
     let Body { value: new, hash } = body;
-    let name = new.name.map_or_else(|| slug_as_name(&new.slug), Ok)?;
-    let receipt = request.submit(CreateGroup { slug: new.slug, name }, hash).await?;
+    let name = new.name.map_or_else(|| slug_as_name(&new.slug.local), Ok)?;
+    let receipt = request
+        .submit(CreateGroup { slug: homes::slug_to_store(&request, &new.slug)?, name }, hash)
+        .await
+        .map_err(|problem| homes::naming_home(problem, &new.slug))?;
     let id = GroupId::new(receipt.created.ok_or_else(Problem::internal)?);
     let group = group_after(&request, &receipt, id).await?;
     let changed_at = group.changed_at;
@@ -63,7 +103,7 @@ pub(crate) async fn create(
     params(("id" = String, Path, description = "The group's id or slug")),
     responses((status = 200, description = "The group", body = dto::Group)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Group> {
-    let group = views::group(&path_group(&request, "core.group.read")?);
+    let group = views::group(&request, &path_group(&request, "core.group.read")?);
     let changed_at = group.changed_at;
     Ok(ApiResponse::ok(request.policy.version(), group).etag(changed_at))
 }
@@ -80,7 +120,14 @@ pub(crate) async fn patch(
     let group = path_group(&request, "core.group.edit")?;
     let name = body.value.name.unwrap_or_else(|| group.name.clone());
     let command: Command = match body.value.slug {
-        Some(slug) => ChangeGroupSlug { group: group.id, slug, name: Some(name) }.into(),
+        Some(local) => {
+            let in_home =
+                request.policy.home_of_group(group.id).map(|home| SlugInHome { home, local: local.as_str() });
+            let slug = in_home.map_or_else(|| Ok(local.clone()), SlugInHome::to_slug);
+            let slug = slug
+                .map_err(|fault| Problem::invalid_member(Code::LimitExceeded, "slug", fault.to_string()))?;
+            ChangeGroupSlug { group: group.id, slug, name: Some(name) }.into()
+        }
         None => RenameGroup { group: group.id, name }.into(),
     };
     let receipt = request.submit(command, body.hash).await?;
@@ -145,12 +192,15 @@ pub(crate) async fn add_member(request: AuthenticatedRequest, body: NoBody) -> A
             description = "The user's id, or the username or external id for callers who may read users")),
     responses((status = 204, description = "The user is not a member of the group")))]
 pub(crate) async fn remove_member(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let group = request.resolve_group(request.path_param("id"));
+    let group = request.policy.group_by_name(&request.caller, request.path_param("id"));
     let is_caller = request.find_user(request.path_param("user")) == Some(request.user);
     let is_leaving = is_caller && group.is_some_and(|group| request.policy.is_member(group, request.user));
     if !is_leaving {
         // Without the permission, the response is the same whether or not the group and the user exist.
-        request.require_for_directory("core.group.manage")?;
+        let known = group.filter(|group| request.may_name_group(*group));
+        let home = known.and_then(|group| request.policy.home_of_group(group));
+        homes::require_for_path(&request, home, "core.group.manage")?;
+        known.ok_or_else(Problem::not_found)?;
     }
     let group = group.ok_or_else(Problem::not_found)?;
     let user = path_member(&request)?.or_else(|| present_member(&request, group, request.path_param("user")));
@@ -191,9 +241,10 @@ pub(crate) async fn change_members(
 
 /// Returns a user of a list. A caller who may not read users learns of an unknown id only from the command.
 fn listed_member(request: &AuthenticatedRequest, text: &str, field: &str) -> Result<UserId, Problem> {
-    match named_member(request, text, field)? {
+    match named_member(request, request.path_param("id"), text, field)? {
         Some(user) => Ok(user),
-        None if request.integration().is_some()
+        None if !is_id(text)
+            || request.integration().is_some()
             || request.has_core_permission("core.user.read", Scope::Global) =>
         {
             Err(Problem::no_such("user", text).with_field(field))
@@ -210,21 +261,25 @@ fn present_member(request: &AuthenticatedRequest, group: GroupId, text: &str) ->
 }
 
 fn path_member(request: &AuthenticatedRequest) -> Result<Option<UserId>, Problem> {
-    named_member(request, request.path_param("user"), "user")
+    named_member(request, request.path_param("id"), request.path_param("user"), "user")
 }
 
 /// Returns the user, if they exist. Callers who may not read users can name others only by id. By name, they could find
-/// out which users exist.
+/// out which users exist. The managers of a home are trusted with that, for the groups of their home.
 ///
 /// # Errors
 /// 403 for every name that is neither an id nor the caller's own, whether or not it exists.
 pub(super) fn named_member(
     request: &AuthenticatedRequest,
+    group: &str,
     text: &str,
     field: &str,
 ) -> Result<Option<UserId>, Problem> {
     let found = request.find_user(text);
+    let home = request.policy.home_of_slug(&request.policy.slug_to_look_up(&request.caller, group));
+    let home = home.or_else(|| request.policy.home_of_group(request.resolve_group(group)?));
     if found == Some(request.user)
+        || home.is_some_and(|home| request.has_core_permission("core.group.manage", Scope::Object(home)))
         || is_id(text)
         || request.integration().is_some()
         || request.has_core_permission("core.user.read", Scope::Global)
@@ -236,10 +291,10 @@ pub(super) fn named_member(
         .with_field(field))
 }
 
-/// Returns the group of the path. Without the permission the result is 403, whether or not the group exists.
+/// Returns the group of the path. Without the permission the refusal is the same, whether or not the group exists.
 fn path_group<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<GroupView<'a>, Problem> {
-    request.require_for_directory(key)?;
     let id = request.resolve_group(request.path_param("id"));
+    homes::require_for_path(request, id.and_then(|id| request.policy.home_of_group(id)), key)?;
     id.and_then(|id| request.policy.group(id)).ok_or_else(Problem::not_found)
 }
 
@@ -250,5 +305,5 @@ async fn group_after(
 ) -> Result<dto::Group, Problem> {
     let request = request.after_command(receipt, |policy| policy.group(id).is_some()).await?;
     let view = request.policy.group(id).ok_or_else(Problem::not_found)?;
-    Ok(views::group(&view))
+    Ok(views::group(&request, &view))
 }

@@ -186,7 +186,7 @@ fn to_response(
         status,
         service: names.user(integration.service),
         folder: views::scope_ref(request, Scope::Object(integration.folder)),
-        acts_for: groups.map(|group| views::group_ref(&group)).collect(),
+        acts_for: groups.map(|group| views::group_ref(request, &group)).collect(),
         quota: integration.quota.into(),
         usage: integration.usage.into(),
         created_at: integration.created_at,

@@ -13,6 +13,7 @@ pub(crate) mod grants;
 mod groups;
 mod health;
 mod history;
+mod homes;
 mod integrations;
 mod map;
 mod me;
@@ -141,29 +142,29 @@ pub(crate) const ROUTES: &[Route] = routes! {
            integrations::remove + Names("integration");
 
     read   GET    "/api/v1/roles", Key("core.role.read"),
-           [LIMIT, CURSOR, search::TEXT, search::SORT, search::ROLE_SCOPE, AS_OF], roles::list + ForIntegrations;
-    write  POST   "/api/v1/roles", Key("core.role.create"), [REVISION], roles::create + ForIntegrations;
-    read   GET    "/api/v1/roles/{id}", Key("core.role.read"), [AS_OF], roles::get + ForIntegrations + Names("role");
+           [LIMIT, CURSOR, search::TEXT, search::SORT, search::ROLE_SCOPE, homes::HOME, AS_OF], roles::list + ForUsers;
+    write  POST   "/api/v1/roles", Key("core.role.create"), [REVISION], roles::create + ForUsers;
+    read   GET    "/api/v1/roles/{id}", Key("core.role.read"), [AS_OF], roles::get + ForUsers + Names("role");
     change PATCH  "/api/v1/roles/{id}", Key("core.role.edit"),
-           [REVISION], roles::patch + ForIntegrations + Names("role");
-    change DELETE "/api/v1/roles/{id}", Key("core.role.delete"), [], roles::delete + ForIntegrations + Names("role");
+           [REVISION], roles::patch + ForUsers + Names("role");
+    change DELETE "/api/v1/roles/{id}", Key("core.role.delete"), [], roles::delete + ForUsers + Names("role");
 
     read   GET    "/api/v1/groups", Key("core.group.read"),
-           [LIMIT, CURSOR, search::TEXT, search::SORT, AS_OF], groups::list + ForIntegrations;
-    write  POST   "/api/v1/groups", Key("core.group.create"), [], groups::create + ForIntegrations;
+           [LIMIT, CURSOR, search::TEXT, search::SORT, homes::HOME, AS_OF], groups::list + ForUsers;
+    write  POST   "/api/v1/groups", Key("core.group.create"), [], groups::create + ForUsers;
     read   GET    "/api/v1/groups/{id}", Key("core.group.read"),
-           [AS_OF], groups::get + ForIntegrations + Names("group");
-    change PATCH  "/api/v1/groups/{id}", Key("core.group.edit"), [], groups::patch + ForIntegrations + Names("group");
+           [AS_OF], groups::get + ForUsers + Names("group");
+    change PATCH  "/api/v1/groups/{id}", Key("core.group.edit"), [], groups::patch + ForUsers + Names("group");
     change DELETE "/api/v1/groups/{id}", Key("core.group.delete"), [],
-           groups::delete + ForIntegrations + Names("group");
+           groups::delete + ForUsers + Names("group");
     read   GET    "/api/v1/groups/{id}/members", Key("core.group.read"),
-           [LIMIT, CURSOR, AS_OF], groups::members + ForIntegrations + Names("group");
+           [LIMIT, CURSOR, AS_OF], groups::members + ForUsers + Names("group");
     write  POST   "/api/v1/groups/{id}/members", Key("core.group.manage"), [],
-           groups::change_members + ForIntegrations + Names("group");
+           groups::change_members + ForUsers + Names("group");
     write  PUT    "/api/v1/groups/{id}/members/{user}", Key("core.group.manage"), [],
-           groups::add_member + ForIntegrations + Names("group");
+           groups::add_member + ForUsers + Names("group");
     write  DELETE "/api/v1/groups/{id}/members/{user}", SignedIn, [],
-           groups::remove_member + ForIntegrations + Names("group");
+           groups::remove_member + ForUsers + Names("group");
 
     read   GET    "/api/v1/objects", SignedIn,
            [LIMIT, CURSOR, search::TEXT, search::SORT_OBJECTS, search::TYPE, search::PARENT, search::OWNER,

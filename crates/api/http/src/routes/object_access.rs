@@ -30,11 +30,16 @@ pub(super) const SUBJECT: Parameter = Parameter::text(
                body = dto::ObjectAccess)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ObjectAccess> {
     let object = request.path_object(&RequiredPermission::Core("core.grant.read"))?;
-    request.require("core.grant.read", Scope::Object(object.id))?;
+    let scope = Scope::Object(object.id);
+    request.require("core.grant.read", scope)?;
     let page = request.page_from_query()?;
+    let is_known =
+        |subject: &Subject| !matches!(subject, Subject::User(user) if request.is_outsider(*user, scope));
     // A name that the caller may not know to be unknown is treated as a user without grants.
     let only = match request.params.text(SUBJECT) {
-        Some(text) => Some(filters::subject(&request, text)?.unwrap_or(Subject::User(UserId::UNKNOWN))),
+        Some(text) => {
+            Some(filters::subject(&request, text)?.filter(is_known).unwrap_or(Subject::User(UserId::UNKNOWN)))
+        }
         None => None,
     };
     Ok(ApiResponse::ok(request.policy.version(), views::object_access(&request, &object, only, &page).await))

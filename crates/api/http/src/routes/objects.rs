@@ -6,10 +6,11 @@ use crate::views::{
 };
 use charter_api_types as dto;
 use charter_commands::{
-    Command, CreateObject, DeleteObject, MoveObject, RenameObject, SetInheritance, TransferObject,
+    ApplyChanges, Command, CreateObject, DeleteObject, MoveObject, RenameObject, SetInheritance,
+    TransferObject, changes::Goal,
 };
 use charter_control::Receipt;
-use charter_events::{DisplayName, Hash, ObjectId, ObjectType, Scope, UserId};
+use charter_events::{DisplayName, ExternalId, Hash, ObjectId, ObjectType, RoleId, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
     budget::{Unfinished, run_part},
@@ -54,15 +55,42 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Object
     Ok(ApiResponse::ok(request.policy.version(), dto::ObjectList { items, next, total, complete }))
 }
 
+// The struct of this name in `charter_api_types` is public, so it can't gain a member.
+/// An object to create. The caller becomes its owner.
+#[derive(Debug, serde::Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ObjectCreate {
+    /// The type of the object.
+    #[serde(rename = "type")]
+    #[schema(value_type = String, example = "server")]
+    object_type: ObjectType,
+    /// The display name. The default is the external id or, without one, the type.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, max_length = 128, example = "Survival")]
+    name: Option<DisplayName>,
+    /// The id of the object in another system. To set it, the caller needs the type's create permission platform-wide.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, max_length = 256, example = "s1")]
+    external_id: Option<ExternalId>,
+    /// The folder to create the object in, as `folder:<id or external id>`. Without it, the object is created at the
+    /// top level.
+    #[serde(default)]
+    #[schema(example = "folder:eu")]
+    parent: Option<String>,
+    /// For an integration that acts for a user: the id or slug of the role that the user gets on the object. The object
+    /// then has no owner.
+    creator_role: Option<String>,
+}
+
 /// Creates an object.
 ///
 /// The caller becomes its owner.
 #[describe(operation_id = "create_object", tag = "objects",
-    request_body = dto::ObjectCreate,
+    request_body = ObjectCreate,
     responses((status = 201, description = "The new object", body = dto::ObjectRow)))]
 pub(crate) async fn create(
     request: AuthenticatedRequest,
-    body: Body<dto::ObjectCreate>,
+    body: Body<ObjectCreate>,
 ) -> ApiResult<dto::ObjectRow> {
     let Body { value: new, hash } = body;
     let object_type = request.stored_type(&new.object_type);
@@ -74,8 +102,18 @@ pub(crate) async fn create(
     let name = new
         .name
         .unwrap_or_else(|| DisplayName::of_unnamed_object(&new.object_type, new.external_id.as_ref()));
-    let command = CreateObject { object_type, external_id: new.external_id, name, parent };
-    let receipt = request.submit(command, hash).await?;
+    let create = CreateObject { object_type, external_id: new.external_id, name, parent };
+    let receipt = match &new.creator_role {
+        None => request.submit(create, hash).await?,
+        Some(role) => {
+            let creator_role = request.resolve_role(role).unwrap_or(RoleId::UNKNOWN);
+            let command = ApplyChanges { items: vec![Goal::UnownedObject { create, creator_role }] };
+            request
+                .submit(command, hash)
+                .await
+                .map_err(|problem| problem.naming("creator_role", "role", role))?
+        }
+    };
     let id = ObjectId::new(receipt.created.ok_or_else(Problem::internal)?);
     let object = object_after(&request, &receipt, id).await?;
     let changed_at = object.changed_at;

@@ -1,21 +1,24 @@
 //! The lists of users, groups and roles as an integration gets them: only what it has created. With them, an
-//! application finds what Charter still has and the application no longer does.
+//! application finds what Charter still has and the application no longer does. The groups and roles of homes are
+//! listed home by home.
 
 use crate::views::{
     self, UserNames,
     lists::search::{ADMINISTRATOR, GROUP, KIND, ROLE_SCOPE, SORT, STATUS, TEXT},
 };
 use charter_api_types as dto;
+use charter_events::RoleId;
 use charter_http_core::{
     parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_policy::Integration;
+use charter_policy::{GroupView, Integration};
 
 /// Searches and filters look at the whole installation, so their results would show what lies outside the integration.
-const SEARCH_PARAMETERS: [Parameter; 7] = [TEXT, SORT, KIND, STATUS, GROUP, ADMINISTRATOR, ROLE_SCOPE];
+pub(super) const SEARCH_PARAMETERS: [Parameter; 7] =
+    [TEXT, SORT, KIND, STATUS, GROUP, ADMINISTRATOR, ROLE_SCOPE];
 
 pub(super) async fn users(request: &AuthenticatedRequest) -> ApiResult<dto::UserList> {
     require_plain_list(request, "core.user.read")?;
@@ -27,33 +30,20 @@ pub(super) async fn users(request: &AuthenticatedRequest) -> ApiResult<dto::User
     Ok(ApiResponse::ok(request.policy.version(), dto::UserList { items, next, total: None }))
 }
 
-pub(super) fn groups(request: &AuthenticatedRequest) -> ApiResult<dto::List<dto::Group>> {
-    require_plain_list(request, "core.group.read")?;
-    let page = request.page_from_query()?;
+pub(super) fn is_own_group(request: &AuthenticatedRequest, group: &GroupView<'_>) -> bool {
     let policy = &request.policy;
-    let own = policy
-        .groups_after(page.after())
-        .filter(|group| !group.is_built_in && is_sender(request, policy.integration_of_group(group.id)));
-    let (groups, next) = page.take_page(own, |group| group.position);
-    let items = groups.iter().map(views::group).collect();
-    Ok(ApiResponse::ok(policy.version(), dto::List { items, next }))
+    !group.is_built_in
+        && policy.home_of_group(group.id).is_none()
+        && is_sender(request, policy.integration_of_group(group.id))
 }
 
-pub(super) fn roles(request: &AuthenticatedRequest) -> ApiResult<dto::List<dto::Role>> {
-    require_plain_list(request, "core.role.read")?;
-    let page = request.page_from_query()?;
-    let policy = &request.policy;
-    let own = policy
-        .roles()
-        .filter(|role| page.after().is_none_or(|after| role.position > after))
-        .filter(|role| is_sender(request, policy.integration_of_role(role.id)));
-    let (roles, next) = page.take_page(own, |role| role.position);
-    let items = roles.iter().map(views::role).collect();
-    Ok(ApiResponse::ok(policy.version(), dto::List { items, next }))
+pub(super) fn is_own_role(request: &AuthenticatedRequest, role: RoleId) -> bool {
+    request.policy.home_of_role(role).is_none()
+        && is_sender(request, request.policy.integration_of_role(role))
 }
 
-fn require_plain_list(request: &AuthenticatedRequest, permission: &str) -> Result<(), Problem> {
-    request.require_for_directory(permission)?;
+pub(super) fn require_plain_list(request: &AuthenticatedRequest, permission: &str) -> Result<(), Problem> {
+    require_outside_homes(request, permission)?;
     match SEARCH_PARAMETERS.into_iter().find(|parameter| request.params.text(*parameter).is_some()) {
         Some(Parameter { name, .. }) => {
             let detail = format!("an integration can't search or filter this list: leave out `{name}`");
@@ -65,4 +55,13 @@ fn require_plain_list(request: &AuthenticatedRequest, permission: &str) -> Resul
 
 fn is_sender(request: &AuthenticatedRequest, owner: Option<&Integration>) -> bool {
     request.integration().zip(owner).is_some_and(|(sender, owner)| sender.service == owner.service)
+}
+
+pub(super) fn require_outside_homes(request: &AuthenticatedRequest, key: &str) -> Result<(), Problem> {
+    if request.is_for_user() {
+        let detail =
+            "for a user, an integration reaches only the groups and roles of a home that the user may read";
+        return Err(AuthenticatedRequest::boundary_problem(detail));
+    }
+    request.require_for_directory(key)
 }

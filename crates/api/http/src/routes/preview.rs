@@ -19,7 +19,7 @@ use axum::{
 };
 use charter_api_types as dto;
 use charter_control::{Preview, PreviewSlot};
-use charter_events::{Area, Effect, Event, Scope, Subject};
+use charter_events::{Area, Effect, Event, Subject};
 use charter_http_core::{
     body::Body,
     codes,
@@ -276,9 +276,9 @@ fn would_reveal_members(before: &AuthenticatedRequest, events: &[Event]) -> bool
     let policy = &before.policy;
     let is_active_allow =
         |id| policy.grant(id).is_some_and(|it| it.effect == Effect::Allow && it.is_active(before.now));
-    let names_group = |event: &Event| match event {
+    let names_unread_group = |event: &Event| match event {
         Event::GrantRevoked(e) if is_active_allow(e.grant) => false,
-        _ => matches!(subject_of(policy, event), Some(Subject::Group(_))),
+        _ => matches!(subject_of(policy, event), Some(Subject::Group(group)) if !before.reads_group(group)),
     };
-    events.iter().any(names_group) && !before.has_core_permission("core.group.read", Scope::Global)
+    events.iter().any(names_unread_group)
 }

@@ -1,68 +1,113 @@
 //! The routes for roles.
 
-use super::revision::with_revision;
+use super::{homes, own_resources, revision::with_revision};
 use crate::views::{self, lists::search::ROLE_SCOPE};
 use charter_api_types as dto;
 use charter_commands::{ChangeRole, Code, CreateRole, DeleteRole};
 use charter_control::Receipt;
-use charter_events::{DisplayName, Pattern, RoleId, RoleScope, Scope, Slug};
+use charter_events::{DisplayName, Pattern, QualifiedSlug, RoleId, RoleScope, Scope, Slug};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
-    describe,
+    describe, filtered_page,
     problem::Problem,
-    request_context::AuthenticatedRequest,
+    request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::RoleView;
 
+filtered_page!(RolePage of dto::Role as List_Role);
+
 /// Lists the roles.
+///
+/// The roles of a home take `core.role.read` on that home. An integration gets them only with `home`.
 ///
 /// `scope` limits the list to roles that can be granted platform-wide or on objects. Without `q` and `sort`, the oldest
 /// role comes first.
 #[describe(operation_id = "list_roles", tag = "roles",
-    responses((status = 200, description = "One page of roles", body = dto::List<dto::Role>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Role>> {
-    if request.integration().is_some() {
-        return super::own_resources::roles(&request);
-    }
-    request.require("core.role.read", Scope::Global)?;
+    responses((status = 200, description = "One page of roles", body = RolePage)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<RolePage> {
+    let policy = &request.policy;
     let page = request.page_from_query()?;
-    let fits = match request.params.one_of(ROLE_SCOPE)? {
-        None => |_: RoleScope| true,
-        Some("global") => |scope: RoleScope| scope != RoleScope::Object,
-        Some(_) => |scope: RoleScope| scope != RoleScope::Global,
+    let is_on_page = |role: &RoleView<'_>| page.after().is_none_or(|after| role.position > after);
+    let home = homes::listed_home(&request, "core.role.read")?;
+    let (found, next) = if let Some(home) = home {
+        let mut rest: Vec<_> =
+            policy.roles_of_home(home).filter_map(|id| policy.role(id)).filter(is_on_page).collect();
+        rest.sort_by_key(|role| role.position);
+        page.take_page(rest.into_iter(), |role| role.position)
+    } else if request.integration().is_some() {
+        own_resources::require_plain_list(&request, "core.role.read")?;
+        let own =
+            policy.roles().filter(is_on_page).filter(|role| own_resources::is_own_role(&request, role.id));
+        page.take_page(own, |role| role.position)
+    } else {
+        page_of_installation(&request, &page).await?
     };
-    if views::lists::search::is_requested(&request, &[]) {
-        let fitting = request.policy.roles().filter(|role| fits(role.scope)).map(|role| role.id.as_uuid());
-        let among = request.params.text(ROLE_SCOPE).map(|_| fitting.collect());
-        let (ids, next) = views::lists::search::roles(&request, &page, among).await?;
-        let views = ids.into_iter().filter_map(|id| request.policy.role(RoleId::new(id)));
-        let items = views.map(|view| views::role(&view)).collect();
-        return Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }));
+    let items = found.iter().map(|role| views::role(&request, role)).collect();
+    let complete = home.is_some() || homes::reads_all_homes(&request, "core.role.read");
+    Ok(ApiResponse::ok(policy.version(), RolePage { items, next, complete }))
+}
+
+async fn page_of_installation<'a>(
+    request: &'a AuthenticatedRequest,
+    page: &PageRequest,
+) -> Result<(Vec<RoleView<'a>>, Option<String>), Problem> {
+    request.require("core.role.read", Scope::Global)?;
+    let policy = &request.policy;
+    let unwanted = match request.params.one_of(ROLE_SCOPE)? {
+        None => None,
+        Some("global") => Some(RoleScope::Object),
+        Some(_) => Some(RoleScope::Global),
+    };
+    let is_shown = |role: &RoleView<'_>| Some(role.scope) != unwanted && request.may_name_role(role.id);
+    if !views::lists::search::is_requested(request, &[]) {
+        let rest = policy.roles().filter(|role| page.after().is_none_or(|after| role.position > after));
+        return Ok(page.take_page(rest.filter(is_shown), |role| role.position));
     }
-    let roles = request
-        .policy
-        .roles()
-        .filter(|role| fits(role.scope) && page.after().is_none_or(|after| role.position > after));
-    let (views, next) = page.take_page(roles, |role| role.position);
-    Ok(ApiResponse::ok(
-        request.policy.version(),
-        dto::List { items: views.iter().map(views::role).collect(), next },
-    ))
+    let leaves_out = unwanted.is_some() || !homes::reads_all_homes(request, "core.role.read");
+    let among = leaves_out.then(|| policy.roles().filter(is_shown).map(|role| role.id.as_uuid()).collect());
+    let (ids, next) = views::lists::search::roles(request, page, among).await?;
+    Ok((ids.into_iter().filter_map(|id| policy.role(RoleId::new(id))).collect(), next))
+}
+
+// The struct of this name in `charter_api_types` is public, so its `slug` can't change its type.
+/// A role to create.
+#[derive(Debug, serde::Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RoleCreate {
+    /// The unique name of the role, or `<folder>/<slug>` in a home. It can't be changed later.
+    #[schema(value_type = String, pattern = "^([ -~]{1,256}/)?[a-z0-9][a-z0-9_.-]{0,127}$", example = "server-operator")]
+    slug: QualifiedSlug,
+    /// The display name. Without it, the slug is shown.
+    #[serde(default)]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    name: Option<DisplayName>,
+    /// The scopes that the role can be granted on. They can't be changed later.
+    #[schema(value_type = dto::RoleScopeSchema)]
+    scope: RoleScope,
+    /// The permissions of the role: at most 1,000 keys and patterns.
+    #[serde(default)]
+    #[schema(value_type = Vec<String>, max_items = 1000, example = json!(["minecraft.server.*"]))]
+    permissions: Vec<Pattern>,
 }
 
 /// Creates a role.
 #[describe(operation_id = "create_role", tag = "roles",
-    request_body = dto::RoleCreate,
+    request_body = RoleCreate,
     responses((status = 201, description = "The new role", body = dto::Role)))]
-pub(crate) async fn create(
-    request: AuthenticatedRequest,
-    body: Body<dto::RoleCreate>,
-) -> ApiResult<dto::Role> {
+pub(crate) async fn create(request: AuthenticatedRequest, body: Body<RoleCreate>) -> ApiResult<dto::Role> {
     let Body { value: new, hash } = body;
-    let name = new.name.map_or_else(|| slug_as_name(&new.slug), Ok)?;
-    let command = CreateRole { slug: new.slug, name, scope: new.scope, permissions: new.permissions };
-    let receipt = request.submit(with_revision(&request, command)?, hash).await?;
+    let name = new.name.map_or_else(|| slug_as_name(&new.slug.local), Ok)?;
+    let command = CreateRole {
+        slug: homes::slug_to_store(&request, &new.slug)?,
+        name,
+        scope: new.scope,
+        permissions: new.permissions,
+    };
+    let receipt = request
+        .submit(with_revision(&request, command)?, hash)
+        .await
+        .map_err(|problem| homes::naming_home(problem, &new.slug))?;
     let id = RoleId::new(receipt.created.ok_or_else(Problem::internal)?);
     let mut role = role_after(&request, &receipt, id).await?;
     role.warnings = views::access::warnings::for_role(&request, &role.permissions);
@@ -75,7 +120,7 @@ pub(crate) async fn create(
     params(("id" = String, Path, description = "The role's id or slug")),
     responses((status = 200, description = "The role", body = dto::Role)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Role> {
-    let role = views::role(&path_role(&request, "core.role.read")?);
+    let role = views::role(&request, &path_role(&request, "core.role.read")?);
     let changed_at = role.changed_at;
     Ok(ApiResponse::ok(request.policy.version(), role).etag(changed_at))
 }
@@ -134,10 +179,10 @@ pub(crate) fn slug_as_name(slug: &Slug) -> Result<DisplayName, Problem> {
     slug.as_str().parse().map_err(|_| Problem::internal())
 }
 
-/// Returns the role of the path. Without the permission the result is 403, whether or not the role exists.
+/// Returns the role of the path. Without the permission the refusal is the same, whether or not the role exists.
 fn path_role<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<RoleView<'a>, Problem> {
-    request.require_for_directory(key)?;
     let id = request.resolve_role(request.path_param("id"));
+    homes::require_for_path(request, id.and_then(|id| request.policy.home_of_role(id)), key)?;
     id.and_then(|id| request.policy.role(id)).ok_or_else(Problem::not_found)
 }
 
@@ -148,5 +193,5 @@ async fn role_after(
 ) -> Result<dto::Role, Problem> {
     let request = request.after_command(receipt, |policy| policy.role(id).is_some()).await?;
     let view = request.policy.role(id).ok_or_else(Problem::not_found)?;
-    Ok(views::role(&view))
+    Ok(views::role(&request, &view))
 }

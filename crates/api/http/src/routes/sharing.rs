@@ -38,6 +38,8 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Sha
         policy.permissions().filter(|known| policy.permission_applies(known.key, scope)).collect();
     let can_grant = |role: &RoleView<'_>| {
         role.scope.allows(scope)
+            && policy.is_within(scope, policy.scope_of_role(role.id))
+            && request.may_name_role(role.id)
             && counts_at(&request, policy.integration_of_role(role.id), scope)
             && role.seeded != Some(SeededRole::Owner)
             && role.permissions.iter().any(|item| applicable.iter().any(|known| item.matches(known.key)))
@@ -48,7 +50,7 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Sha
     let names = UserNames::of(&request, users.iter().copied()).await;
     let options = dto::SharingOptions {
         more: roles.len() > PAGE_ROWS_MAX || users.len().max(groups.len()) > SUBJECTS_MAX,
-        roles: roles.iter().take(PAGE_ROWS_MAX).map(views::role).collect(),
+        roles: roles.iter().take(PAGE_ROWS_MAX).map(|role| views::role(&request, role)).collect(),
         permissions: applicable
             .iter()
             .filter(|known| !known.deprecated && holds(&[known.key.clone().into()]))
@@ -76,11 +78,13 @@ async fn subjects(
     let is_named = |slug: &str, name: &str| slug.contains(&text) || search_key(name).contains(&text);
     let is_offered = |group: &GroupView<'_>| {
         !group.is_built_in
-            && is_named(group.reference, group.name.as_str())
+            && request.policy.is_within(scope, request.policy.scope_of_group(group.id))
+            && request.may_name_group(group.id)
+            && is_named(&request.slug(group.reference), group.name.as_str())
             && counts_at(request, request.policy.integration_of_group(group.id), scope)
     };
     let built_in = built_in_groups(request, scope).filter(|group| is_named(&group.slug, &group.name));
-    let others = request.policy.groups().filter(is_offered).map(|group| views::group_ref(&group));
+    let others = request.policy.groups().filter(is_offered).map(|group| views::group_ref(request, &group));
     Ok((users, built_in.chain(others).take(SUBJECTS_MAX + 1).collect()))
 }
 

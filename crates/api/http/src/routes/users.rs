@@ -334,8 +334,12 @@ async fn user_details(request: &AuthenticatedRequest, id: UserId) -> Result<(dto
         user.set_by = Some(dto::SetBy { password, identity, email });
     }
     if request.has_core_permission("core.group.read", Scope::Global) || request.is_own_user(id) {
-        let groups = request.policy.groups_of(id).filter_map(|group| request.policy.group(group));
-        user.groups = Some(groups.map(|group| views::group_ref(&group)).collect());
+        let groups = request
+            .policy
+            .groups_of(id)
+            .filter(|group| request.may_name_group(*group))
+            .filter_map(|group| request.policy.group(group));
+        user.groups = Some(groups.map(|group| views::group_ref(request, &group)).collect());
     }
     Ok((user, view.changed_at))
 }

@@ -4,7 +4,7 @@ use charter_api_types::{self as dto, FindingKind};
 use charter_control::decision_log::{Finding, makes_last_administrators};
 use charter_events::{Eligibility, GrantId, Pattern, RoleId, Scope, Subject};
 use charter_http::views::access::eligibilities;
-use charter_http_core::{request_context::AuthenticatedRequest, views};
+use charter_http_core::{request_context::AuthenticatedRequest, views, views::role_ref};
 use charter_policy::{ContentView, GrantView, Policy, RoleView};
 use serde_json::json;
 
@@ -53,8 +53,7 @@ pub(crate) async fn describe(
         }
         Finding::UnusedPermissions { role, permissions } => {
             let role = policy.role(*role)?;
-            shown.role =
-                Some(dto::RoleRef { id: role.id, slug: role.slug.to_string(), name: role.name.to_string() });
+            shown.role = Some(role_ref(request, &role));
             shown.permissions.clone_from(permissions);
             shown.fix.push(remove_permissions(&role, permissions));
         }

@@ -63,7 +63,7 @@ fn convert(request: &AuthenticatedRequest, it: &AccessRequest, names: &UserNames
         object: object.as_ref().map(|object| object_ref(request, object)),
         owner: object.and_then(|object| object.owner).map(|owner| names.user(owner)),
         hidden: asked.is_hidden,
-        role: role.as_ref().map(role_ref),
+        role: role.as_ref().map(|role| role_ref(request, role)),
         permissions: given.map(|known| permission_for_caller(request, &known)).collect(),
         seconds: asked.seconds,
         reason: asked.reason.clone(),
@@ -177,20 +177,23 @@ pub(crate) async fn options(
         })
     };
     let gives = |role: &RoleView<'_>, key| role.permissions.iter().any(|item| item.matches(key));
+    let scope = wanted.object.map_or(Scope::Global, |object| Scope::Object(object.id));
     let is_capped = |role: &RoleView<'_>| {
-        let scope = wanted.object.map_or(Scope::Global, |object| Scope::Object(object.id));
         let needed =
             wanted.permission.map_or_else(|| role.permissions.to_vec(), |key| vec![key.clone().into()]);
         policy.is_wholly_capped(Subject::User(request.user), &needed, scope, request.now)
     };
     let mut roles: Vec<_> = policy
         .roles()
+        .filter(|role| {
+            policy.is_within(scope, policy.scope_of_role(role.id)) && request.may_name_role(role.id)
+        })
         .filter(|role| wanted.permission.map_or(role.seeded.is_none(), |key| gives(role, key)))
         .filter(|role| counts_there(role) && policy.is_requestable(&request.caller, role, wanted.object_type))
         .filter(|role| !is_capped(role))
         .map(|role| {
             let keys = matching(request, role.permissions, wanted.object_type).map(|known| known.key.clone());
-            (role, dto::RequestableRole { role: role_ref(&role), permissions: keys.collect() })
+            (role, dto::RequestableRole { role: role_ref(request, &role), permissions: keys.collect() })
         })
         .collect();
     roles.sort_by_key(|(role, shown)| {

@@ -2,7 +2,7 @@
 //! groups, because it knows those that earlier items create.
 
 use super::{
-    items::{AccessItem, ChangeItem, GroupItem, ObjectItem, UserItem},
+    items::{AccessItem, ChangeItem, GroupItem, LeaverItem, ObjectItem, RoleItem, UserItem},
     problems::kinds_of,
 };
 use crate::{
@@ -13,7 +13,7 @@ use charter_api_types as dto;
 use charter_commands::{
     ApplyChanges, Code, ScheduleDeletion,
     changes::{
-        AccessGoal, CeilingGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects,
+        AccessGoal, CeilingGoal, Goal, GrantGoal, Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects,
         SubjectName, UserRemoval,
     },
 };
@@ -26,7 +26,6 @@ use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
 };
-use charter_policy::Caller;
 use charter_store::SecretWrite;
 use std::collections::HashMap;
 
@@ -59,15 +58,15 @@ impl<'a> Goals<'a> {
 
     pub(super) async fn add(&mut self, item: &ChangeItem) -> Result<(), Problem> {
         let not_one = || {
-            let detail = "must have exactly one of `user`, `group`, `member`, `object`, `grant`, `access` and `ceiling`";
+            let detail = "must have exactly one of `user`, `group`, `member`, `object`, `grant`, `access`, \
+                          `ceiling`, `leaver` and `role`";
             Problem::invalid_member(codes::INVALID_VALUE, "", detail)
         };
         if kinds_of(item).len() > 1 {
             return Err(not_one());
         }
-        let is_acting = matches!(self.request.caller, Caller::ActingFor { .. });
-        if is_acting && (item.user.is_some() || item.group.is_some() || item.member.is_some()) {
-            let detail = "an integration changes users, groups and members as itself, not for a user";
+        if self.request.is_for_user() && item.user.is_some() {
+            let detail = "an integration changes users as itself, not for a user";
             return Err(AuthenticatedRequest::boundary_problem(detail));
         }
         let goal = match item {
@@ -84,6 +83,8 @@ impl<'a> Goals<'a> {
             ChangeItem { access: Some(access), remove, .. } => self.access(access, *remove)?,
             ChangeItem { ceiling: Some(terms), remove: false, .. } => Goal::Ceiling(self.ceiling(terms)?),
             ChangeItem { ceiling: Some(terms), .. } => Goal::NoCeiling(self.ceiling(terms)?),
+            ChangeItem { leaver: Some(leaver), remove, .. } => self.leaver(leaver, *remove)?,
+            ChangeItem { role: Some(role), remove, .. } => self.no_role(role, *remove)?,
             _ => return Err(not_one()),
         };
         self.items.push(goal);
@@ -100,6 +101,7 @@ impl<'a> Goals<'a> {
             parent: item.parent.as_ref().map(folder).transpose()?,
             owner: item.owner.as_deref().map(|owner| self.user_id(owner)),
             inherits: item.inherits,
+            is_home: item.home,
         })
     }
 
@@ -177,8 +179,9 @@ impl<'a> Goals<'a> {
     }
 
     fn group(&self, item: &GroupItem) -> Result<Goal, Problem> {
+        let group = item.slug.to_string();
         let find_member =
-            |(index, name): (usize, &String)| self.member_id(name, &format!("members[{index}]"));
+            |(index, name): (usize, &String)| self.member_id(&group, name, &format!("members[{index}]"));
         let find_all = |names: &Vec<String>| names.iter().enumerate().map(find_member).collect();
         Ok(Goal::Group {
             slug: item.slug.clone(),
@@ -188,19 +191,43 @@ impl<'a> Goals<'a> {
     }
 
     fn member(&self, item: &dto::MemberItem) -> Result<Membership, Problem> {
-        Ok(Membership { group: item.group.clone(), user: self.member_id(&item.user, "user")? })
+        Ok(Membership { group: item.group.clone(), user: self.member_id(&item.group, &item.user, "user")? })
     }
 
-    fn member_id(&self, name: &str, field: &str) -> Result<UserId, Problem> {
+    fn member_id(&self, group: &str, name: &str, field: &str) -> Result<UserId, Problem> {
         match self.user_of_earlier_item(name) {
             Some(user) => Ok(user),
-            None => Ok(named_member(self.request, name, field)?.unwrap_or(UserId::UNKNOWN)),
+            None => Ok(named_member(self.request, group, name, field)?.unwrap_or(UserId::UNKNOWN)),
         }
     }
 
     fn no_member(&self, item: &dto::MemberItem) -> Result<Goal, Problem> {
         let stated = self.member(item)?;
         Ok(Goal::NoMember(Membership { user: self.user_to_remove(&item.user), ..stated }))
+    }
+
+    fn leaver(&self, item: &LeaverItem, remove: bool) -> Result<Goal, Problem> {
+        if remove {
+            return Err(Problem::invalid_member(
+                codes::INVALID_VALUE,
+                "leaver",
+                "can't be combined with `remove`",
+            ));
+        }
+        let home = self.object_name(&item.home, "home")?;
+        Ok(Goal::Leaver(Leaver {
+            home,
+            user: self.user_to_remove(&item.user),
+            heir: self.user_id(&item.heir),
+        }))
+    }
+
+    fn no_role(&self, item: &RoleItem, remove: bool) -> Result<Goal, Problem> {
+        if !remove {
+            let detail = "needs `remove`: a role is created with `POST /api/v1/roles`";
+            return Err(Problem::invalid_member(codes::INVALID_VALUE, "role", detail));
+        }
+        Ok(Goal::NoRole(self.request.resolve_role(&item.slug).unwrap_or(RoleId::UNKNOWN)))
     }
 
     fn no_grant(&self, item: &dto::GrantCreate) -> Result<Goal, Problem> {

@@ -4,7 +4,7 @@
 //! they can't gain a member.
 
 use charter_api_types::{self as dto, required};
-use charter_events::{DisplayName, ExternalId, ObjectType, Slug, Timestamp};
+use charter_events::{DisplayName, ExternalId, ObjectType, QualifiedSlug, Slug, Timestamp};
 use serde::{Deserialize, Deserializer, de::Error};
 use utoipa::ToSchema;
 
@@ -21,7 +21,7 @@ pub(crate) struct ChangesRequest {
 }
 
 /// One thing that should exist as described, or with `remove` should not exist. It has exactly one of `user`, `group`,
-/// `member`, `object`, `grant`, `access` and `ceiling`.
+/// `member`, `object`, `grant`, `access`, `ceiling`, `leaver` and `role`.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ChangeItem {
@@ -39,6 +39,10 @@ pub(super) struct ChangeItem {
     pub(super) access: Option<AccessItem>,
     /// A ceiling, known by its scope and slug.
     pub(super) ceiling: Option<dto::CeilingTerms>,
+    /// A user who has nothing left at or below a home.
+    pub(super) leaver: Option<LeaverItem>,
+    /// A role that is to be deleted. The item needs `remove`.
+    pub(super) role: Option<RoleItem>,
     /// Whether it should not exist.
     #[serde(default)]
     pub(super) remove: bool,
@@ -72,9 +76,9 @@ pub(super) struct UserItem {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct GroupItem {
-    /// The unique name of the group.
-    #[schema(value_type = String, max_length = 128, example = "editors")]
-    pub(super) slug: Slug,
+    /// The unique name of the group, or `<folder>/<slug>` in a home.
+    #[schema(value_type = String, example = "editors")]
+    pub(super) slug: QualifiedSlug,
     /// The display name. The default is the slug. Spaces at its ends are dropped, and an empty text counts as absent.
     #[schema(value_type = Option<String>, max_length = 128)]
     pub(super) name: Option<TypedName>,
@@ -113,6 +117,22 @@ pub(super) struct ObjectItem {
     #[serde(default, deserialize_with = "required")]
     #[schema(nullable = false)]
     pub(super) inherits: Option<bool>,
+    /// `true` makes the folder a home, which can have groups and roles of its own. A home stays a home for good.
+    #[serde(default)]
+    pub(super) home: bool,
+}
+
+/// A user who leaves a home. They leave its groups, their allows at or below the home are revoked, and their objects
+/// there go to the heir. Only an integration that acts as itself can send this.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct LeaverItem {
+    /// The home, as `folder:<id or external id>`.
+    pub(super) home: String,
+    /// The id, username or external id of the user.
+    pub(super) user: String,
+    /// The new owner of their objects.
+    pub(super) heir: String,
 }
 
 /// The only role of a user or group on an object. Their other allows on the object itself are revoked, and with
@@ -131,6 +151,14 @@ pub(super) struct AccessItem {
     /// When the role ends. Without it, the role has no end.
     #[schema(value_type = Option<String>, format = DateTime)]
     pub(super) expires_at: Option<Timestamp>,
+}
+
+/// A role among the changes of a request.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct RoleItem {
+    /// The id or slug of the role.
+    pub(super) slug: String,
 }
 
 /// A display name as a person has typed it into an application. It is `None` if it is empty. A stray space must not

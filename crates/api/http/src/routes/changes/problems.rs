@@ -1,7 +1,7 @@
 //! Says in a problem which item it is about, and which of its members.
 
 use super::items::ChangeItem;
-use crate::routes::ceilings::named_in_terms;
+use crate::routes::{ceilings::named_in_terms, homes::naming_home};
 use charter_http_core::problem::Problem;
 
 /// Returns the kinds that an item has. It should have one.
@@ -14,6 +14,8 @@ pub(super) fn kinds_of(item: &ChangeItem) -> Vec<&'static str> {
         ("grant", item.grant.is_some()),
         ("access", item.access.is_some()),
         ("ceiling", item.ceiling.is_some()),
+        ("leaver", item.leaver.is_some()),
+        ("role", item.role.is_some()),
     ];
     kinds.into_iter().filter(|(_, is_present)| *is_present).map(|(kind, _)| kind).collect()
 }
@@ -36,6 +38,12 @@ pub(super) fn named_in(mut problem: Problem, item: &ChangeItem) -> Problem {
             .naming("object", "object", &format!("{}:{}", object.object_type, object.external_id))
             .naming("parent", "object", parent)
             .naming("owner", "user", object.owner.as_deref().unwrap_or_default());
+    }
+    if let Some(group) = &item.group {
+        problem = naming_home(problem, &group.slug);
+    }
+    if let Some(leaver) = &item.leaver {
+        problem = problem.naming("home", "home", &leaver.home).naming("heir", "user", &leaver.heir);
     }
     if let Some(member) = &item.member {
         problem = problem.naming("group", "group", &member.group).naming("user", "user", &member.user);

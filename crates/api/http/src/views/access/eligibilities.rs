@@ -6,13 +6,15 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     views::{UserNames, as_user, object_path, subject_ref},
 };
-use charter_policy::{ObjectView, Policy};
+use charter_policy::{Caller, ObjectView, Policy};
 
 pub fn rules(policy: &Policy, rules: &EscalationRules) -> dto::EscalationRules {
     dto::EscalationRules {
-        approvers: rules
-            .approvers
-            .map(|id| policy.group(id).map_or_else(|| id.to_string(), |group| group.slug.to_string())),
+        approvers: rules.approvers.map(|id| {
+            policy
+                .group(id)
+                .map_or_else(|| id.to_string(), |group| policy.slug_for(&Caller::System, group.slug.as_str()))
+        }),
         reason_pattern: rules.reason_pattern.clone(),
         max_seconds: Some(rules.max_seconds),
         ticket_required: rules.ticket_required,

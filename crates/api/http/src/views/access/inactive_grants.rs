@@ -7,7 +7,7 @@ use charter_api_types as dto;
 use charter_events::{
     Effect, GrantId, GroupId, ObjectId, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId,
 };
-use charter_http_core::request_context::AuthenticatedRequest;
+use charter_http_core::{request_context::AuthenticatedRequest, views::role_ref};
 use charter_policy::ContentView;
 use charter_store::{Filter, Query};
 use charter_tables::{AUDIT_HISTORY, Row, Value};
@@ -56,11 +56,7 @@ pub(crate) async fn inactive_grants(
         dto::InactiveGrant {
             id: it.id,
             subject: may_read(it).then(|| subject_ref(request, it.subject, &names)),
-            role: role.map(|role| dto::RoleRef {
-                id: role.id,
-                slug: role.slug.to_string(),
-                name: role.name.to_string(),
-            }),
+            role: role.map(|role| role_ref(request, &role)),
             scope: scope_ref(request, it.scope),
             effect: it.effect,
             expired: it.expired,

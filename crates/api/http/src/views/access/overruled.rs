@@ -3,7 +3,7 @@
 use crate::views::{self, can_see_grant};
 use charter_api_types as dto;
 use charter_control::SUMMARY_STEPS_MAX;
-use charter_events::{GrantId, Scope, Subject};
+use charter_events::{GrantId, Subject};
 use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
 use charter_policy::GrantView;
 use std::{collections::BTreeSet, sync::Arc};
@@ -71,10 +71,13 @@ pub async fn warning(after: &AuthenticatedRequest, issued: &[GrantId]) -> Option
     if denies.is_empty() {
         return None;
     }
-    let is_to_group =
-        |id: &GrantId| after.policy.grant(*id).is_some_and(|it| matches!(it.subject, Subject::Group(_)));
-    let hides_users =
-        issued.iter().any(is_to_group) && !after.has_core_permission("core.group.read", Scope::Global);
+    let is_to_unread_group = |id: &GrantId| {
+        after
+            .policy
+            .grant(*id)
+            .is_some_and(|it| matches!(it.subject, Subject::Group(group) if !after.reads_group(group)))
+    };
+    let hides_users = issued.iter().any(is_to_unread_group);
     let in_words = |after| {
         let denies = denies.clone();
         async move { describe(&after, &denies, hides_users).await.map(|it| it.warning) }

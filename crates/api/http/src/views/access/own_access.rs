@@ -47,7 +47,7 @@ pub(crate) async fn own_access(request: &AuthenticatedRequest, page: &PageReques
         next,
         objects: visible.count as u64,
         objects_exact: visible.is_exact,
-        groups: groups.map(|group| group_ref(&group)).collect(),
+        groups: groups.map(|group| group_ref(request, &group)).collect(),
     }
 }
 
@@ -122,13 +122,13 @@ fn own_grant(
         scope: scope_ref(request, grant.scope),
         affects: grant.reach.affects,
         role: match grant.content {
-            ContentView::Role(role) => policy.role(role).as_ref().map(role_ref),
+            ContentView::Role(role) => policy.role(role).as_ref().map(|role| role_ref(request, role)),
             ContentView::Keys(_) => None,
         },
         denied: permissions.iter().filter(is_denied).cloned().collect(),
         permissions,
         through_group: group.is_some(),
-        group: group.filter(|_| names_group).as_ref().map(group_ref),
+        group: group.filter(|_| names_group).as_ref().map(|group| group_ref(request, group)),
         owner_grant: grant.is_owner_grant,
         escalation_grant: grant.expires_at.is_some() && policy.is_escalation_grant(grant.id),
         access_request: policy.access_request_of_grant(grant.id).map(|id| id.as_uuid()),

@@ -168,7 +168,10 @@ fn renamed_group(request: &AuthenticatedRequest, slug: &str) -> Option<String> {
     let is_named_so = |group: &GroupView<'_>| transliterated(group.name.as_str()).replace(' ', "-") == slug;
     let group = policy.group(policy.group_by_slug(slug)?).filter(|group| !is_named_so(group))?;
     // Such a group got the slug with an ending.
-    let other = policy.groups().filter(|other| other.slug.as_str().starts_with(slug)).find(is_named_so)?;
+    let other = policy
+        .groups()
+        .filter(|other| other.slug.as_str().starts_with(slug) && policy.home_of_group(other.id).is_none())
+        .find(is_named_so)?;
     Some(format!(
         "`group:{slug}` is \"{}\"; the group \"{}\" is `group:{}`",
         group.name, other.name, other.slug
@@ -188,8 +191,7 @@ async fn deny_without_effect(
     let unaffected =
         |user: UserId| keys.iter().find_map(|key| Some((user, *key, what_beats(request, deny, user, key)?)));
     let found: Vec<_> = users.into_iter().filter_map(unaffected).collect();
-    let may_know_members = matches!(deny.subject, Subject::User(_))
-        || request.has_core_permission("core.group.read", Scope::Global);
+    let may_know_members = !matches!(deny.subject, Subject::Group(group) if !request.reads_group(group));
     let listed = if may_know_members { LISTED_MAX } else { 0 };
     let names = UserNames::of(request, found.iter().take(listed).map(|(user, ..)| *user)).await;
     let mut warnings: Vec<_> = found

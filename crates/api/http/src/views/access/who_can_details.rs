@@ -6,7 +6,7 @@ use crate::views::{UserNames, allowed_user, can_see_grant, denies};
 use charter_api_types as dto;
 use charter_events::{ObjectId, PermissionKey, Reach, Scope, Subject, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
-use charter_policy::{AllowedUser, Decision, DecisionReason, GrantView, Page};
+use charter_policy::{AllowedUser, Decision, DecisionReason, GrantView, Page, WhoCan};
 use std::collections::BTreeSet;
 
 /// The most rows of each list.
@@ -14,18 +14,35 @@ const ROWS_MAX: usize = 5_000;
 /// The most objects, grants and users that one search looks at.
 const STEPS_MAX: usize = 200_000;
 
+/// Returns a page of the users who have a permission. A customer's user gets no staff accounts.
+pub(crate) fn allowed_users(
+    request: &AuthenticatedRequest,
+    key: &PermissionKey,
+    scope: Scope,
+    page: Page,
+) -> WhoCan {
+    let mut found = request.policy.who_can(key, scope, request.now, page);
+    if request.is_for_customer() {
+        found.users.retain(|it| !request.is_staff(it.user));
+    }
+    found
+}
+
 /// Returns the total, the denied users, and those with the permission only inside.
 pub(crate) async fn details(
     request: &AuthenticatedRequest,
     key: &PermissionKey,
     scope: Scope,
 ) -> dto::WhoCanDetails {
-    let all = request.policy.who_can(key, scope, request.now, Page::ALL);
+    let all = allowed_users(request, key, scope, Page::ALL);
     let allowed: BTreeSet<UserId> = all.users.iter().map(|it| it.user).collect();
     let mut search = Search { request, key, scope, steps: 0, is_cut: false };
     let (denied, hidden): (Vec<_>, Vec<_>) =
         search.denied().into_iter().partition(|it| may_name_denied(request, it));
-    let inside = search.inside(&allowed);
+    let mut inside = search.inside(&allowed);
+    if request.is_for_customer() {
+        inside.retain(|it| !request.is_staff(it.found.user));
+    }
     let denied_ids = denied.iter().map(|it| it.user);
     let names = UserNames::of(request, denied_ids.chain(inside.iter().map(|it| it.found.user))).await;
     let inside_row = |it: &Inside| timed_user(request, key, Scope::Object(it.object), &it.found, &names);
@@ -80,7 +97,7 @@ fn end_of(
 fn may_name_denied(request: &AuthenticatedRequest, user: &AllowedUser) -> bool {
     let mut grants = user.how.grants.iter().filter_map(|id| request.policy.grant(*id));
     grants.all(|grant| can_see_grant(request, &grant))
-        && (user.through.is_empty() || request.has_core_permission("core.group.read", Scope::Global))
+        && user.through.iter().all(|group| request.reads_group(*group))
 }
 
 /// A user who has the permission on an object inside the folder.

@@ -94,7 +94,6 @@ fn to_dto(stored: &StoredEvent, visibility: Visibility) -> Result<dto::PreviewEv
 struct Reader<'s> {
     sides: &'s BeforeAndAfter,
     reads_log: bool,
-    reads_groups: bool,
     /// Groups that the change deletes. Their members are removed although the request does not name them.
     deleted: BTreeSet<GroupId>,
 }
@@ -108,7 +107,6 @@ impl<'s> Reader<'s> {
         Self {
             sides,
             reads_log: sides.before.has_core_permission("core.audit.read", Scope::Global),
-            reads_groups: sides.before.has_core_permission("core.group.read", Scope::Global),
             deleted: deleted.collect(),
         }
     }
@@ -186,7 +184,12 @@ impl<'s> Reader<'s> {
     /// members.
     fn member(&self, group: GroupId, user: UserId) -> Visibility {
         let is_caller = user == self.sides.before.user;
-        Visibility::all_if(self.reads_log || self.reads_groups || is_caller || !self.deleted.contains(&group))
+        Visibility::all_if(
+            self.reads_log
+                || self.sides.before.reads_group(group)
+                || is_caller
+                || !self.deleted.contains(&group),
+        )
     }
 
     fn token(&self, token: TokenId) -> Visibility {

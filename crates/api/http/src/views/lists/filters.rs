@@ -26,7 +26,9 @@ fn found_or_hidden<T>(
     let may_know =
         || [read_key, READ_HISTORY].iter().any(|key| request.has_core_permission(key, Scope::Global));
     let may_share = || core_key("core.grant.manage").is_ok_and(|key| request.require_anywhere(&key).is_ok());
-    if found.is_none() && (may_know() || may_share()) {
+    // Sharing does not show a customer the users of other customers.
+    let is_kept_apart = || kind == "user" && request.is_for_customer();
+    if found.is_none() && (may_know() || may_share()) && !is_kept_apart() {
         Err(Problem::no_such(kind, name).with_field(parameter))
     } else {
         Ok(found)

@@ -148,12 +148,14 @@ const OBJECTS: SearchTable = SearchTable {
     ],
 };
 
-/// Searches groups. Returns the ids of one page, and the cursor of the next.
+/// Searches groups, among `ids` if given. Returns the ids of one page, and the cursor of the next.
 pub(crate) async fn groups(
     request: &AuthenticatedRequest,
     page: &PageRequest,
+    ids: Option<Vec<Uuid>>,
 ) -> Result<(Vec<Uuid>, Option<String>), Problem> {
-    find(request, page, &GROUPS, Vec::new()).await
+    let filters = ids.map(|ids| Filter::OneOf(GROUPS.id, ids)).into_iter().collect();
+    find(request, page, &GROUPS, filters).await
 }
 
 /// Searches roles, among `ids` if given. Returns the ids of one page, and the cursor of the next.

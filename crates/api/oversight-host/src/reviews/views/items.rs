@@ -105,7 +105,9 @@ impl Converter<'_> {
         match &row.item.access {
             ReviewedAccess::Grant(it) => {
                 match &it.content {
-                    Content::Role(role) => shown.role = policy.role(*role).as_ref().map(role_ref),
+                    Content::Role(role) => {
+                        shown.role = policy.role(*role).as_ref().map(|role| role_ref(self.request, role))
+                    }
                     Content::Keys(keys) => shown.permissions = Some(keys.clone()),
                 }
                 shown.scope = Some(self.scope(it.scope));
@@ -119,11 +121,11 @@ impl Converter<'_> {
             ReviewedAccess::Eligibility(it) => {
                 shown.without_approval =
                     policy.eligibility(it.eligibility).is_some_and(|it| it.rules.approvals == 0);
-                shown.role = policy.role(it.role).as_ref().map(role_ref);
+                shown.role = policy.role(it.role).as_ref().map(|role| role_ref(self.request, role));
                 shown.scope = Some(self.scope(it.scope));
             }
             ReviewedAccess::Membership(it) => {
-                shown.group = policy.group(it.group).as_ref().map(group_ref);
+                shown.group = policy.group(it.group).as_ref().map(|group| group_ref(self.request, group));
                 shown.lifts_deny = policy.grants_of(Subject::Group(it.group)).any(|grant| {
                     grant.effect == Effect::Deny
                         && !grant.has_ended(self.request.now)
@@ -233,7 +235,7 @@ impl Converter<'_> {
     fn members(&self, subject: Subject) -> Option<u64> {
         let Subject::Group(group) = subject else { return None };
         let group = self.request.policy.group(group)?;
-        self.may_read("core.group.read").then_some(group.member_count as u64)
+        (self.complete || self.request.reads_group(group.id)).then_some(group.member_count as u64)
     }
 
     fn may_read(&self, key: &str) -> bool {

@@ -4,7 +4,7 @@ use super::{SummaryRequest, page::SummaryPage};
 use crate::views::{BeforeAndAfter, access::eligible_access, can_see_grant, group_ref, scope_ref};
 use charter_api_types as dto;
 use charter_events::{EligibilityId, GrantId, ObjectId, PermissionKey, Scope, UserId};
-use charter_http_core::request_context::AuthenticatedRequest;
+use charter_http_core::{request_context::AuthenticatedRequest, views::role_ref};
 use charter_policy::{
     Cause, Completeness, DiffChange, ExceptionView, Extent, LineKind, LineView, PlaceView, Policy, Summary,
 };
@@ -135,11 +135,7 @@ impl<'a> Selector<'a> {
                 .then(|| self.users(line.invited(), may_name, self.page.names_max)),
             group: may_name.then(|| self.group(line)).flatten(),
             permissions: line.permissions().into_iter().cloned().collect(),
-            role: role.map(|it| dto::RoleRef {
-                id: it.id,
-                slug: it.slug.to_string(),
-                name: it.name.to_string(),
-            }),
+            role: role.map(|it| role_ref(&self.sides.after, &it)),
             extent: extent(line.extent()),
             place_count: line.places().len() as u64,
             places,
@@ -174,11 +170,9 @@ impl<'a> Selector<'a> {
     }
 
     fn group(&self, line: &LineView<'_>) -> Option<dto::SummaryGroup> {
-        let found = line
-            .group()
-            .filter(|_| self.sides.before.has_core_permission("core.group.read", Scope::Global))?;
+        let found = line.group().filter(|found| self.sides.before.reads_group(found.group))?;
         Some(dto::SummaryGroup {
-            group: group_ref(&line.allowing_policy().group(found.group)?),
+            group: group_ref(&self.sides.after, &line.allowing_policy().group(found.group)?),
             except: self.users(found.except.into_iter(), true, self.page.names_max),
         })
     }

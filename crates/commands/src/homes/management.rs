@@ -1,0 +1,69 @@
+//! Asks for `core.group.*` and `core.role.*` in the right place: on the home of a group or role, or else platform-wide.
+//! A group or role that is hidden from the caller takes the same steps as a missing one, and so gets the same refusal.
+
+use crate::{
+    Code, Context, Refusal,
+    authorize::{core_key, object_with_permission, require_global, require_permission},
+};
+use charter_events::{GroupId, ObjectId, RoleId, Scope, Slug, SlugInHome};
+use charter_policy::Policy;
+
+/// The most groups that belong to one folder.
+pub const GROUPS_PER_HOME_MAX: usize = 1_000;
+/// The most roles that belong to one folder.
+pub const ROLES_PER_HOME_MAX: usize = 100;
+
+pub(crate) fn require_for_group(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    group: GroupId,
+    key: &'static str,
+) -> Result<(), Refusal> {
+    if policy.is_group_hidden(ctx.caller, group, ctx.now) {
+        require_global(policy, ctx, key)?;
+        return Err(Refusal::not_found("group"));
+    }
+    require_at(policy, ctx, policy.scope_of_group(group), key)
+}
+
+pub(crate) fn require_for_role(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    role: RoleId,
+    key: &'static str,
+) -> Result<(), Refusal> {
+    if policy.is_role_hidden(ctx.caller, role, ctx.now) {
+        require_global(policy, ctx, key)?;
+        return Err(Refusal::not_found("role"));
+    }
+    require_at(policy, ctx, policy.scope_of_role(role), key)
+}
+
+fn require_at(policy: &Policy, ctx: &Context<'_>, scope: Scope, key: &'static str) -> Result<(), Refusal> {
+    match scope {
+        Scope::Global => require_global(policy, ctx, key),
+        Scope::Object(_) => require_permission(policy, ctx, &core_key(key)?, scope),
+    }
+}
+
+/// Requires that the caller may create a group or role with this slug, and returns its home. In a home that also takes
+/// the permission to read, because the refusal of a taken slug shows what exists.
+pub(crate) fn require_may_create(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    slug: &Slug,
+    create_key: &'static str,
+    read_key: &'static str,
+) -> Result<Option<ObjectId>, Refusal> {
+    let Some(slug) = SlugInHome::parse(slug.as_str()) else {
+        return require_global(policy, ctx, create_key).map(|()| None);
+    };
+    slug.to_slug().map_err(|fault| Refusal::for_field(Code::ReservedName, "slug", fault.to_string()))?;
+    object_with_permission(policy, ctx, "home", slug.home, create_key)?;
+    require_at(policy, ctx, Scope::Object(slug.home), read_key)?;
+    if !policy.is_home(slug.home) {
+        let detail = "this folder has no groups and roles of its own: ask an administrator to make it a home";
+        return Err(Refusal::for_field(Code::InvalidState, "slug", detail));
+    }
+    Ok(Some(slug.home))
+}
