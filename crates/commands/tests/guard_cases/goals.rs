@@ -16,7 +16,14 @@ pub(crate) fn named(reference: &str) -> ObjectName {
 }
 
 pub(crate) fn object(reference: &str) -> ObjectGoal {
-    ObjectGoal { object: named(reference), name: None, parent: None, owner: None, inherits: None }
+    ObjectGoal {
+        object: named(reference),
+        name: None,
+        parent: None,
+        owner: None,
+        inherits: None,
+        is_home: false,
+    }
 }
 
 pub(crate) fn inside(folder: &str, reference: &str) -> ObjectGoal {

@@ -28,6 +28,7 @@ mod fixture;
 mod goals;
 mod grants;
 mod groups;
+mod homes;
 mod identity;
 mod integration_fixture;
 mod integration_goals;
@@ -69,6 +70,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         all_people::CASES,
         catalog::CASES,
         ceilings::CASES,
+        homes::CASES,
         expiry::CASES,
         factors::CASES,
         step_up::CASES,

@@ -112,6 +112,16 @@ fn random_commands_detect_the_guards_of_ceilings() {
 }
 
 #[test]
+fn random_commands_detect_the_guards_of_homes() {
+    use crate::no_escalation::{home_turns::FIRST_WORLD_WITH_HOMES, run_worlds};
+    let guards = [(Guard::AdministratorForHome, 0), (Guard::StaysInHome, 0), (Guard::HoldRoleGlobally, 0)];
+    for (guard, seed) in guards {
+        let exposes = |seed| run_worlds(std::iter::once(FIRST_WORLD_WITH_HOMES + seed)).is_err();
+        assert!(exposing_seed(guard, seed, exposes).is_some(), "nothing was found without {guard:?}");
+    }
+}
+
+#[test]
 fn humans_find_a_way_in_without_each_guard_on_people() {
     use crate::who_acts::{Harm, search};
     let guards = [

@@ -43,7 +43,7 @@ impl CommandGenerator {
         }
     }
 
-    fn any_ceiling(&mut self) -> SetCeiling {
+    pub(super) fn any_ceiling(&mut self) -> SetCeiling {
         let folder = ids::folder(self.rng.pick::<&str>(&["f0", "f1", "f2", "f3"]));
         let scope = if self.rng.percent(15) { Scope::Global } else { Scope::Object(folder) };
         let rng = &mut self.rng;

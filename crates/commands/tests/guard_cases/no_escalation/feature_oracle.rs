@@ -6,7 +6,7 @@ use crate::fixture::{key, patterns};
 use charter_commands::Command;
 use charter_events::{
     AgentJobQueued, Area, Eligibility, EligibilityId, EscalationActivated, EscalationId, EscalationRequest,
-    Event, GrantId, GroupId, JobId, Pattern, RoleId, Scope, Subject, TokenId, UserId,
+    Event, GrantId, GroupId, JobId, ObjectId, Pattern, RoleId, Scope, Subject, TokenId, UserId,
 };
 use charter_testkit::model::{Coverage, Missing, World};
 use std::collections::{BTreeMap, BTreeSet};
@@ -93,12 +93,15 @@ impl Features {
             Event::EligibilityGiven(e) => {
                 caller_holds(content(act.before, e.eligibility.role), e.eligibility.scope)
             }
-            Event::GroupMemberAdded(e) => all()
-                .filter(|it| names_group(it, e.group))
-                .all(|it| caller_holds(content(act.before, it.role), it.scope)),
-            Event::RolePermissionsChanged(e) => {
-                all().filter(|it| it.role == e.role).all(|it| caller_holds(&e.added, it.scope))
-            }
+            Event::GroupMemberAdded(e) => all().filter(|it| names_group(it, e.group)).all(|it| {
+                caller_holds(
+                    content(act.before, it.role),
+                    or_home(it.scope, act.after.group_homes.get(&e.group)),
+                )
+            }),
+            Event::RolePermissionsChanged(e) => all()
+                .filter(|it| it.role == e.role)
+                .all(|it| caller_holds(&e.added, or_home(it.scope, act.after.role_homes.get(&e.role)))),
             Event::EscalationApproved(e) => {
                 self.requests.get(&e.escalation).is_some_and(|Request { request, .. }| {
                     let has_nothing_to_gain = || {
@@ -171,6 +174,11 @@ impl Features {
             _ => true,
         }
     }
+}
+
+/// The managers of a home hold what they give on the home.
+fn or_home(scope: Scope, home: Option<&ObjectId>) -> Scope {
+    home.map_or(scope, |home| Scope::Object(*home))
 }
 
 fn names_group(eligibility: &Eligibility, group: GroupId) -> bool {

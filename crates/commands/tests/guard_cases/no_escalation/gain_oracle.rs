@@ -78,7 +78,8 @@ impl AcceptedCommand<'_> {
                 if gained == 0 || self.is_own_new_object(user.id, target) {
                     continue;
                 }
-                let unheld = gained & !actor.held(old_target);
+                let unheld =
+                    gained & !actor.held(old_target) & !self.held_as_manager(|it| actor.held(it), target);
                 let held = |target: Target| actor.held(target);
                 if let Some(column) =
                     Columns::set(unheld).find(|column| !self.covers_gain(held, &after, target, *column))
@@ -218,6 +219,13 @@ impl AcceptedCommand<'_> {
         let (Some(actor), Content::Keys(keys)) = (self.caller.user(), &deny.content) else { return false };
         let content: Vec<_> = keys.iter().map(|key| Pattern::from(key.clone())).collect();
         let coverage = Coverage { scope: deny.scope, affects: deny.affects, child_types: deny.child_types };
+        let home = match deny.subject {
+            Subject::Group(id) => {
+                self.managed_homes().find(|it| self.before.group_homes.get(&id) == Some(it))
+            }
+            Subject::User(_) => None,
+        };
+        let coverage = home.map_or(coverage, |home| Coverage::whole(Scope::Object(home)));
         let within = columns.of(keys) & !token_keys(self.caller, columns) == 0;
         within && self.before.missing_until(actor, &content, coverage, None, self.now) == Missing::Nothing
     }

@@ -58,7 +58,7 @@ impl CommandGenerator {
             members.insert(membership.user);
         }
         let slug = group.map_or(parsed("new"), |group| group.slug.clone());
-        Goal::Group { slug, name: None, members: Some(members.into_iter().collect()) }
+        Goal::Group { slug: parsed(slug.as_str()), name: None, members: Some(members.into_iter().collect()) }
     }
 
     pub(super) fn removal_of(&mut self, user: UserId) -> UserRemoval {
@@ -77,6 +77,7 @@ impl CommandGenerator {
         let new = self.new_object();
         ObjectGoal {
             object: ObjectName { object_type: new.object_type, key: parsed(&self.name()) },
+            is_home: false,
             name: None,
             parent: Some(new.parent.map(|folder| self.name_of(folder))),
             owner: self.rng.percent(70).then(|| self.person()),
@@ -87,6 +88,7 @@ impl CommandGenerator {
     fn changed_object_goal(&mut self, object: ObjectId) -> ObjectGoal {
         let mut goal = ObjectGoal {
             object: self.name_of(object),
+            is_home: false,
             name: None,
             parent: None,
             owner: None,

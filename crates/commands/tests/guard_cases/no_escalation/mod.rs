@@ -3,8 +3,8 @@
 //! a permission that neither they nor the actor held before, now or later. Refused and previewed commands change
 //! nothing.
 //!
-//! Three oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
-//! for permissions, [`ceiling_oracle`] for ceilings, and [`feature_oracle`] for the rest.
+//! Four oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
+//! for permissions, [`ceiling_oracle`] for ceilings, [`home_oracle`] for homes, and [`feature_oracle`] for the rest.
 //! The search in `who_acts` judges who is behind an account.
 
 mod all_people;
@@ -17,6 +17,8 @@ mod feature_oracle;
 mod features;
 mod gain_oracle;
 mod goals;
+mod home_oracle;
+pub(crate) mod home_turns;
 pub(crate) mod integrations;
 mod knowledge;
 mod next_steps;
@@ -36,6 +38,7 @@ use charter_testkit::{Rng, model, model::Columns};
 use every_command::{SENT_BY_OPERATOR, is_sent_by_system};
 use feature_oracle::Features;
 use gain_oracle::AcceptedCommand;
+use home_turns::FIRST_WORLD_WITH_HOMES;
 use knowledge::Knowledge;
 use report::{format_events, shrink, with_names};
 use std::collections::BTreeMap;
@@ -72,7 +75,8 @@ impl Statistics {
     }
 }
 
-/// 120,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`. A quarter as many follow in worlds with ceilings.
+/// 120,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`. A quarter as many follow in worlds with ceilings, and
+/// another quarter in worlds with homes.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
 fn random_commands_never_escalate_permissions() {
@@ -81,7 +85,9 @@ fn random_commands_never_escalate_permissions() {
     let threads = std::thread::available_parallelism().map_or(1, |count| count.get().min(8)) as u64;
     let mut all = Statistics::default();
     std::thread::scope(|scope| {
-        let seeds = (0..worlds).chain(FIRST_WORLD_WITH_CEILINGS..FIRST_WORLD_WITH_CEILINGS + worlds / 4);
+        let seeds = (0..worlds)
+            .chain(FIRST_WORLD_WITH_CEILINGS..FIRST_WORLD_WITH_CEILINGS + worlds / 4)
+            .chain(FIRST_WORLD_WITH_HOMES..FIRST_WORLD_WITH_HOMES + worlds / 4);
         let part = |first: u64| seeds.clone().filter(move |seed| seed % threads == first);
         let parts: Vec<_> =
             (0..threads).map(part).map(|seeds| scope.spawn(move || run_worlds(seeds))).collect();
@@ -134,7 +140,11 @@ struct WorldRun {
 impl WorldRun {
     fn new(seed: u64) -> Self {
         let mut generator = CommandGenerator::with_features(seed);
-        if seed >= FIRST_WORLD_WITH_CEILINGS {
+        if seed >= FIRST_WORLD_WITH_HOMES {
+            for folder in ["f1", "f2", "f3"] {
+                generator.add_home(folder);
+            }
+        } else if seed >= FIRST_WORLD_WITH_CEILINGS {
             generator.add_ceilings();
         }
         Self {
@@ -152,7 +162,11 @@ impl WorldRun {
     fn run(mut self, statistics: &mut Statistics) -> Result<(), String> {
         for index in 0..COMMANDS_PER_WORLD {
             let mut turn = if self.seed >= FIRST_WORLD_WITH_CEILINGS && self.rng.percent(50) {
-                self.generator.ceiling_turn(&self.log)
+                if self.seed >= FIRST_WORLD_WITH_HOMES {
+                    self.generator.home_turn(&self.log)
+                } else {
+                    self.generator.ceiling_turn(&self.log)
+                }
             } else {
                 self.generator.next_turn(&self.log, &self.knowledge)
             };
@@ -241,7 +255,9 @@ impl WorldRun {
         self.knowledge.record(turn, events);
         let judges_gains = gives_only_what_caller_holds(caller, events);
         let of_ceilings = || act.ceiling_violation(&mut self.columns, judges_gains);
-        if let Some(violation) = self.features.violation(turn, &act).or_else(of_ceilings) {
+        if let Some(violation) =
+            self.features.violation(turn, &act).or_else(of_ceilings).or_else(|| act.home_violation())
+        {
             return Err(self.report(index, &violation, self.generator.world.log(), turn, events));
         }
         let actor = caller.attribution(&self.generator.world.policy);

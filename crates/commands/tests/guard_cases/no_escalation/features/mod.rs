@@ -11,8 +11,8 @@ mod modules;
 
 use super::gain_oracle::AcceptedCommand;
 use crate::random_commands::CommandGenerator;
-use charter_commands::Command;
-use charter_events::{FeatureEvent, UserId};
+use charter_commands::{Command, DeclareHome};
+use charter_events::{FeatureEvent, ObjectId, UserId};
 
 /// For each feature, the commands that only the server sends.
 pub(super) const SENT_BY_SYSTEM: &[&[&str]] = &[
@@ -31,6 +31,7 @@ pub(super) fn command(generator: &mut CommandGenerator, area: &str, name: &str) 
         "integration" => generator.integration_command(name),
         "access_request" => generator.access_request_command(name),
         "access_review" => generator.access_review_command(name),
+        "home" => Some(DeclareHome { folder: generator.folder().unwrap_or(ObjectId::UNKNOWN) }.into()),
         "factor" => generator.factor_command(name),
         _ => None,
     }
@@ -46,6 +47,6 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Featur
         FeatureEvent::AccessReview(event) => access_reviews::may_cause(act, caller, event),
         FeatureEvent::Factor(event) => factors::may_cause(act, caller, event),
         // This search has no caller of an integration: `integrations` is the search for those.
-        FeatureEvent::Integration(_) => act.has_permanently(caller, "*"),
+        FeatureEvent::Integration(_) | FeatureEvent::Home(_) => act.has_permanently(caller, "*"),
     }
 }

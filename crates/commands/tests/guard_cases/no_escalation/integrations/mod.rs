@@ -6,6 +6,7 @@ mod turns;
 
 use super::{
     gain_oracle::AcceptedCommand,
+    home_turns::FIRST_WORLD_WITH_HOMES,
     report::{format_events, with_names},
 };
 use crate::{
@@ -43,12 +44,13 @@ impl Accepted {
     }
 }
 
-/// 10,000 commands, and 200,000 with `CHARTER_TEST_FULL=1`.
+/// 10,000 commands, and 200,000 with `CHARTER_TEST_FULL=1`. As many follow in worlds with homes.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
 fn no_integration_reaches_beyond_its_folder_and_no_user_gains_through_one() {
     let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 2_000 } else { 100 };
-    let accepted = run_worlds(0..worlds).unwrap_or_else(|violation| panic!("{violation}"));
+    let accepted = run_worlds((0..worlds).chain(FIRST_WORLD_WITH_HOMES..FIRST_WORLD_WITH_HOMES + worlds))
+        .unwrap_or_else(|violation| panic!("{violation}"));
     println!("{accepted:?}");
     let Accepted { of_service, for_users, goals, grants_to_all_users } = accepted;
     assert!(
@@ -69,11 +71,16 @@ pub(crate) fn run_worlds(seeds: impl Iterator<Item = u64>) -> Result<Accepted, S
 
 fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
     let mut generator = CommandGenerator::with_integration(seed);
+    let has_homes = seed >= FIRST_WORLD_WITH_HOMES;
+    if has_homes {
+        generator.add_home("inner");
+        generator.add_home("f3");
+    }
     let mut columns = Columns::new(keys(&generator.world.policy));
     let mut before = World::of(generator.world.log());
     let mut log = Vec::new();
     for _ in 0..COMMANDS_PER_WORLD {
-        let (caller, command) = generator.turn_beside_integration(&log);
+        let (caller, command) = generator.turn_beside_integration(&log, has_homes);
         let Ok(decided) = generator.world.decide(&caller, command.clone()) else { continue };
         let events = decided.events;
         if events.is_empty() {
@@ -86,6 +93,7 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
         else {
             return Ok(());
         };
+        let integration = integration.with_homes(&after);
         let act = AcceptedCommand {
             before: &before,
             after: &after,
@@ -94,6 +102,13 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
             now: generator.world.now,
         };
         let violation = oracle::violation(&integration, &act, &mut columns)
+            .or_else(|| {
+                if caller.user() == Some(turns::service()) {
+                    act.use_outside_home()
+                } else {
+                    act.home_violation()
+                }
+            })
             .or_else(|| refusal_without_integration(&mut generator, &caller, &command, &events));
         if let Some(violation) = violation {
             let given = format_events(generator.world.log());

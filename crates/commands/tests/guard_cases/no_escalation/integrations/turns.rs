@@ -58,7 +58,11 @@ impl CommandGenerator {
         generator
     }
 
-    pub(super) fn turn_beside_integration(&mut self, log: &[LoggedCommand]) -> (Caller, Command) {
+    pub(super) fn turn_beside_integration(
+        &mut self,
+        log: &[LoggedCommand],
+        has_homes: bool,
+    ) -> (Caller, Command) {
         if self.rng.percent(2) {
             self.world.wait(*self.rng.pick(&[1_800, 3_600, 129_600]));
         }
@@ -68,6 +72,10 @@ impl CommandGenerator {
             78..90 => Caller::of(self.person()),
             _ => Caller::of(user("root")),
         };
+        if has_homes && self.rng.percent(50) {
+            let member = self.user_beside_integration();
+            return (caller, self.command_in_home(member));
+        }
         // The administrator stays the only permanent one, and keeps the integration.
         let is_any = caller.user() != Some(user("root")) && self.rng.percent(35);
         let command = match self.rng.below(100) {

@@ -1,0 +1,98 @@
+//! An oracle for homes, by the naive model. It also tells the other oracles where a manager has to hold what they give.
+
+use super::gain_oracle::AcceptedCommand;
+use crate::fixture::key;
+use charter_events::{Content, Event, GroupId, ObjectId, Scope, Subject};
+use charter_testkit::model::{KeySet, Target};
+
+/// A change of a home's group or role.
+struct Management {
+    home: ObjectId,
+    permission: &'static str,
+}
+
+impl AcceptedCommand<'_> {
+    pub(super) fn home_violation(&self) -> Option<String> {
+        self.use_outside_home().or_else(|| self.change_without_permission())
+    }
+
+    pub(super) fn use_outside_home(&self) -> Option<String> {
+        let world = self.after;
+        let is_outside = |home: Option<&ObjectId>, scope: Scope| {
+            home.is_some_and(|home| !world.is_at_or_above(Scope::Object(*home), scope.object()))
+        };
+        let is_group_outside = |group: &GroupId, scope| is_outside(world.group_homes.get(group), scope);
+        let is_grant_outside = |subject, content: &Content, scope| {
+            matches!(subject, Subject::Group(group) if is_group_outside(&group, scope))
+                || matches!(content, Content::Role(role) if is_outside(world.role_homes.get(role), scope))
+        };
+        let is_in_force = |end: Option<_>| end.is_none_or(|end| self.now < end);
+        let grants = world.grants.iter().filter(|it| is_in_force(it.expires_at));
+        let mut grants = grants.filter(|it| is_grant_outside(it.subject, &it.content, it.scope));
+        let ceiling = world.ceilings.iter().find(|it| {
+            it.binds.iter().flatten().chain(&it.excepts).any(|group| is_group_outside(group, it.scope))
+        });
+        let eligibility = self.events.iter().find(|event| {
+            let Event::EligibilityGiven(e) = event else { return false };
+            let given = &e.eligibility;
+            is_grant_outside(given.subject, &Content::Role(given.role), given.scope)
+                || given.rules.approvers.is_some_and(|group| is_group_outside(&group, given.scope))
+        });
+        let grant = grants.next();
+        (grant.is_some() || ceiling.is_some() || eligibility.is_some())
+            .then(|| format!("outside a home: {grant:?} {ceiling:?} {eligibility:?}"))
+    }
+
+    fn change_without_permission(&self) -> Option<String> {
+        let caller = self.caller.user()?;
+        let is_consequence = |event: &&Event| match event {
+            Event::GroupMemberRemoved(e) => {
+                e.user == caller || self.after.groups.iter().all(|it| it.id != e.group)
+            }
+            _ => self.before.keys != self.after.keys,
+        };
+        let mut changes =
+            self.events.iter().filter(|it| !is_consequence(it)).filter_map(|it| self.management(it));
+        let lacks = |it: &Management| {
+            !self.before.check(caller, &key(it.permission), Scope::Object(it.home), self.now).allowed
+        };
+        changes.find(lacks).map(|it| format!("{caller} lacks {} on the home {}", it.permission, it.home))
+    }
+
+    fn management(&self, event: &Event) -> Option<Management> {
+        let of_group =
+            |id, permission| Some(Management { home: *self.after.group_homes.get(&id)?, permission });
+        let of_role =
+            |id, permission| Some(Management { home: *self.after.role_homes.get(&id)?, permission });
+        match event {
+            Event::GroupCreated(e) => of_group(e.group, "core.group.create"),
+            Event::GroupRenamed(e) => of_group(e.group, "core.group.edit"),
+            Event::GroupMemberAdded(e) => of_group(e.group, "core.group.manage"),
+            Event::GroupMemberRemoved(e) => of_group(e.group, "core.group.manage"),
+            Event::GroupDeleted(e) => of_group(e.group, "core.group.delete"),
+            Event::RoleCreated(e) => of_role(e.role, "core.role.create"),
+            Event::RoleRenamed(e) => of_role(e.role, "core.role.edit"),
+            Event::RolePermissionsChanged(e) => of_role(e.role, "core.role.edit"),
+            Event::RoleDeleted(e) => of_role(e.role, "core.role.delete"),
+            _ => None,
+        }
+    }
+
+    /// Returns the homes whose groups or roles the command changes.
+    pub(super) fn managed_homes(&self) -> impl Iterator<Item = ObjectId> {
+        self.events.iter().filter_map(|event| Some(self.management(event)?.home))
+    }
+
+    /// Returns the keys that the actor holds over the whole of a managed home in which a target lies.
+    pub(super) fn held_as_manager(&self, held: impl Fn(Target) -> KeySet, target: Target) -> KeySet {
+        let (Target::At(object) | Target::Below { folder: object, .. }) = target else { return 0 };
+        let held_on_whole = |folder| {
+            let below = [1, 2]
+                .map(|levels| [true, false].map(|is_folder| Target::Below { folder, levels, is_folder }));
+            below.into_iter().flatten().fold(held(Target::At(folder)), |keys, target| keys & held(target))
+        };
+        let around =
+            self.managed_homes().filter(|home| self.after.is_at_or_above(Scope::Object(*home), Some(object)));
+        around.map(held_on_whole).fold(0, |all, keys| all | keys)
+    }
+}
