@@ -7,7 +7,9 @@ use crate::{
     example::example,
     exit::{Exit, Outcome},
 };
+use charter_api_types::ObjectRow;
 use charter_events::DisplayName;
+use serde_json::json;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
@@ -53,6 +55,12 @@ pub(crate) enum Verb {
         #[arg(long)]
         top: bool,
     },
+    /// Let a folder have groups and roles of its own, for good
+    #[command(after_help = example(&["charter folder make-home eu"]))]
+    MakeHome {
+        /// External id or id of the folder
+        folder: String,
+    },
     /// Delete an empty folder and its grants
     Rm {
         /// External id or id of the folder
@@ -83,8 +91,21 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             )
             .await
         }
+        Verb::MakeHome { folder } => make_home(app, &folder).await,
         Verb::Rm { folder, confirm } => {
             object::run(app, object::Verb::Rm { object: object::folder_ref(&folder), confirm }).await
         }
     }
+}
+
+async fn make_home(app: &App, folder: &str) -> Outcome {
+    let client = app.client()?;
+    // The item alone would create a folder whose name is mistyped.
+    let at = object::object_route(&client, &object::folder_ref(folder), &[]).await?;
+    let found: ObjectRow = client.get(&at, &[]).await?.parse()?;
+    let item = json!({"object": {"type": found.object_type, "external_id": found.id, "home": true}});
+    client.post("/changes", &json!({"changes": [item]})).await?;
+    let example = format!("charter group create {}/SLUG", found.external_id);
+    app.out.note(&format!("{} is a home. Give it a group with `{example}`.", found.name));
+    Ok(Exit::Done)
 }

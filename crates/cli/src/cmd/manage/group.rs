@@ -1,6 +1,6 @@
 //! `charter group`: manages groups and their members.
 
-use super::sharing::SharingArgs;
+use super::{homes::HomeArgs, sharing::SharingArgs};
 use crate::{
     app::App,
     client::{Client, route},
@@ -14,10 +14,10 @@ use crate::{
     example::example,
     exit::{Exit, Failure, Outcome},
 };
-use charter_api_types::{GroupCreate, GroupPatch};
-use charter_events::{DisplayName, Slug};
+use charter_api_types::GroupPatch;
+use charter_events::{DisplayName, QualifiedSlug, Slug};
 use reqwest::Method;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
@@ -25,6 +25,8 @@ pub(crate) enum Verb {
     Ls {
         #[command(flatten)]
         sharing: SharingArgs,
+        #[command(flatten)]
+        home: HomeArgs,
         #[command(flatten)]
         search: SearchArgs,
         #[command(flatten)]
@@ -48,8 +50,8 @@ pub(crate) enum Verb {
     },
     /// Create a group
     Create {
-        /// Slug of the group, by which other commands name it
-        slug: Slug,
+        /// Slug of the group, by which other commands name it: FOLDER/SLUG in a home
+        slug: QualifiedSlug,
         /// Display name [default: the slug]
         #[arg(long)]
         name: Option<DisplayName>,
@@ -96,8 +98,10 @@ pub(crate) enum Verb {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { sharing, search, limit } => {
-            sharing.list(app, &client, "/groups", &search.query(), limit, &GROUP).await?;
+        Verb::Ls { sharing, home, search, limit } => {
+            sharing
+                .list(app, &client, "/groups", &[search.query(), home.query()].concat(), limit, &GROUP)
+                .await?;
         }
         Verb::Get { group, as_of } => {
             app.out.one(&GROUP, &client.get(&route(&["groups", &group])?, &as_of.query()).await?.body)?
@@ -107,7 +111,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             list(app, &client, &at, &as_of.query(), limit, &USER_REF).await?;
         }
         Verb::Create { slug, name } => {
-            let response = client.post("/groups", &GroupCreate { slug, name }).await?;
+            let response = client.post("/groups", &json!({"slug": slug, "name": name})).await?;
             app.report_change("Group", "created", &GROUP, &response.body)?;
         }
         Verb::Edit { group, name, slug } => {

@@ -12,6 +12,7 @@ pub(crate) mod folder;
 pub(crate) mod grant;
 pub(crate) mod group;
 mod handover;
+mod homes;
 mod identity;
 pub(crate) mod import;
 pub(crate) mod integration;

@@ -1,6 +1,6 @@
 //! `charter role`: manages roles.
 
-use super::sharing::SharingArgs;
+use super::{homes::HomeArgs, sharing::SharingArgs};
 use crate::{
     app::App,
     client::route,
@@ -12,9 +12,10 @@ use crate::{
     example::example,
     exit::{Exit, Failure, Outcome},
 };
-use charter_api_types::{Role, RoleCreate, RolePatch};
-use charter_events::{DisplayName, Pattern, RoleScope, Slug};
+use charter_api_types::{Role, RolePatch};
+use charter_events::{DisplayName, Pattern, QualifiedSlug, RoleScope};
 use reqwest::Method;
+use serde_json::json;
 
 /// Where a role may be assigned.
 #[derive(Debug, Clone, Copy, clap::ValueEnum)]
@@ -43,6 +44,8 @@ pub(crate) enum Verb {
     Ls {
         #[command(flatten)]
         sharing: SharingArgs,
+        #[command(flatten)]
+        home: HomeArgs,
         /// Only roles that can be granted there
         #[arg(long, value_parser = ["global", "object"])]
         scope: Option<String>,
@@ -65,14 +68,14 @@ pub(crate) enum Verb {
         "charter role create reader -p minecraft.server.read -p 'minecraft.world.*'",
     ]))]
     Create {
-        /// Slug of the role, by which other commands name it. It can't be changed
-        slug: Slug,
+        /// Slug of the role, by which other commands name it: FOLDER/SLUG in a home. It can't be changed
+        slug: QualifiedSlug,
         /// Display name [default: the slug]
         #[arg(long)]
         name: Option<DisplayName>,
-        /// Where the role can be granted. It can't be changed
-        #[arg(long, value_enum, default_value = "both")]
-        scope: Scope,
+        /// Where the role can be granted. It can't be changed [default: both, and object in a home]
+        #[arg(long, value_enum)]
+        scope: Option<Scope>,
         /// Include this permission, or a wildcard such as `*`, `minecraft.*` or `minecraft.world.*`. Can be repeated
         #[arg(short, long = "permission", value_name = "KEY", value_parser = parse_permission::<Pattern>)]
         permissions: Vec<Pattern>,
@@ -104,8 +107,8 @@ pub(crate) enum Verb {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { sharing, scope, search, limit, as_of } => {
-            let mut query = [search.query(), as_of.query()].concat();
+        Verb::Ls { sharing, home, scope, search, limit, as_of } => {
+            let mut query = [search.query(), home.query(), as_of.query()].concat();
             query.extend(scope.map(|scope| ("scope", scope)));
             sharing.list(app, &client, "/roles", &query, limit, &ROLE).await?;
         }
@@ -113,7 +116,9 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             app.out.one(&ROLE, &client.get(&route(&["roles", &role])?, &as_of.query()).await?.body)?
         }
         Verb::Create { slug, name, scope, permissions } => {
-            let body = RoleCreate { slug, name, scope: scope.into(), permissions };
+            let usual = if slug.home.is_some() { RoleScope::Object } else { RoleScope::Both };
+            let scope = scope.map_or(usual, RoleScope::from);
+            let body = json!({"slug": slug, "name": name, "scope": scope, "permissions": permissions});
             let response = client.post("/roles", &body).await?;
             app.report_change("Role", "created", &ROLE, &response.body)?;
         }

@@ -5,12 +5,12 @@ use crate::{
     client::route,
     exit::{Failure, Outcome},
 };
-use charter_api_types::{GroupCreate, GroupPatch};
-use charter_events::{DisplayName, Slug};
+use charter_api_types::GroupPatch;
+use charter_events::{DisplayName, QualifiedSlug};
 use charter_import_files::Columns;
 use reqwest::Method;
 use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 use std::collections::{HashMap, HashSet};
 
 const MEMBERS_MAX: usize = 100_000;
@@ -19,14 +19,14 @@ const MEMBERS_MAX: usize = 100_000;
 #[derive(Default)]
 pub(super) struct Groups {
     /// The members of the groups met so far, by username and by id.
-    members: HashMap<Slug, HashSet<String>>,
+    members: HashMap<QualifiedSlug, HashSet<String>>,
 }
 
 /// A line that describes a group, or some of its members.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Line {
-    slug: Slug,
+    slug: QualifiedSlug,
     #[serde(default)]
     name: Option<DisplayName>,
     #[serde(default)]
@@ -78,7 +78,7 @@ fn with_member(member: &str, added: &[String], failure: Failure) -> Failure {
 impl Groups {
     /// Creates the group, or updates its name.
     async fn group(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
-        let at = route(&["groups", line.slug.as_str()])?;
+        let at = route(&["groups", &line.slug.to_string()])?;
         let current = match context.client.get(&at, &[]).await {
             Ok(current) => current,
             Err(failure) if failure.status == Some(404) => {
@@ -86,7 +86,7 @@ impl Groups {
                     // An earlier line of a dry run would have created it.
                     return Ok(LineResult::unchanged());
                 }
-                let body = GroupCreate { slug: line.slug.clone(), name: line.name.clone() };
+                let body = json!({"slug": line.slug, "name": line.name});
                 context.accept_preview(context.client.post("/groups", &body).await)?;
                 self.members.insert(line.slug.clone(), HashSet::new());
                 return Ok(LineResult::created());
@@ -108,9 +108,9 @@ impl Groups {
     }
 
     /// Adds a member. Returns false if the user is one already.
-    async fn add(&mut self, context: &ImportContext, group: &Slug, member: &str) -> Outcome<bool> {
+    async fn add(&mut self, context: &ImportContext, group: &QualifiedSlug, member: &str) -> Outcome<bool> {
         if !self.members.contains_key(group) {
-            let at = route(&["groups", group.as_str(), "members"])?;
+            let at = route(&["groups", &group.to_string(), "members"])?;
             // A caller who may add members may not be allowed to read them. Every member is sent then.
             let rows = match context.client.list(&at, &[], MEMBERS_MAX).await {
                 Ok(found) => found.rows,
@@ -135,8 +135,10 @@ impl Groups {
         if known.contains(&id) {
             return Ok(false);
         }
-        let sent =
-            context.client.send(Method::PUT, &route(&["groups", group.as_str(), "members", member])?).await;
+        let sent = context
+            .client
+            .send(Method::PUT, &route(&["groups", &group.to_string(), "members", member])?)
+            .await;
         match sent {
             Err(failure) if context.dry_run() && failure.status == Some(404) => {}
             sent => context.accept_preview(sent)?,
