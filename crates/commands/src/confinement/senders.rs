@@ -19,11 +19,12 @@ pub(super) fn require_may_send(
     command: &Command,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    let sender = Sender { policy, integration, is_for_user: matches!(ctx.caller, Caller::ActingFor { .. }) };
+    let acted_for = ctx.caller.user().filter(|_| matches!(ctx.caller, Caller::ActingFor { .. }));
+    let sender = Sender { policy, integration, acted_for };
     if let Some(result) = sender.sharing(command) {
         return result;
     }
-    if sender.is_for_user && !concerns_home(policy, command, ctx) {
+    if sender.acted_for.is_some() && !concerns_home(policy, command, ctx) {
         if matches!(command, Command::OpenAccessRequest(_) | Command::WithdrawAccessRequest(_)) {
             return Ok(());
         }
@@ -121,7 +122,7 @@ fn found(field: &str, is_found: bool) -> Result<(), Refusal> {
 struct Sender<'a> {
     policy: &'a Policy,
     integration: &'a Integration,
-    is_for_user: bool,
+    acted_for: Option<UserId>,
 }
 
 impl Sender<'_> {
@@ -139,9 +140,10 @@ impl Sender<'_> {
                 Scope::Object(it.object),
             )),
             Command::IssueGrant(it) => self.issue_grant(it),
-            Command::RevokeGrant(it) => {
-                found("grant", self.policy.grant(it.grant).is_some_and(|grant| self.contains(grant.scope)))
-            }
+            Command::RevokeGrant(it) => found(
+                "grant",
+                self.policy.grant(it.grant).is_some_and(|grant| self.is_in_folder(grant.scope)),
+            ),
             // It sees only the requests in its folder, and the grant of a yes is checked as a step.
             Command::GrantAccessRequest(_) | Command::DeclineAccessRequest(_) => Ok(()),
             _ => return None,
@@ -163,7 +165,7 @@ impl Sender<'_> {
             Command::RenameGroup(it) => self.own_group(it.group),
             Command::DeleteGroup(it) => self.own_group(it.group),
             // `require_known_member` follows the guards, so that only a user who may add members learns who exists.
-            Command::AddMember(it) if self.is_for_user => self.own_group(it.group),
+            Command::AddMember(it) if self.acted_for.is_some() => self.own_group(it.group),
             Command::AddMember(it) => self.own_group(it.group).and(self.known_user("user", it.user)),
             Command::RemoveMember(it) => self.own_group(it.group),
             Command::SetCeiling(it) => self.set_ceiling(it),
@@ -201,7 +203,7 @@ impl Sender<'_> {
 
     /// A user of one customer must not find out who the users of other customers are by trying to share with them.
     fn recipient(&self, field: &str, subject: Subject, scope: Scope) -> Result<(), Refusal> {
-        let is_shut_out = self.is_for_user
+        let is_shut_out = self.acted_for.is_some()
             && matches!(subject, Subject::User(user) if self.policy.is_shut_out(user, scope));
         found(field, self.policy.is_known_to(self.integration, subject) && !is_shut_out)
     }
@@ -258,10 +260,16 @@ impl Sender<'_> {
     fn home(&self, slug: &Slug) -> Result<(), Refusal> {
         let is_inside =
             SlugInHome::parse(slug.as_str()).is_none_or(|slug| self.contains(Scope::Object(slug.home)));
-        found("home", self.is_for_user || is_inside)
+        found("home", self.acted_for.is_some() || is_inside)
     }
 
+    /// Another customer's object is refused at the same point as a missing object. Otherwise the refusal of a request
+    /// with a second fault would tell the two apart.
     fn contains(&self, scope: Scope) -> bool {
+        self.is_in_folder(scope) && self.acted_for.is_none_or(|user| !self.policy.is_shut_out(user, scope))
+    }
+
+    fn is_in_folder(&self, scope: Scope) -> bool {
         matches!(scope, Scope::Object(object) if self.policy.lies_in(self.integration, object))
     }
 

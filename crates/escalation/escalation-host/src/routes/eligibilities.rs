@@ -80,13 +80,13 @@ pub(crate) async fn give(
     let command = GiveEligibility {
         scope: request.scope_ref(&scope, "scope", &RequiredPermission::Core(CONFIGURE))?,
         subject: resolve_subject(&request, &subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),
-        role: request.policy.resolve_role(&role).unwrap_or(RoleId::UNKNOWN),
+        role: request.resolve_role(&role).unwrap_or(RoleId::UNKNOWN),
         rules: EscalationRules {
             max_seconds: rules.max_seconds.unwrap_or(HOUR_SECONDS),
             reason_pattern: rules.reason_pattern,
             ticket_required: rules.ticket_required,
             approvers: rules.approvers.as_deref().map(|name| {
-                request.policy.resolve_group(name.trim_start_matches("group:")).unwrap_or(GroupId::UNKNOWN)
+                request.resolve_group(name.trim_start_matches("group:")).unwrap_or(GroupId::UNKNOWN)
             }),
             approvals: rules.approvals.unwrap_or((rules.approvers.is_some() && !rules.break_glass).into()),
             denials: rules.denials.unwrap_or(1),

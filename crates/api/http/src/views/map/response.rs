@@ -6,7 +6,7 @@ use super::{
 };
 use crate::views::{self, UserNames, as_user};
 use charter_api_types as dto;
-use charter_events::{GrantId, Scope, Subject};
+use charter_events::{GrantId, Subject};
 use charter_http_core::{
     request_context::AuthenticatedRequest,
     views::{can_see_ceiling, ceiling},
@@ -52,8 +52,7 @@ fn column(
         return dto::MapColumn { subject: views::subject_ref(request, subject, names), members: None };
     };
     let side = if request.policy.group(id).is_some() { request } else { before };
-    let group =
-        side.policy.group(id).filter(|_| before.has_core_permission("core.group.read", Scope::Global));
+    let group = side.policy.group(id).filter(|_| before.reads_group(id));
     dto::MapColumn {
         subject: views::subject_ref(side, subject, names),
         members: group.map(|group| group.member_count as u64),
