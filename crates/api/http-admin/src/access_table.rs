@@ -3,7 +3,7 @@
 use crate::{
     accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins},
     history::{audit, home_history, transparency_log, undo},
-    upkeep::{backups, clock, home_removal, keys, operations, projections},
+    upkeep::{backups, clock, keys, operations, projections},
 };
 use charter_http::views::lists::search;
 use charter_http_core::{
@@ -65,7 +65,6 @@ const ROUTES: &[Route] = routes! {
             search::TEXT, audit::INHERITED],
            audit::list;
     read   GET    "/api/v1/homes/{id}/history", Key("core.grant.read"), [LIMIT, CURSOR], home_history::list + ForUsers;
-    read   GET    "/api/v1/homes/{id}/removal", Key("core.grant.read"), [], home_removal::plan + ForIntegrations;
 
     write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
 

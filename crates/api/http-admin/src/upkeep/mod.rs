@@ -2,7 +2,6 @@
 
 pub(crate) mod backups;
 pub(crate) mod clock;
-pub(crate) mod home_removal;
 pub(crate) mod keys;
 pub(crate) mod operations;
 pub(crate) mod projections;

@@ -13,6 +13,7 @@ pub(crate) mod grants;
 mod groups;
 mod health;
 mod history;
+mod home_removal;
 mod homes;
 mod integrations;
 mod map;
@@ -199,6 +200,7 @@ pub(crate) const ROUTES: &[Route] = routes! {
            ceilings::remove + ForIntegrations + Names("ceiling");
 
     write  POST   "/api/v1/changes", SignedIn, [], changes::apply + ForUsers + Restartable;
+    read   GET    "/api/v1/homes/{id}/removal", Key("core.grant.read"), [], home_removal::plan + ForIntegrations;
 
     check  POST   "/api/v1/check", SignedIn, [AS_OF], decisions::check + ForUsers + RecordsCaller;
     check  POST   "/api/v1/check/batch", SignedIn, [AS_OF], check_batches::decisions + ForUsers + RecordsCaller;
