@@ -149,7 +149,7 @@ cases! {
     fn capped_escalation_is_neither_requested_nor_approved() {
         let mut w = escalation::world(escalation::rules());
         let pending = w.request(escalation::ask(600));
-        w.ok("root", SetCeiling { permissions: None, ..never("ops", &[], on_folder("f")) });
+        w.ok("root", never("ops", &[START, "core.grant.manage"], Scope::Global));
         w.refused("b", escalation::act(pending, EscalationAction::Approve), Code::AboveCeiling);
         w.refused("a", escalation::ask(600), Code::AboveCeiling);
     }

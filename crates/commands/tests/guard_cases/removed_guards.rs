@@ -35,24 +35,24 @@ fn every_disabled_guard_fails_a_case() {
 const ESCALATION_GUARDS: [(Guard, u64); 23] = [
     (Guard::ActiveCaller, 32),
     (Guard::SystemOnly, 0),
-    (Guard::HoldToIssue, 1),
+    (Guard::HoldToIssue, 0),
     (Guard::ShareWithAllPeople, 13),
-    (Guard::HoldToRevoke, 24),
-    (Guard::HoldPermanentlyToLiftDeny, 76),
-    (Guard::HoldRoleAtGrants, 2),
+    (Guard::HoldToRevoke, 17),
+    (Guard::HoldPermanentlyToLiftDeny, 44),
+    (Guard::HoldRoleAtGrants, 11),
     (Guard::HoldToAddMember, 0),
-    (Guard::HoldToRemoveMember, 8),
-    (Guard::LeaveWithDeny, 13),
+    (Guard::HoldToRemoveMember, 1),
+    (Guard::LeaveWithDeny, 1),
     (Guard::HoldToDeleteGroup, 12),
-    (Guard::HoldGainedAllows, 2),
-    (Guard::HoldLostDenies, 115),
-    (Guard::HoldToTransfer, 8),
-    (Guard::HoldToRename, 12),
+    (Guard::HoldGainedAllows, 0),
+    (Guard::HoldLostDenies, 23),
+    (Guard::HoldToTransfer, 0),
+    (Guard::HoldToRename, 25),
     (Guard::HoldToReset, 0),
-    (Guard::HoldToLink, 1),
+    (Guard::HoldToLink, 61),
     (Guard::WithinTokenPermissions, 18),
-    (Guard::RestoreAdministrator, 21),
-    (Guard::LastAdministrator, 14),
+    (Guard::RestoreAdministrator, 39),
+    (Guard::LastAdministrator, 35),
     (Guard::EligibilityEndsForItsGiver, 51),
     (Guard::EligibilityReachesNamespace, 138),
     (Guard::LastingWayIn, 28),
@@ -77,13 +77,13 @@ fn random_commands_detect_every_escalation_guard() {
 #[test]
 fn random_commands_detect_the_guards_of_integrations() {
     let guards = [
-        (Guard::AdministratorForIntegration, 82),
+        (Guard::AdministratorForIntegration, 15),
         (Guard::IntegrationCommands, 1),
-        (Guard::IntegrationResourcesStayInside, 0),
+        (Guard::IntegrationResourcesStayInside, 2),
         (Guard::HoldToIssue, 2),
-        (Guard::HoldToTransfer, 65),
-        (Guard::BuiltInGroupTakesAllows, 2),
-        (Guard::ShareWithAllPeople, 226),
+        (Guard::HoldToTransfer, 50),
+        (Guard::BuiltInGroupTakesAllows, 4),
+        (Guard::ShareWithAllPeople, 151),
     ];
     for (guard, seed) in guards {
         let found = exposing_seed(guard, seed, |seed| {
@@ -98,12 +98,12 @@ fn random_commands_detect_the_guards_of_ceilings() {
     use crate::no_escalation::{ceiling_turns::FIRST_WORLD_WITH_CEILINGS, run_worlds};
     let guards = [
         (Guard::AdministratorForCeiling, 0),
-        (Guard::AdministratorToMoveOut, 0),
-        (Guard::HoldToMoveUnderCeiling, 0),
-        (Guard::HoldToUnbind, 0),
-        (Guard::HoldToExcept, 0),
+        (Guard::AdministratorToMoveOut, 1),
+        (Guard::HoldToMoveUnderCeiling, 12),
+        (Guard::HoldToUnbind, 1),
+        (Guard::HoldToExcept, 3),
         (Guard::HoldExceptionsOfUser, 0),
-        (Guard::NothingAboveCeiling, 0),
+        (Guard::NothingAboveCeiling, 1),
     ];
     for (guard, seed) in guards {
         let exposes = |seed| run_worlds(std::iter::once(FIRST_WORLD_WITH_CEILINGS + seed)).is_err();
@@ -114,7 +114,7 @@ fn random_commands_detect_the_guards_of_ceilings() {
 #[test]
 fn random_commands_detect_the_guards_of_homes() {
     use crate::no_escalation::{home_turns::FIRST_WORLD_WITH_HOMES, run_worlds};
-    let guards = [(Guard::AdministratorForHome, 0), (Guard::StaysInHome, 0), (Guard::HoldRoleGlobally, 0)];
+    let guards = [(Guard::AdministratorForHome, 2), (Guard::StaysInHome, 0), (Guard::HoldRoleGlobally, 8)];
     for (guard, seed) in guards {
         let exposes = |seed| run_worlds(std::iter::once(FIRST_WORLD_WITH_HOMES + seed)).is_err();
         assert!(exposing_seed(guard, seed, exposes).is_some(), "nothing was found without {guard:?}");

@@ -12,7 +12,7 @@ use charter_commands::{
 };
 use charter_events::{Actor, CeilingId, GroupCreated, Scope, Subject};
 use charter_policy::Caller;
-use charter_testkit::{history::parsed, ids};
+use charter_testkit::{history::parsed, ids, to_user};
 
 pub(crate) const FIRST_WORLD_WITH_CEILINGS: u64 = 1_000_000;
 /// The service of an identity provider, which provisions the groups `bound` and `excepted`.
@@ -35,7 +35,7 @@ impl CommandGenerator {
         }
         for who in ACTORS.into_iter().filter(|_| self.rng.percent(40)) {
             let moves = ["core.folder.create", "core.grant.manage", "core.object.move", "srv.server.create"];
-            self.world.ok("root", issue(who, &moves, Scope::Global));
+            self.world.given(|h| h.grant(&format!("{who}:moves"), to_user(who).keys(moves)));
         }
         for _ in 0..2 {
             let ceiling = self.any_ceiling();
