@@ -172,7 +172,7 @@ async fn name_with_invalid_characters_is_refused_not_normalized() {
     let api = prepared().await;
     let long = "a".repeat(129);
     for name in
-        ["Admin", "ADMIN", "\u{430}dmin", "admin\u{200b}", "admin ", ".a", "*", "", "a/b", "a\0", &long]
+        ["Admin", "ADMIN", "\u{430}dmin", "admin\u{200b}", "admin ", ".a", "*", "", "a/", "a\0", &long]
     {
         for (path, body, field) in [
             ("/users", json!({"username": name}), "username"),

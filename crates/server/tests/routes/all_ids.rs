@@ -188,6 +188,7 @@ const NAMING_PARAMETERS: [(&str, &str, &str); 11] = [
     ("scope", "server:s1", "server:ghost"),
     ("role", "administrator", "ghost"),
     ("parent", "folder:eu", "folder:ghost"),
+    ("home", "folder:eu", "folder:ghost"),
     ("owner", "olga", "ghost"),
     ("user", "olga", "ghost"),
     ("object", "server:s1", "server:ghost"),

@@ -85,6 +85,7 @@ const PLATFORM_READS: &[&str] = &[
 /// some scopes, or a token with limited permissions.
 async fn fixture() -> (Api, Vec<(&'static str, String)>) {
     let api = with_rows_in_every_list().await;
+    crate::ceilings::create_unused(&api, 0).await;
     let mut callers = vec![("the administrator", api.admin.clone())];
     let grants: [(&str, &[GrantSpec]); 8] = [
         ("nobody", &[]),

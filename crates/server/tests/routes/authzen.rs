@@ -176,7 +176,11 @@ async fn action_search_returns_only_actions_of_the_object_type() {
     expected.sort();
     assert_eq!(found.texts("results", "name"), expected);
     let found = gateway.post("search/action", action_search("folder", "eu")).await.ok(200);
-    assert_eq!(found.texts("results", "name"), ["core.folder.create", "edit", "view"]);
+    let mut names = found.texts("results", "name");
+    let of_homes =
+        names.extract_if(.., |name| name.starts_with("core.group.") || name.starts_with("core.role."));
+    assert_eq!(of_homes.count(), 9);
+    assert_eq!(names, ["core.folder.create", "edit", "view"]);
     assert_eq!(gateway.evaluate("ada", "core.grant.manage", "server", "s1").await, true);
 }
 

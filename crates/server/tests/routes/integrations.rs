@@ -57,7 +57,7 @@ pub(crate) async fn prepare(
 /// `eu`. It also acts for the group `staff`, with `ada`.
 pub(crate) struct Docs {
     pub(crate) api: Api,
-    token: String,
+    pub(crate) token: String,
 }
 
 impl Docs {

@@ -51,6 +51,8 @@ mod generated_clients;
 mod grant_batches;
 mod grants;
 mod groups;
+mod homes;
+mod homes_apart;
 mod integration_convergence;
 mod integration_deploys;
 mod integration_everyday;

@@ -215,6 +215,7 @@ impl RouteFixture {
             "agents" | "jobs" => self.prepare_node(area, &mut prepared).await,
             "apps" => self.prepare_app(&mut prepared).await,
             "access-requests" => return crate::access_requests::prepare(self, row, column, prepared).await,
+            "homes" => return crate::homes::prepare(&self.api, prepared).await,
             "ceilings" => return crate::ceilings::prepare(&self.api, row, prepared).await,
             "access-reviews" => return crate::access_reviews::prepare(self, row, prepared).await,
             "integrations" => return integrations::prepare(self, row, USERNAMES[column], prepared).await,
