@@ -16,6 +16,8 @@ type NewObject struct {
 	Parent string
 	// Name is optional. It stays in Charter's log as plain text.
 	Name string
+	// Role is optional. A user who is acted for gets it, in place of owning the object.
+	Role string
 }
 
 // Access is what a grant gives: either Role or Permissions.
@@ -35,6 +37,9 @@ func (c *Client) Create(ctx context.Context, object string, details NewObject) e
 	body := members{"type": objectType, "external_id": id, "parent": details.Parent}
 	if details.Name != "" {
 		body["name"] = details.Name
+	}
+	if details.Role != "" {
+		body["creator_role"] = details.Role
 	}
 	return c.change(ctx, call{method: http.MethodPost, path: "objects", body: body, read: hasID})
 }

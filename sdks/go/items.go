@@ -16,6 +16,8 @@ type Change struct {
 	Access *AccessItem `json:"access,omitempty"`
 
 	Ceiling *CeilingItem `json:"ceiling,omitempty"`
+	Leaver  *LeaverItem  `json:"leaver,omitempty"`
+	Role    *RoleItem    `json:"role,omitempty"`
 }
 
 // UserItem is a user as they should be, known by ExternalID. An empty name stays as it is.
@@ -63,6 +65,8 @@ type ObjectItem struct {
 	Parent   string `json:"parent,omitempty"`
 	Owner    string `json:"owner,omitempty"`
 	Inherits *bool  `json:"inherits,omitempty"`
+	// Home makes a folder a home, for good.
+	Home bool `json:"home,omitempty"`
 }
 
 // GrantItem is a grant as it should be, known by all but its times. It has either Role or Permissions.
@@ -148,4 +152,16 @@ type CeilingItem struct {
 	Binds []string `json:"binds,omitempty"`
 	// Excepts has the groups whose members it does not cap.
 	Excepts []string `json:"excepts,omitempty"`
+}
+
+// LeaverItem is a user who has no group, allow or object left at or below a home, such as "folder:acme".
+type LeaverItem struct {
+	Home string `json:"home"`
+	User string `json:"user"`
+	Heir string `json:"heir"`
+}
+
+// RoleItem is a role to delete. Its change needs Remove.
+type RoleItem struct {
+	Slug string `json:"slug"`
 }

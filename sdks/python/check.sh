@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the Python SDK, with the runner of the cases and examples/documents.
+# Checks the Python SDK, with the runner of the cases and the examples.
 # Usage: check.sh lint | compat | test [options of pytest] | driver [--async] | package FOLDER
 set -euo pipefail
 sdk=$(cd "$(dirname "$0")" && pwd)
@@ -23,11 +23,11 @@ compare_with_earlier_releases() {
 case ${1:-} in
 lint)
   cd "$checkout"
-  sources=(sdks/python sdks/cases examples/documents crates/cli/deploy)
+  sources=(sdks/python sdks/cases examples/{customers,documents} crates/cli/deploy)
   ruff format --quiet --no-cache --config sdks/ruff.toml --diff "${sources[@]}"
   ruff check --quiet --no-cache --config sdks/ruff.toml "${sources[@]}"
   check_types --exclude '/test_' sdks/python/{src,tests/{driver,public_items,typed_keys}.py} sdks/cases \
-    examples/documents crates/cli/deploy
+    examples/{customers,documents} crates/cli/deploy
   compare_with_earlier_releases
   ;;
 compat) compare_with_earlier_releases ;;

@@ -8,18 +8,23 @@ import {
   timestamp,
   wholeNumber,
 } from "./arguments.js";
-import { ConflictError, denied, invalidArgument } from "./errors.js";
+import * as customers from "./customers.js";
+import { ConflictError, denied, invalidArgument, NotFoundError } from "./errors.js";
 import type { Filter } from "./filter.js";
 import {
   type Page,
   readAccessRequest,
   readAccessRequests,
   readAllowed,
+  readAllowedUsers,
   readFilter,
   readGrants,
+  readHistory,
   readId,
+  readRemoval,
   readResources,
   readResults,
+  type Removal,
 } from "./responses.js";
 import { type Call, Transport } from "./transport.js";
 import type {
@@ -29,11 +34,14 @@ import type {
   ChangeResult,
   CharterOptions,
   Check,
+  CustomerContent,
   FolderKey,
   Grant,
   Grantable,
   Group,
+  HistoryEntry,
   Member,
+  NewCustomer,
   ObjectKey,
   RequestTerms,
   RequestView,
@@ -51,7 +59,7 @@ const REQUEST_VIEWS: readonly RequestView[] = ["own", "to_answer"];
 class Delegation {
   constructor(
     readonly transport: Transport,
-    readonly user: string,
+    readonly user: string | undefined,
   ) {}
 }
 
@@ -123,10 +131,19 @@ export class Charter<Permission extends string = string, Type extends string = s
     return await this.#ask("filter", { user: nonEmpty("user", user), permission, type, within }, readFilter);
   }
 
-  /** Creates an object in a folder. A user who is acted for owns it. */
-  async create(object: ObjectKey<Type | "folder">, options: { parent: FolderKey; name?: string }): Promise<void> {
+  /** Creates an object in a folder. A user who is acted for owns it, or gets `role` instead. */
+  async create(
+    object: ObjectKey<Type | "folder">,
+    options: { parent: FolderKey; name?: string; role?: string },
+  ): Promise<void> {
     const { type, id } = splitObject("object", object);
-    const body = { type, external_id: id, parent: objectKey("parent", options.parent), name: options.name };
+    const body = {
+      type,
+      external_id: id,
+      parent: objectKey("parent", options.parent),
+      name: options.name,
+      creator_role: options.role,
+    };
     await this.#change({ method: "POST", path: "objects", body, read: readId });
   }
 
@@ -224,14 +241,14 @@ export class Charter<Permission extends string = string, Type extends string = s
     yield* this.#rows("users", {}, readResources<User>);
   }
 
-  /** Iterates over the groups that the integration has created, with `for await`. */
-  async *groups(): AsyncGenerator<Group, void> {
-    yield* this.#rows("groups", {}, readResources<Group>);
+  /** Iterates over the integration's own groups, or those of a customer, with `for await`. */
+  async *groups(customer?: string): AsyncGenerator<Group, void> {
+    yield* this.#rows("groups", customers.homeQuery(customer), readResources<Group>);
   }
 
-  /** Iterates over the roles that the integration has created, with `for await`. */
-  async *roles(): AsyncGenerator<Role, void> {
-    yield* this.#rows("roles", {}, readResources<Role>);
+  /** Iterates over the integration's own roles, or those of a customer, with `for await`. */
+  async *roles(customer?: string): AsyncGenerator<Role, void> {
+    yield* this.#rows("roles", customers.homeQuery(customer), readResources<Role>);
   }
 
   /** Iterates over the members of a group, with `for await`. */
@@ -242,6 +259,54 @@ export class Charter<Permission extends string = string, Type extends string = s
   /** Iterates over the grants on an object, with `for await`. */
   async *grants(object: ObjectKey<Type | "folder">): AsyncGenerator<Grant, void> {
     yield* this.#rows("grants", { scope: objectKey("object", object) }, readGrants);
+  }
+
+  /**
+   * Makes `folder:<key>` a home that only the group `<key>/members` can enter. A new customer also gets their first
+   * administrator. It is safe to repeat.
+   */
+  async createCustomer(key: string, customer: NewCustomer): Promise<void> {
+    const changes = customers.structure(key, customer);
+    const isNew = (await this.#apply(changes, true)).at(-1)?.outcome === "created";
+    await this.#apply(isNew ? [...changes, ...customers.firstAdministrator(key, customer)] : changes);
+  }
+
+  /** Ends a user's access to a customer. Then the application revokes their shares, and transfers their objects. */
+  async removeMember(customer: string, user: string, options: { heir: string }): Promise<void> {
+    const leaver = { home: `folder:${customer}`, user, heir: nonEmpty("heir", options.heir) };
+    await this.#apply([{ ...customers.membership(customer, user), remove: true }]);
+    await new Charter(new Delegation(this.#transport, undefined)).#apply([{ leaver }]);
+  }
+
+  /** Deletes a customer with their objects, groups and roles, and counts those. After an error, call it again. */
+  async removeCustomer(key: string, options: { dryRun?: boolean } = {}): Promise<CustomerContent> {
+    const first = await this.#nextRemoval(key);
+    let step = first;
+    while (step.changes.length > 0 && options.dryRun !== true) {
+      await this.#apply(step.changes);
+      step = step.more ? await this.#nextRemoval(key) : customers.NOTHING_TO_REMOVE;
+    }
+    return { ...first.content };
+  }
+
+  /** Iterates over the changes in a customer's folder that the caller may see, newest first, with `for await`. */
+  async *history(customer: string): AsyncGenerator<HistoryEntry, void> {
+    yield* this.#rows(`homes/${pathSegment("customer", customer)}/history`, {}, readHistory);
+  }
+
+  /** Iterates over the users with the permission on the object. A customer's user gets none of Charter's staff. */
+  async *whoCan(
+    permission: Grantable<Permission>,
+    object: ObjectKey<Type | "folder">,
+  ): AsyncGenerator<{ user: Member }, void> {
+    const call = { method: "POST", path: "who-can", kind: "question", actingFor: this.#actingFor } as const;
+    let cursor: string | undefined;
+    do {
+      const body = { permission, object: objectKey("object", object), limit: PAGE_ROWS, cursor };
+      const page = await this.#transport.send({ ...call, body, read: readAllowedUsers });
+      yield* page.items;
+      cursor = page.next;
+    } while (cursor !== undefined);
   }
 
   /** Asks for a grant to the user who is acted for, who need not see the object. Without `seconds` it has no end. */
@@ -277,6 +342,16 @@ export class Charter<Permission extends string = string, Type extends string = s
   /** Withdraws a pending request of the user who is acted for. */
   async withdrawRequest(id: string): Promise<AccessRequest> {
     return await this.#endRequest(id, "withdraw", {});
+  }
+
+  async #nextRemoval(key: string): Promise<Removal> {
+    try {
+      return await this.#get(`homes/${pathSegment("customer", key)}/removal`, readRemoval);
+    } catch (error) {
+      // An earlier release of Charter lacks the route, which must not read as a customer who is gone.
+      if (error instanceof NotFoundError && error.resource === "object") return customers.NOTHING_TO_REMOVE;
+      throw error;
+    }
   }
 
   async #createOrEditRole(slug: string, permissions: readonly string[], query: string): Promise<void> {

@@ -2,7 +2,16 @@
 
 import { badResponse, type CharterError, errorOfStatus } from "./errors.js";
 import { Filter } from "./filter.js";
-import type { AccessRequest, ChangeResult, Grant, RequestAnswer, UserRef } from "./types.js";
+import type {
+  CustomerContent,
+  HistoryEntry,
+  Member,
+  AccessRequest,
+  ChangeResult,
+  Grant,
+  RequestAnswer,
+  UserRef,
+} from "./types.js";
 
 type Json = Record<string, unknown>;
 type Test<T> = (value: unknown) => value is T;
@@ -87,6 +96,31 @@ export function readGrants(body: unknown): Page<Grant> {
 export function readResources<Row extends { id: string }>(body: unknown): Page<Row> {
   const isRow = (value: unknown): value is Row => isObject(value) && isString(value.id);
   return { items: member(body, "items", listOf(isRow)), next: optional(body, "next", isString) };
+}
+
+export function readAllowedUsers(body: unknown): Page<{ user: Member }> {
+  const isRow = (value: unknown): value is { user: Member } => isObject(value) && isObject(value.user);
+  return { items: member(body, "users", listOf(isRow)), next: optional(body, "next", isString) };
+}
+
+export function readHistory(body: unknown): Page<HistoryEntry> {
+  const isRow = (value: unknown): value is HistoryEntry => isObject(value) && isString(value.type);
+  return { items: member(body, "items", listOf(isRow)), next: optional(body, "next", isString) };
+}
+
+export interface Removal {
+  content: CustomerContent;
+  changes: unknown[];
+  more: boolean;
+}
+
+export function readRemoval(body: unknown): Removal {
+  const count = (name: string) => member(body, name, (value) => typeof value === "number");
+  return {
+    content: { objects: count("objects"), groups: count("groups"), roles: count("roles") },
+    changes: member(body, "changes", listOf(isObject)),
+    more: member(body, "more", isBoolean),
+  };
 }
 
 function readUser(body: unknown): UserRef {

@@ -31,7 +31,9 @@ export type Grantable<Permission extends string> =
   | `core.grant.${"manage" | "read"}`
   | "core.decision.read"
   | `core.object.${"move" | "transfer"}`
-  | `core.folder.${"create" | "read" | "manage"}`;
+  | `core.folder.${"create" | "read" | "manage"}`
+  | `core.group.${"create" | "read" | "edit" | "manage" | "delete"}`
+  | `core.role.${"create" | "read" | "edit" | "delete"}`;
 
 /** What a grant gives: a role, or single permissions. */
 export type Access<Permission extends string = string> =
@@ -51,6 +53,8 @@ export interface ObjectItem<Type extends string = string> {
   parent?: FolderKey;
   owner?: string;
   inherits?: boolean;
+  /** Makes a folder a home, for good. */
+  home?: true;
 }
 
 /** A grant as it should be. */
@@ -96,6 +100,8 @@ export type Change<Permission extends string = string, Type extends string = str
   | { grant: GrantItem<Permission, Type> }
   | { access: { subject: Subject; scope: ObjectKey<Type | "folder">; role?: string; expires_at?: Date | string } }
   | { ceiling: CeilingItem<Permission> }
+  | { leaver: { home: FolderKey; user: string; heir: string } }
+  | { role: { slug: string }; remove: true }
 );
 
 /** What became of a change. */
@@ -214,4 +220,30 @@ export interface AccessRequest {
   answer: RequestAnswer | undefined;
   /** Whether it is pending, and the caller could grant it. */
   canAnswer: boolean;
+}
+
+/** What `createCustomer` needs. The administrator is an existing user, who gets the role on the customer's folder. */
+export interface NewCustomer {
+  parent: FolderKey;
+  administrator: string;
+  role: string;
+  name?: string;
+}
+
+/** What a customer has. `objects` includes their own folder, so it is 0 only if there is no such customer. */
+export interface CustomerContent {
+  objects: number;
+  groups: number;
+  roles: number;
+}
+
+/** A change, spelled as in the API. It has the further members that the API document lists. */
+export interface HistoryEntry {
+  type: string;
+  recorded_at: string;
+  actor: { kind: string; user?: Member };
+  user?: Member;
+  group?: { name?: string };
+  role?: { name?: string };
+  object?: { name?: string };
 }

@@ -1,5 +1,6 @@
 """Checks, sharing and filtered lists with Charter."""
 
+from ._customers import CustomerContent
 from .access_requests import AccessRequest
 from .async_client import AsyncCharter
 from .client import Charter
@@ -15,6 +16,7 @@ __all__ = [
     "Charter",
     "CharterError",
     "Conflict",
+    "CustomerContent",
     "Denied",
     "Filter",
     "Invalid",

@@ -33,6 +33,11 @@ class BaseClient(Generic[Permission]):
         client._acting_for = user_to_act_for(user)
         return client
 
+    def _as_application(self) -> Self:
+        client = copy.copy(self)
+        client._acting_for = None
+        return client
+
     @property
     def version(self) -> int:
         """The highest policy version that this client has seen. No server answers it from an earlier one."""

@@ -115,11 +115,22 @@ def filter(user: str, permission: str, object_type: str, within: str | None) -> 
     return Call("POST", "filter", body, _replies.filter, is_question=True)
 
 
-def create(reference: str, parent: str, name: str | None) -> Call[None]:
+def create(reference: str, parent: str, name: str | None, role: str | None = None) -> Call[None]:
     body = {**object_item(reference), "parent": named_object(parent)}
     if name is not None:
         body["name"] = name
+    if role is not None:
+        body["creator_role"] = role
     return Call("POST", "objects", body, _replies.resource, change_headers())
+
+
+def who_can(permission: str, reference: str, cursor: str | None) -> Call[_replies.Page[dict[str, Any]]]:
+    def read(body: object) -> _replies.Page[dict[str, Any]]:
+        users = _replies.member(body, "users", list)
+        return _replies.page({**body, "items": users} if isinstance(body, dict) else body, read_row=dict)
+
+    body = {"permission": permission, "object": named_object(reference), "limit": PAGE_ROWS, "cursor": cursor}
+    return Call("POST", "who-can", body, read)
 
 
 def move(reference: str, parent: str) -> Call[None]:
@@ -272,8 +283,8 @@ def objects(object_type: str) -> Listing[dict[str, Any]]:
     return Listing("objects", {"type": object_type}, dict)
 
 
-def own(collection: Literal["users", "groups", "roles"]) -> Listing[dict[str, Any]]:
-    return Listing(collection, {}, dict)
+def own(collection: Literal["users", "groups", "roles"], customer: str | None = None) -> Listing[dict[str, Any]]:
+    return Listing(collection, {} if customer is None else {"home": f"folder:{customer}"}, dict)
 
 
 def members(group: str) -> Listing[dict[str, Any]]:

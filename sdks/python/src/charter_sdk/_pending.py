@@ -14,6 +14,8 @@ _KEYS = {
     "grant": ["subject", "scope", "role", "permissions", "effect", "affects", "child_types"],
     "access": ["subject", "scope"],
     "ceiling": ["slug", "scope"],
+    "leaver": ["home", "user"],
+    "role": ["slug"],
 }
 _DEFAULTS = {"effect": "allow", "affects": "all", "child_types": "all"}
 
@@ -50,6 +52,8 @@ def _after_item_of_other_kind(pending: Change, later: Change) -> Change | None:
         return None if pending["member"]["group"] == later["group"]["slug"] else pending
     if "group" in pending and "member" in later:
         return _with_member(pending, later)
+    if "leaver" in later:
+        return _after_leaver(pending, later)
     if "grant" in pending and "access" in later:
         is_allow = pending["grant"].get("effect", "allow") == "allow"
         return None if is_allow and _is_same_access(pending["grant"], later["access"]) else pending
@@ -58,6 +62,15 @@ def _after_item_of_other_kind(pending: Change, later: Change) -> Change | None:
         if _is_same_access(access, later["grant"]) and access.get("role") == later["grant"].get("role"):
             return {"access": {"subject": access["subject"], "scope": access["scope"]}, "remove": True}
     return pending
+
+
+def _after_leaver(pending: Change, later: Change) -> Change | None:
+    """A membership that arrived late would bring the leaver back."""
+    leaver = later["leaver"]
+    group = pending["member"]["group"] if "member" in pending else pending.get("group", {"slug": ""})["slug"]
+    if f"folder:{group.rpartition('/')[0]}" != leaver["home"]:
+        return pending
+    return _remainder(pending, {"member": {"group": group, "user": leaver["user"]}, "remove": True})
 
 
 def _with_member(pending: Change, later: Change) -> Change:

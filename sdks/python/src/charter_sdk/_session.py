@@ -93,7 +93,7 @@ class Session:
     def _read_success(self, call: Call[T], response: httpx.Response, body: object) -> T:
         if not response.is_success:
             raise _replies.problem(response.status_code, body)
-        is_answer = call.is_question or call.method == "GET"
+        is_answer = "Idempotency-Key" not in call.headers
         if is_answer and "Policy-Stale" in response.headers and not self.allow_stale:
             raise Unavailable("stale_answer", "the server is without its database, and may miss a revocation")
         result = call.read(body)

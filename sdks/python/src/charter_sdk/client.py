@@ -10,12 +10,12 @@ from typing import Any, Self, TypeVar
 
 import httpx
 
-from . import _calls
+from . import _calls, _customers
 from ._base import BaseClient, Permission
 from ._connections import PerProcess
 from ._session import Session, append, require_response_to, unreachable
 from .access_requests import AccessRequest, RequestView
-from .errors import Conflict, Unavailable
+from .errors import Conflict, NotFound, Unavailable
 from .filter import Filter
 from .items import Change, ChangeResult
 
@@ -67,9 +67,9 @@ class Charter(BaseClient[Permission]):
         """Returns the condition for the rows of a type on which the user has the permission."""
         return self._send(_calls.filter(user, permission, type, within))
 
-    def create(self, object: str, parent: str, *, name: str | None = None) -> None:
-        """Creates an object in a folder, such as `folder:acme`. A user who is acted for owns it."""
-        self._send(_calls.create(object, parent, name))
+    def create(self, object: str, parent: str, *, name: str | None = None, role: str | None = None) -> None:
+        """Creates an object in a folder, such as `folder:acme`. A user who is acted for owns it, or gets `role`."""
+        self._send(_calls.create(object, parent, name, role))
 
     def move(self, object: str, parent: str) -> None:
         """Moves an object to another folder."""
@@ -146,17 +146,55 @@ class Charter(BaseClient[Permission]):
         """Iterates over the users that the integration has created, as the API describes them."""
         return self._rows(_calls.own("users"))
 
-    def groups(self) -> Iterator[dict[str, Any]]:
-        """Iterates over the groups that the integration has created, as the API describes them."""
-        return self._rows(_calls.own("groups"))
+    def groups(self, customer: str | None = None) -> Iterator[dict[str, Any]]:
+        """Iterates over the integration's own groups, or those of a customer, as the API describes them."""
+        return self._rows(_calls.own("groups", customer))
 
-    def roles(self) -> Iterator[dict[str, Any]]:
-        """Iterates over the roles that the integration has created, as the API describes them."""
-        return self._rows(_calls.own("roles"))
+    def roles(self, customer: str | None = None) -> Iterator[dict[str, Any]]:
+        """Iterates over the integration's own roles, or those of a customer, as the API describes them."""
+        return self._rows(_calls.own("roles", customer))
 
     def members(self, group: str) -> Iterator[dict[str, Any]]:
         """Iterates over the members of a group, as the API describes them."""
         return self._rows(_calls.members(group))
+
+    def create_customer(self, key: str, parent: str, *, administrator: str, role: str, name: str | None = None) -> None:
+        """Makes `folder:<key>` a home that only the group `<key>/members` can enter. It is safe to repeat.
+
+        A new customer also gets their first administrator, who is an existing user, with the role on the folder.
+        """
+        changes = _customers.structure(key, parent, name)
+        if _customers.is_new(self.apply(changes, dry_run=True)):
+            changes += _customers.first_administrator(key, administrator, role)
+        self.apply(changes)
+
+    def remove_member(self, customer: str, user: str, *, heir: str) -> None:
+        """Ends a user's access to a customer. Then the application revokes their shares, and transfers objects."""
+        leaver = _customers.leaver(customer, user, heir)
+        self.apply([{**_customers.membership(customer, user), "remove": True}])
+        self._as_application().apply([leaver])
+
+    def remove_customer(self, key: str, *, dry_run: bool = False) -> _customers.CustomerContent:
+        """Deletes a customer with their objects, groups and roles, and counts those. After an error, call it again."""
+        first = step = self._next_removal(key)
+        while step.changes and not dry_run:
+            self.apply(step.changes)
+            step = self._next_removal(key) if step.more else _customers.NOTHING_TO_REMOVE
+        return first.content
+
+    def history(self, customer: str) -> Iterator[dict[str, Any]]:
+        """Iterates over the changes in a customer's folder that the caller may see, newest first."""
+        return self._rows(_customers.history(customer))
+
+    def who_can(self, permission: Permission, object: str) -> Iterator[dict[str, Any]]:
+        """Iterates over the users with the permission on the object. A customer's user gets none of Charter's staff."""
+        cursor = None
+        while True:
+            page = self._send(_calls.who_can(permission, object, cursor))
+            yield from page.items
+            cursor = page.next
+            if cursor is None:
+                return
 
     def request_access(
         self,
@@ -189,6 +227,15 @@ class Charter(BaseClient[Permission]):
     def withdraw_request(self, id: str) -> AccessRequest:
         """Withdraws a pending request of the user who is acted for."""
         return self._send(_calls.withdraw_request(id))
+
+    def _next_removal(self, key: str) -> _customers.Removal:
+        try:
+            return self._send(_customers.removal(key))
+        except NotFound as error:
+            # An earlier release of Charter lacks the route, which must not read as a customer who is gone.
+            if error.resource != "object":
+                raise
+            return _customers.NOTHING_TO_REMOVE
 
     def _create_or_edit_role(self, slug: str, permissions: Sequence[str], revision: int | None) -> None:
         try:

@@ -31,6 +31,7 @@ class ObjectItem(TypedDict, total=False):
     parent: str | None
     owner: str
     inherits: bool
+    home: bool
 
 
 class GrantItem(TypedDict, total=False):
@@ -60,6 +61,19 @@ class CeilingItem(TypedDict, total=False):
     excepts: list[str]
 
 
+class LeaverItem(TypedDict):
+    home: str
+    user: str
+    heir: str
+
+
+class RoleItem(TypedDict, total=False):
+    """`apply` takes it only with `remove`. A difference that `Mirror` finds may also have `permissions`."""
+
+    slug: Required[str]
+    permissions: list[str]
+
+
 class Change(TypedDict, total=False):
     """One thing that should exist as described, or with `remove` should not exist."""
 
@@ -70,6 +84,8 @@ class Change(TypedDict, total=False):
     grant: GrantItem
     access: AccessItem
     ceiling: CeilingItem
+    leaver: LeaverItem
+    role: RoleItem
     remove: bool
 
 

@@ -3,7 +3,7 @@
 import json
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Generic, Required, TypedDict, cast, get_args
+from typing import Any, Generic, get_args
 
 from . import _calls
 from ._base import Permission
@@ -14,17 +14,6 @@ from .items import Change
 
 # With the longest keys and names, this many items stay below the limit of a request's body.
 BATCH_ITEMS = 500
-
-
-class RoleItem(TypedDict, total=False):
-    slug: Required[str]
-    permissions: list[str]
-
-
-class RoleChange(Change, total=False):
-    """The change of a difference that is about a role. `apply` does not take it."""
-
-    role: RoleItem
 
 
 @dataclass(frozen=True)
@@ -81,7 +70,7 @@ class Mirror(Generic[Permission]):
         """Compares again, and repairs and returns those differences of the preview that still exist."""
         approved = {str(difference) for difference in preview}
         differences = [difference for difference in self.preview() if str(difference) in approved]
-        changes = [cast(RoleChange, difference.change) for difference in differences]
+        changes = [difference.change for difference in differences]
         for change in changes:
             if "role" in change and not change.get("remove"):
                 self.charter.put_role(change["role"]["slug"], change["role"]["permissions"])
@@ -102,9 +91,9 @@ def _compare_roles(charter: Charter[Permission], roles: Mapping[str, Sequence[st
     for slug, permissions in roles.items():
         row = stored.pop(full_slugs.get(slug), None)
         if row is None or set(row["permissions"]) != set(permissions):
-            change = RoleChange(role={"slug": slug, "permissions": list(permissions)})
+            change = Change(role={"slug": slug, "permissions": list(permissions)})
             differences.append(Difference("created" if row is None else "changed", change))
-    return differences + [Difference("removed", RoleChange(role={"slug": slug}, remove=True)) for slug in stored]
+    return differences + [Difference("removed", Change(role={"slug": slug}, remove=True)) for slug in stored]
 
 
 class _Comparison(Generic[Permission]):
@@ -115,7 +104,7 @@ class _Comparison(Generic[Permission]):
         self._charter = charter
         self._batch: list[Change] = []
         self._outcomes: dict[int, str] = {}
-        new_roles = [cast(RoleChange, it.change)["role"] for it in roles if it.outcome == "created"]
+        new_roles = [it.change["role"] for it in roles if it.outcome == "created"]
         self._missing = {f"role:{role['slug']}" for role in new_roles}
         self._objects: dict[str, dict[str, dict[str, Any]]] = {}
 

@@ -70,6 +70,21 @@ impl Charter {
         self.change(post("/objects", &body)?).await
     }
 
+    /// Like [`Self::create`], but the user who is acted for gets a role on the object, in place of owning it.
+    pub async fn create_with_role(
+        &self,
+        object: &str,
+        parent: &str,
+        name: Option<&str>,
+        role: &str,
+    ) -> Result<(), Error> {
+        let ObjectName { object_type, id } = ObjectName::parse(object)?;
+        ObjectName::parse(parent)?;
+        let body = json!({"type": object_type, "external_id": id, "parent": parent, "name": name,
+                          "creator_role": role});
+        self.change(post("/objects", &body)?).await
+    }
+
     /// Moves an object to another folder.
     pub async fn move_to(&self, object: &str, parent: &str) -> Result<(), Error> {
         let ObjectName { object_type, id } = ObjectName::parse(object)?;

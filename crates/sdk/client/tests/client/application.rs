@@ -1,7 +1,10 @@
 //! The client of an application. The cases that all SDKs share test it further, with outages and lost responses.
 
 use crate::server::Server;
-use charter_client::{BuildError, application::Charter};
+use charter_client::{
+    BuildError,
+    application::{Charter, NewCustomer},
+};
 use serde_json::json;
 
 async fn example(url: &str, token: &str) -> Result<(), Box<dyn std::error::Error>> {
@@ -30,19 +33,9 @@ async fn example(url: &str, token: &str) -> Result<(), Box<dyn std::error::Error
 #[tokio::test]
 async fn example_of_the_readme_works() {
     let server = Server::start().await;
-    let permission =
-        |action: &str, of: &str| json!({"key": format!("docs.doc.{action}"), "object_types": [of]});
-    let catalog = json!({
-        "permissions": [permission("read", "doc"), permission("create", "folder"), permission("manage", "doc")],
-        "object_types": [
-            {"name": "doc", "read": "docs.doc.read", "create": "docs.doc.create", "manage": "docs.doc.manage"},
-        ],
-    });
-    let created =
-        server.create("/integrations", json!({"name": "docs", "folder": "docs", "catalog": catalog})).await;
+    let token = create_integration(&server).await;
 
     // A handler of a web server must be able to call it.
-    let token = created["secret"].as_str().unwrap().to_owned();
     let url = server.url.clone();
     tokio::spawn(async move { example(&url, &token).await.unwrap() }).await.unwrap();
 
@@ -62,4 +55,43 @@ fn token_is_never_printed_and_a_damaged_one_is_refused() {
             Err(BuildError::InvalidToken)
         ));
     }
+}
+
+async fn create_integration(server: &Server) -> String {
+    let permission =
+        |action: &str, of: &str| json!({"key": format!("docs.doc.{action}"), "object_types": [of]});
+    let catalog = json!({
+        "permissions": [permission("read", "doc"), permission("create", "folder"), permission("manage", "doc")],
+        "object_types": [
+            {"name": "doc", "read": "docs.doc.read", "create": "docs.doc.create", "manage": "docs.doc.manage"},
+        ],
+    });
+    let created =
+        server.create("/integrations", json!({"name": "docs", "folder": "docs", "catalog": catalog})).await;
+
+    created.get("secret").unwrap().as_str().unwrap().to_owned()
+}
+
+#[tokio::test]
+async fn customer_is_created_left_and_removed() {
+    let server = Server::start().await;
+    let charter = Charter::builder(&server.url, create_integration(&server).await).build().unwrap();
+    charter.apply(&[json!({"user": {"external_id": "alice"}})]).await.unwrap();
+    charter.put_role("admin", &["docs.*"]).await.unwrap();
+    let customer = NewCustomer { parent: "folder:docs", administrator: "alice", role: "admin", name: None };
+    charter.create_customer("acme", customer).await.unwrap();
+    charter
+        .acting_for("alice")
+        .unwrap()
+        .create_with_role("doc:1", "folder:acme", None, "admin")
+        .await
+        .unwrap();
+
+    charter.remove_member("acme", "alice", "bob").await.unwrap();
+    charter.create_customer("acme", customer).await.unwrap();
+    assert!(!charter.can("alice", "docs.doc.read", "doc:1").await.unwrap());
+
+    assert_eq!(charter.preview_customer_removal("acme").await.unwrap().unwrap().objects, 2);
+    charter.remove_customer("acme").await.unwrap();
+    assert_eq!(charter.preview_customer_removal("acme").await.unwrap(), None);
 }
