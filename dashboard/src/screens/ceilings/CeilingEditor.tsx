@@ -162,7 +162,7 @@ function Editor({ saved }: { saved?: Ceiling }) {
           {t("Some may never…")}
         </button>
         <button aria-pressed={draft.form === "only"} onClick={() => edit({ form: "only", permissions: forOnly })}>
-          {t("Only some have access…")}
+          {t("Only some may…")}
         </button>
       </div>
       <Sentence draft={draft} isNew={!saved} edit={edit} />

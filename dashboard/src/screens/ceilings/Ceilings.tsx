@@ -92,7 +92,7 @@ export function Ceilings() {
   const { describe } = usePermissions();
   const query = usePages((cursor) => get("/ceilings", { query: { as_of, cursor } }));
   const listed = query.data?.pages[0]?.items.length ?? 0;
-  const mayChange = !as_of && caller.user.administrator === true;
+  const mayChange = !as_of && caller.administrator;
   return (
     <>
       <Heading title={t("Ceilings limit what anyone can be given")}>

@@ -13,6 +13,7 @@ import { AskForAccess } from "../access-requests/AskDialog";
 import { APP_TYPE, appPage } from "../apps/app";
 import { DecisionList } from "../decisions/Decisions";
 import { AuditList } from "../history/Audit";
+import { GroupsAndRoles } from "../homes/GroupsAndRoles";
 import { useModuleTabs } from "../modules/ObjectTabs";
 import { NewObject } from "./Browser";
 import { ObjectSettings } from "./ObjectSettings";
@@ -70,6 +71,8 @@ export function ObjectPage() {
         ) : (
           <NoPermission missing={["core.grant.read"]} />
         );
+      case "groups-and-roles":
+        return <GroupsAndRoles home={object} />;
       case "decisions":
         return <DecisionList about={{ object: objectReference(object) }} />;
       case "history":
@@ -112,6 +115,8 @@ export function ObjectPage() {
             may("core.decision.read") ? t("Who may do what") : t("What you may do"),
           ],
           may("core.grant.read") && [`${page}/sharing`, t("Advanced")],
+          !!object.home &&
+            (may("core.group.read") || may("core.role.read")) && [`${page}/groups-and-roles`, t("Groups and roles")],
           !isPast && caller.can("core.audit.read") && [`${page}/decisions`, t("Decisions")],
           may("core.audit.read") && [`${page}/history`, t("History")],
           [`${page}/settings`, t("Settings")],

@@ -128,6 +128,32 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
           />
         )}
       </Option>
+      {object.type === "folder" && (
+        <Option
+          title={t("Groups and roles")}
+          about={
+            object.home
+              ? t("The folder is a home: it has groups and roles of its own.")
+              : t("An administrator can let the folder have groups and roles of its own.")
+          }
+        >
+          {!object.home && caller.administrator && (
+            <Change
+              label={t("Make it a home")}
+              title={t("Make {name} a home", { name: fullName })}
+              about={t(
+                "Its owner can then manage groups and roles that count only in the folder. This can't be undone.",
+              )}
+              done={t("The folder is a home: it has groups and roles of its own.")}
+              request={() =>
+                post("/changes", {
+                  body: { changes: [{ object: { type: "folder", external_id: object.id, home: true } }] },
+                })
+              }
+            />
+          )}
+        </Option>
+      )}
       {mayManage && isDeletionKnown && (
         <Option title={t("Deletion")} about={byModule?.about ?? t("Its grants end with it. A folder must be empty.")}>
           <Change<unknown>

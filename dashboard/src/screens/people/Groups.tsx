@@ -10,9 +10,10 @@ import { type Column, Heading, PagedTable, Resource, Section, Tabs } from "../..
 import { type ExportColumns, ListExport } from "../../components/ListExport";
 import { GroupLink, groupName, isBuiltIn, UserLink, userName } from "../../components/names";
 import { t } from "../../i18n/texts";
-import { useGoTo, useMoment, useSegments } from "../../shell/address";
+import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { AuditList } from "../history/Audit";
+import { homePage, localSlug, slugIn, useManagement } from "../homes/home";
 import { AddMembers, RemoveMembers } from "./memberships";
 import { UserList } from "./UserList";
 import { PeopleHeading, useSearchField } from "./Users";
@@ -26,10 +27,31 @@ const EXPORTED: ExportColumns<Group> = {
   id: (group) => group.id,
 };
 
-export function Groups() {
-  const caller = useCaller();
-  const as_of = useMoment();
+export function NewGroup({ home }: { home?: Group["home"] }) {
   const goTo = useGoTo();
+  if (!useManagement(home).can("core.group.create")) return null;
+  return (
+    <Change
+      label={t("New group")}
+      main={!home}
+      title={t("New group")}
+      submit={t("Create")}
+      done={t("The group is created.")}
+      required={["name"]}
+      fields={({ name }) => (
+        <>
+          <Field name="name" label={t("Name")} />
+          <SlugField name={name} />
+        </>
+      )}
+      request={({ name, slug = slugOf(name) }) => post("/groups", { body: { name, slug: slugIn(home, slug) } })}
+      onDone={(group) => goTo(`/groups/${group.id}`)}
+    />
+  );
+}
+
+export function Groups() {
+  const as_of = useMoment();
   const { q, field } = useSearchField(t("Find by name"));
   const query = usePages(
     (cursor) => get("/groups", { query: as_of ? { as_of, cursor } : { q, sort: "name", cursor } }),
@@ -44,24 +66,7 @@ export function Groups() {
           request={(page) => get("/groups", { query: { ...page, q, as_of } })}
           columns={EXPORTED}
         />
-        {caller.can("core.group.create") && (
-          <Change
-            label={t("New group")}
-            main
-            title={t("New group")}
-            submit={t("Create")}
-            done={t("The group is created.")}
-            required={["name"]}
-            fields={({ name }) => (
-              <>
-                <Field name="name" label={t("Name")} />
-                <SlugField name={name} />
-              </>
-            )}
-            request={({ name, slug = slugOf(name) }) => post("/groups", { body: { name, slug } })}
-            onDone={(group) => goTo(`/groups/${group.id}`)}
-          />
-        )}
+        <NewGroup />
       </PeopleHeading>
       {field}
       <PagedTable
@@ -123,8 +128,8 @@ function PlainMembers({ group, actions }: { group: Group; actions: Column<UserRe
 
 function Members({ group }: { group: Group }) {
   const caller = useCaller();
-  const maySearch = useMoment() === undefined && caller.can("core.user.read");
-  const mayManage = caller.can("core.group.manage") && !isBuiltIn(group);
+  const maySearch = useMoment() === undefined && caller.can("core.user.read") && caller.can("core.group.read");
+  const mayManage = useManagement(group.home).can("core.group.manage") && !isBuiltIn(group);
   const subject = `group:${group.id}`;
   const actions = mayManage && {
     head: t("Actions"),
@@ -157,8 +162,8 @@ function Members({ group }: { group: Group }) {
   );
 }
 
-function GroupActions({ group: { id, name, slug, changed_at: version } }: { group: Group }) {
-  const caller = useCaller();
+function GroupActions({ group: { id, name, slug, home, changed_at: version } }: { group: Group }) {
+  const caller = useManagement(home);
   const goTo = useGoTo();
   return (
     <>
@@ -168,7 +173,7 @@ function GroupActions({ group: { id, name, slug, changed_at: version } }: { grou
           title={t("Rename {name}", { name })}
           done={t("The group is renamed.")}
           required={["name", "slug"]}
-          initial={{ name, slug }}
+          initial={{ name, slug: localSlug(slug) }}
           fields={
             <>
               <Field name="name" label={t("Name")} />
@@ -185,7 +190,7 @@ function GroupActions({ group: { id, name, slug, changed_at: version } }: { grou
           about={t("Its grants end with it.")}
           done={t("The group is deleted.")}
           request={() => remove("/groups/{id}", { path: { id }, version })}
-          onDone={() => goTo("/groups")}
+          onDone={() => goTo(home ? homePage(home) : "/groups")}
         />
       )}
     </>
@@ -201,7 +206,20 @@ export function GroupPage() {
     <Resource title={t("Group")} query={useRead(get("/groups/{id}", { path: { id }, query: { as_of } }))}>
       {(group) => (
         <>
-          <Heading title={groupName(group)} beside={<p className="beside">{group.slug}</p>}>
+          <Heading
+            title={groupName(group)}
+            beside={
+              <p className="beside">
+                {group.slug}
+                {group.home && (
+                  <>
+                    {" "}
+                    · <Link to={homePage(group.home)}>{group.home.name}</Link>
+                  </>
+                )}
+              </p>
+            }
+          >
             {!isBuiltIn(group) && <GroupActions group={group} />}
           </Heading>
           <Tabs

@@ -15,6 +15,7 @@ import { Loaded, NoPermission, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useAddress, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { useManagement } from "../homes/home";
 
 function Tick(props: {
   label: string;
@@ -42,13 +43,17 @@ function Tick(props: {
 export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
   const caller = useCaller();
   const isPast = useMoment() !== undefined;
-  const catalog = useCatalog();
+  const wholeCatalog = useCatalog();
+  const manager = useManagement(role.home);
+  const readsCatalog = caller.canRead("core.permission.read");
+  // The manager of a home chooses among the permissions that they have there.
+  const catalog = readsCatalog ? wholeCatalog : { permissions: manager.held, query: manager.query };
   const [{ compare }, setAddress] = useAddress();
   // Edits are kept as what is added and removed, so a change that another user makes meanwhile stays.
   const [edits, setEdits] = useState<ReadonlyMap<string, boolean>>(new Map());
   const [unfolded, setUnfolded] = useState<ReadonlySet<string>>(new Set());
   const [search, setSearch] = useState("");
-  if (!caller.canRead("core.permission.read"))
+  if (!readsCatalog && !role.home)
     return (
       <>
         <NoPermission missing={["core.permission.read"]} />
@@ -64,7 +69,7 @@ export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
     setEdits(new Map([...edits, ...all.map((item) => [item, isIn] as const)]));
   const has = (item: string) => items.some((pattern) => covers(pattern, item));
   const isCovered = (item: string) => items.some((pattern) => pattern !== item && covers(pattern, item));
-  const isLocked = isPast || role.protected || !caller.can("core.role.edit");
+  const isLocked = isPast || role.protected || !manager.can("core.role.edit");
   const other = others.find((it) => it.id === compare);
 
   const fits = ({ key, object_types, deprecated }: Permission) =>
@@ -186,7 +191,7 @@ export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
       {role.protected && (
         <Note icon="lock">{t("This role is built in and can't be changed. Copy it to make another.")}</Note>
       )}
-      <Loaded query={catalog.query}>
+      <Loaded<unknown> query={catalog.query}>
         {() => (
           <table className="grid gains ticks" aria-label={title}>
             <thead>

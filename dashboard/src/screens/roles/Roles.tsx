@@ -11,8 +11,9 @@ import { type ExportColumns, ListExport } from "../../components/ListExport";
 import { RoleLink } from "../../components/names";
 import { Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
-import { useGoTo, useMoment, useSegments } from "../../shell/address";
+import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { homePage, slugIn, useManagement } from "../homes/home";
 import { RoleEditor } from "./RoleEditor";
 
 const SCOPES: Record<Role["scope"], string> = {
@@ -31,16 +32,17 @@ const EXPORTED: ExportColumns<Role> = {
 
 function useRoleList() {
   const as_of = useMoment();
-  return useAll((cursor) => get("/roles", { query: { as_of, cursor, limit: 500 } }));
+  const mayRead = useCaller().canRead("core.role.read");
+  return useAll((cursor) => get("/roles", { query: { as_of, cursor, limit: 500 } }), mayRead);
 }
 
-function NewRole({ copyOf }: { copyOf?: Role }) {
+export function NewRole({ copyOf, home = copyOf?.home }: { copyOf?: Role; home?: Role["home"] }) {
   const goTo = useGoTo();
-  if (!useCaller().can("core.role.create")) return null;
+  if (!useManagement(home).can("core.role.create")) return null;
   return (
     <Change
       label={copyOf ? t("Copy role") : t("New role")}
-      main={!copyOf}
+      main={!copyOf && !home}
       title={copyOf ? t("Copy {name}", { name: copyOf.name }) : t("New role")}
       submit={t("Create")}
       done={t("The role is created.")}
@@ -50,11 +52,13 @@ function NewRole({ copyOf }: { copyOf?: Role }) {
         <>
           <Field name="name" label={t("Name")} />
           <SlugField name={name} />
-          <SelectField name="scope" label={t("Can be granted")} options={SCOPES} />
+          <SelectField name="scope" label={t("Can be granted")} options={home ? { object: SCOPES.object } : SCOPES} />
         </>
       )}
       request={({ name, slug = slugOf(name), scope }) =>
-        post("/roles", { body: { name, slug, scope: scope as Role["scope"], permissions: copyOf?.permissions } })
+        post("/roles", {
+          body: { name, slug: slugIn(home, slug), scope: scope as Role["scope"], permissions: copyOf?.permissions },
+        })
       }
       onDone={(role) => goTo(`/roles/${role.id}`)}
     />
@@ -113,7 +117,7 @@ export function Roles() {
 }
 
 function RoleActions({ role }: { role: Role }) {
-  const caller = useCaller();
+  const caller = useManagement(role.home);
   const goTo = useGoTo();
   const { id, name, changed_at: version } = role;
   return (
@@ -137,7 +141,7 @@ function RoleActions({ role }: { role: Role }) {
           about={t("Its grants end with it.")}
           done={t("The role is deleted.")}
           request={() => remove("/roles/{id}", { path: { id }, version })}
-          onDone={() => goTo("/roles")}
+          onDone={() => goTo(role.home ? homePage(role.home) : "/roles")}
         />
       )}
     </>
@@ -157,7 +161,7 @@ export function RolePage() {
             title={role.name}
             beside={
               <p className="beside">
-                {role.slug} · {SCOPES[role.scope]}
+                {role.slug} · {role.home ? <Link to={homePage(role.home)}>{role.home.name}</Link> : SCOPES[role.scope]}
               </p>
             }
           >

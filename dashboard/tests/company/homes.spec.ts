@@ -1,0 +1,40 @@
+// A department of the company gets groups and roles of its own.
+
+import { expect, test } from "../support/test";
+
+const STOP = "minecraft.server.stop";
+
+test("the manager of a folder gives it a group and a role", async ({ site, company: ada, browse }) => {
+  await ada.open("/objects/folder/eu-staging/settings");
+  await ada.change("Make it a home");
+  const manages = ["group.create", "group.manage", "group.read", "role.create", "role.edit", "role.read"];
+  const permissions = [...manages.map((key) => `core.${key}`), "core.folder.read", STOP];
+  await site.api("POST", "/grants", { subject: "user:carl.jensen", permissions, scope: "folder:eu-staging" });
+  await site.api("POST", "/users", { username: "newcomer" });
+
+  const carl = await browse("carl.jensen");
+  await carl.open("/objects/folder/eu-staging");
+  await carl.follow("Groups and roles");
+  await carl.press("New group");
+  await carl.type("Name", "On call");
+  await carl.confirm("Create");
+  await carl.press("Add members");
+  await carl.pick("People", "newcomer");
+  await carl.confirm("Add");
+  await expect(carl.row(/newcomer/)).toBeVisible();
+  await carl.inspect("home-group");
+
+  await carl.open("/objects/folder/eu-staging/groups-and-roles");
+  await carl.press("New role");
+  await carl.type("Name", "Stopper");
+  await carl.confirm("Create");
+  await carl.sees("Stopper");
+  await carl.main.getByRole("searchbox").fill("stop");
+  await carl.main.getByRole("checkbox", { name: "Stop a server" }).check();
+  await carl.inspect("home-role");
+  await carl.press(/^Save 1 change/);
+  await carl.settled();
+  await carl.open("/objects/folder/eu-staging/groups-and-roles");
+  await expect(carl.row(/eu-staging\/stopper/)).toContainText(STOP);
+  await carl.inspect("home");
+});
