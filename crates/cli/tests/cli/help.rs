@@ -5,6 +5,7 @@ use std::process::Command;
 
 /// Examples that need a state which no example creates. They must not be usage errors.
 const WITHOUT_STATE: &[&str] = &[
+    "charter ceiling rm",
     "charter projections skip",
     "charter deploy",
     "charter decisions why",
@@ -46,7 +47,7 @@ fn examples_work_as_printed() {
     let verbs =
         verbs.filter_map(|line| line.split_whitespace().next()).filter(|verb| !verb.starts_with(['-', 'c']));
     let mut all: Vec<String> = verbs.flat_map(|verb| examples(&home, &[verb])).collect();
-    for verb in ["catalog", "check", "completions", "config", "context"] {
+    for verb in ["catalog", "ceiling", "check", "completions", "config", "context"] {
         all.extend(examples(&home, &[verb]));
     }
     assert!(all.len() > 30, "{all:?}");

@@ -127,6 +127,11 @@ fn ceiling_beats_a_nearer_grant_as_documented() {
 }
 
 #[test]
+fn group_of_a_home_stays_in_its_folder_as_documented() {
+    assert!(run_page("administer/homes.md").contains("only on that folder and below it"));
+}
+
+#[test]
 fn integration_shares_for_its_users_as_printed() {
     let terminal = after_setup();
     save_files(&read_page("integrate/first-app.md"), terminal.folder());

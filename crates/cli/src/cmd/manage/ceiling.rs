@@ -38,6 +38,7 @@ pub(crate) enum Verb {
     ]))]
     Set(SetArgs),
     /// Remove a ceiling, after showing who gains access
+    #[command(after_help = example(&["charter ceiling rm never-stop --on folder:eu --yes"]))]
     Rm(Target),
 }
 

@@ -73,9 +73,9 @@ pub(crate) enum Verb {
         /// Display name [default: the slug]
         #[arg(long)]
         name: Option<DisplayName>,
-        /// Where the role can be granted. It can't be changed [default: both, and object in a home]
-        #[arg(long, value_enum)]
-        scope: Option<Scope>,
+        /// Where the role can be granted. It can't be changed. In a home, `both` means `object`
+        #[arg(long, value_enum, default_value = "both")]
+        scope: Scope,
         /// Include this permission, or a wildcard such as `*`, `minecraft.*` or `minecraft.world.*`. Can be repeated
         #[arg(short, long = "permission", value_name = "KEY", value_parser = parse_permission::<Pattern>)]
         permissions: Vec<Pattern>,
@@ -116,8 +116,10 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             app.out.one(&ROLE, &client.get(&route(&["roles", &role])?, &as_of.query()).await?.body)?
         }
         Verb::Create { slug, name, scope, permissions } => {
-            let usual = if slug.home.is_some() { RoleScope::Object } else { RoleScope::Both };
-            let scope = scope.map_or(usual, RoleScope::from);
+            let scope = match scope {
+                Scope::Both if slug.home.is_some() => RoleScope::Object,
+                other => other.into(),
+            };
             let body = json!({"slug": slug, "name": name, "scope": scope, "permissions": permissions});
             let response = client.post("/roles", &body).await?;
             app.report_change("Role", "created", &ROLE, &response.body)?;
