@@ -120,6 +120,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/access_review.answered.v1'
+  access_review.ceilings_listed:
+    address: charter.{log}.access_review.ceilings_listed
+    title: access_review.ceilings_listed
+    description: "These ceilings were in force in the scope of a review when it was closed. A long list takes several events."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/access_review.ceilings_listed.v1'
   access_review.closed:
     address: charter.{log}.access_review.closed
     title: access_review.closed
@@ -984,6 +996,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/history.undone.v1'
+  home.declared:
+    address: charter.{log}.home.declared
+    title: home.declared
+    description: "A folder became a home, for good. The slugs of its groups and roles begin with `<id of the folder>.home.`."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/home.declared.v1'
   installation.created:
     address: charter.{log}.installation.created
     title: installation.created
@@ -1537,6 +1561,14 @@ operations:
       $ref: '#/channels/access_review.answered'
     messages:
       - $ref: '#/channels/access_review.answered/messages/v1'
+  access_review.ceilings_listed:
+    action: send
+    summary: Charter publishes each `access_review.ceilings_listed`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/access_review.ceilings_listed'
+    messages:
+      - $ref: '#/channels/access_review.ceilings_listed/messages/v1'
   access_review.closed:
     action: send
     summary: Charter publishes each `access_review.closed`.
@@ -2113,6 +2145,14 @@ operations:
       $ref: '#/channels/history.undone'
     messages:
       - $ref: '#/channels/history.undone/messages/v1'
+  home.declared:
+    action: send
+    summary: Charter publishes each `home.declared`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/home.declared'
+    messages:
+      - $ref: '#/channels/home.declared/messages/v1'
   installation.created:
     action: send
     summary: Charter publishes each `installation.created`.
@@ -2685,6 +2725,45 @@ components:
             charter-hash: "81eb5f41801078e885fb04d71391b299f707a4ec0e9a7e1f44f639e601b102a1"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.answered","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":2,"by":"019b0000-0000-7000-8000-0000000000a2","kept":[1],"revoked":[],"note":"The team still runs this server."},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"81eb5f41801078e885fb04d71391b299f707a4ec0e9a7e1f44f639e601b102a1"}
+    access_review.ceilings_listed.v1:
+      name: access_review.ceilings_listed.v1
+      title: access_review.ceilings_listed, version 1
+      summary: "These ceilings were in force in the scope of a review when it was closed. A long list takes several events."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.access_review.ceilings_listed.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: access_review.ceilings_listed
+              schema:
+                const: 1
+              payload:
+                $ref: './access_review.ceilings_listed.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.access_review.ceilings_listed.v1"
+            charter-hash: "8b2a84d82e10d83c28a9ddef9d13e5e926eb2bf020eb565caeb3efb56599ab3e"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.ceilings_listed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":4,"ceilings":[{"ceiling":"019b0000-0000-7000-8000-0000000000f9","slug":"never-stop","scope":{"kind":"object","id":"019b0000-0000-7000-8000-0000000000b1"},"permissions":["minecraft.server.stop"],"binds":["019b0000-0000-7000-8000-0000000000c1"],"excepts":["019b0000-0000-7000-8000-0000000000c2"],"integration":"019b0000-0000-7000-8000-0000000000a1"}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"8b2a84d82e10d83c28a9ddef9d13e5e926eb2bf020eb565caeb3efb56599ab3e"}
     access_review.closed.v1:
       name: access_review.closed.v1
       title: access_review.closed, version 1
@@ -2721,9 +2800,9 @@ components:
             ce-specversion: "1.0"
             ce-time: "2026-03-01T12:00:00Z"
             ce-type: "charter.access_review.closed.v1"
-            charter-hash: "132f179ff4adb90625bca3e868e368f8d2ee8b53761e37e0990a9a4e2fa0c6b5"
+            charter-hash: "79f5dd52e2f2df47679af27fe1f319a488a0a6397bb76ebdfd05a8e0f3b388a2"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
-          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.closed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":6,"by":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"132f179ff4adb90625bca3e868e368f8d2ee8b53761e37e0990a9a4e2fa0c6b5"}
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.closed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":7,"by":null},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"79f5dd52e2f2df47679af27fe1f319a488a0a6397bb76ebdfd05a8e0f3b388a2"}
     access_review.items_listed.v1:
       name: access_review.items_listed.v1
       title: access_review.items_listed, version 1
@@ -2799,9 +2878,9 @@ components:
             ce-specversion: "1.0"
             ce-time: "2026-03-01T12:00:00Z"
             ce-type: "charter.access_review.reminded.v1"
-            charter-hash: "cf3861518d13c15b5fd88f0245772faa2b177fcd2e4ef3cd2c0d1d7af9e79591"
+            charter-hash: "ab54acb78a30119c1053f02268835d9b3c263e2a0f1cc2768bf8567046829eb1"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
-          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.reminded","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":4},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"cf3861518d13c15b5fd88f0245772faa2b177fcd2e4ef3cd2c0d1d7af9e79591"}
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.reminded","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":5},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"ab54acb78a30119c1053f02268835d9b3c263e2a0f1cc2768bf8567046829eb1"}
     access_review.settled.v1:
       name: access_review.settled.v1
       title: access_review.settled, version 1
@@ -2838,9 +2917,9 @@ components:
             ce-specversion: "1.0"
             ce-time: "2026-03-01T12:00:00Z"
             ce-type: "charter.access_review.settled.v1"
-            charter-hash: "79d4adcef4bb5cace795dd011b6d235f47f7bbf520922357c85d0e10b774dff4"
+            charter-hash: "d181b18fb8c53c0bdb73c3d9bddc8b00d7c3d7baf6549e6067f88d11c46c9842"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
-          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.settled","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":5,"ended":[],"revoked":[2],"unanswered":[{"item":3,"cause":"lifts_deny"}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"79d4adcef4bb5cace795dd011b6d235f47f7bbf520922357c85d0e10b774dff4"}
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"access_review.settled","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"review":"019b0000-0000-7000-8000-0000000000f7","step":6,"ended":[],"revoked":[2],"unanswered":[{"item":3,"cause":"lifts_deny"}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"d181b18fb8c53c0bdb73c3d9bddc8b00d7c3d7baf6549e6067f88d11c46c9842"}
     access_review.started.v1:
       name: access_review.started.v1
       title: access_review.started, version 1
@@ -5493,6 +5572,45 @@ components:
             charter-hash: "a6be81151ad2361e96fcd2938cd854a7d509d6febfdd7e5846c8f7cdf5f5ed30"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"history.undone","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"first":17,"last":19},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"a6be81151ad2361e96fcd2938cd854a7d509d6febfdd7e5846c8f7cdf5f5ed30"}
+    home.declared.v1:
+      name: home.declared.v1
+      title: home.declared, version 1
+      summary: "A folder became a home, for good. The slugs of its groups and roles begin with `<id of the folder>.home.`."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.home.declared.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: home.declared
+              schema:
+                const: 1
+              payload:
+                $ref: './home.declared.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.home.declared.v1"
+            charter-hash: "1cdc288264e0c0fdf3b2dd0cb33bb42c8cdb427bb2cdc8e0f5e4b90e5fbf1596"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"home.declared","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"folder":"019b0000-0000-7000-8000-0000000000f9"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"1cdc288264e0c0fdf3b2dd0cb33bb42c8cdb427bb2cdc8e0f5e4b90e5fbf1596"}
     installation.created.v1:
       name: installation.created.v1
       title: installation.created, version 1

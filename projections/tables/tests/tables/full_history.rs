@@ -126,11 +126,7 @@ fn add_ceiling(history: History) -> History {
         excepts: Vec::new(),
         integration: None,
     };
-    history
-        .event(set)
-        .event(CeilingRemoved { ceiling })
-        .folder("home", None)
-        .event(HomeDeclared { folder: ids::folder("home") })
+    history.event(set).event(CeilingRemoved { ceiling })
 }
 
 fn add_deletions(history: History) -> History {
