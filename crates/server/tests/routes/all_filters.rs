@@ -4,7 +4,7 @@ use crate::support::{Api, access_table, parameter_names};
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 52] = [
+const MISSPELT: [(&str, &str, &str, u16); 55] = [
     ("/access-requests", "state", "pendng", 400),
     ("/access-requests", "view", "mine", 400),
     ("/access-reviews", "state", "opn", 400),

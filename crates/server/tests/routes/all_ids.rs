@@ -181,7 +181,7 @@ async fn existing_and_missing_id_in_path_get_the_same_response() {
 }
 
 /// Query parameters that name a resource, with an existing and a missing one.
-const NAMING_PARAMETERS: [(&str, &str, &str); 11] = [
+const NAMING_PARAMETERS: [(&str, &str, &str); 12] = [
     ("caller", "olga", "ghost"),
     ("approvers", "night-shift", "ghost"),
     ("subject", "user:olga", "user:ghost"),
