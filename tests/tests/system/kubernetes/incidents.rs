@@ -144,7 +144,7 @@ async fn administrator_of_the_cluster_ends_access_without_charter() {
     fixture.ok("alice", ESCALATE);
     fixture.ok("alice", &ESCALATE.replace("edit -n payments", "cluster-admin"));
     fixture.connector = None;
-    let ids = fixture.ok("alice", "charter escalate status -o name");
+    let ids = fixture.ok("alice", "charter escalate status -o name 2>/dev/null");
     let ids = fixture.extend(&ids.lines().map(str::to_owned).collect::<Vec<_>>(), 60).await;
     fixture.extend(&ids, 60).await;
     fixture.server = None;
