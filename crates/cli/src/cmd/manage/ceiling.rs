@@ -33,12 +33,12 @@ pub(crate) enum Verb {
     },
     /// Create a ceiling or replace its terms, after showing who loses access
     #[command(after_help = example(&[
-        "charter ceiling set never-stop --on folder:eu --never contractors -p minecraft.server.stop --preview",
+        "charter ceiling set no-stop --on folder:eu --never contractors -p minecraft.server.stop --preview",
         "charter ceiling set only-ops --on folder:eu --only ops --preview",
     ]))]
     Set(SetArgs),
     /// Remove a ceiling, after showing who gains access
-    #[command(after_help = example(&["charter ceiling rm never-stop --on folder:eu --yes"]))]
+    #[command(after_help = example(&["charter ceiling rm no-stop --on folder:eu --yes"]))]
     Rm(Target),
 }
 
