@@ -85,7 +85,6 @@ const PLATFORM_READS: &[&str] = &[
 /// some scopes, or a token with limited permissions.
 async fn fixture() -> (Api, Vec<(&'static str, String)>) {
     let api = with_rows_in_every_list().await;
-    crate::ceilings::create_unused(&api, 0).await;
     let mut callers = vec![("the administrator", api.admin.clone())];
     let grants: [(&str, &[GrantSpec]); 8] = [
         ("nobody", &[]),
@@ -159,6 +158,7 @@ async fn fixture() -> (Api, Vec<(&'static str, String)>) {
 async fn list_holds_exactly_the_rows_its_caller_may_read() {
     let (api, callers) = fixture().await;
     crate::access_reviews::start(&api, "global").await;
+    crate::ceilings::create_unused(&api, 0).await;
     let known = pairs();
     for list in ["users", "roles", "groups", "objects", "grants", "operations"] {
         assert!(

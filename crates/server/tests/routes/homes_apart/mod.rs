@@ -16,7 +16,8 @@ use std::collections::{BTreeMap, BTreeSet};
 const ROUNDS: usize = 12;
 const LISTS: [&str; 5] = ["access-requests", "ceilings", "grants", "groups", "roles"];
 const MISSING_ID: &str = "01900000-0000-7000-8000-000000000000";
-const VERSIONS_AND_TIMES: [&str; 5] = ["at", "command_index", "offset", "policy_version", "request_id"];
+const VERSIONS_AND_TIMES: [&str; 6] =
+    ["at", "command_index", "next", "offset", "policy_version", "request_id"];
 
 struct World {
     docs: Docs,
