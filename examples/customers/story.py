@@ -19,7 +19,7 @@ def tell(charter: Charter) -> None:
     charter.create_customer("acme", "folder:docs", administrator="ann", role="admin")
     charter.create_customer("zenith", "folder:docs", administrator="zoe", role="admin")
 
-    # Ann invites her colleague Bob, who writes a plan.
+    # Ann invites the colleague Bob, who writes a plan.
     ann = charter.acting_for("ann")
     ann.apply([{"member": {"group": "acme/members", "user": "bob"}}])
     ann.apply([{"group": {"slug": "acme/employees", "members": ["ann", "bob"]}}])

@@ -15,7 +15,7 @@ export async function tell(charter: Charter, print: (line: string) => void): Pro
   await charter.createCustomer("acme", { parent: "folder:docs", administrator: "ann", role: "admin" });
   await charter.createCustomer("zenith", { parent: "folder:docs", administrator: "zoe", role: "admin" });
 
-  // Ann invites her colleague Bob, who writes a plan.
+  // Ann invites the colleague Bob, who writes a plan.
   const ann = charter.actingFor("ann");
   await ann.apply([{ member: { group: "acme/members", user: "bob" } }]);
   await ann.apply([{ group: { slug: "acme/employees", members: ["ann", "bob"] } }]);
