@@ -9,6 +9,7 @@ mod access;
 mod access_requests;
 mod access_reviews;
 mod agents;
+mod application_draft;
 mod apps;
 mod audit;
 mod catalog;
@@ -62,6 +63,7 @@ pub use access_reviews::{
     ReviewItemChange, ReviewItemKind, ReviewItemList, ReviewItemState, ReviewerLoad,
 };
 pub use agents::{Agent, AgentCertificate, AgentEnrollment, AgentRuntime, AgentStatus, BootstrapTokenIssued};
+pub use application_draft::{ApplicationDescription, ApplicationDraft, TypeDescription};
 pub use apps::{
     ActorCheck, ActorCheckRequest, AppClass, AppDetails, AppDifference, AppDifferenceKind, AppNode,
     AppSummary, AppSwitch, AppVersion, CollectRequest, CollectResult, DEPLOY_COMPONENTS_BYTES_MAX,

@@ -2,6 +2,7 @@
 
 use crate::{
     accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins},
+    first_application::draft,
     history::{audit, home_history, transparency_log, undo},
     upkeep::{backups, clock, keys, operations, projections},
 };
@@ -59,6 +60,8 @@ const ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/users/{id}/handover", Key("core.user.edit"), [], handover::hand_over + Names("user");
     write  POST   "/api/v1/users/{id}/copy-access", Key("core.user.read"), [],
            offboarding::copy_access + Names("user") + Restartable;
+
+    read   POST   "/api/v1/application-draft", Key("core.module.install"), [], draft::propose;
 
     read   GET    "/api/v1/audit", Key("core.audit.read"),
            [LIMIT, CURSOR, audit::ACTOR, audit::SUBJECT, audit::OBJECT, audit::TYPE, audit::FROM, audit::TO,

@@ -6,6 +6,7 @@
 
 mod access_table;
 mod accounts;
+mod first_application;
 mod history;
 mod upkeep;
 

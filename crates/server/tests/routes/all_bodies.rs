@@ -23,6 +23,7 @@ fn undocumented_bodies_about_users() -> Vec<(&'static str, &'static str, Value)>
         ("PATCH", "/users/bob", json!({})),
         ("PATCH", "/access-reviews/{id}", json!({})),
         ("POST", "/users/bob/schedule-deletion", json!({})),
+        ("POST", "/application-draft", json!({"name": "x"})),
         ("POST", "/users/bob/offboard", json!({})),
         ("POST", "/users/bob/copy-access", json!({"from": "ada"})),
         ("POST", "/users/bob/handover", json!({"password": "x"})),

@@ -47,6 +47,7 @@ mod event_stream_end;
 mod events;
 mod factors;
 mod filter;
+mod first_application;
 mod generated_clients;
 mod grant_batches;
 mod grants;

@@ -484,6 +484,7 @@ impl RouteFixture {
             ("POST", "/setup") => {
                 json!({"code": self.api.setup_code, "username": "eve", "password": PASSWORD})
             }
+            ("POST", "/application-draft") => json!({"name": "Docs", "types": [{"name": "page"}]}),
             ("POST", "/gateway/sign-in") => json!({"request": "none"}),
             ("POST", "/session/device") => json!({}),
             ("POST", "/session/device/token") => json!({"handle": "none"}),

@@ -1,0 +1,3 @@
+//! The way from the name of an application to its first check. The dashboard and `charter init` both follow it.
+
+pub(crate) mod draft;

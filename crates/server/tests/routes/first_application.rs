@@ -1,0 +1,41 @@
+//! The way from the name of an application to its first check.
+
+use crate::support::{Api, Reply};
+use serde_json::{Value, json};
+
+async fn draft(api: &Api, name: &str, types: Value) -> Reply {
+    api.admin("POST", "/application-draft", json!({"name": name, "types": types})).await
+}
+
+#[tokio::test]
+async fn names_are_taken_as_people_type_them_and_only_the_admin_gets_further_actions() {
+    let api = Api::new().await;
+    let types = json!([{"name": " Open  Order", "actions": ["Edit", "read", "pay out", "edit"]}]);
+    let draft = draft(&api, "Web Shop ", types).await.ok(200).body;
+    let permissions = draft["catalog"]["permissions"].as_array().unwrap();
+    assert_eq!(permissions.len(), 5);
+    assert_eq!(permissions[4]["description"], "Pay out an open order");
+    let holders = |key: &str| -> Vec<&Value> {
+        let has_key = |role: &&Value| role["permissions"].as_array().unwrap().contains(&json!(key));
+        draft["roles"].as_array().unwrap().iter().filter(has_key).map(|role| &role["slug"]).collect()
+    };
+    assert_eq!(holders("web-shop.open-order.read"), ["viewer", "editor", "admin"]);
+    assert_eq!(holders("web-shop.open-order.edit"), ["editor", "admin"]);
+    assert_eq!(holders("web-shop.open-order.pay-out"), ["admin"]);
+}
+
+#[tokio::test]
+async fn description_that_gives_no_catalog_is_refused_with_the_cause() {
+    let api = Api::new().await;
+    for (types, cause) in [
+        (json!([]), "at least one kind"),
+        (json!([{"name": "Folder"}]), "comes with Charter"),
+        (json!([{"name": "page"}, {"name": "Page"}]), "named twice"),
+        (json!([{"name": "$(id)"}]), "only the letters"),
+        (json!([{"name": "a".repeat(41)}]), "at most 40"),
+        (json!(vec![json!({"name": "page"}); 21]), "at most 20"),
+    ] {
+        let refused = draft(&api, "Docs", types).await.ok(422);
+        assert!(refused.text.contains(cause), "{}", refused.text);
+    }
+}
