@@ -17,6 +17,7 @@ mod ceilings;
 mod changes;
 mod clusters;
 mod common;
+mod connection;
 mod decision_log;
 mod demo;
 mod escalation_denies;
@@ -87,6 +88,7 @@ pub use common::{
     Change, Done, GroupRef, Health, List, ObjectRef, ProblemBody, RoleRef, ScopeRef, Secret, SubjectKind,
     SubjectRef, UserRef, required,
 };
+pub use connection::{ApplicationConnection, LastCheck, LastRefusal, Snippet};
 pub use decision_log::{
     DecisionCoverage, DecisionGap, DecisionGapCause, FollowerReach, LastUse, QuestionKind, QuestionSource,
     RecordedDecision, RecordedDecisionList, RecordedExplanation, RefusedRequest, RefusedRequests,

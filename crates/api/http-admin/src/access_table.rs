@@ -2,7 +2,7 @@
 
 use crate::{
     accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins},
-    first_application::draft,
+    first_application::{connection, draft},
     history::{audit, home_history, transparency_log, undo},
     upkeep::{backups, clock, keys, operations, projections},
 };
@@ -62,6 +62,8 @@ const ROUTES: &[Route] = routes! {
            offboarding::copy_access + Names("user") + Restartable;
 
     read   POST   "/api/v1/application-draft", Key("core.module.install"), [], draft::propose;
+    read   GET    "/api/v1/integrations/{name}/connection", Key("core.module.read"), [],
+           connection::get + Names("integration");
 
     read   GET    "/api/v1/audit", Key("core.audit.read"),
            [LIMIT, CURSOR, audit::ACTOR, audit::SUBJECT, audit::OBJECT, audit::TYPE, audit::FROM, audit::TO,

@@ -1,8 +1,8 @@
 //! The state that every handler shares.
 
 use crate::{
-    concurrency_limit::ConcurrencyLimits, config::HttpConfig, costly_turns, oidc::OidcState,
-    problem::Problem, rate_limit::RateLimiters,
+    concurrency_limit::ConcurrencyLimits, config::HttpConfig, costly_turns, last_calls::LastCalls,
+    oidc::OidcState, problem::Problem, rate_limit::RateLimiters,
 };
 use charter_control::{BlockingPool, ControlPlane};
 use std::{
@@ -34,6 +34,8 @@ pub struct AppState {
     pub(crate) costly_turns: BlockingPool,
     /// Limits how often a client may send requests.
     pub rate_limiters: RateLimiters,
+    /// What integrations have sent last.
+    pub last_calls: LastCalls,
     /// `None` when no identity provider is configured.
     pub oidc: Option<Arc<OidcState>>,
     /// The API document, rendered at its first use: that takes longer than the rest of a small start.
@@ -51,6 +53,7 @@ impl App {
         metrics::gauge!("charter_http_event_streams").increment(0.0);
         let oidc = config.oidc.as_ref().map(|provider| OidcState::new(provider, control.keys()));
         Self(Arc::new(AppState {
+            last_calls: LastCalls::new(control.now()),
             control,
             oidc: oidc.map(Arc::new),
             concurrency: ConcurrencyLimits::new(&config),

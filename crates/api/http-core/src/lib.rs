@@ -15,6 +15,7 @@ mod costly_turns;
 pub mod cursor;
 pub mod digest;
 pub mod feature;
+pub mod last_calls;
 pub mod oidc;
 pub mod parameter;
 pub mod problem;

@@ -27,6 +27,7 @@ mod homes;
 mod integration;
 mod pagination;
 mod recording;
+mod remembering;
 mod sight;
 
 pub use crate::parameter::PAGE_ROWS_MAX;

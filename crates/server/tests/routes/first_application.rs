@@ -39,3 +39,28 @@ async fn description_that_gives_no_catalog_is_refused_with_the_cause() {
         assert!(refused.text.contains(cause), "{}", refused.text);
     }
 }
+
+#[tokio::test]
+async fn server_remembers_why_a_call_was_refused_until_a_check_is_answered() {
+    let api = Api::new().await;
+    let catalog = draft(&api, "Docs", json!([{"name": "page"}])).await.ok(200).body["catalog"].clone();
+    let new = json!({"name": "docs", "folder": "docs", "catalog": catalog});
+    let created = api.admin("POST", "/integrations", new).await.ok(201);
+    let token = created.body["secret"].as_str().unwrap();
+    let seen = async || api.admin("GET", "/integrations/docs/connection", Value::Null).await.ok(200).body;
+    let check = |permission: &str| json!({"user": "ada", "permission": permission, "object": "folder:docs"});
+
+    api.admin("POST", "/check", check("docs.page.create")).await.ok(200);
+    assert_eq!(seen().await["last_check"], Value::Null);
+    api.by(token, "POST", "/check", check("docs.page.raed")).await.ok(422);
+    assert_eq!(seen().await["last_refusal"]["code"], "unknown_permission");
+    api.by(token, "POST", "/check", check("docs.page.create")).await.ok(200);
+    let after = seen().await;
+    assert_eq!(after["last_check"]["allowed"], false);
+    assert_eq!(after["last_check"]["user"], Value::Null, "the application does not act for Ada");
+    assert_eq!(after["last_refusal"], Value::Null);
+
+    let reader = api.user("reader").await;
+    api.grant("user:reader", &["core.module.read"], "global").await;
+    api.by(&reader, "GET", "/integrations/docs/connection", Value::Null).await.refused(403, "forbidden");
+}

@@ -13,7 +13,7 @@ use axum::{
 };
 use charter_authzen as authzen;
 use charter_control::{Authenticated, ClientKey, Freshness, PreviewSlot};
-use charter_events::{Head, Offset, PermissionKey, Scope, Timestamp};
+use charter_events::{Head, Offset, PermissionKey, Scope, Timestamp, UserId};
 use charter_http_core::{
     app::App,
     codes,
@@ -106,8 +106,9 @@ pub(super) async fn authorize(
     });
     let response = match caller {
         Some(caller) => {
-            client.user.get_or_init(|| caller.user);
-            run_handler(&context, caller, request, handler, admission.as_ref()).await.into_response()
+            let sender = *client.user.get_or_init(|| caller.user);
+            let handled = run_handler(&context, caller, request, handler, admission.as_ref()).await;
+            to_response(&context, sender, handled)
         }
         None => {
             request.extensions_mut().insert(context);
@@ -115,6 +116,15 @@ pub(super) async fn authorize(
         }
     };
     Ok(with_rate_limit_headers(response, &rate_limits))
+}
+
+/// Returns the response to a signed-in user, and remembers it if it is a refusal.
+fn to_response(context: &RequestContext, sender: UserId, handled: Result<Response, Problem>) -> Response {
+    let response = handled.into_response();
+    if let Some(problem) = response.extensions().get::<Problem>() {
+        context.remember_refusal(sender, problem);
+    }
+    response
 }
 
 /// Returns the names and the decoded values of the path's variable segments.

@@ -100,8 +100,16 @@ fn evaluate(
     let is_unknown_object =
         |problem: &Problem| problem.code() == "not_found" && problem.field() == Some("object");
     match questions.evaluate(item.permission, item.object) {
-        Ok((_, scope, decision)) => Ok(Some((scope, decision))),
+        Ok((subject, scope, decision)) => {
+            if index == 0 {
+                request.remember_check(subject.user, item.permission, scope, &decision);
+            }
+            Ok(Some((scope, decision)))
+        }
         Err(problem) if batch.deny_unknown_objects && is_unknown_object(&problem) => {
+            if index == 0 {
+                request.remember_refusal(request.authenticated.user, &problem);
+            }
             // No object of a mistyped type will ever be mirrored, so that must not read as a denial.
             let object_type = item.object.iter().flat_map(|text| text.split(':')).next().unwrap_or_default();
             let known = views::question_type(request, object_type);

@@ -39,7 +39,8 @@ pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> Api
         request.policy.preload_references_of_check(user, object);
     }
     let questions = Questions::about(&request, user)?;
-    let (_, scope, result) = questions.evaluate(permission, object)?;
+    let (subject, scope, result) = questions.evaluate(permission, object)?;
+    request.remember_check(subject.user, permission, scope, &result);
     let decision = questions.to_response(&result, permission, scope);
     Ok(ApiResponse::ok(request.policy.version(), decision_json(&decision)?))
 }
