@@ -168,6 +168,13 @@ impl Problem {
         problem
     }
 
+    /// Adds to the detail what the caller can do about the problem.
+    #[must_use]
+    pub(crate) fn with_advice(mut self, advice: &str) -> Self {
+        self.0.detail = self.0.detail.take().map(|detail| format!("{detail}; {advice}"));
+        self
+    }
+
     /// No route has the path.
     pub fn no_route() -> Self {
         Self::new(codes::NO_ROUTE, "the API has no such path")

@@ -64,3 +64,17 @@ async fn server_remembers_why_a_call_was_refused_until_a_check_is_answered() {
     api.grant("user:reader", &["core.module.read"], "global").await;
     api.by(&reader, "GET", "/integrations/docs/connection", Value::Null).await.refused(403, "forbidden");
 }
+
+#[tokio::test]
+async fn service_without_the_permission_to_check_is_told_so_whether_or_not_the_object_exists() {
+    let api = Api::new().await;
+    let service = api.user("panel").await;
+    api.admin("POST", "/objects", json!({"type": "folder", "external_id": "wiki", "name": "Wiki"}))
+        .await
+        .ok(201);
+    for object in ["folder:wiki", "folder:none"] {
+        let check = json!({"user": "ada", "permission": "core.folder.read", "object": object});
+        let refused = api.by(&service, "POST", "/check", check).await.refused(404, "not_found");
+        assert!(refused.text.contains("takes core.decision.read"), "{}", refused.text);
+    }
+}

@@ -211,11 +211,25 @@ impl<'a> Questions<'a> {
             let subject = self.subject_at(Scope::Global)?;
             return Ok((subject, Scope::Global, self.check_and_record(permission, Scope::Global)));
         };
-        let id = question_object(self.request, text, "object")?;
+        let id = question_object(self.request, text, "object")
+            .map_err(|problem| self.with_likely_cause(problem))?;
         let (subject, decision) = self
             .evaluate_on_object(permission, id, "object")
-            .map_err(|problem| problem.naming("object", "object", text))?;
+            .map_err(|problem| self.with_likely_cause(problem.naming("object", "object", text)))?;
         Ok((subject, Scope::Object(id), decision))
+    }
+
+    /// A new service sees no object, and its developer would look for a mistake in the object's name. The advice is the
+    /// same for a hidden object and a missing object.
+    fn with_likely_cause(&self, problem: Problem) -> Problem {
+        let may_lack_permission = !self.subject.is_caller
+            && self.request.integration().is_none()
+            && !self.reads_decisions(Scope::Global);
+        if problem.error_code() == Code::NotFound.error_code() && may_lack_permission {
+            problem.with_advice("a check of another user takes core.decision.read")
+        } else {
+            problem
+        }
     }
 
     /// Like [`Self::evaluate`], for a key that is in the catalog and an object that exists.
