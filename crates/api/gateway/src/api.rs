@@ -91,7 +91,7 @@ pub(crate) async fn sign_in(
         return Err(Problem::new(codes::NO_SESSION, detail));
     };
     let accounts = request.app.control.accounts();
-    let code = accounts.issue_gateway_code(&request.authenticated, sign_in.recipient()).await?;
+    let code = accounts.issue_session_code(&request.authenticated, sign_in.recipient()).await?;
     let location = dto::Secret::new(sign_in.callback(&code));
     Ok(ApiResponse::ok(request.policy.version(), dto::GatewayRedirect { location }))
 }

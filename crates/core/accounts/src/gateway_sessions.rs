@@ -1,4 +1,4 @@
-//! The cookies by which a session counts at an application behind a gateway, and the codes that they are got with.
+//! The cookies by which a session counts at an application behind a gateway.
 //!
 //! Such a cookie is no credential of its own. It names its session by the hash of the session's secret, which opens
 //! nothing, and it is valid exactly as long as that session.
@@ -10,58 +10,17 @@
 use crate::{
     accounts::Accounts,
     authenticate::{AuthError, Authenticated},
-    secret::{SecretText, hash_of, random_bytes},
-    sign_in::SignInError,
+    secret::{hash_of, random_bytes},
+    session_codes::{decode, encode},
     signed_in::SignedIn,
 };
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use charter_engine::Credential;
-use charter_events::{SessionId, Timestamp, UserId};
-use charter_store::{
-    CredentialKind, CredentialRef, CredentialRow, SecretHash, SecretWrite, StoreError, causes,
-};
-use uuid::Uuid;
+use charter_events::{SessionId, Timestamp};
+use charter_store::{CredentialKind, CredentialRow, SecretHash};
 
-/// A code has a random part, the hash of its session, and its recipient.
-const CODE_PREFIX: &str = "chc_";
 /// A cookie has a random part and the hash of its session.
 const COOKIE_PREFIX: &str = "chg_";
-/// How long a code is valid. A browser presents it at once.
-const CODE_MICROS: i64 = 60 * 1_000_000;
 
 impl Accounts {
-    /// Issues a code with which `recipient` gets a cookie for the caller's session, once and within a minute.
-    ///
-    /// # Errors
-    /// [`SignInError::Refused`] for a token; other [`SignInError`]s.
-    pub async fn issue_gateway_code(
-        &self,
-        auth: &Authenticated,
-        recipient: [u8; 32],
-    ) -> Result<SecretText, SignInError> {
-        let Credential::Session(_) = auth.credential else { return Err(SignInError::Refused) };
-        let tag = self.profile_cipher.purpose_tag("gateway", &auth.user.to_string());
-        let attempt = self.gateway_code_limiter.attempt_by_identified(tag.as_bytes(), self.engine.time());
-        attempt.map_err(|retry_after_seconds| SignInError::TooManyAttempts { retry_after_seconds })?;
-        let random = random_bytes().ok_or(SignInError::Unavailable)?;
-        let code = encode(CODE_PREFIX, &[random, *auth.hash.expose(), recipient]);
-        let now = self.engine.now();
-        let row = CredentialRow {
-            kind: CredentialKind::Session,
-            id: Uuid::now_v7(),
-            user: UserId::new(Uuid::max()),
-            created_at: now,
-            expires_at: Some(now.saturating_add_micros(CODE_MICROS)),
-            created_at_version: auth.row.created_at_version,
-            last_used: None,
-            origin: None,
-            recipient_tag: None,
-        };
-        let hash = SecretHash::new(hash_of(code.expose()));
-        self.store.write_secrets(&[SecretWrite::PutCredential { hash, row }]).await?;
-        Ok(code)
-    }
-
     /// Exchanges a code for the cookie of the application at `origin`. Returns `None` if the code was issued for
     /// another recipient. It is spent then too, because it has been where it does not belong.
     ///
@@ -73,27 +32,13 @@ impl Accounts {
         recipient: Option<[u8; 32]>,
         origin: &str,
     ) -> Result<Option<SignedIn>, AuthError> {
-        let [_, session_hash, issued_for] = decode(CODE_PREFIX, code).ok_or(AuthError::Malformed)?;
-        let code_hash = SecretHash::new(hash_of(code));
-        let row = self.store.credential(&code_hash).await.map_err(unavailable)?.ok_or(AuthError::Unknown)?;
-        if row.expires_at.is_none_or(|end| end <= self.engine.now()) {
-            return Err(AuthError::Ended);
-        }
-        let spend = SecretWrite::RemoveCredential(CredentialRef::Hash(code_hash));
-        if recipient != Some(issued_for) {
-            self.store.write_secrets(&[spend]).await.map_err(unavailable)?;
-            return Ok(None);
-        }
-        let session = self.authenticate_hash(session_hash, CredentialKind::Session).await?;
+        let Some(code) = self.open_session_code(code, recipient).await? else { return Ok(None) };
+        let session = &code.session;
+        let session_hash = *session.hash.expose();
         let secret = encode(COOKIE_PREFIX, &[random_bytes().ok_or(AuthError::Unavailable)?, session_hash]);
         let hash = SecretHash::new(cookie_hash(secret.expose(), origin));
-        // The cookie takes over the id of the code. The store refuses an id twice, so of two requests with one code,
-        // on whichever servers, only one gets a cookie.
-        let row = CredentialRow { expires_at: session.expires_at, ..row };
-        match self.store.write_secrets(&[spend, SecretWrite::PutCredential { hash, row }]).await {
-            Err(StoreError::Refused(_)) => return Err(AuthError::Ended),
-            written => written.map_err(unavailable)?,
-        }
+        let row = CredentialRow { expires_at: session.expires_at, ..code.row.clone() };
+        self.exchange_session_code(&code, hash, row).await?;
         Ok(Some(SignedIn {
             secret,
             session: SessionId::new(session.row.id),
@@ -120,19 +65,4 @@ impl Accounts {
 
 fn cookie_hash(cookie: &str, origin: &str) -> [u8; 32] {
     hash_of(&format!("{cookie} {origin}"))
-}
-
-fn encode(prefix: &str, parts: &[[u8; 32]]) -> SecretText {
-    SecretText::new(format!("{prefix}{}", URL_SAFE_NO_PAD.encode(parts.as_flattened())))
-}
-
-fn decode<const PARTS: usize>(prefix: &str, text: &str) -> Option<[[u8; 32]; PARTS]> {
-    let bytes = URL_SAFE_NO_PAD.decode(text.strip_prefix(prefix)?).ok()?;
-    let (parts, []) = bytes.as_chunks::<32>() else { return None };
-    parts.try_into().ok()
-}
-
-fn unavailable(error: StoreError) -> AuthError {
-    tracing::error!(error = %causes(&error), "the code of a gateway can't be exchanged");
-    AuthError::Unavailable
 }

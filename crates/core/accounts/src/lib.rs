@@ -41,6 +41,7 @@ mod recent_sign_in;
 mod secret;
 mod security_notices;
 mod self_service_rate_limit;
+mod session_codes;
 mod sessions;
 mod setup;
 mod sign_in;

@@ -12,7 +12,7 @@ const RECIPIENT: [u8; 32] = [7; 32];
 
 async fn cookie_for(fixture: &Fixture, session: &Authenticated) -> SecretText {
     let accounts = fixture.control.accounts();
-    let code = accounts.issue_gateway_code(session, RECIPIENT).await.unwrap();
+    let code = accounts.issue_session_code(session, RECIPIENT).await.unwrap();
     accounts.redeem_gateway_code(code.expose(), Some(RECIPIENT), ORIGIN).await.unwrap().unwrap().secret
 }
 
@@ -23,9 +23,9 @@ async fn codes_last_a_minute_and_are_limited() {
     let accounts = fixture.control.accounts();
     let mut codes = Vec::new();
     for _ in 0..100 {
-        codes.push(accounts.issue_gateway_code(&session, RECIPIENT).await.unwrap());
+        codes.push(accounts.issue_session_code(&session, RECIPIENT).await.unwrap());
     }
-    let surplus = accounts.issue_gateway_code(&session, RECIPIENT).await;
+    let surplus = accounts.issue_session_code(&session, RECIPIENT).await;
     assert!(matches!(surplus, Err(SignInError::TooManyAttempts { .. })), "{surplus:?}");
 
     fixture.clock.advance(Duration::from_secs(59));
