@@ -50,6 +50,7 @@ mod servers;
 mod session;
 mod sign_ins;
 mod summary;
+mod terminal;
 mod undo;
 mod users;
 
@@ -175,6 +176,7 @@ pub use summary::{
     AccessSummary, CountedUsers, OverruledDenies, SummaryCause, SummaryCauseKind, SummaryException,
     SummaryExtent, SummaryGroup, SummaryLine, SummaryLineKind, SummaryPlace,
 };
+pub use terminal::{TerminalConfirmation, TerminalRedirect, TerminalSignIn};
 pub use undo::{UndoBlocker, UndoRequest, UndoResponse};
 pub use users::{
     CredentialResetRequest, HandoverRequest, Identity, Keeper, ScheduleDeletionRequest, SetBy, User,

@@ -1,7 +1,7 @@
 //! The access table of the routes that are called rarely.
 
 use crate::{
-    accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins},
+    accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins, terminal},
     first_application::{connection, draft},
     history::{audit, home_history, transparency_log, undo},
     upkeep::{backups, clock, keys, operations, projections},
@@ -29,6 +29,9 @@ const ROUTES: &[Route] = routes! {
            invitations::withdraw + Names("invited user");
     read   POST   "/api/v1/password/forgotten", Public, [], invitations::forgot_password;
     read   POST   "/api/v1/password/reset", Public, [], invitations::reset_password;
+
+    read   POST   "/api/v1/session/terminal/confirm", SignedIn, [], terminal::confirm;
+    read   POST   "/api/v1/session/terminal", Public, [], terminal::sign_in;
 
     read   GET    "/api/v1/sign-in/protection", Key("core.user.read"), [], factors::protection;
     read   GET    "/api/v1/user/me/factors", SignedIn, [], factors::list_own + BeforeFactor;

@@ -5,5 +5,6 @@ pub use crate::routes::{
     oidc::link_request_meta,
     proof_input::secret_text,
     proofs::{Handover, hand_over},
+    session::session_created,
     users::{path_user, respond_with_user},
 };

@@ -50,6 +50,7 @@ mod sign_in_records;
 mod signed_in;
 mod slugs;
 mod step_up;
+mod terminal_sessions;
 #[cfg(feature = "test-support")]
 mod test_support;
 mod tokens;

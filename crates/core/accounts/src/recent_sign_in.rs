@@ -28,7 +28,7 @@ impl Accounts {
         }
     }
 
-    fn require_recent(&self, credential: Option<&CredentialCheck>) -> Result<(), IdentityError> {
+    pub(crate) fn require_recent(&self, credential: Option<&CredentialCheck>) -> Result<(), IdentityError> {
         let Some(began) = credential.and_then(CredentialCheck::signed_in_at) else { return Ok(()) };
         let micros = i64::try_from(RECENT_SIGN_IN.as_micros()).unwrap_or(i64::MAX);
         if began.saturating_add_micros(micros) < self.engine.now() {

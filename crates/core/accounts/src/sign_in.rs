@@ -98,7 +98,7 @@ struct CheckedPassword {
 }
 
 /// Truncates the user agent to the length that the store holds.
-fn with_short_user_agent(mut origin: SignInOrigin) -> SignInOrigin {
+pub(crate) fn with_short_user_agent(mut origin: SignInOrigin) -> SignInOrigin {
     if let Some(text) = &mut origin.user_agent {
         text.truncate(text.floor_char_boundary(USER_AGENT_BYTES_MAX));
     }
@@ -301,7 +301,7 @@ impl Accounts {
     }
 
     /// Ends a user's oldest sessions, on every server, when they have as many as allowed.
-    async fn end_surplus_sessions(&self, user: UserId) -> Result<(), SignInError> {
+    pub(crate) async fn end_surplus_sessions(&self, user: UserId) -> Result<(), SignInError> {
         let sessions = self.store.sessions_of(user).await?;
         if sessions.len() >= SESSIONS_PER_USER_MAX {
             let tag = self.profile_cipher.purpose_tag("surplus", &user.to_string());

@@ -238,6 +238,7 @@ fn public_routes_that_write_are_the_expected_ones() {
         "invitations/accept",
         "password/forgotten",
         "password/reset",
+        "session/terminal",
     ];
     assert_eq!(paths, expected.map(|path| format!("/api/v1/{path}")));
     assert!(access_table().iter().any(|row| row.gate == Gate::TypeKey(TypeKey::Manage)));

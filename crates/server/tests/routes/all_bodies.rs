@@ -24,6 +24,8 @@ fn undocumented_bodies_about_users() -> Vec<(&'static str, &'static str, Value)>
         ("PATCH", "/access-reviews/{id}", json!({})),
         ("POST", "/users/bob/schedule-deletion", json!({})),
         ("POST", "/application-draft", json!({"name": "x"})),
+        ("POST", "/session/terminal/confirm", json!({"challenge": "x", "port": 4000})),
+        ("POST", "/session/terminal", json!({"code": "x", "verifier": "x"})),
         ("POST", "/users/bob/offboard", json!({})),
         ("POST", "/users/bob/copy-access", json!({"from": "ada"})),
         ("POST", "/users/bob/handover", json!({"password": "x"})),
@@ -206,6 +208,7 @@ async fn every_route_with_a_body_is_tested() {
             "/invitations/oidc",
             "/password/forgotten",
             "/password/reset",
+            "/session/terminal",
         ];
         assert!(row.gate != Gate::Public || public.iter().any(|end| row.path.ends_with(end)), "{row:?}");
     }

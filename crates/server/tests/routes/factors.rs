@@ -4,13 +4,16 @@
 use crate::{
     route_fixture::PreparedRequest,
     support::{Api, PASSWORD},
+    terminal,
 };
 use charter_http::RouteRule;
 use serde_json::{Value, json};
 use totp_rs::Totp;
 
 pub(crate) fn is_about_own_proofs(path: &str) -> bool {
-    ["/user/me/factors", "/session/step-up", "/session/challenge"].iter().any(|start| path.starts_with(start))
+    ["/user/me/factors", "/session/step-up", "/session/challenge", "/session/terminal"]
+        .iter()
+        .any(|start| path.starts_with(start))
 }
 
 /// Prepares a request by a new user, because a factor changes how its user signs in.
@@ -22,6 +25,8 @@ pub(crate) async fn prepare(api: &Api, row: &RouteRule, mut prepared: PreparedRe
         (_, "/session/challenge") => {
             prepared.body = Some(json!({"username": username, "password": PASSWORD}))
         }
+        (_, "/session/terminal/confirm") => prepared.body = Some(terminal::confirmation(false)),
+        (_, "/session/terminal") => prepared.body = terminal::confirm(api, &secret, false).await,
         (_, "/session/step-up") => prepared.body = Some(json!({"password": PASSWORD})),
         (_, "/user/me/factors/enrolments") => prepared.body = Some(json!({"kind": "code"})),
         ("POST", "/user/me/factors") => prepared.body = Some(confirmation(api, &secret).await),

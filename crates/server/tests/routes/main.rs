@@ -92,6 +92,7 @@ mod setup;
 mod sources;
 mod summary;
 mod support;
+mod terminal;
 mod token_permissions;
 mod transparency_log;
 mod undo;

@@ -6,3 +6,4 @@ pub(crate) mod invitations;
 pub(crate) mod offboarding;
 pub(crate) mod running_sessions;
 pub(crate) mod sign_ins;
+pub(crate) mod terminal;

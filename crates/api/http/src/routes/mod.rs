@@ -29,7 +29,7 @@ pub(crate) mod proofs;
 mod provider_sign_out;
 mod revision;
 mod roles;
-mod session;
+pub(crate) mod session;
 mod setup;
 mod sharing;
 mod tokens;

@@ -48,7 +48,7 @@ pub(crate) async fn sign_in(
 }
 
 /// Responds to a successful sign-in. The secret is in a cookie or in the body, never in both.
-pub(crate) async fn session_created(
+pub async fn session_created(
     request: &PublicRequest,
     session: SignedIn,
     in_cookie: bool,

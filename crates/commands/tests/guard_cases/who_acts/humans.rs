@@ -10,6 +10,8 @@ pub(super) enum Kind {
     Password,
     Identity,
     Session,
+    /// A session that the command line got from a browser, for as long as it has the browser's fresh proof.
+    TerminalSession,
     Token(TokenId),
     Factor,
     Mailbox,
@@ -77,7 +79,7 @@ impl Secrets {
         };
         match secret.kind {
             Kind::Password => !self.all.iter().any(is_factor_of_other),
-            Kind::Identity | Kind::Session | Kind::Token(_) => true,
+            Kind::Identity | Kind::Session | Kind::TerminalSession | Kind::Token(_) => true,
             Kind::Factor | Kind::Mailbox | Kind::ShownLink => false,
         }
     }
@@ -94,7 +96,7 @@ impl Secrets {
         let known = self.all.iter().copied().filter(|secret| secret.human == human).filter(is_usable);
         let actor = |secret: Secret| Actor {
             secret,
-            has_proof: matches!(secret.kind, Kind::Password | Kind::Identity),
+            has_proof: matches!(secret.kind, Kind::Password | Kind::Identity | Kind::TerminalSession),
         };
         own.into_iter().chain(known).map(actor).collect()
     }
@@ -102,6 +104,7 @@ impl Secrets {
     pub(super) fn apply(&mut self, actor: &Actor, command: &Command, events: &[Event], after: &Rights) {
         if actor.has_proof && actor.secret.is_foreign() {
             self.learn(actor, actor.secret.account, Kind::Session);
+            self.learn(actor, actor.secret.account, Kind::TerminalSession);
         }
         events.iter().for_each(|event| self.apply_event(actor, event));
         match command {
@@ -125,6 +128,7 @@ impl Secrets {
             Event::CredentialTokenRevoked(e) => self.all.retain(|secret| secret.kind != Kind::Token(e.token)),
             Event::CredentialSessionsEnded(e) => {
                 self.end(e.user, Kind::Session);
+                self.end(e.user, Kind::TerminalSession);
                 self.end(e.user, Kind::ShownLink);
             }
             Event::FactorAdded(e) => self.learn(actor, e.user, Kind::Factor),

@@ -70,6 +70,7 @@ impl Run {
     pub(super) fn random_turn(&mut self) -> bool {
         if self.rng.percent(3) {
             self.world.wait(1_800);
+            self.secrets.all.retain(|secret| secret.kind != Kind::TerminalSession);
             self.rights.classify_at(self.world.now);
         }
         // Most commands need permissions, so the first administrator and the help desk act more often.
