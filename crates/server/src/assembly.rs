@@ -67,6 +67,10 @@ impl Assembly {
         }
     }
 
+    pub(crate) const fn control(&self) -> &ControlPlane {
+        &self.parts.control
+    }
+
     /// Answers requests until the server is to stop, and then shuts it down.
     pub(crate) async fn serve(self) -> Result<()> {
         let served = self.parts.serve().await;
@@ -174,9 +178,15 @@ async fn stop(control: ControlPlane, features: Features, publisher: Option<Runni
     }
 }
 
-fn control_config(Setup { options, location, .. }: &Setup, reporter: &Arc<dyn Reporter>) -> Result<Config> {
+fn control_config(
+    Setup { options, location, demo_clock, .. }: &Setup,
+    reporter: &Arc<dyn Reporter>,
+) -> Result<Config> {
     let reporter = Arc::clone(reporter);
     let mut config = Config { installation_name: options.installation_name.clone(), ..Config::default() };
+    if let Some(clock) = demo_clock {
+        config.engine.clock = Arc::clone(clock) as Arc<dyn Clock>;
+    }
     config.engine.limits.escalation_seconds = options.features.escalations.escalation_max;
     config.engine.limits.access_requests_a_day = options.features.escalations.access_requests_per_day.into();
     config.engine.limits.access_requests_need_reason =
@@ -196,13 +206,17 @@ fn control_config(Setup { options, location, .. }: &Setup, reporter: &Arc<dyn Re
     options.accounts.control_config(config)
 }
 
-fn http_config(Setup { options, tls, provider, .. }: Setup, metrics: &Metrics) -> Result<HttpConfig> {
+fn http_config(
+    Setup { options, tls, provider, demo_clock, .. }: Setup,
+    metrics: &Metrics,
+) -> Result<HttpConfig> {
     Ok(options.listening.http_config(HttpConfig {
         metrics: Some(metrics.handle()),
         encrypted: tls.is_some(),
         public_url: options.mail.public_url()?,
         subject_types: options.authzen_subject_type.clone(),
         oidc: provider,
+        is_demo: demo_clock.is_some(),
         ..HttpConfig::default()
     }))
 }

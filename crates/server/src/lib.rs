@@ -11,6 +11,8 @@ mod assembly;
 pub mod backup;
 mod banner;
 mod decision_log;
+mod demo;
+mod demo_clock;
 mod error;
 mod features;
 pub mod input;
@@ -33,6 +35,7 @@ pub mod wrapping;
 
 pub use banner::Banner;
 pub use charter_control::StartProgress;
+pub use demo::DemoServer;
 pub use error::{ErrorKind, Result, ServerError, error_chain};
 pub use features::FEATURES;
 pub use options::Options;

@@ -4,6 +4,7 @@ use crate::{
     accounts::{AccountArgs, oidc::OidcArgs, smtp_mailer::MailArgs},
     backup::FolderArgs,
     decision_log::DecisionLogArgs,
+    demo_clock::DemoClock,
     error::{Result, ServerError},
     features::FeatureArgs,
     listening::ListeningArgs,
@@ -20,7 +21,7 @@ use charter_bus_nats::NatsConfig;
 use charter_events::DisplayName;
 use charter_gateway::Routes;
 use charter_http::{IdentityProvider, SubjectType, Tls};
-use std::{num::NonZeroU64, path::PathBuf};
+use std::{num::NonZeroU64, path::PathBuf, sync::Arc};
 
 /// The arguments of `charter serve`. Each is also a variable, and a key of the configuration file.
 #[derive(Debug, clap::Args)]
@@ -87,6 +88,8 @@ pub(crate) struct Setup {
     pub(crate) tls: Option<Tls>,
     pub(crate) provider: Option<IdentityProvider>,
     pub(crate) gateway_routes: Option<Routes>,
+    /// Only a demo has it.
+    pub(crate) demo_clock: Option<Arc<DemoClock>>,
 }
 
 impl Options {
@@ -118,7 +121,7 @@ impl Options {
         let location = self.store.location()?;
         let nats = self.nats.config("charter server")?;
         self.decision_log.check(nats.is_some())?;
-        Ok(Setup { options: self, location, nats, tls, provider, gateway_routes })
+        Ok(Setup { options: self, location, nats, tls, provider, gateway_routes, demo_clock: None })
     }
 
     /// Returns the settings that can't be used, by key. Opens nothing and sends no request.

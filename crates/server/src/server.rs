@@ -4,10 +4,11 @@ use crate::{
     assembly::Assembly,
     banner::Banner,
     error::{Result, ResultExt, ServerError},
-    options::Options,
+    options::{Options, Setup},
     reporter::Reporter,
     shutdown::Shutdown,
 };
+use charter_control::ControlPlane;
 use std::sync::Arc;
 use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -18,6 +19,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 /// share their metrics.
 pub struct Server {
     banner: Banner,
+    pub(crate) control: ControlPlane,
     stop: DropGuard,
     serving: JoinHandle<Result<()>>,
 }
@@ -25,11 +27,16 @@ pub struct Server {
 impl Server {
     /// Starts a server. A TLS provider must be installed. If events are lost, it waits for the operator's agreement.
     pub async fn start(options: Options, reporter: Arc<dyn Reporter>) -> Result<Self> {
+        Self::start_with(options.into_setup()?, reporter).await
+    }
+
+    pub(crate) async fn start_with(setup: Setup, reporter: Arc<dyn Reporter>) -> Result<Self> {
         let stop = CancellationToken::new();
         let shutdown = Shutdown::by_token(stop.clone());
-        let started = Box::pin(Assembly::start(options.into_setup()?, &reporter, shutdown)).await?;
+        let started = Box::pin(Assembly::start(setup, &reporter, shutdown)).await?;
         let (assembly, banner) = started.ok_or_else(|| ServerError::new("stopped before the start"))?;
-        Ok(Self { banner, stop: stop.drop_guard(), serving: tokio::spawn(assembly.serve()) })
+        let control = assembly.control().clone();
+        Ok(Self { banner, control, stop: stop.drop_guard(), serving: tokio::spawn(assembly.serve()) })
     }
 
     pub const fn banner(&self) -> &Banner {

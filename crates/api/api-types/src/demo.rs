@@ -43,3 +43,14 @@ pub struct DemoEscalation {
     /// What they ask for.
     pub request: EscalationCreate,
 }
+
+/// The person of a demo whom a visitor wants to be.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DemoSignIn {
+    /// Their username.
+    pub username: String,
+    /// Whether the session is set as a cookie, as at a sign-in with a password.
+    #[serde(default)]
+    pub cookie: bool,
+}

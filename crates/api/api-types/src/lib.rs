@@ -95,7 +95,7 @@ pub use decision_log::{
     RecordedDecision, RecordedDecisionList, RecordedExplanation, RefusedRequest, RefusedRequests,
     UnknownUseCause, UnseenDecisions, UseState,
 };
-pub use demo::{DemoEscalation, DemoPlan, DemoRequest, DemoStage};
+pub use demo::{DemoEscalation, DemoPlan, DemoRequest, DemoSignIn, DemoStage};
 pub use escalation_denies::{EscalationDenies, EscalationDeny};
 pub use escalations::{
     Eligibility, EligibilityCreate, EligibleAccess, Escalation, EscalationApproval, EscalationCreate,

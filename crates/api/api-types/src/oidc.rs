@@ -14,6 +14,9 @@ pub struct SignInMethods {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub oidc: Option<SignInProvider>,
+    /// Whether this is a temporary demo, in which a visitor can sign in as any of its people.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub demo: bool,
 }
 
 /// An identity provider that users can sign in with.

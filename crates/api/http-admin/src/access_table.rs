@@ -1,7 +1,7 @@
 //! The access table of the routes that are called rarely.
 
 use crate::{
-    accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins, terminal},
+    accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins, terminal, visitors},
     first_application::{connection, draft},
     history::{audit, home_history, transparency_log, undo},
     upkeep::{backups, clock, keys, operations, projections},
@@ -32,6 +32,7 @@ const ROUTES: &[Route] = routes! {
 
     read   POST   "/api/v1/session/terminal/confirm", SignedIn, [], terminal::confirm;
     read   POST   "/api/v1/session/terminal", Public, [], terminal::sign_in;
+    read   POST   "/api/v1/demo/session", Public, [], visitors::sign_in;
 
     read   GET    "/api/v1/sign-in/protection", Key("core.user.read"), [], factors::protection;
     read   GET    "/api/v1/user/me/factors", SignedIn, [], factors::list_own + BeforeFactor;

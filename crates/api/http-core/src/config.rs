@@ -45,6 +45,8 @@ pub struct HttpConfig {
     pub address_rate: Option<RateLimit>,
     /// What the features keep while they run, by its type.
     pub feature_states: Extensions,
+    /// Whether visitors on this machine can sign in as any person. No option of a server sets it.
+    pub is_demo: bool,
 }
 
 /// A limit on how many requests a client may send.
@@ -91,6 +93,7 @@ impl Default for HttpConfig {
             credential_rate: None,
             address_rate: None,
             feature_states: Extensions::new(),
+            is_demo: false,
         }
     }
 }

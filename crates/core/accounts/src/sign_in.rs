@@ -13,7 +13,7 @@ use crate::{
 };
 use charter_commands::EndSession;
 use charter_engine::{ClientKey, RequestMeta};
-use charter_events::{Identity, SessionId, Timestamp, UserId, Via, unicode::comparable};
+use charter_events::{Identity, SessionId, Timestamp, UserId, UserKind, Via, unicode::comparable};
 use charter_policy::{Caller, Policy};
 use charter_store::{
     CredentialKind, CredentialRow, PasswordHash, SecretWrite, SignInOrigin, StoreError, USER_AGENT_BYTES_MAX,
@@ -244,6 +244,30 @@ impl Accounts {
             ..origin
         });
         self.begin_session(&policy, user, None, origin).await
+    }
+
+    /// Begins a session for a person of a demo. Nothing is verified, so no other installation may call this.
+    ///
+    /// # Errors
+    /// [`SignInError`].
+    pub async fn sign_in_visitor_of_demo(
+        &self,
+        origin: SignInOrigin,
+        name: &str,
+    ) -> Result<SignedIn, SignInError> {
+        let policy = self.engine.policy();
+        let user = self.resolve_user(&policy, name).and_then(|user| policy.user(user));
+        let person = user
+            .filter(|user| user.is_active() && user.kind == UserKind::Person)
+            .ok_or(SignInError::Refused)?
+            .id;
+        self.begin_session(
+            &policy,
+            person,
+            None,
+            Some(SignInOrigin { proved_at: Some(self.engine.now()), ..origin }),
+        )
+        .await
     }
 
     /// Finds an active user by username or login name, in any case, who has a password and may use it.

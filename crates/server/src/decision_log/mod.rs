@@ -19,7 +19,7 @@ pub(crate) struct DecisionLogArgs {
     /// Record decisions, and keep them for this many days. With 0, none is recorded
     #[arg(long, env = "CHARTER_DECISION_DAYS", value_name = "DAYS", default_value_t = 0)]
     #[arg(value_parser = clap::value_parser!(u16).range(0..=3650))]
-    decision_days: u16,
+    pub(crate) decision_days: u16,
     /// Delete the oldest recorded decisions when those of all servers have more than this many MiB
     #[arg(long, env = "CHARTER_DECISION_MAX_MIB", value_name = "MIB", default_value_t = 256)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=65_536))]

@@ -16,7 +16,7 @@ pub(crate) struct ModuleArgs {
     module_folder: Option<PathBuf>,
     /// Never install or run a module on this server; it still passes requests to the server that does
     #[arg(long, env = "CHARTER_NO_MODULES")]
-    no_modules: bool,
+    pub(crate) no_modules: bool,
     /// Address at which the other servers reach this one's modules and agents; set it on several machines
     #[arg(long, env = "CHARTER_PEER_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0", value_parser = reachable)]
     peer_listen: SocketAddr,

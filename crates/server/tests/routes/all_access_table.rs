@@ -239,6 +239,8 @@ fn public_routes_that_write_are_the_expected_ones() {
         "password/forgotten",
         "password/reset",
         "session/terminal",
+        // Only a temporary demo accepts it.
+        "demo/session",
     ];
     assert_eq!(paths, expected.map(|path| format!("/api/v1/{path}")));
     assert!(access_table().iter().any(|row| row.gate == Gate::TypeKey(TypeKey::Manage)));

@@ -26,6 +26,7 @@ fn undocumented_bodies_about_users() -> Vec<(&'static str, &'static str, Value)>
         ("POST", "/application-draft", json!({"name": "x"})),
         ("POST", "/session/terminal/confirm", json!({"challenge": "x", "port": 4000})),
         ("POST", "/session/terminal", json!({"code": "x", "verifier": "x"})),
+        ("POST", "/demo/session", json!({"username": "x"})),
         ("POST", "/users/bob/offboard", json!({})),
         ("POST", "/users/bob/copy-access", json!({"from": "ada"})),
         ("POST", "/users/bob/handover", json!({"password": "x"})),

@@ -42,6 +42,7 @@ pub(crate) fn code_without_prerequisite(row: &charter_http::RouteRule) -> Option
     match (row.method, row.path.trim_start_matches("/api/v1")) {
         ("POST", "/modules" | "/modules/{name}/upgrade") => Some("modules_disabled"),
         (_, "/modules/{name}/api/{*path}") => Some("module_unavailable"),
+        ("POST", "/demo/session") => Some("sign_in_refused"),
         ("POST", "/gateway/sign-in") => Some("unknown_application"),
         ("POST", "/access/v1/requests") => Some("invalid_denial_binding"),
         _ => None,

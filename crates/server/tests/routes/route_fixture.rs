@@ -237,12 +237,21 @@ impl RouteFixture {
             "scim" => self.prepare_scim(path, &mut prepared).await,
             _ => {}
         }
+        self.with_query_and_body(row, prepared).await
+    }
+
+    async fn with_query_and_body(&self, row: &RouteRule, mut prepared: PreparedRequest) -> PreparedRequest {
+        let path = row.path.trim_start_matches("/api/v1");
         prepared.query = match path {
             "/history/diff" => format!("?from={}", self.api.head()),
             "/log/proof" => "?offset=1".to_owned(),
             _ => String::new(),
         };
-        prepared.body = self.body(row, prepared.n).await;
+        prepared.body = match path {
+            "/application-draft" => Some(json!({"name": "Docs", "types": [{"name": "page"}]})),
+            "/demo/session" => Some(json!({"username": "ada"})),
+            _ => self.body(row, prepared.n).await,
+        };
         prepared
     }
 
@@ -484,7 +493,6 @@ impl RouteFixture {
             ("POST", "/setup") => {
                 json!({"code": self.api.setup_code, "username": "eve", "password": PASSWORD})
             }
-            ("POST", "/application-draft") => json!({"name": "Docs", "types": [{"name": "page"}]}),
             ("POST", "/gateway/sign-in") => json!({"request": "none"}),
             ("POST", "/session/device") => json!({}),
             ("POST", "/session/device/token") => json!({"handle": "none"}),

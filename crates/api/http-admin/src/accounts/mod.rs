@@ -7,3 +7,4 @@ pub(crate) mod offboarding;
 pub(crate) mod running_sessions;
 pub(crate) mod sign_ins;
 pub(crate) mod terminal;
+pub(crate) mod visitors;

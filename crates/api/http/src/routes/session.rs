@@ -86,7 +86,10 @@ pub(crate) async fn with_secret(app: &App, session: SignedIn) -> dto::SessionSta
 pub(crate) async fn sign_in_methods(request: PublicRequest) -> ApiResult<dto::SignInMethods> {
     let oidc = request.app.oidc.as_ref().map(|provider| dto::SignInProvider { name: provider.name.clone() });
     let password = *request.app.control.accounts().password_users() != PasswordUsers::None;
-    Ok(ApiResponse::ok(request.policy.version(), dto::SignInMethods { password, oidc }))
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        dto::SignInMethods { password, oidc, demo: request.app.config.is_demo },
+    ))
 }
 
 /// Ends the session of this request.
