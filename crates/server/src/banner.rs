@@ -84,8 +84,9 @@ impl Banner {
             format!(" --server {url}")
         };
         format!(
-            "  setup code:   {code}\n\nThere is no administrator yet. Create the first one in the dashboard at \
-             {url}/\nor with this command:\n\n  {program} setup --code {code}{server}\n\n"
+            "  setup code:   {code}\n\nThere is no administrator yet. This command creates the first one:\n\n  \
+             {program} setup --code {code}{server}\n\nOr open this address, which also leads to your first \
+             application:\n\n  {url}/#/?setup={code}\n\n"
         )
     }
 }
