@@ -5,7 +5,9 @@
 
 mod company;
 mod description;
+mod past;
 mod plan;
 
 pub use company::{Company, Group, Object};
 pub use description::{Grant, Person, Status};
+pub use past::{PAST_DAYS, PastStep};

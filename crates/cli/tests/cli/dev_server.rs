@@ -95,3 +95,12 @@ checks: [{user: alice, permission: docs.doc.read, on: 'doc:plan', expect: allow}
     assert_eq!(run(&["test", "--catalog", "docs.yaml", "owners.yaml"]), 0);
     assert_ne!(run(&["test", "owners.yaml"]), 0);
 }
+
+#[test]
+fn company_with_a_past_takes_no_real_store_and_serves_no_other_machine() {
+    let home = Home::new();
+    home.run("serve --company").fails(2, "--dev");
+    home.run("serve --dev --company --data real").fails(2, "takes none of");
+    home.run("serve --dev --company --public-url https://charter.example").fails(2, "only this machine");
+    home.run("serve --dev --company --listen 192.0.2.1:0 --allow-plaintext").fails(2, "only this machine");
+}

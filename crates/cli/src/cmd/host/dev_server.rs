@@ -44,7 +44,7 @@ pub(super) async fn run(
 /// Creates an administrator and the integration, and returns what a program needs to use them.
 async fn set_up(banner: &Banner, catalog: CatalogDocument) -> Outcome<Value> {
     let password = Secret::new(Uuid::new_v4().simple().to_string());
-    let session = first_administrator(banner, &password).await?;
+    let session = first_administrator(banner, ADMINISTRATOR, &password).await?;
     let name = catalog.namespace.clone().ok_or_else(|| Failure::usage("the catalog has no `namespace`"))?;
     let folder = name.as_str().parse().context("name the folder")?;
     let new = IntegrationCreate { name, folder, catalog, acts_for: Vec::new(), quota: None };
@@ -62,20 +62,24 @@ async fn set_up(banner: &Banner, catalog: CatalogDocument) -> Outcome<Value> {
 }
 
 /// Returns the secret of their session.
-async fn first_administrator(banner: &Banner, password: &Secret) -> Outcome<Secret> {
+pub(super) async fn first_administrator(
+    banner: &Banner,
+    username: &str,
+    password: &Secret,
+) -> Outcome<Secret> {
     let client = Client::new(banner.url(), None, None)?;
     let code =
         banner.setup_code.as_ref().ok_or_else(|| Failure::error("the new server has no setup code"))?;
     let setup = SetupRequest {
         code: Secret::new(code.expose()),
-        username: ADMINISTRATOR.parse().context("name the administrator")?,
+        username: username.parse().context("name the administrator")?,
         password: password.clone(),
         display_name: None,
         email: None,
     };
     client.post("/setup", &setup).await?;
     let sign_in = SignInRequest {
-        username: ADMINISTRATOR.to_owned(),
+        username: username.to_owned(),
         password: password.clone(),
         cookie: false,
         proof: None,

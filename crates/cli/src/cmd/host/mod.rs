@@ -3,6 +3,7 @@
 pub(crate) mod backup;
 pub(crate) mod clock;
 pub(crate) mod config;
+mod dev_company;
 mod dev_server;
 pub(crate) mod keys;
 pub(crate) mod projections;

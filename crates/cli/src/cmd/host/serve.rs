@@ -1,6 +1,6 @@
 //! `charter serve`: runs the server, and prints what it reports.
 
-use super::dev_server;
+use super::{dev_company, dev_server};
 use crate::{
     app::App,
     exit::{Exit, Outcome},
@@ -16,19 +16,22 @@ use std::{
 pub(crate) struct Args {
     #[command(flatten)]
     options: Options,
-    /// Run a temporary installation with one integration, on a free port, and print its address and token as one line
-    /// of JSON. Variables and the configuration file are not read
-    #[arg(long, requires = "catalog")]
+    /// Run a temporary installation on a free port. Variables and the configuration file are not read
+    #[arg(long, requires = "content")]
     dev: bool,
-    /// With `--dev`: YAML or JSON file with the permissions and object types of the integration
-    #[arg(long, value_name = "FILE", requires = "dev")]
+    /// With `--dev`: the catalog of your application. Its address and token are printed as one line of JSON
+    #[arg(long, value_name = "FILE", requires = "dev", group = "content")]
     catalog: Option<PathBuf>,
+    /// With `--dev`: a made-up company with six weeks of history
+    #[arg(long, requires = "dev", group = "content")]
+    company: bool,
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let reporter = Arc::new(Terminal { out: app.out, bar: Mutex::new(None) });
     match args.catalog.filter(|_| args.dev) {
         Some(catalog) => dev_server::run(app, args.options, &catalog, reporter).await?,
+        None if args.company => dev_company::run(app, args.options, reporter).await?,
         None => charter_server::run(args.options, reporter).await?,
     }
     Ok(Exit::Done)

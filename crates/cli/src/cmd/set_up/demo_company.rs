@@ -5,7 +5,7 @@ use crate::{
     client::{Client, route},
     exit::{Failure, Outcome, ResultExt},
 };
-use charter_api_types::{DemoEscalation, DemoPlan, DemoRequest, ResetLink, SessionStarted};
+use charter_api_types::{DemoEscalation, DemoPlan, DemoRequest, DemoStage, ResetLink, SessionStarted};
 use reqwest::{Method, StatusCode};
 use serde_json::json;
 use std::time::Duration;
@@ -19,10 +19,22 @@ const TRIES_MAX: u32 = 60;
 /// Creates the company in an empty installation.
 pub(super) async fn create(app: &App, client: &Client) -> Outcome<()> {
     let plan: DemoPlan = client.get("/demo/company", &[]).await?.parse()?;
-    let total: usize = plan.stages.iter().map(|stage| stage.requests.len()).sum();
+    send_stages(app, client, plan.stages).await?;
+    app.out.note("Created a made-up company: 300 people, 25 groups and 2,000 objects in 4 regions.");
+    for escalation in &plan.escalations {
+        // An installation may allow no passwords. The company is of use without its open requests.
+        if let Err(failure) = ask_as_requester(client, escalation).await {
+            app.out.note(&format!("The request of {} is left out: {}", escalation.user, failure.message));
+        }
+    }
+    Ok(())
+}
+
+pub(crate) async fn send_stages(app: &App, client: &Client, stages: Vec<DemoStage>) -> Outcome<()> {
+    let total: usize = stages.iter().map(|stage| stage.requests.len()).sum();
     let progress = app.out.progress("Creating the company", Some(total as u64));
     let mut done = 0;
-    for stage in plan.stages {
+    for stage in stages {
         let at_once = if stage.concurrent { CONCURRENT_REQUESTS } else { 1 };
         let mut waiting = stage.requests.into_iter();
         let mut running = JoinSet::new();
@@ -39,13 +51,6 @@ pub(super) async fn create(app: &App, client: &Client) -> Outcome<()> {
         }
     }
     progress.finish();
-    app.out.note("Created a made-up company: 300 people, 25 groups and 2,000 objects in 4 regions.");
-    for escalation in &plan.escalations {
-        // An installation may allow no passwords. The company is of use without its open requests.
-        if let Err(failure) = ask_as_requester(client, escalation).await {
-            app.out.note(&format!("The request of {} is left out: {}", escalation.user, failure.message));
-        }
-    }
     Ok(())
 }
 

@@ -2,7 +2,7 @@
 
 pub(crate) mod completions;
 pub(crate) mod demo;
-mod demo_company;
+pub(crate) mod demo_company;
 pub(crate) mod man_pages;
 pub(crate) mod setup;
 pub(crate) mod version;

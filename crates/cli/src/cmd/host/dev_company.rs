@@ -1,0 +1,91 @@
+//! `charter serve --dev --company`: a temporary installation that lives through the last weeks of the made-up company,
+//! day by day and through the ordinary API.
+
+use super::dev_server::first_administrator;
+use crate::{
+    app::App,
+    client::Client,
+    cmd::{set_up::demo_company::send_stages, shared::times::now},
+    exit::{Outcome, ResultExt},
+    output::text_of,
+};
+use charter_api_types::{DemoSignIn, Secret, SessionStarted, TokenIssued};
+use charter_demo::{Company, PAST_DAYS};
+use charter_server::{DemoServer, Options, Reporter, shutdown_signal};
+use reqwest::Method;
+use serde_json::json;
+use std::sync::Arc;
+use uuid::Uuid;
+
+const ADMINISTRATOR: &str = "ada";
+
+/// Runs until SIGINT or SIGTERM, and then deletes the data.
+pub(super) async fn run(app: &App, options: Options, reporter: Arc<dyn Reporter>) -> Outcome<()> {
+    let stop = shutdown_signal()?;
+    let server = DemoServer::start(options, reporter, PAST_DAYS).await?;
+    let served = tokio::select! {
+        failed = fill_and_serve(app, &server) => failed,
+        () = stop => Ok(()),
+    };
+    let stopped = server.stop().await;
+    served?;
+    Ok(stopped?)
+}
+
+async fn fill_and_serve(app: &App, server: &DemoServer) -> Outcome<()> {
+    let url = server.banner().url();
+    let password = Secret::new(Uuid::new_v4().simple().to_string());
+    let session = first_administrator(server.banner(), ADMINISTRATOR, &password).await?;
+    let administrator = Client::new(url.clone(), Some(session), None)?;
+    let company = Company::new().context("read the company")?;
+    send_stages(app, &administrator, company.plan(now()).stages).await?;
+    live_through_past(server, &company, &game_panel(&administrator).await?).await?;
+    for escalation in &company.escalations {
+        as_person(server, &escalation.user, None).await?.post("/escalations", &escalation.request).await?;
+    }
+    app.out
+        .note("The company is ready, with six weeks of history. It is deleted when you stop this command.");
+    app.out.note("Open this address, and choose a person:");
+    app.out.line(&format!("{url}/"))?;
+    std::future::pending().await
+}
+
+/// Creates the service that sends the company's checks.
+async fn game_panel(administrator: &Client) -> Outcome<Client> {
+    let service = json!({"username": "game-panel", "display_name": "Game panel", "kind": "service"});
+    administrator.post("/users", &service).await?;
+    let grant =
+        json!({"subject": "user:game-panel", "permissions": ["core.decision.read"], "scope": "global"});
+    administrator.post("/grants", &grant).await?;
+    let token: TokenIssued =
+        administrator.post("/users/game-panel/tokens", &json!({"name": "Production"})).await?.parse()?;
+    Client::new(administrator.server().to_owned(), Some(token.secret), None)
+}
+
+async fn live_through_past(server: &DemoServer, company: &Company, panel: &Client) -> Outcome<()> {
+    let steps = Company::past().context("read the past of the company")?;
+    let mut last_id = String::new();
+    for days_ago in (0..PAST_DAYS).rev() {
+        server.advance_to(days_ago).await?;
+        for step in steps.iter().filter(|step| step.days_ago == days_ago) {
+            let person = as_person(server, &step.by, Some(step.reason.clone())).await?;
+            let path = step.path.replace("{id}", &last_id);
+            let sent = person.send_or_preview(Method::POST, &path, None, step.body.clone()).await;
+            let response =
+                sent.map_err(|failure| failure.hint(format!("the demo sent {path} as {}", step.by)))?;
+            last_id = response.body.get("id").map(text_of).unwrap_or_default();
+        }
+        for check in company.checks(days_ago) {
+            panel.post_query("/check", &[], &check).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn as_person(server: &DemoServer, username: &str, reason: Option<String>) -> Outcome<Client> {
+    let url = server.banner().url();
+    let sign_in = DemoSignIn { username: username.to_owned(), cookie: false };
+    let session: SessionStarted =
+        Client::new(url.clone(), None, None)?.post("/demo/session", &sign_in).await?.parse()?;
+    Client::new(url, session.secret, reason)
+}
