@@ -1,6 +1,7 @@
 //! Asks users to prove who they are: by a code when they sign in, and again when the server demands a fresh proof.
 
 mod answers;
+pub(crate) mod browser;
 pub(crate) mod device;
 
 pub(crate) use answers::{AnswerSource, CODE_VARIABLE};
@@ -43,19 +44,35 @@ pub(crate) async fn step_up(client: &Client, source: AnswerSource, out: Out) -> 
     if options.provider && !options.password {
         return step_up_at_provider(client, out).await;
     }
+    if options.passkey.is_some() && !options.code && source == AnswerSource::Terminal {
+        return step_up_in_browser(client, out).await;
+    }
     let send = |proof: Proof| async move { client.post("/session/step-up", &proof).await?.parse() };
     prove(&options, source, out, send).await
 }
 
-/// This is a new sign-in, and the browser may be signed in to another account than this program.
 async fn step_up_at_provider(client: &Client, out: Out) -> Outcome<SessionStarted> {
-    let before: CurrentUser = client.get("/user/me", &[]).await?.parse()?;
     let anonymous = Client::new(client.server().to_owned(), None, None)?;
-    let started = device::sign_in_again(&anonymous, out).await?;
+    replace_session_by(client, device::sign_in_again(&anonymous, out), out).await
+}
+
+pub(crate) async fn step_up_in_browser(client: &Client, out: Out) -> Outcome<SessionStarted> {
+    let anonymous = Client::new(client.server().to_owned(), None, None)?;
+    replace_session_by(client, browser::sign_in(&anonymous, browser::Purpose::StepUp, out), out).await
+}
+
+/// This is a new sign-in, and the browser may be signed in to another account than this program.
+async fn replace_session_by(
+    client: &Client,
+    sign_in: impl Future<Output = Outcome<SessionStarted>>,
+    out: Out,
+) -> Outcome<SessionStarted> {
+    let before: CurrentUser = client.get("/user/me", &[]).await?.parse()?;
+    let started = sign_in.await?;
     if started.user.id != before.user.id {
         let other = Client::new(client.server().to_owned(), started.secret, None)?;
         other.send(Method::DELETE, "/session").await?;
-        return Err(Failure::new(Exit::Denied, "you signed in at the provider as another user"));
+        return Err(Failure::new(Exit::Denied, "you signed in as another user"));
     }
     if let Err(failure) = client.send(Method::DELETE, "/session").await {
         out.warn(&format!("warning: your earlier session continues: {}", failure.message));

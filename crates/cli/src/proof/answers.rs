@@ -11,7 +11,7 @@ use charter_api_types::{Proof, ProofOptions, Secret};
 pub(crate) const CODE_VARIABLE: &str = "CHARTER_ONE_TIME_CODE";
 
 const ONLY_PASSKEYS: &str = "your second factor is a passkey, which the command line can't use";
-const ADD_AN_APP: &str = "add an authenticator app to your account in the dashboard";
+const USE_THE_BROWSER: &str = "add `--browser` to use the passkey in your browser";
 
 /// Where an answer comes from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -44,7 +44,7 @@ impl Question {
             ProofOptions { recovery_code: true, .. } => Ok(Self::RecoveryCode),
             ProofOptions { password: true, .. } => Ok(Self::Password),
             ProofOptions { passkey: Some(_), .. } => {
-                Err(Failure::new(Exit::NotAuthenticated, ONLY_PASSKEYS).hint(ADD_AN_APP))
+                Err(Failure::new(Exit::NotAuthenticated, ONLY_PASSKEYS).hint(USE_THE_BROWSER))
             }
             _ => Err(Failure::new(Exit::NotAuthenticated, "your account has no way to give a proof").hint(
                 "ask an administrator; `charter recover-admin` on the server's host helps one of them",
@@ -64,7 +64,7 @@ impl Question {
             Self::Password => hidden_line("Password: "),
             Self::Code => hidden_line("Code from your app, or a recovery code: "),
             Self::RecoveryCode => {
-                out.warn(&format!("The command line can't use a passkey. For next time, {ADD_AN_APP}."));
+                out.warn(&format!("The command line can't use a passkey. Next time, {USE_THE_BROWSER}."));
                 hidden_line("Recovery code: ")
             }
         }
@@ -81,7 +81,7 @@ impl Question {
                     .hint(pass_it("a code from your app or a recovery code"))
             }
             Self::RecoveryCode => Failure::new(Exit::NotAuthenticated, ONLY_PASSKEYS)
-                .hint(ADD_AN_APP)
+                .hint(USE_THE_BROWSER)
                 .hint(pass_it("a recovery code")),
         }
     }
