@@ -228,7 +228,7 @@ fn single_line() -> impl TypedValueParser<Value = String> {
         .map(|text| text.replace("\r\n", " ").replace(['\n', '\r', '\t'], " "))
 }
 
-fn secret_from_file(path: &std::path::Path) -> Outcome<Secret> {
+pub(crate) fn secret_from_file(path: &std::path::Path) -> Outcome<Secret> {
     let what = format!("read `{}`", path.display());
     let mut bytes = Vec::new();
     let file = std::fs::File::open(path).context(&what)?;

@@ -172,6 +172,9 @@ pub(crate) enum Verb {
     #[command(subcommand, display_order = ACCOUNT)]
     Context(cmd::account::context::Verb),
 
+    /// Connect your first application
+    #[command(display_order = SET_UP)]
+    Init(cmd::set_up::init::Args),
     /// Create the first administrator of a new installation
     #[command(display_order = SET_UP)]
     Setup(cmd::set_up::setup::Args),

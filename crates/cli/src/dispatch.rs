@@ -59,6 +59,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
     match verb {
         Verb::Serve(args) => host::serve::run(app, *args).await,
         Verb::Config(verb) => host::config::run(app, verb),
+        Verb::Init(args) => set_up::init::run(app, args).await,
         Verb::Setup(args) => set_up::setup::run(app, args).await,
         Verb::Migrate(args) => offline::migrate::run(app, args).await,
         Verb::Clock(args) => host::clock::run(app, args).await,

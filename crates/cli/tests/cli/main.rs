@@ -22,6 +22,7 @@ mod dev_server;
 mod follow;
 mod help;
 mod history;
+mod init;
 mod invitations;
 mod kubernetes;
 mod manual;

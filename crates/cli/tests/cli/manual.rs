@@ -10,7 +10,7 @@ fn run_page(name: &str) -> String {
     run_page_in(&after_setup(), name)
 }
 
-fn after_setup() -> Terminal {
+pub(crate) fn after_setup() -> Terminal {
     let terminal = Terminal::new();
     let setup = "echo 'correct horse battery staple' | charter setup --username ada --password-stdin";
     terminal.run(setup, terminal.folder());

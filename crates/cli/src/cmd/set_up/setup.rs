@@ -5,12 +5,13 @@ use crate::{
     client::Client,
     cmd::{account::login::sign_in, shared::names::parse_username},
     exit::{Exit, Failure, Outcome},
+    prompts::{is_at_terminal, variable},
     proof::AnswerSource,
 };
 use charter_api_types::{Secret, SetupRequest, SetupState};
 use charter_events::{DisplayName, Slug};
 
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 pub(crate) struct Args {
     /// One-time setup code that the server printed when it started [default: a prompt]
     #[arg(long, env = "CHARTER_SETUP_CODE", hide_env_values = true)]
@@ -61,4 +62,13 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     app.out.note(&format!("{username} is the first administrator of this installation."));
     sign_in(app, &target, username, password, AnswerSource::VariableOrTerminal).await?;
     Ok(Exit::Done)
+}
+
+/// Asks for the first administrator, if there is none yet and a user is at the terminal.
+pub(super) async fn run_if_needed(app: &App) -> Outcome<()> {
+    let state: SetupState = app.client()?.get("/setup", &[]).await?.parse()?;
+    if state.needed && is_at_terminal() {
+        run(app, Args { code: variable("CHARTER_SETUP_CODE"), ..Args::default() }).await?;
+    }
+    Ok(())
 }
