@@ -1,22 +1,11 @@
 //! The command line: every verb in one place. Only parses; each verb is implemented in its own file under `cmd`.
 
-use crate::{
-    app::Globals,
-    cmd,
-    verb_groups::{ACCOUNT, ASK, HISTORY, MANAGE, OFFLINE, SERVER, SET_UP},
-};
+use crate::{app::Globals, cmd};
 use clap::{Parser, Subcommand};
-
-const AFTER_HELP: &str = "\
-Example:
-  charter check alice minecraft.server.restart server:survival
-
-`charter COMMAND --help` describes a command.
-Exit codes: 0 yes or done, 1 error, 2 usage, 3 denied, 4 not signed in, 5 conflict.";
 
 /// Charter decides who may do what, and explains why.
 #[derive(Debug, Parser)]
-#[command(name = "charter", version, propagate_version = true, max_term_width = 110, after_help = AFTER_HELP)]
+#[command(name = "charter", version, propagate_version = true, max_term_width = 110)]
 pub(crate) struct Cli {
     #[command(flatten)]
     pub(crate) globals: Globals,
@@ -24,221 +13,182 @@ pub(crate) struct Cli {
     pub(crate) verb: Verb,
 }
 
-/// Every verb. `display_order` names its group in the overview.
+/// Every verb. Each verb works directly after `charter`, and `verb_groups` puts many below another verb too.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// Check whether a user may do something (exit code 0 yes, 3 no)
-    #[command(display_order = ASK)]
+    /// May this user do this? (exit code 0 yes, 3 no)
     Check(cmd::ask::decisions::Check),
-    /// Check it, and explain the decision
-    #[command(display_order = ASK)]
+    /// Explain the answer
     Why(cmd::ask::why::Args),
-    /// List the users who may do something
-    #[command(display_order = ASK)]
+    /// Who may do this?
     Who(cmd::ask::decisions::Who),
-    /// List what a user may do
-    #[command(display_order = ASK)]
+    /// What may this user do?
     What(cmd::ask::decisions::What),
     /// List the objects on which a user may do something
-    #[command(display_order = ASK)]
     Where(cmd::ask::decisions::Where),
-    /// Print those objects as a condition for a database
-    #[command(display_order = ASK)]
+    /// Print the objects that a user may use as a condition for a database
     Filter(cmd::ask::filter::Args),
 
-    /// Users: people and services
-    #[command(subcommand, display_order = MANAGE)]
+    /// People and services
+    #[command(subcommand)]
     User(cmd::manage::user::Verb),
     /// Invitations: list, accept, resend or withdraw them
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Invitation(cmd::manage::invitation::Verb),
     /// Groups of users
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Group(cmd::manage::group::Verb),
-    /// Roles: named sets of permissions
-    #[command(subcommand, display_order = MANAGE)]
+    /// Named sets of permissions
+    #[command(subcommand)]
     Role(cmd::manage::role::Verb),
-    /// Grants: allow or deny permissions
-    #[command(subcommand, display_order = MANAGE)]
+    /// Allow or deny permissions
+    #[command(subcommand)]
     Grant(cmd::manage::grant::Verb),
     /// Keep access in files: plan, apply, and find drift
-    #[command(display_order = MANAGE)]
     Acl(cmd::manage::acl::Args),
-    /// Objects that permissions apply to
-    #[command(subcommand, display_order = MANAGE)]
+    /// Objects and folders
+    #[command(subcommand)]
     Object(cmd::manage::object::Verb),
     /// Folders, which hold other objects
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Folder(cmd::manage::folder::Verb),
     /// List the permissions and object types in the catalog
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Permission(cmd::manage::permission::Verb),
     /// Register permissions and object types, or print them as code
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Catalog(cmd::manage::catalog::Verb),
-    /// Connect applications that have users of their own
-    #[command(subcommand, display_order = MANAGE)]
+    /// Applications and their permissions
+    #[command(subcommand, name = "application", alias = "integration")]
     Integration(cmd::manage::integration::Verb),
     /// Install, upgrade, uninstall and call modules
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Module(cmd::manage::module::Verb),
     /// Enroll, list and revoke the agents of nodes
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Agent(cmd::manage::agent::Verb),
     /// Deploy an app with its access rules, or roll it back
-    #[command(display_order = MANAGE)]
     Deploy(cmd::manage::deploy::Args),
     /// Limit what anyone can be given
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Ceiling(cmd::manage::ceiling::Verb),
-    /// Ask for access to an object, and answer such requests
-    #[command(subcommand, display_order = MANAGE)]
+    /// Ask for access, or answer a request
+    #[command(subcommand)]
     Request(cmd::manage::request::Verb),
-    /// Have owners confirm or revoke access, and verify the evidence
-    #[command(subcommand, display_order = MANAGE)]
+    /// Have owners confirm or revoke access
+    #[command(subcommand)]
     Review(cmd::manage::review::Verb),
     /// Take a role for a time; approve, end and review escalations
-    #[command(display_order = MANAGE)]
     Escalate(cmd::manage::escalate::Args),
-    /// Say who may escalate to which role
-    #[command(subcommand, display_order = MANAGE)]
+    /// Say who may ask for which role
+    #[command(subcommand)]
     Eligibility(cmd::manage::eligibility::Verb),
     /// Import many users, groups or grants from a file
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Import(cmd::manage::import::Verb),
     /// Export users, groups or grants, as `import` reads them
-    #[command(subcommand, display_order = MANAGE)]
+    #[command(subcommand)]
     Export(cmd::manage::import::export::Verb),
 
     /// Show who changed what, when and why
-    #[command(display_order = HISTORY)]
     Audit(cmd::history::audit::Args),
     /// Show who signed in, and who tried
-    #[command(subcommand, display_order = HISTORY)]
+    #[command(subcommand)]
     SignIn(cmd::history::sign_ins::Verb),
     /// Show what was asked and answered, and why
-    #[command(display_order = HISTORY)]
     Decisions(Box<cmd::history::decisions::Args>),
     /// Find access that is probably not needed, and remove it
-    #[command(display_order = HISTORY)]
     Findings(cmd::history::findings::Args),
     /// Show who gained or lost which permission between two versions
-    #[command(display_order = HISTORY)]
     Diff(cmd::history::diff::Args),
     /// Undo an earlier change by making the opposite one
-    #[command(display_order = HISTORY)]
     Undo(cmd::history::undo::Args),
     /// Print the events of the log
-    #[command(subcommand, display_order = HISTORY)]
+    #[command(subcommand)]
     Events(cmd::history::events::Verb),
     /// Print the log's head, signed checkpoints and proofs
-    #[command(subcommand, display_order = HISTORY)]
+    #[command(subcommand)]
     Log(cmd::history::log::Verb),
     /// Follow the log, and decide in this process
-    #[command(display_order = HISTORY)]
     Follow(cmd::history::follow::Args),
 
     /// Sign in
-    #[command(display_order = ACCOUNT)]
     Login(cmd::account::login::Args),
     /// Sign out
-    #[command(display_order = ACCOUNT)]
     Logout,
     /// Show who is signed in, and at which server
-    #[command(display_order = ACCOUNT)]
     Whoami,
     /// Change your password
-    #[command(display_order = ACCOUNT)]
     Password(cmd::account::login::Password),
     /// Request a link to replace a forgotten password
-    #[command(display_order = ACCOUNT)]
     ForgotPassword(cmd::account::password_reset::Forgot),
     /// Choose a new password with that link
-    #[command(display_order = ACCOUNT)]
     ResetPassword(cmd::shared::links::LinkArgs),
     /// Second factors: an authenticator app, recovery codes
-    #[command(subcommand, display_order = ACCOUNT)]
+    #[command(subcommand)]
     Factor(cmd::account::factor::Verb),
     /// Prove who you are again, for a step that demands it
-    #[command(display_order = ACCOUNT)]
     StepUp(cmd::account::login::StepUp),
     /// API tokens, yours or those of a service
-    #[command(subcommand, display_order = ACCOUNT)]
+    #[command(subcommand)]
     Token(cmd::account::token::Verb),
     /// Your sessions, and those of others
-    #[command(subcommand, display_order = ACCOUNT)]
+    #[command(subcommand)]
     Session(cmd::account::session::Verb),
     /// The servers you use, with your sign-in at each
-    #[command(subcommand, display_order = ACCOUNT)]
+    #[command(subcommand)]
     Context(cmd::account::context::Verb),
 
     /// Connect your first application
-    #[command(display_order = SET_UP)]
     Init(cmd::set_up::init::Args),
     /// Create the first administrator of a new installation
-    #[command(display_order = SET_UP)]
     Setup(cmd::set_up::setup::Args),
     /// Fill an empty installation with an example
-    #[command(display_order = SET_UP)]
     Demo(cmd::set_up::demo::Args),
     /// Print a completion script for your shell
-    #[command(display_order = SET_UP)]
     Completions(cmd::set_up::completions::Args),
     /// Write the manual pages to a folder
-    #[command(display_order = SET_UP)]
     ManPages(cmd::set_up::man_pages::Args),
     /// Print the version
-    #[command(display_order = SET_UP)]
     Version,
 
     /// Run the server
-    #[command(display_order = SERVER)]
     Serve(Box<cmd::host::serve::Args>),
     /// Check or show the server's configuration
-    #[command(subcommand, display_order = SERVER)]
+    #[command(subcommand)]
     Config(cmd::host::config::Verb),
     /// List the running servers of this installation
-    #[command(display_order = SERVER)]
     Servers,
     /// Show the server's clock, or confirm that it is right
-    #[command(display_order = SERVER)]
     Clock(cmd::host::clock::Args),
     /// Show or rebuild the tables behind lists and searches
-    #[command(subcommand, display_order = SERVER)]
+    #[command(subcommand)]
     Projections(cmd::host::projections::Verb),
     /// List or replace the keys of the installation
-    #[command(subcommand, display_order = SERVER)]
+    #[command(subcommand)]
     Keys(cmd::host::keys::Verb),
     /// Take or verify a backup
-    #[command(display_order = SERVER)]
     Backup(cmd::host::backup::Args),
 
     /// Restore a backup into an empty store
-    #[command(display_order = OFFLINE)]
     Restore(cmd::offline::restore::Args),
     /// Show lost events, or agree to go on without them
-    #[command(display_order = OFFLINE)]
     AcceptLoss(cmd::offline::accept_loss::Args),
     /// Update the schema of a store
-    #[command(display_order = OFFLINE)]
     Migrate(cmd::offline::migrate::Args),
     /// Make a user an administrator again, on the server's host
-    #[command(display_order = OFFLINE)]
     RecoverAdmin(cmd::offline::recover::Args),
     /// Examine a store and its stream, without changing them
-    #[command(display_order = OFFLINE)]
     Doctor(cmd::offline::doctor::Args),
     /// Verify every hash of a log
-    #[command(display_order = OFFLINE)]
     Verify(cmd::offline::verify::Args),
     /// Verify, export, import or query a whole log
-    #[command(subcommand, display_order = OFFLINE)]
+    #[command(subcommand)]
     Replay(cmd::offline::replay::Verb),
     /// Test policies: check scenario files against the evaluator
-    #[command(display_order = OFFLINE)]
     Test(cmd::offline::test::Args),
     /// Generate logs for measurements
-    #[command(subcommand, display_order = OFFLINE)]
+    #[command(subcommand)]
     Bench(cmd::offline::bench::Verb),
 }
 

@@ -17,7 +17,7 @@ const VERBS: [&str; 7] = ["serve", "migrate", "doctor", "recover-admin", "backup
 /// ends the program with a message; an invalid file is returned as a failure.
 pub(crate) fn parse_command_line() -> Outcome<Cli> {
     let mut matches = help::parse(help::command());
-    if matches.subcommand_matches("serve").is_some_and(|serve| serve.get_flag("dev")) {
+    if matches.subcommand().is_some_and(|(verb, serve)| verb == "serve" && serve.get_flag("dev")) {
         if matches.value_source("config") == Some(ValueSource::CommandLine) {
             return Err(
                 Failure::usage("`--dev` reads no configuration file").hint("give its settings as flags")
@@ -60,8 +60,7 @@ fn read(path: &Path) -> Outcome<SettingsFile> {
     let failure = Failure::usage(first.unwrap_or_else(|| format!("`{}` has an error", path.display())));
     Err(match faults.len() {
         0 | 1 => failure,
-        count => {
-            failure.hint(format!("the file has {count} errors in all: `charter config check` lists them"))
-        }
+        count => failure
+            .hint(format!("the file has {count} errors in all: `charter system config check` lists them")),
     })
 }

@@ -73,7 +73,11 @@ fn describe(surface: &mut Surface, command: &Command, argument: &Arg, path: &str
         }
     }
     for other in command.get_arg_conflicts_with(argument) {
-        let other = flags(other).into_iter().next().unwrap_or_else(|| other.get_id().to_string());
+        // The lists of earlier builds know `--user` by its earlier name.
+        let other = flags(other)
+            .into_iter()
+            .min_by_key(|name| name != "--for")
+            .unwrap_or_else(|| other.get_id().to_string());
         surface.demand(&subject, &format!("not with {other}"));
     }
 }

@@ -43,7 +43,7 @@ impl ContextFile for Contexts {
     fn named(&self, name: &str) -> Outcome<&Context> {
         self.contexts.get(name).ok_or_else(|| {
             Failure::new(Exit::Error, format!("there is no context `{name}`"))
-                .hint("`charter context ls` lists them")
+                .hint("`charter account context ls` lists them")
         })
     }
 }

@@ -36,6 +36,7 @@ impl Verb {
                 | Self::Undo(_)
                 | Self::Findings(_)
                 | Self::Password(_)
+                | Self::Import(_)
                 | Self::Invitation(_)
         )
     }
@@ -123,8 +124,8 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Bench(verb) => offline::bench::run(app, verb).await,
         Verb::Doctor(args) => offline::doctor::run(app, args).await,
         Verb::Verify(args) => offline::verify::run(app, args).await,
-        Verb::Completions(args) => set_up::completions::run(app, args, Cli::command()),
-        Verb::ManPages(args) => set_up::man_pages::run(&args, help::command()),
+        Verb::Completions(args) => set_up::completions::run(app, args, help::presented(Cli::command())),
+        Verb::ManPages(args) => set_up::man_pages::run(&args, help::presented(help::command())),
         Verb::Version => set_up::version::run(app),
     }
 }

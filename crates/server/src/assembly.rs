@@ -225,6 +225,6 @@ fn not_started(error: &StartError) -> ServerError {
     match error {
         StartError::Store(error) => store_failure(error),
         _ => ServerError::new(format!("can't start: {}", error_chain(error)))
-            .hint("`charter doctor` examines the store"),
+            .hint("`charter system doctor` examines the store"),
     }
 }

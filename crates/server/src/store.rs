@@ -231,7 +231,7 @@ pub fn store_failure(error: &StoreError) -> ServerError {
     match error {
         StoreError::Damaged(_) => failure
             .hint("the log is damaged: keep it as it is, and restore a backup into another store")
-            .hint("`charter verify` shows the first damaged event"),
+            .hint("`charter system verify` shows the first damaged event"),
         StoreError::InUse(_) => ServerError { kind: ErrorKind::StoreInUse, ..failure },
         _ => failure,
     }

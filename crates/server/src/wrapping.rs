@@ -48,7 +48,7 @@ pub(crate) async fn require_unwrapped(store: &dyn Store, wrapping: &WrappingKeys
     let ring = KeyRing::read(store, wrapping).await.map_err(|error| store_failure(&error))?;
     ring.require_unwrapped(SystemClock.now()).map_err(|error| {
         missing_wrapping_key(&error)
-            .hint("if it is lost, `charter recover-admin --after-leak` replaces all keys")
+            .hint("if it is lost, `charter system recover-admin --after-leak` replaces all keys")
     })
 }
 
@@ -57,8 +57,8 @@ pub(crate) fn warn_of_unwrapped_keys(reporter: &dyn Reporter, control: &ControlP
     let ring = control.keys().last_read();
     if control.keys().wraps() && ring.accepted(control.now()).any(|key| !key.is_wrapped) {
         reporter.warn(
-            "Keys that are not wrapped are still accepted. `charter keys ls` shows them, and `charter keys rotate \
-             --all` replaces them by wrapped ones.",
+            "Keys that are not wrapped are still accepted. `charter system keys ls` shows them, and \
+             `charter system keys rotate --all` replaces them by wrapped ones.",
         );
     }
 }

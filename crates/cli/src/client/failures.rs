@@ -8,8 +8,9 @@ pub(super) fn failure_of(error: &Error) -> Failure {
     let message = error.to_string();
     match error {
         Error::Refused(refusal) => failure_of_refusal(refusal),
-        Error::Unreachable { .. } => Failure::error(message)
-            .hint("`charter serve` starts a server; `--server` or `charter context use` select another one"),
+        Error::Unreachable { .. } => Failure::error(message).hint(
+            "`charter serve` starts a server; `--server` or `charter account context use` select another one",
+        ),
         Error::TooLarge { .. } => Failure::error(message).hint("select less, such as with `--limit`"),
         Error::InvalidName(_) => Failure::usage(message).hint("use the id"),
         Error::AmbiguousName { references, .. } => {
@@ -51,19 +52,23 @@ fn hint_for(refusal: &Refusal) -> Option<&'static str> {
     match (refusal.status, refusal.code()) {
         (StatusCode::UNAUTHORIZED, Some("invalid_link" | "password_used_up")) => None,
         (StatusCode::UNAUTHORIZED, Some("sign_in_refused")) => {
-            Some("`charter forgot-password` sends you a link to replace a forgotten password")
+            Some("`charter account forgot-password` sends you a link to replace a forgotten password")
         }
         _ if refusal.needs_fresh_proof() => Some(
-            "use a session, not a token: run `charter step-up`, then this command again within 5 minutes",
+            "use a session, not a token: run `charter account step-up`, then this command again within 5 minutes",
         ),
         (StatusCode::UNAUTHORIZED, Some("wrong_proof")) => {
             Some("each code works once: wait for the next one, or use a recovery code")
         }
-        (StatusCode::FORBIDDEN, Some("factor_required")) => Some("`charter factor add` adds a second factor"),
+        (StatusCode::FORBIDDEN, Some("factor_required")) => {
+            Some("`charter account factor add` adds a second factor")
+        }
         (StatusCode::CONFLICT, Some("no_session")) => {
             Some("sign in with `charter login`, and leave out the token")
         }
-        (StatusCode::CONFLICT, Some("enrolment_expired")) => Some("`charter factor add` shows a new secret"),
+        (StatusCode::CONFLICT, Some("enrolment_expired")) => {
+            Some("`charter account factor add` shows a new secret")
+        }
         (StatusCode::UNAUTHORIZED, _) => Some("`charter login` signs you in"),
         (StatusCode::FORBIDDEN, Some("token_too_narrow")) => {
             Some("use another token, or sign in with `charter login`")

@@ -47,7 +47,7 @@ impl Question {
                 Err(Failure::new(Exit::NotAuthenticated, ONLY_PASSKEYS).hint(USE_THE_BROWSER))
             }
             _ => Err(Failure::new(Exit::NotAuthenticated, "your account has no way to give a proof").hint(
-                "ask an administrator; `charter recover-admin` on the server's host helps one of them",
+                "ask an administrator; `charter system recover-admin` on the server's host helps one of them",
             )),
         }
     }

@@ -76,7 +76,7 @@ fn folder_backup_restores_with_and_without_names() {
 
     let restored = home.run(&format!("restore {file} --keys {keys} --data there")).done();
     assert!(restored.stdout.contains(&format!("up to offset {}, as of", verified["head"])), "{restored:?}");
-    assert!(restored.stderr.contains("`charter recover-admin`"), "{restored:?}");
+    assert!(restored.stderr.contains("`charter system recover-admin`"), "{restored:?}");
     assert!(!restored.stderr.contains("names stay encrypted"), "{restored:?}");
     assert_usable(&home, &home.path("there"), &[], Some("Grace Hopper"));
     let without_keys = home.run(&format!("restore {file} --data sealed")).done();

@@ -6,10 +6,10 @@ use std::process::Command;
 /// Examples that need a state which no example creates. They must not be usage errors.
 const WITHOUT_STATE: &[&str] = &[
     "charter ceiling rm",
-    "charter projections skip",
+    "charter system projections skip",
     "charter deploy",
-    "charter decisions why",
-    "charter findings fix",
+    "charter audit decisions why",
+    "charter audit findings fix",
     "charter review edit",
     "charter review keep",
     "charter review revoke",
@@ -42,14 +42,14 @@ fn examples_work_as_printed() {
     home.file("docs.yaml", "namespace: docs\npermissions: [{key: docs.doc.read, object_types: [folder]}]\n");
     home.file("event.tlog-proof", &home.run("log prove 3").done().stdout);
     let key = home.run("log show -o json").done().json()["verifier_key"].as_str().unwrap().to_owned();
-    let overview = home.run("--help").done().stdout;
-    let verbs = overview.lines().filter(|line| line.starts_with("  ") && !line.starts_with("   "));
-    let verbs =
-        verbs.filter_map(|line| line.split_whitespace().next()).filter(|verb| !verb.starts_with(['-', 'c']));
-    let mut all: Vec<String> = verbs.flat_map(|verb| examples(&home, &[verb])).collect();
-    for verb in ["catalog", "ceiling", "check", "completions", "config", "context"] {
-        all.extend(examples(&home, &[verb]));
-    }
+    let overview = home.run("help --all").done().stdout;
+    let verbs = overview.lines().filter(|line| line.starts_with(|char: char| char.is_ascii_lowercase()));
+    let mut verbs: Vec<_> = verbs.filter_map(|line| line.split_whitespace().next()).collect();
+    // The examples of these verbs build on each other.
+    verbs.sort_by_key(|verb| {
+        ["user", "group", "role", "grant", "object", "request", "ceiling"].iter().position(|it| it == verb)
+    });
+    let all: Vec<String> = verbs.into_iter().flat_map(|verb| examples(&home, &[verb])).collect();
     assert!(all.len() > 30, "{all:?}");
     let program = std::path::Path::new(env!("CARGO_BIN_EXE_charter")).parent().unwrap();
     let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap());
@@ -70,4 +70,15 @@ fn examples_work_as_printed() {
         };
         assert!(is_expected, "`{line}` exits with {}:\n{}{}", ran.code, ran.stdout, ran.stderr);
     }
+}
+
+#[test]
+fn help_fits_one_screen_and_the_server_has_a_short_help() {
+    let home = Home::new();
+    let help = home.run("--help").done().stdout;
+    assert_eq!(help.lines().count(), 25, "20 commands, and five other lines: {help}");
+    assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
+    let short = home.run("serve -h").done().stdout;
+    assert_eq!(short.lines().filter(|line| line.starts_with("      --")).count(), 11, "{short}");
+    assert!(home.run("serve --help").done().stdout.contains("\nSign-in:\n"));
 }

@@ -128,7 +128,7 @@ fn link_is_printed_once_without_mail() {
     assert!(waiting.starts_with("USERNAME  UNTIL") && waiting.contains("bob"), "{waiting}");
     let ran = ada.run("user reset-link grace").done();
     let secret = ran.stdout.trim();
-    assert!(secret.starts_with("chr_") && ran.stderr.contains("`charter reset-password`"), "{ran:?}");
+    assert!(secret.starts_with("chr_") && ran.stderr.contains("`charter account reset-password`"), "{ran:?}");
     use_link(&grace, &["reset-password"], secret, "another good password").done();
     ada.run("invitation withdraw bob").fails(2, "--yes");
     ada.run("invitation withdraw bob --yes").done();

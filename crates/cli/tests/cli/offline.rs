@@ -127,7 +127,7 @@ fn contexts_are_created_selected_and_removed() {
     home.run("context use asia").is(
         1,
         "",
-        "error: there is no context `asia`\nhint: `charter context ls` lists them\n",
+        "error: there is no context `asia`\nhint: `charter account context ls` lists them\n",
     );
     home.run("context rm us").done();
     home.run("context ls -o name").is(0, "eu\n", "");
@@ -194,7 +194,7 @@ fn too_large_response_is_an_error() {
 fn program_alone_prints_help() {
     for server in [None, Some("http://127.0.0.1:1".to_owned())] {
         let home = Home { server, ..Home::new() };
-        home.run("").fails(2, "Ask about access:").fails(2, "Run a server:");
+        home.run("").fails(2, "Connect your first application").fails(2, "Run the server");
         let missing = home.run("check bob");
         missing.fails(2, "Usage: charter check <USER> <PERMISSION> [OBJECT]\n");
     }

@@ -58,7 +58,7 @@ fn sign_in_is_stored_in_context_file() {
     home.run("whoami").fails(4, "login");
     home.run("logout").is(4, "", "error: you are not signed in\n");
     let refused = home.run_with(&["login", "ada", "--password-stdin"], "wrong wrong wrong");
-    refused.fails(4, "hint: `charter forgot-password`");
+    refused.fails(4, "hint: `charter account forgot-password`");
     assert!(!refused.stderr.contains("`charter login`"), "{refused:?}");
     home.run("whoami --context nosuch").fails(1, "there is no context `nosuch`");
     home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();

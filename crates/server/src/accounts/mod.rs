@@ -115,8 +115,8 @@ pub(crate) fn warn_of_lasting_tokens(reporter: &dyn Reporter, control: &ControlP
     // Logs hold no names, because an erasure does not reach them.
     let ids: Vec<String> = users.iter().take(NAMED_USERS_MAX).map(UserId::to_string).collect();
     reporter.warn(&format!(
-        "Earlier tokens last longer than `--token-max`, and still work. Replace them: `charter token ls --for ID` \
-         lists those of a user. Their users ({} of {}): {}",
+        "Earlier tokens last longer than `--token-max`, and still work. Replace them: \
+         `charter account token ls --user ID` lists those of a user. Their users ({} of {}): {}",
         ids.len(),
         users.len(),
         ids.join(", "),

@@ -134,7 +134,7 @@ pub(super) fn of_checkpoints(folder: &Path, unread: &mut Vec<String>) -> Result<
                 path.display(),
                 error_chain(error.as_ref())
             ))
-            .hint("replace it with the output of `charter log checkpoint`, or remove it")
+            .hint("replace it with the output of `charter audit log checkpoint`, or remove it")
         })?;
         found.push(checkpoint.in_file(Path::new(CHECKPOINTS).join(name)));
     }

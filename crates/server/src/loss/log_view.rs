@@ -63,7 +63,7 @@ impl<'a> LogView<'a> {
         Ok(next(last_possibly_shared).min(evidence.differs_from.unwrap_or(evidence.offset)))
     }
 
-    /// Whether `charter restore` has written the event at an offset.
+    /// Whether `charter system restore` has written the event at an offset.
     pub(super) async fn is_restore(&self, offset: Offset) -> Result<bool> {
         let event = self.event(offset).await?;
         Ok(event.is_some_and(|event| matches!(event.decode(), Ok(Event::BackupRestored(_)))))

@@ -32,7 +32,7 @@ pub struct Loss {
     pub log_id: LogId,
     pub first: Offset,
     pub last: Offset,
-    /// Whether `charter restore` has replaced them, which is an agreement too.
+    /// Whether `charter system restore` has replaced them, which is an agreement too.
     pub is_by_restore: bool,
     /// Whether the store holds no event of this log at all.
     is_whole_log: bool,

@@ -9,7 +9,7 @@ use charter_bus_nats::Bus;
 use charter_events::Offset;
 use charter_store::Store;
 
-/// Returns the stream's last event if the log lacks it, unless `charter restore` has replaced it. A last message that
+/// Returns the stream's last event if the log lacks it, unless a restore has replaced it. A last message that
 /// is no event proves nothing.
 pub(super) async fn lost_in_stream(store: &dyn Store, bus: &Bus) -> Result<Option<Evidence>> {
     let log_id = store.head().await.map_err(|error| store_failure(&error))?.log_id;

@@ -77,8 +77,8 @@ async fn factor_is_added_used_and_removed() {
     let cli = Cli::of(&site);
     let login = "login ada --password-stdin";
     assert_eq!(cli.protections().await, ["advice", "advice"]);
-    cli.run_with_input(login, &[PASSWORD]).await.with(0, "Run `charter factor add` now");
-    cli.run("user ls").await.with(3, "hint: `charter factor add`");
+    cli.run_with_input(login, &[PASSWORD]).await.with(0, "Run `charter account factor add` now");
+    cli.run("user ls").await.with(3, "hint: `charter account factor add`");
 
     let mut adding = cli.start("factor add phone");
     adding.until("authenticator app: ").await;
@@ -129,7 +129,7 @@ async fn command_goes_on_after_a_proof_at_a_terminal_and_says_what_to_do_elsewhe
 
     let site = site.with_stale_proofs().await;
     let cli = Cli::of(&site);
-    cli.run(MAKE_ADMINISTRATOR).await.with(3, NEEDS_PROOF).with(3, "run `charter step-up`");
+    cli.run(MAKE_ADMINISTRATOR).await.with(3, NEEDS_PROOF).with(3, "run `charter account step-up`");
     let secret = token.secret().unwrap();
     cli.run_with_variable(MAKE_ADMINISTRATOR, "CHARTER_TOKEN", secret).await.with(3, "not a token");
     cli.run_with_variable("step-up", "CHARTER_TOKEN", secret).await.with(5, "no_session");

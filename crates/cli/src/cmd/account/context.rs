@@ -14,7 +14,8 @@ pub(crate) enum Verb {
     /// List contexts
     Ls,
     /// Show a context
-    Get {
+    #[command(alias = "get")]
+    Show {
         /// Name of the context [default: the current one]
         name: Option<String>,
     },
@@ -24,14 +25,14 @@ pub(crate) enum Verb {
         name: String,
     },
     /// Add a context, without signing in
-    #[command(after_help = example(&["charter context create staging https://charter.example.org"]))]
+    #[command(after_help = example(&["charter account context create staging https://charter.example.org"]))]
     Create {
         /// Name of the context
         name: String,
         /// URL of the server
         url: String,
     },
-    /// Delete a context and its sign-in. To end the session too, run `charter logout` first
+    /// Delete a context and its sign-in. To end the session too, run `charter account logout` first
     Rm {
         /// Name of the context
         name: String,
@@ -58,7 +59,7 @@ pub(crate) fn run(app: &App, verb: Verb) -> Outcome {
             let rows: Vec<Value> = all.contexts.iter().map(|(name, c)| row(&all, name, c)).collect();
             app.out.rows(&SHAPE, &rows)?;
         }
-        Verb::Get { name } => {
+        Verb::Show { name } => {
             let name = name.unwrap_or_else(|| app.context_name(&all));
             app.out.one(&SHAPE, &row(&all, &name, all.named(&name)?))?;
         }

@@ -1,4 +1,4 @@
-//! `charter factor`: lists, adds and removes second factors.
+//! `charter account factor`: lists, adds and removes second factors.
 
 use super::login::keep_replaced_session;
 use crate::{
@@ -25,7 +25,7 @@ pub(crate) enum Verb {
     /// List second factors
     Ls {
         /// List the factors of this user instead of yours
-        #[arg(long = "for", value_name = "USER")]
+        #[arg(long = "user", alias = "for", value_name = "USER")]
         user: Option<String>,
     },
     /// Add an authenticator app: shows its secret, and reads its first code. Passkeys are added in the dashboard
@@ -38,11 +38,11 @@ pub(crate) enum Verb {
         /// Id of your factor
         #[arg(required_unless_present = "all", conflicts_with_all = ["all", "user"])]
         factor: Option<String>,
-        /// Remove all factors of the user of `--for`, and end their sessions
+        /// Remove all factors of the user of `--user`, and end their sessions
         #[arg(long, requires = "user")]
         all: bool,
         /// The user whose factors `--all` removes
-        #[arg(long = "for", value_name = "USER")]
+        #[arg(long = "user", alias = "for", value_name = "USER")]
         user: Option<String>,
         #[command(flatten)]
         confirm: ConfirmArgs,
@@ -81,7 +81,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             client.send(Method::DELETE, &factors_of(client, &user).await?).await?;
             app.out.note(&format!("{user} has no second factor now. Their password alone signs them in."));
         }
-        Verb::Rm { .. } => return Err(Failure::usage("name a factor, or use `--all --for USER`")),
+        Verb::Rm { .. } => return Err(Failure::usage("name a factor, or use `--all --user USER`")),
         Verb::RecoveryCodes { confirm } => {
             app.confirm(confirm.yes, "end your present recovery codes", "replace")?;
             let response = client.send(Method::POST, "/user/me/factors/recovery-codes").await?;
@@ -105,7 +105,8 @@ async fn list(app: &App, client: &Client, other_user: Option<&str>) -> Outcome<(
     let rows = response.body.get("items").and_then(Value::as_array);
     app.out.rows(&FACTOR, rows.map(Vec::as_slice).unwrap_or_default())?;
     if factors.required && factors.items.is_empty() {
-        app.out.warn("This account needs a second factor. Its user adds one with `charter factor add`.");
+        app.out
+            .warn("This account needs a second factor. Its user adds one with `charter account factor add`.");
     }
     Ok(())
 }

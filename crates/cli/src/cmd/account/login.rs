@@ -125,8 +125,8 @@ async fn sign_in_with_code(
 async fn warn_of_required_factor(app: &App, client: &Client) {
     match client.get("/user/me", &[]).await {
         Ok(me) if is_true(&me.body, "must_add_factor") => app.out.warn(
-            "You need a second factor before you can do anything else. Run `charter factor add` now, or add a passkey \
-             in the dashboard.",
+            "You need a second factor before you can do anything else. Run `charter account factor add` now, or add \
+             a passkey in the dashboard.",
         ),
         Ok(_) => {}
         Err(failure) => app.out.warn(&format!("warning: can't read your account: {}", failure.message)),
@@ -166,7 +166,7 @@ fn save_session(app: &App, target: &Target, started: &SessionStarted) -> Outcome
     app.out.note(&format!("Signed in as {who} at {}.", target.server));
     if started.must_change_password {
         app.out.warn(
-            "Another user set your password, and it only worked this once. Run `charter password` now.",
+            "Another user set your password, and it only worked this once. Run `charter account password` now.",
         );
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! The verbs under "Your account" in `charter --help`.
+//! The verbs that concern the caller's own account.
 
 pub(crate) mod context;
 pub(crate) mod factor;

@@ -1,4 +1,4 @@
-//! `charter forgot-password` and `reset-password`: replace a forgotten password with a one-time link.
+//! `charter account forgot-password` and `reset-password`: replace a forgotten password with a one-time link.
 
 use crate::{
     app::App,
@@ -13,18 +13,18 @@ pub(crate) struct Forgot {
     username: Option<String>,
 }
 
-/// Runs `charter forgot-password`.
+/// Runs `charter account forgot-password`.
 pub(crate) async fn forgot(app: &App, args: Forgot) -> Outcome {
     let username = app.text_or_prompt(args.username, "Username", "USERNAME")?;
     anonymous_client(app)?.post("/password/forgotten", &ForgotPasswordRequest { username }).await?;
     app.out.note(
         "If the account exists and has an e-mail address, a link to choose a new password is on its way.",
     );
-    app.out.note("Open it in a browser, or run `charter reset-password`.");
+    app.out.note("Open it in a browser, or run `charter account reset-password`.");
     Ok(Exit::Done)
 }
 
-/// Runs `charter reset-password`.
+/// Runs `charter account reset-password`.
 pub(crate) async fn reset(app: &App, link: LinkArgs) -> Outcome {
     let (secret, password) = link.read(app)?;
     anonymous_client(app)?.post("/password/reset", &ResetRequest { secret, password }).await?;

@@ -1,4 +1,4 @@
-//! `charter session`: lists and ends sessions.
+//! `charter account session`: lists and ends sessions.
 
 use crate::{
     app::App,
@@ -37,7 +37,7 @@ pub(crate) enum Verb {
 #[derive(Debug, clap::Args)]
 pub(crate) struct SessionOwnerArgs {
     /// Use the sessions of this user instead of yours
-    #[arg(long = "for", value_name = "USER")]
+    #[arg(long = "user", alias = "for", value_name = "USER")]
     user: Option<String>,
 }
 

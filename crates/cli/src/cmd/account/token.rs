@@ -1,4 +1,4 @@
-//! `charter token`: manages API tokens of the caller and of services.
+//! `charter account token`: manages API tokens of the caller and of services.
 
 use crate::{
     app::App,
@@ -23,7 +23,7 @@ pub(crate) enum Verb {
     },
     /// Create a token and print its secret, which is shown only once
     #[command(after_help = example(&[
-        "charter token create nightly --for backup-bot --until 30d --only 'minecraft.world.*'",
+        "charter account token create nightly --user backup-bot --until 30d --only 'minecraft.world.*'",
     ]))]
     Create {
         #[command(flatten)]
@@ -54,7 +54,7 @@ pub(crate) enum Verb {
 #[derive(Debug, clap::Args)]
 pub(crate) struct TokenOwnerArgs {
     /// Use the tokens of this user, such as a service, instead of yours
-    #[arg(long = "for", value_name = "USER")]
+    #[arg(long = "user", alias = "for", value_name = "USER")]
     user: Option<String>,
 }
 

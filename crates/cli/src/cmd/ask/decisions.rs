@@ -247,7 +247,7 @@ pub(crate) async fn what(app: &App, args: What) -> Outcome {
 pub(super) fn refuse_if_not_applicable(response: &Value) -> Outcome<()> {
     if is_true(response, "does_not_apply") {
         return Err(Failure::new(Exit::Denied, format!("does not apply: {DOES_NOT_APPLY}"))
-            .hint("`charter permission ls --type TYPE` lists those that are"));
+            .hint("`charter application permission ls --type TYPE` lists those that are"));
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! The verbs under "Ask about access" in `charter --help`.
+//! The verbs that ask about access.
 
 pub(crate) mod decisions;
 pub(crate) mod filter;

@@ -1,4 +1,4 @@
-//! `charter decisions`: lists, explains and exports recorded decisions.
+//! `charter audit decisions`: lists, explains and exports recorded decisions.
 
 mod ocsf;
 
@@ -43,7 +43,7 @@ const DECISION: TableLayout = TableLayout {
 };
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = example(&["charter decisions --user chiara --verdict deny --from 7d"]))]
+#[command(after_help = example(&["charter audit decisions --user chiara --verdict deny --from 7d"]))]
 pub(crate) struct Args {
     #[command(subcommand)]
     verb: Option<Verb>,
@@ -56,7 +56,7 @@ pub(crate) struct Args {
 #[derive(Debug, clap::Subcommand)]
 enum Verb {
     /// List recorded decisions, which is the default
-    #[command(after_help = example(&["charter decisions ls --object server:survival"]))]
+    #[command(after_help = example(&["charter audit decisions ls --object server:survival"]))]
     Ls {
         #[command(flatten)]
         filter: DecisionFilterArgs,
@@ -64,13 +64,13 @@ enum Verb {
         limit: LimitArgs,
     },
     /// Explain a recorded decision as it was decided
-    #[command(after_help = example(&["charter decisions why 019b6a3c-51e0-7d42-9a17-3c5e0f000007"]))]
+    #[command(after_help = example(&["charter audit decisions why 019b6a3c-51e0-7d42-9a17-3c5e0f000007"]))]
     Why {
-        /// Its id, as `charter decisions` shows it
+        /// Its id, as `charter audit decisions` shows it
         decision: Uuid,
     },
     /// Print recorded decisions as OCSF API Activity events, one a line
-    #[command(after_help = example(&["charter decisions export --from 2h > decisions.ndjson"]))]
+    #[command(after_help = example(&["charter audit decisions export --from 2h > decisions.ndjson"]))]
     Export {
         #[command(flatten)]
         filter: DecisionFilterArgs,

@@ -1,4 +1,4 @@
-//! `charter diff`: which users gain and lose which permissions.
+//! `charter audit diff`: which users gain and lose which permissions.
 
 use crate::{
     app::App,
@@ -21,7 +21,7 @@ const LINES_OF_PAGE: u32 = 500;
 const ROWS_DEFAULT: usize = 1_000;
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = example(&["charter diff --from 20 --user alice"]))]
+#[command(after_help = example(&["charter audit diff --from 20 --user alice"]))]
 pub(crate) struct Args {
     /// First version: an offset, a date, a time such as 2026-03-01T12:00:00Z, or how long ago, such as `12h` or `30d`
     #[arg(long, value_parser = parse_first_version, value_name = "OFFSET|TIME")]

@@ -1,4 +1,4 @@
-//! `charter events`: prints the events of the log.
+//! `charter audit events`: prints the events of the log.
 
 use crate::{
     app::App,

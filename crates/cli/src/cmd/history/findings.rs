@@ -1,4 +1,4 @@
-//! `charter findings`: lists access that is probably not needed, and fixes it after a preview.
+//! `charter audit findings`: lists access that is probably not needed, and fixes it after a preview.
 
 use crate::{
     app::App,
@@ -38,7 +38,7 @@ const FINDING: TableLayout = TableLayout {
 };
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = example(&["charter findings --days 90 --kind unused_grant"]))]
+#[command(after_help = example(&["charter audit findings --days 90 --kind unused_grant"]))]
 pub(crate) struct Args {
     #[command(subcommand)]
     verb: Option<Verb>,
@@ -55,9 +55,9 @@ pub(crate) struct Args {
 #[derive(Debug, clap::Subcommand)]
 enum Verb {
     /// Show what the fix of a finding would do, and then do it
-    #[command(after_help = example(&["charter findings fix unused_grant:019b6a3c-51e0-7d42-9a17-3c5e0f41b2c7"]))]
+    #[command(after_help = example(&["charter audit findings fix unused_grant:019b6a3c-51e0-7d42-9a17-3c5e0f41b2c7"]))]
     Fix {
-        /// Its id, as `charter findings` shows it
+        /// Its id, as `charter audit findings` shows it
         finding: String,
         /// The group that approves, if the fix is an eligibility
         #[arg(long, value_name = "GROUP")]
@@ -80,7 +80,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let Some(found) = page.items.first() else {
         let days = counted(args.days, "day");
         return Err(Failure::error(format!("there is no finding `{finding}` for the last {days}"))
-            .hint("`charter findings` lists them; give both commands the same `--days`"));
+            .hint("`charter audit findings` lists them; give both commands the same `--days`"));
     };
     match found.fix.as_slice() {
         [] if found.needs_approvers => {

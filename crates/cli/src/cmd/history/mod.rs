@@ -1,4 +1,4 @@
-//! The verbs under "See and undo changes" in `charter --help`.
+//! The verbs that read and undo the history.
 
 pub(crate) mod audit;
 pub(crate) mod decisions;

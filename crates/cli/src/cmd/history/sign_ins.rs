@@ -1,4 +1,4 @@
-//! `charter sign-in`: lists and exports the history of sign-ins.
+//! `charter audit sign-in`: lists and exports the history of sign-ins.
 
 mod ocsf;
 
@@ -36,10 +36,10 @@ const SIGN_IN: TableLayout = TableLayout {
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List your sign-ins and failures, or those of others, newest first
-    #[command(after_help = example(&["charter sign-in ls --everyone --outcome refused --from 12h"]))]
+    #[command(after_help = example(&["charter audit sign-in ls --everyone --outcome refused --from 12h"]))]
     Ls {
         /// List those of this user instead of yours
-        #[arg(long = "for", value_name = "USER")]
+        #[arg(long = "user", alias = "for", value_name = "USER")]
         user: Option<String>,
         /// List all, also failures that name no account
         #[arg(long, conflicts_with = "user")]
@@ -50,7 +50,7 @@ pub(crate) enum Verb {
         limit: LimitArgs,
     },
     /// Print everyone's sign-ins and failures as OCSF Authentication events, one a line
-    #[command(after_help = example(&["charter sign-in export --from 2h > sign-ins.ndjson"]))]
+    #[command(after_help = example(&["charter audit sign-in export --from 2h > sign-ins.ndjson"]))]
     Export {
         #[command(flatten)]
         filter: SignInFilterArgs,

@@ -58,7 +58,7 @@ fn describe(state: &ClockState) -> String {
     lines.push(match &state.fault {
         None => "Decisions follow the clock.".to_owned(),
         Some(fault) => format!(
-            "Decisions don't follow the clock ({fault}). Set it if it is wrong, or run `charter clock confirm`."
+            "Decisions don't follow the clock ({fault}). Set it if it is wrong, or run `charter system clock confirm`."
         ),
     });
     lines.extend(state.erasures_wait_since.map(describe_gap));

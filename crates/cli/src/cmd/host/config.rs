@@ -55,7 +55,7 @@ impl Args {
 
 fn check(app: &App, args: &Args) -> Outcome {
     let path = args.path(app).ok_or_else(|| {
-        Failure::usage("no configuration file is given").hint("use `charter config check FILE`")
+        Failure::usage("no configuration file is given").hint("use `charter system config check FILE`")
     })?;
     let file = read_valid_file(app, &path)?;
     let faults = combination_faults(Some(&file))?;

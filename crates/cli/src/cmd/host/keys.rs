@@ -1,4 +1,4 @@
-//! `charter keys`: lists the keys of the installation, and replaces them.
+//! `charter system keys`: lists the keys of the installation, and replaces them.
 
 use crate::{
     app::App,
@@ -84,7 +84,7 @@ async fn rotate(app: &App, args: Rotate) -> Outcome<()> {
     }
     if replaces_authority {
         app.out.note(if args.no_overlap {
-            "All nodes are revoked. Enroll them again with `charter agent enroll`."
+            "All nodes are revoked. Enroll them again with `charter system agent enroll`."
         } else {
             "Nodes change to the new authority when they are connected. Upgrade earlier agents: they trust only the \
              replaced one."

@@ -1,4 +1,4 @@
-//! The verbs under "Run a server" in `charter --help`.
+//! The verbs that run and maintain a server.
 
 pub(crate) mod backup;
 pub(crate) mod clock;

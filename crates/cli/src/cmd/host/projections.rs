@@ -1,4 +1,4 @@
-//! `charter projections`: shows the state of projections, and rebuilds them while the server runs.
+//! `charter system projections`: shows the state of projections, and rebuilds them while the server runs.
 
 use crate::{
     app::App,
@@ -132,7 +132,7 @@ pub(crate) enum Verb {
         wait: WaitArgs,
     },
     /// Skip the event that a projection stopped at. Needs `--reason`, which is recorded
-    #[command(after_help = example(&["charter projections skip directory 4711 --reason 'row too large' --yes"]))]
+    #[command(after_help = example(&["charter system projections skip directory 4711 --reason 'row too large' --yes"]))]
     Skip {
         /// Name of the projection
         name: String,
@@ -158,7 +158,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Cancel { name } => {
             let id = running_operation(&client, &name).await?;
             client.send(Method::POST, &route(&["operations", &id, "cancel"])?).await?;
-            app.out.note(&format!("Cancelled. `charter projections resume {name}` continues it."));
+            app.out.note(&format!("Cancelled. `charter system projections resume {name}` continues it."));
         }
         Verb::Resume { name, wait } => {
             let id = last_operation(&client, &name).await?;
@@ -257,8 +257,9 @@ fn outcome(app: &App, ended: &Operation) -> Outcome {
             app.out.one(&OPERATION, &serde_json::to_value(ended)?)?;
             Ok(Exit::Done)
         }
-        "cancelled" => Err(Failure::new(Exit::Conflict, format!("`{target}` was stopped: {detail}"))
-            .hint("`charter projections resume` continues; `skip` skips an event that can't be applied")),
+        "cancelled" => Err(Failure::new(Exit::Conflict, format!("`{target}` was stopped: {detail}")).hint(
+            "`charter system projections resume` continues; `skip` skips an event that can't be applied",
+        )),
         _ => Err(Failure::error(format!("`{target}`: {detail}"))),
     }
 }

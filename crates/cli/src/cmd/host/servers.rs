@@ -1,4 +1,4 @@
-//! `charter servers`: lists the active servers on the same database.
+//! `charter system servers`: lists the active servers on the same database.
 
 use crate::{
     app::App,

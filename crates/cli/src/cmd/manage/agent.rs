@@ -1,4 +1,4 @@
-//! `charter agent`: the inventory of nodes.
+//! `charter system agent`: the inventory of nodes.
 
 use crate::{
     app::App,
@@ -55,7 +55,7 @@ pub(crate) enum Verb {
         name: String,
     },
     /// Print a bootstrap token, with which one node can enroll once
-    #[command(after_help = example(&["charter agent enroll eu-1 --until 15m"]))]
+    #[command(after_help = example(&["charter system agent enroll eu-1 --until 15m"]))]
     Enroll {
         /// The name of a new node, or of a revoked one
         name: Slug,

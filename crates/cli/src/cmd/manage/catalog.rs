@@ -26,8 +26,8 @@ pub(crate) enum Verb {
     },
     /// Print the permissions and object types of a namespace as source code, so that a mistyped key fails a type check
     #[command(after_help = example(&[
-        "charter catalog types python docs.yaml",
-        "charter catalog types go --namespace docs --package access",
+        "charter application catalog types python docs.yaml",
+        "charter application catalog types go --namespace docs --package access",
     ]))]
     Types(TypesArgs),
     /// Remove a namespace that has no objects; roles and grants lose its permissions
@@ -97,7 +97,7 @@ async fn names_at_server(client: &Client, namespace: &Namespace) -> Outcome<Name
     let keys: Vec<_> = permissions.filter(|it| !it.deprecated).map(|it| it.key).collect();
     if keys.is_empty() {
         return Err(Failure::error(format!("the catalog has no permission in the namespace `{namespace}`"))
-            .hint("`charter permission ls` lists all permissions"));
+            .hint("`charter application permission ls` lists all permissions"));
     }
     let own_types = catalog.object_types.into_iter().filter(|it| it.namespace == *namespace);
     Ok(Names::new(&keys, &own_types.map(|it| it.name).collect::<Vec<_>>()))

@@ -1,4 +1,4 @@
-//! `charter eligibility`: who may escalate to which role.
+//! `charter request eligibility`: who may escalate to which role.
 
 use super::grant::subject_name;
 use crate::{
@@ -22,7 +22,7 @@ pub(crate) enum Verb {
     /// List eligibilities
     Ls(LimitArgs),
     /// Let a user or a group escalate to a role; if they may already, replace all rules
-    #[command(after_help = example(&["charter eligibility give alice --role viewer --max 4h --require-ticket"]))]
+    #[command(after_help = example(&["charter request eligibility give alice --role viewer --max 4h"]))]
     Give(GiveArgs),
     /// Withdraw an eligibility, and end its escalations
     Withdraw {

@@ -24,12 +24,13 @@ pub(crate) enum Verb {
         limit: LimitArgs,
     },
     /// Show a folder
-    Get {
+    #[command(alias = "get")]
+    Show {
         /// External id or id of the folder
         folder: String,
     },
     /// Create a folder; you become its owner
-    #[command(after_help = example(&["charter folder create asia --name Asia"]))]
+    #[command(after_help = example(&["charter object folder create asia --name Asia"]))]
     Create {
         /// External id of the folder, by which other commands name it
         folder: String,
@@ -41,7 +42,7 @@ pub(crate) enum Verb {
         parent: Option<String>,
     },
     /// Move a folder into another one, or to the top
-    #[command(after_help = example(&["charter folder mv guild us", "charter folder mv guild --top"]))]
+    #[command(after_help = example(&["charter object folder mv guild us", "charter object folder mv guild --top"]))]
     Mv {
         /// External id or id of the folder
         folder: String,
@@ -56,7 +57,7 @@ pub(crate) enum Verb {
         top: bool,
     },
     /// Let a folder have groups and roles of its own, for good
-    #[command(after_help = example(&["charter folder make-home eu"]))]
+    #[command(after_help = example(&["charter object folder make-home eu"]))]
     MakeHome {
         /// External id or id of the folder
         folder: String,
@@ -76,8 +77,8 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             object::ls(app, &app.client()?, Some("folder".to_owned()), parent, filter, limit).await?;
             Ok(Exit::Done)
         }
-        Verb::Get { folder } => {
-            object::run(app, object::Verb::Get { object: object::folder_ref(&folder), as_of: AsOfArgs::NOW })
+        Verb::Show { folder } => {
+            object::run(app, object::Verb::Show { object: object::folder_ref(&folder), as_of: AsOfArgs::NOW })
                 .await
         }
         Verb::Create { folder, name, parent } => {

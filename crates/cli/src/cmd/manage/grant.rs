@@ -40,7 +40,8 @@ pub(crate) enum Verb {
         as_of: AsOfArgs,
     },
     /// Show a grant
-    Get {
+    #[command(alias = "get")]
+    Show {
         /// Id of the grant
         grant: String,
         #[command(flatten)]
@@ -99,7 +100,7 @@ pub(crate) struct ConditionArgs {
     #[arg(long, value_parser = parse_start, value_name = "TIME")]
     from: Option<Timestamp>,
     /// When it ends: a date (its end in UTC), a time, or a duration from now, such as `90m` or `30d`
-    #[arg(long, value_parser = parse_end, value_name = "TIME")]
+    #[arg(long, visible_alias = "for", value_parser = parse_end, value_name = "TIME")]
     until: Option<Timestamp>,
     /// How far it applies below a folder
     #[arg(long, value_enum, value_name = "REACH")]
@@ -169,7 +170,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             query.extend(role.map(|r| ("role", r)));
             list(app, &client, "/grants", &query, limit, &GRANT).await?;
         }
-        Verb::Get { grant, as_of } => {
+        Verb::Show { grant, as_of } => {
             let mut grant = client.get(&route(&["grants", &grant])?, &as_of.query()).await?.body;
             if app.out.format() == Format::Table {
                 name_issuer(&client, &mut grant).await?;

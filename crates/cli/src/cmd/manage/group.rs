@@ -33,7 +33,8 @@ pub(crate) enum Verb {
         limit: LimitArgs,
     },
     /// Show a group
-    Get {
+    #[command(alias = "get")]
+    Show {
         /// Slug or id of the group
         group: String,
         #[command(flatten)]
@@ -103,7 +104,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                 .list(app, &client, "/groups", &[search.query(), home.query()].concat(), limit, &GROUP)
                 .await?;
         }
-        Verb::Get { group, as_of } => {
+        Verb::Show { group, as_of } => {
             app.out.one(&GROUP, &client.get(&route(&["groups", &group])?, &as_of.query()).await?.body)?
         }
         Verb::Members { group, limit, as_of } => {

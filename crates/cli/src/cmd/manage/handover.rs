@@ -56,8 +56,10 @@ pub(super) async fn hand_over(app: &App, client: &Client, args: HandOver) -> Out
     let path = route(&["users", &account.id.to_string(), "handover"])?;
     let response = client.post(&path, &HandoverRequest { email, identity, password }).await?;
     let way_in = match (account.kind, account.status) {
-        (UserKind::Service, _) => format!("`charter token create NAME --for {name}` issues a new token."),
-        (_, UserStatus::Invited) => format!("`charter invitation resend {name}` makes a new link."),
+        (UserKind::Service, _) => {
+            format!("`charter account token create NAME --user {name}` issues a new token.")
+        }
+        (_, UserStatus::Invited) => format!("`charter user invitation resend {name}` makes a new link."),
         _ if needs_password => "The new password works for one sign-in.".to_owned(),
         _ => "They sign in at the identity provider.".to_owned(),
     };

@@ -1,4 +1,4 @@
-//! `charter integration`: creates, shows, changes and removes integrations.
+//! `charter application`: creates, shows, changes and removes applications.
 
 use super::catalog;
 use crate::{
@@ -32,9 +32,9 @@ const INTEGRATION: TableLayout = TableLayout {
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Give an application a namespace, a folder and a service, and print its token
-    #[command(after_help = example(&["charter integration create docs --folder docs --catalog docs.yaml"]))]
+    #[command(after_help = example(&["charter application create docs --folder docs --catalog docs.yaml"]))]
     Create {
-        /// The name of the integration, which is the namespace of its catalog
+        /// The name of the application, which is the namespace of its catalog
         name: Namespace,
         /// The id of the folder that it is confined to; one is created if there is none
         #[arg(long, value_parser = parse_folder)]
@@ -48,18 +48,18 @@ pub(crate) enum Verb {
         #[command(flatten)]
         quota: QuotaArgs,
     },
-    /// List the integrations
+    /// List the applications
     Ls,
-    /// Show an integration, with what it has and its quota
+    /// Show an application, with what it has and its quota
     #[command(alias = "get")]
     Show {
-        /// The integration
+        /// The application
         name: String,
     },
-    /// Change for whom an integration acts, or its quota
-    #[command(after_help = example(&["charter integration edit docs --acts-for ops --max-objects 2000000"]))]
+    /// Change for whom an application acts, or its quota
+    #[command(after_help = example(&["charter application edit docs --acts-for ops --max-objects 2000000"]))]
     Edit {
-        /// The integration
+        /// The application
         name: String,
         /// A group whose members it may act for. Can be repeated, and replaces the present groups
         #[arg(long, value_name = "GROUP")]
@@ -70,9 +70,9 @@ pub(crate) enum Verb {
         #[command(flatten)]
         quota: QuotaArgs,
     },
-    /// Remove an integration with its folder, objects, users, groups, roles and catalog
+    /// Remove an application with its folder, objects, users, groups, roles and catalog
     Rm {
-        /// The integration
+        /// The application
         name: String,
         #[command(flatten)]
         confirm: ConfirmArgs,
@@ -120,7 +120,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                     "`{}` has the namespace `{other}`, not `{name}`",
                     file.display()
                 ))
-                .hint("an integration has the name of its namespace"));
+                .hint("an application has the name of its namespace"));
             }
             create(
                 app,
@@ -144,7 +144,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             }
             let changed =
                 client.patch(&route(&["integrations", &name])?, &get(&client, &name).await?, &patch).await?;
-            app.report_change("Integration", "changed", &INTEGRATION, &changed.body)?;
+            app.report_change("Application", "changed", &INTEGRATION, &changed.body)?;
         }
         Verb::Rm { name, confirm } => remove(app, &client, &name, confirm.yes).await?,
     }
@@ -161,7 +161,7 @@ async fn create(app: &App, client: &Client, new: &IntegrationCreate) -> Outcome<
     app.out.value(&response.body, || created.secret.expose().to_owned())?;
     let folder = folder_name(&created.integration);
     app.out.note(&format!(
-        "Integration {} created in {folder}. Store its token: it is shown only once.",
+        "Application {} created in {folder}. Store its token: it is shown only once.",
         new.name
     ));
     Ok(())
@@ -179,7 +179,7 @@ fn details(integration: &Integration, response: &ApiResponse) -> String {
     let groups: String = acts_for.iter().map(|group| format!(", group:{}", group.slug)).collect();
     let status = response.body.get("status").and_then(serde_json::Value::as_str).unwrap_or_default();
     let lines = [
-        ("integration", name.to_string()),
+        ("application", name.to_string()),
         ("status", status.to_owned()),
         ("folder", folder_name(integration)),
         ("service", service.username.clone().unwrap_or_else(|| service.id.to_string())),
@@ -207,7 +207,7 @@ async fn remove(app: &App, client: &Client, name: &str, is_confirmed: bool) -> O
     loop {
         let step: IntegrationRemoval = client.post(&path, &confirmation).await?.parse()?;
         if step.removed {
-            app.out.note(&format!("Integration {name} removed."));
+            app.out.note(&format!("Application {name} removed."));
             return Ok(());
         }
     }

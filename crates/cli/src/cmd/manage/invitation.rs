@@ -1,4 +1,4 @@
-//! `charter invitation`: invited users, and the one-time links that administrators issue.
+//! `charter user invitation`: invited users, and the one-time links that administrators issue.
 
 use crate::{
     app::App,
@@ -148,7 +148,7 @@ pub(super) async fn reset_link(app: &App, client: &Client, user: &str) -> Outcom
             secret,
             expires_at,
             "reset-password",
-            "charter reset-password",
+            "charter account reset-password",
         ),
     }
 }
@@ -164,7 +164,7 @@ fn print_invitation(app: &App, invitation: &Invitation, body: &Value) -> Outcome
             secret,
             invitation.expires_at,
             "invitation",
-            "charter invitation accept",
+            "charter user invitation accept",
         ),
     }
 }

@@ -1,4 +1,4 @@
-//! The verbs under "Manage access" in `charter --help`.
+//! The verbs that manage access.
 
 pub(crate) mod acl;
 pub(crate) mod agent;

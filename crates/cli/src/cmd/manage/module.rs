@@ -1,4 +1,4 @@
-//! `charter module`: installs, upgrades, uninstalls and calls modules.
+//! `charter application module`: installs, upgrades, uninstalls and calls modules.
 
 mod call;
 mod parts;
@@ -36,7 +36,7 @@ const MODULE: TableLayout = TableLayout {
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Install a module and start it
-    #[command(after_help = example(&["charter module install \"$(command -v charter-module-minetest)\""]))]
+    #[command(after_help = example(&["charter application module install \"$(command -v charter-module-minetest)\""]))]
     Install {
         /// The program on the server's host; its file name begins with `charter-module-`
         path: PathBuf,
@@ -52,7 +52,7 @@ pub(crate) enum Verb {
         name: String,
     },
     /// Replace the program of a module, and restart it
-    #[command(after_help = example(&["charter module upgrade minetest"]))]
+    #[command(after_help = example(&["charter application module upgrade minetest"]))]
     Upgrade {
         /// The module
         name: String,
@@ -60,10 +60,10 @@ pub(crate) enum Verb {
         path: Option<PathBuf>,
     },
     /// Delete a module with its data, objects and permissions, after a preview
-    #[command(after_help = example(&["charter module uninstall minetest --preview"]))]
+    #[command(after_help = example(&["charter application module uninstall minetest --preview"]))]
     Uninstall(uninstall::Args),
     /// Send a request to a module, and print its response
-    #[command(after_help = example(&["charter module call minetest GET servers"]))]
+    #[command(after_help = example(&["charter application module call minetest GET servers"]))]
     Call(call::Args),
 }
 

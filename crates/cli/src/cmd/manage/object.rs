@@ -46,7 +46,8 @@ pub(crate) enum Verb {
         limit: LimitArgs,
     },
     /// Show an object
-    Get {
+    #[command(alias = "get")]
+    Show {
         /// Object as `type:id`, such as server:s1
         object: String,
         #[command(flatten)]
@@ -138,7 +139,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Ls { object_type, parent, filter, limit } => {
             ls(app, &client, object_type, parent, filter, limit).await?;
         }
-        Verb::Get { object, as_of } => app.out.one(
+        Verb::Show { object, as_of } => app.out.one(
             &OBJECT,
             &client.get(&object_route(&client, &object, &[]).await?, &as_of.query()).await?.body,
         )?,

@@ -1,4 +1,4 @@
-//! `charter permission`: prints the permissions and object types of the catalog.
+//! `charter application permission`: prints the permissions and object types of the catalog.
 
 use super::sharing::SharingArgs;
 use crate::{
@@ -67,7 +67,7 @@ async fn require_namespace(client: &Client, name: &str) -> Outcome<()> {
     let body = client.get("/permissions", &query).await?.body;
     if body.get("items").and_then(Value::as_array).is_none_or(Vec::is_empty) {
         return Err(Failure::error(format!("the catalog has no namespace `{name}`"))
-            .hint("`charter permission ls` lists all permissions"));
+            .hint("`charter application permission ls` lists all permissions"));
     }
     Ok(())
 }

@@ -57,7 +57,8 @@ pub(crate) enum Verb {
         as_of: AsOfArgs,
     },
     /// Show a role
-    Get {
+    #[command(alias = "get")]
+    Show {
         /// Slug or id of the role
         role: String,
         #[command(flatten)]
@@ -112,7 +113,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             query.extend(scope.map(|scope| ("scope", scope)));
             sharing.list(app, &client, "/roles", &query, limit, &ROLE).await?;
         }
-        Verb::Get { role, as_of } => {
+        Verb::Show { role, as_of } => {
             app.out.one(&ROLE, &client.get(&route(&["roles", &role])?, &as_of.query()).await?.body)?
         }
         Verb::Create { slug, name, scope, permissions } => {
@@ -150,7 +151,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
 fn edited(held: Vec<Pattern>, add: Vec<Pattern>, remove: &[Pattern]) -> Outcome<Vec<Pattern>> {
     if let Some(not_held) = remove.iter().find(|pattern| !held.contains(pattern)) {
         return Err(Failure::error(format!("the role does not have `{not_held}`"))
-            .hint("`charter role get` shows what it has; a wildcard is removed as a whole"));
+            .hint("`charter role show` shows what it has; a wildcard is removed as a whole"));
     }
     let mut content: Vec<Pattern> =
         held.into_iter().filter(|pattern| !remove.contains(pattern)).chain(add).collect();

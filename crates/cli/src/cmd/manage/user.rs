@@ -61,7 +61,8 @@ pub(crate) enum Verb {
         limit: LimitArgs,
     },
     /// Show a user
-    Get {
+    #[command(alias = "get")]
+    Show {
         /// Username, external id or id; `me` is you
         user: String,
         #[command(flatten)]
@@ -192,7 +193,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             query.extend(status.map(|status| ("status", status)));
             sharing.list(app, &client, "/users", &query, limit, &USER).await?;
         }
-        Verb::Get { user, as_of } => {
+        Verb::Show { user, as_of } => {
             let path = route(&["users", &user_name(&client, &user).await?])?;
             app.out.one(&USER, &client.get(&path, &as_of.query()).await?.body)?
         }

@@ -77,7 +77,7 @@ impl Findings {
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let location = args.store.location()?;
-    let nats = args.nats.config("charter doctor")?;
+    let nats = args.nats.config("charter system doctor")?;
     // A data folder that has lost its whole log can't be opened.
     if let StoreLocation::Folder(folder) = &location
         && matches!(charter_store_sqlite::has_events(folder).await, Ok(false))

@@ -1,4 +1,4 @@
-//! The verbs under "Work without a server" in `charter --help`.
+//! The verbs that work without a server.
 
 pub(crate) mod accept_loss;
 pub(crate) mod bench;

@@ -135,7 +135,7 @@ async fn recover(
         .map_err(|error| refused(&error))?;
     if had_factor {
         app.out.warn(&format!(
-            "The second factors of {} were removed. `charter factor add` adds a new one.",
+            "The second factors of {} were removed. `charter account factor add` adds a new one.",
             args.username
         ));
     }

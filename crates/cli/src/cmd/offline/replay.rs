@@ -50,7 +50,7 @@ pub(crate) enum Verb {
     /// Print a proof that an event is in the log. Anyone with the log's key can check it
     Prove(prove::Prove),
     /// Check a proof, without the log
-    #[command(after_help = example(&["charter replay check-proof event.tlog-proof --key \"$KEY\""]))]
+    #[command(after_help = example(&["charter system replay check-proof event.tlog-proof --key \"$KEY\""]))]
     CheckProof(prove::CheckProof),
     /// Rebuild projections in a separate store, and compare them with the active ones
     Rebuild(rebuild::Rebuild),

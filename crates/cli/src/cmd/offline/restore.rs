@@ -39,7 +39,7 @@ pub(crate) struct Args {
     keep_passwords: bool,
     #[command(flatten)]
     wrapping: WrappingArgs,
-    /// Restore although the wrapping key is lost. No server starts before `charter recover-admin --after-leak`
+    /// Restore although the wrapping key is lost. No server starts before `charter system recover-admin --after-leak`
     #[arg(long)]
     lost_wrapping_key: bool,
     /// Where it is to be kept: a store with nothing in it
@@ -182,7 +182,9 @@ fn print_restored(app: &App, restored: &Restored, module_folders: &[String]) -> 
              place below its `--module-folder`. The module stays stopped without it."
         ));
     }
-    app.out.note("All sessions and tokens ended. `charter recover-admin` gives an administrator a password.");
+    app.out.note(
+        "All sessions and tokens ended. `charter system recover-admin` gives an administrator a password.",
+    );
     app.out.note(
         "If later events of this log were published on NATS, the server will report the stream as forked.",
     );

@@ -1,4 +1,4 @@
-//! `charter verify`: recomputes every hash of a log, with or without a running server.
+//! `charter system verify`: recomputes every hash of a log, with or without a running server.
 
 use crate::{
     app::App,
@@ -37,7 +37,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         )
     })?;
     app.out.note(
-        "This does not reveal a log that was rewritten or cut as a whole. `charter replay verify --checkpoint` \
+        "This does not reveal a log that was rewritten or cut as a whole. `charter system replay verify --checkpoint` \
          compares it with a checkpoint that you kept elsewhere.",
     );
     Ok(Exit::Done)

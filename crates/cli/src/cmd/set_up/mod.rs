@@ -1,4 +1,4 @@
-//! The verbs under "Set up" in `charter --help`.
+//! The verbs that set up an installation or this program.
 
 pub(crate) mod completions;
 pub(crate) mod demo;

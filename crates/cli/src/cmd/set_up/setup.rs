@@ -37,7 +37,9 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     if !state.needed {
         return Err(Failure::new(Exit::Conflict, "this installation already has an administrator")
             .hint("`charter login` signs you in")
-            .hint("if no administrator can sign in, run `charter recover-admin` on the server's host"));
+            .hint(
+                "if no administrator can sign in, run `charter system recover-admin` on the server's host",
+            ));
     }
     let code = app.text_or_prompt(args.code, "Setup code from the server's output", "--code")?;
     let username = app.text_or_prompt(args.username, "Username of the first administrator", "--username")?;

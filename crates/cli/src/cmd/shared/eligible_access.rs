@@ -69,6 +69,9 @@ fn warn_of_unlisted(app: &App, hidden: u64, more: u64) {
         app.out.warn(&format!("Not shown: {} that you can't see.", counted(hidden)));
     }
     if more > 0 {
-        app.out.warn(&format!("Not shown: a further {}. `charter eligibility ls` lists all.", counted(more)));
+        app.out.warn(&format!(
+            "Not shown: a further {}. `charter request eligibility ls` lists all.",
+            counted(more)
+        ));
     }
 }

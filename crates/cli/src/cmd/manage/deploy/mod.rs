@@ -52,7 +52,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "SEQUENCE")]
     expect_sequence: Option<u64>,
     /// Only say what would change
-    #[arg(long)]
+    #[arg(long, hide = true)]
     dry_run: bool,
     /// Wait until every live node has applied the version, and fail if one refuses it; by default for at most 2m
     #[arg(long, value_name = "DURATION", value_parser = wait::parse_time, conflicts_with = "dry_run")]

@@ -105,7 +105,7 @@ pub(super) enum Verb {
         #[arg(long, value_name = "DURATION", value_parser = parse_age)]
         older_than: Option<u32>,
         /// Only say what would be deleted
-        #[arg(long)]
+        #[arg(long, hide = true)]
         dry_run: bool,
     },
 }

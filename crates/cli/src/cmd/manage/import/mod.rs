@@ -32,7 +32,7 @@ const BUSY_TRIES_MAX: u32 = 5;
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// Import users. Columns: `username`, `kind`, `display_name`, `email`, `login_name`, `external_id`, `status`
-    #[command(after_help = example(&["charter import users users.csv --dry-run"]))]
+    #[command(after_help = example(&["charter import users users.csv --preview"]))]
     Users(Args),
     /// Import groups. Columns: `slug`, `name`, `members` (usernames; in CSV separated by spaces, commas or semicolons)
     Groups(Args),
@@ -51,7 +51,7 @@ pub(crate) struct Args {
     #[arg(long, value_enum)]
     format: Option<FileFormat>,
     /// Show what each line would do, without changing anything
-    #[arg(long)]
+    #[arg(long, hide = true)]
     dry_run: bool,
     /// Also change what exists and differs from the file. Otherwise it is only reported
     #[arg(long)]
@@ -107,7 +107,9 @@ impl ImportContext {
     }
 }
 
-pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+pub(crate) async fn run(app: &App, mut verb: Verb) -> Outcome {
+    let (Verb::Users(args) | Verb::Groups(args) | Verb::Objects(args) | Verb::Grants(args)) = &mut verb;
+    args.dry_run |= app.is_preview();
     match verb {
         Verb::Users(args) => import(app, args, users::Users).await,
         Verb::Groups(args) => import(app, args, groups::Groups::default()).await,

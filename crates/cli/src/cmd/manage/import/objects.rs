@@ -77,8 +77,12 @@ struct Import {
 
 /// Imports the lines of a file, all of which are valid.
 pub(super) async fn import(app: &App, args: &Args, lines: Vec<Line<ObjectItem>>) -> Outcome {
-    let mut import =
-        Import { client: app.client()?, rows: to_rows(lines), dry_run: args.dry_run, update: args.update };
+    let mut import = Import {
+        client: app.client()?.with_preview(false),
+        rows: to_rows(lines),
+        dry_run: args.dry_run,
+        update: args.update,
+    };
     let bar = app.out.progress("importing", Some(import.rows.len() as u64));
     let mut done = 0;
     let mut stopped = None;

@@ -1,4 +1,4 @@
-//! `charter module call`: sends a request to the API of a module.
+//! `charter application module call`: sends a request to the API of a module.
 
 use super::parts;
 use crate::{

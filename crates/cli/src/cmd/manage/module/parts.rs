@@ -1,4 +1,4 @@
-//! `charter module call --parts`: moves a file that is too large for one message of a module.
+//! `charter application module call --parts`: moves a file that is too large for one message of a module.
 
 use crate::{
     client::Client,

@@ -1,4 +1,4 @@
-//! `charter module uninstall`: shows the preview, asks for the name, and waits for the end.
+//! `charter application module uninstall`: shows the preview, asks for the name, and waits for the end.
 
 use super::{POLL_EVERY, get};
 use crate::{

@@ -37,7 +37,7 @@ const PROVEN_ITEM: TableLayout = TableLayout {
 pub(crate) struct Args {
     /// File with the evidence, from `charter review evidence` or the dashboard
     file: PathBuf,
-    /// Key of the log, from a source that you trust. `charter log show` prints the current one
+    /// Key of the log, from a source that you trust. `charter audit log show` prints the current one
     #[arg(long, value_name = "KEY", value_parser = str::parse::<VerifierKey>)]
     key: VerifierKey,
     /// List each item with its outcome

@@ -14,7 +14,7 @@ pub(super) async fn examine(store: &dyn Store) -> Result<String, String> {
     if recorded_at > clock.saturating_add_micros(CLOCK_TOLERANCE_MICROS) {
         return Err(format!(
             "the log is ahead of the clock: its last event is of {recorded_at}, and the clock shows {clock}. \
-             Set the clock if it is wrong, or run `charter clock confirm`"
+             Set the clock if it is wrong, or run `charter system clock confirm`"
         ));
     }
     if clock.as_micros().abs_diff(host.as_micros()) > JUMP_MICROS_MAX.unsigned_abs() {

@@ -34,7 +34,7 @@ impl ProtectionArgs {
                 "this configuration requires none: set `--require-factor administrators`".to_owned(),
             ),
             (count, _) => Protection::Recommended(format!(
-                "a password alone signs in {}: `charter factor add` adds a factor{}",
+                "a password alone signs in {}: `charter account factor add` adds a factor{}",
                 counted(count, "privileged user"),
                 if required.is_some() { "" } else { ", and `--require-factor` requires one" }
             )),

@@ -1,4 +1,4 @@
-//! `charter replay as-of`: shows what was allowed at an earlier version, from the log alone.
+//! `charter system replay as-of`: shows what was allowed at an earlier version, from the log alone.
 
 use super::{
     counted,

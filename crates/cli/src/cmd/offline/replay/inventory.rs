@@ -1,4 +1,4 @@
-//! `charter replay inventory`: counts the events of a log by type and version.
+//! `charter system replay inventory`: counts the events of a log by type and version.
 
 use super::{counted, source::LogSourceArgs, tool_failure};
 use crate::{

@@ -40,7 +40,7 @@ pub(crate) struct Prove {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CheckProof {
-    /// File with the proof, from `charter replay prove`, `charter log prove` or the dashboard
+    /// File with the proof, from `charter system replay prove`, `charter audit log prove` or the dashboard
     file: PathBuf,
     /// Key of the log, from a source that you trust
     #[arg(long, value_name = "KEY", value_parser = parse_key)]

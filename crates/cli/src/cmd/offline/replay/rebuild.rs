@@ -95,7 +95,7 @@ fn print_results(app: &App, built: &[Rebuilt]) -> Outcome {
         return Ok(Exit::Done);
     }
     Err(Failure::error(format!("these projections differ from the log: {}", wrong.join(", ")))
-        .hint("`charter projections rebuild NAME` rebuilds them at the server"))
+        .hint("`charter system projections rebuild NAME` rebuilds them at the server"))
 }
 
 const fn differs(one: &Rebuilt) -> bool {

@@ -29,11 +29,11 @@ pub(crate) struct Verify {
     /// Verify an exported log instead of a store; `-` is stdin
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
-    /// Checkpoint from `charter log checkpoint` that was kept elsewhere. Can be repeated. Only a checkpoint can reveal
-    /// that the whole log was cut or rewritten
+    /// Checkpoint from `charter audit log checkpoint` that was kept elsewhere. Can be repeated. Only a checkpoint
+    /// can reveal that the whole log was cut or rewritten
     #[arg(long, value_name = "FILE")]
     checkpoint: Vec<PathBuf>,
-    /// Key that signed the checkpoints, from `charter log show`, also kept elsewhere. Can be repeated
+    /// Key that signed the checkpoints, from `charter audit log show`, also kept elsewhere. Can be repeated
     #[arg(long, value_name = "KEY", value_parser = parse_key)]
     key: Vec<VerifierKey>,
 }

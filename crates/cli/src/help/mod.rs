@@ -1,21 +1,23 @@
 //! How the program explains itself: the overview of its verbs, and what to type instead of a mistake. Must not know
 //! what the verbs do.
 
+mod overview;
+mod serve_options;
+
 use crate::{
     cli::Cli,
-    verb_groups::{FIRST, HEADINGS},
+    verb_groups::{with_groups, without_group},
 };
 use charter_events::Pattern;
 use clap::{
     Arg, ArgAction, ArgMatches, Command, CommandFactory, Error,
-    builder::StyledStr,
     error::{ContextKind, ContextValue, ErrorKind},
 };
 
 /// What other programs call these verbs. The names are accepted where no other verb has them, and not shown.
 const OTHER_NAMES: [(&str, &[&str]); 7] = [
     ("ls", &["list"]),
-    ("get", &["show"]),
+    ("show", &["get"]),
     ("create", &["add", "new"]),
     ("edit", &["update"]),
     ("mv", &["move"]),
@@ -31,41 +33,39 @@ const NO_VERBS: [(&str, &[&str], &str); 2] = [
         "`charter grant allow` and `charter grant deny` create grants",
     ),
     (
-        "charter catalog",
+        " catalog",
         &["edit"],
-        "`charter catalog apply` deprecates each permission that the file no longer has",
+        "`charter application catalog apply` deprecates each permission that the file no longer has",
     ),
 ];
 
 /// The verbs that take `-p` for each permission.
 const WITH_PERMISSIONS: [&str; 3] = ["charter grant allow", "charter grant deny", "charter role create"];
 
-/// Returns the command line as people use it: with the overview, other names of verbs, and `--yes` everywhere.
+/// Verbs that people expect, and what Charter calls them.
+const EXPECTED_VERBS: [(&str, &str); 8] = [
+    ("history", "`charter audit` shows the history"),
+    ("share", "`charter grant allow USER --role ROLE --on OBJECT` shares an object"),
+    ("invite", "`charter user invite` invites a person"),
+    ("offboard", "`charter user offboard` ends a person's access"),
+    ("ask", "`charter request ask` asks for access"),
+    ("approve", "`charter request approve` approves a request"),
+    ("revoke", "`charter grant revoke` ends a grant"),
+    ("can", "`charter check` says whether a user may do something"),
+];
+
+/// Returns all verbs without their groups, with their other names and with `--yes` everywhere.
 pub(crate) fn command() -> Command {
-    let command = Cli::command();
-    let overview = overview(&command);
     let yes = Arg::new("yes").short('y').long("yes").action(ArgAction::SetTrue);
-    with_other_names(command)
-        .help_template(overview)
-        // Verbs that ask for confirmation show the flag. The others accept it, so that scripts can always add it.
-        .arg(yes.global(true).hide(true).help("Don't ask for confirmation"))
+    // Verbs that ask for confirmation show the flag. The others accept it, so that scripts can always add it.
+    with_other_names(Cli::command()).arg(yes.global(true).hide(true).help("Don't ask for confirmation"))
 }
 
-/// Lists the verbs by group.
-fn overview(command: &Command) -> StyledStr {
-    let header = command.get_styles().get_header();
-    let literal = command.get_styles().get_literal();
-    let width = command.get_subcommands().map(|verb| verb.get_name().len()).max().unwrap_or(0);
-    let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
-    for (group, heading) in (FIRST..).zip(HEADINGS) {
-        text.push_str(&format!("\n{header}{heading}:{header:#}\n"));
-        for verb in command.get_subcommands().filter(|verb| verb.get_display_order() == group) {
-            let about = verb.get_about().map(ToString::to_string).unwrap_or_default();
-            text.push_str(&format!("  {literal}{:width$}{literal:#}  {about}\n", verb.get_name()));
-        }
-    }
-    text.push_str(&format!("\n{header}Global options:{header:#}\n{{options}}{{after-help}}"));
-    text.into()
+/// Returns the command line as the help presents it.
+pub(crate) fn presented(command: Command) -> Command {
+    let command = serve_options::in_sections(with_groups(command));
+    let overview = overview::short(&command);
+    command.help_template(overview)
 }
 
 fn with_other_names(command: Command) -> Command {
@@ -88,11 +88,18 @@ fn with_other_names(command: Command) -> Command {
 
 /// Parses the arguments of this run. If they are wrong, or ask for help, prints that and ends the program.
 pub(crate) fn parse(arguments: Command) -> ArgMatches {
-    arguments.try_get_matches().unwrap_or_else(|error| match error.kind() {
+    let program = presented(arguments);
+    let parsed = if std::env::args_os().skip(1).eq(["help", "--all"]) {
+        let everything = overview::complete(&program);
+        program.help_template(everything).try_get_matches_from(["charter", "-h"])
+    } else {
+        program.try_get_matches()
+    };
+    parsed.map(without_group).unwrap_or_else(|error| match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => error.exit(),
         _ => {
             // A usage line shows what was given. What a variable gives would look as if it were required.
-            let typed = hide_variables(command()).try_get_matches().err();
+            let typed = hide_variables(presented(command())).try_get_matches().err();
             with_tips(typed.unwrap_or(error)).exit()
         }
     })
@@ -113,6 +120,9 @@ fn with_tips(mut error: Error) -> Error {
     let argument = text(ContextKind::InvalidArg);
     let verb = text(ContextKind::InvalidSubcommand);
     let tip = match error.kind() {
+        ErrorKind::InvalidSubcommand if usage.contains("charter [OPTIONS]") => {
+            EXPECTED_VERBS.iter().find(|(expected, _)| *expected == verb).map(|(_, tip)| *tip)
+        }
         ErrorKind::InvalidSubcommand => NO_VERBS
             .iter()
             .find(|(path, names, _)| is_usage_of(&usage, path) && names.contains(&verb.as_str()))
@@ -143,22 +153,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_verb_is_in_one_group_of_the_overview() {
-        let command = Cli::command();
-        for verb in command.get_subcommands() {
-            let group = verb.get_display_order().checked_sub(FIRST).and_then(|group| HEADINGS.get(group));
-            assert!(group.is_some(), "`{}` names no group: add `display_order = …`", verb.get_name());
-        }
-        let text = overview(&command).to_string();
-        for line in text.lines() {
-            assert!(line.chars().count() <= 80, "too long for a terminal: {line}");
-        }
-    }
-
-    #[test]
     fn command_with_several_arguments_has_an_example() {
         fn visit(command: &Command, path: &str) {
-            for verb in command.get_subcommands() {
+            for verb in command.get_subcommands().filter(|verb| !verb.is_hide_set()) {
                 let path = format!("{path} {}", verb.get_name());
                 let required = verb.get_arguments().filter(|arg| arg.is_required_set()).count();
                 if verb.get_positionals().count().max(required) > 1 {
@@ -168,23 +165,26 @@ mod tests {
                 visit(verb, &path);
             }
         }
-        visit(&Cli::command(), "charter");
+        visit(&presented(command()), "charter");
     }
 
     #[test]
     fn mistakes_get_tips() {
         let explain = |line: &str| {
-            let error = hide_variables(command()).try_get_matches_from(line.split(' ')).unwrap_err();
+            let error =
+                hide_variables(presented(command())).try_get_matches_from(line.split(' ')).unwrap_err();
             with_tips(error).to_string()
         };
         for (line, tip) in [
             ("charter grant create", "`charter grant allow` and `charter grant deny`"),
-            ("charter catalog edit minecraft", "`charter catalog apply` deprecates"),
+            ("charter application catalog edit minecraft", "`charter application catalog apply` deprecates"),
             ("charter grant allow bob -p a.b.c a.b.d", "repeat `-p`"),
             ("charter grant allow bob -p a.b.c,a.b.d", "repeat `-p`"),
             ("charter role create ops -p a.*,a.b.d", "repeat `-p`"),
             ("charter object mv server:s1", "--top"),
             ("charter check bob server:s1 a.b.c", "USER PERMISSION OBJECT"),
+            ("charter history", "`charter audit`"),
+            ("charter share", "`charter grant allow"),
             ("charter chek bob a.b.c", "'check'"),
         ] {
             assert!(explain(line).contains(tip), "{line}: {}", explain(line));
