@@ -93,6 +93,11 @@ impl Client {
         Self { sign_in_hint: why, ..self }
     }
 
+    /// Records another reason with changes.
+    pub(crate) fn with_reason(self, reason: String) -> Self {
+        Self { api: self.api.with_reason(Some(reason)), ..self }
+    }
+
     /// Uses a session that the prover steps up when the server demands a fresh proof.
     pub(crate) fn with_session(self, secret: Secret, prover: impl Prover + 'static) -> Self {
         Self { api: self.api.with_session(secret, prover), ..self }

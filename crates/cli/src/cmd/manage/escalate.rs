@@ -28,7 +28,7 @@ use uuid::Uuid;
 const CONFIRMATION_WAIT: Duration = Duration::from_secs(5);
 const CONFIRMATION_POLL_EVERY: Duration = Duration::from_millis(250);
 
-const ESCALATION: TableLayout = TableLayout {
+pub(super) const ESCALATION: TableLayout = TableLayout {
     columns: &[
         column("ESCALATION", "/id"),
         column("USER", "/user"),
@@ -161,6 +161,7 @@ enum Verb {
     /// List the roles that you may escalate to
     Targets(LimitArgs),
     /// List the escalations that are open, need a review, or whose end a cluster has not confirmed
+    #[command(name = "ls", alias = "status")]
     Status(ListArgs),
     /// List all escalations, newest first
     History(ListArgs),
@@ -169,7 +170,8 @@ enum Verb {
     Show(IdArg),
     /// Approve a request
     Approve(ApproveArgs),
-    /// Deny a request
+    /// Decline a request
+    #[command(name = "decline", alias = "deny")]
     Deny(IdArg),
     /// Begin an approved escalation that has an activation window
     Activate(OwnArg),
@@ -227,7 +229,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         Verb::Review(IdArg { id }) => act(app, client, id, "review").await?,
         Verb::Activate(own) => act(app, client, own.find(client, &["approved"]).await?, "activate").await?,
         Verb::Revoke(own) => {
-            revoke(app, client, own.find(client, &["active", "approved", "pending"]).await?).await?
+            revoke(app, client, "Escalation", own.find(client, &["active", "approved", "pending"]).await?)
+                .await?
         }
         Verb::Extend { own, request: args } => {
             return request(
@@ -267,7 +270,7 @@ impl OwnArg {
             [only] => Ok(only.id),
             [] => Err(Failure::error(format!("you have no escalation that is {}", states.join(" or ")))),
             _ => Err(Failure::usage("you have several escalations: name one")
-                .hint("`charter escalate status` lists them")),
+                .hint("`charter escalate ls` lists them")),
         }
     }
 }
@@ -328,17 +331,19 @@ async fn send_action(app: &App, client: &Client, id: Uuid, action: &str) -> Outc
     client.post(&route(&["escalations", &id.to_string(), action])?, &reason).await
 }
 
-async fn revoke(app: &App, client: &Client, id: Uuid) -> Outcome<()> {
+pub(super) async fn revoke(app: &App, client: &Client, noun: &str, id: Uuid) -> Outcome<()> {
     let revoked = send_action(app, client, id, "revoke").await?;
     if revoked.parse::<Escalation>()?.end_confirmed != Some(false) {
-        return report(app, &revoked);
+        return report_as(app, noun, &revoked);
     }
     if let Ok(confirmed) = tokio::time::timeout(CONFIRMATION_WAIT, confirmation(client, id)).await {
-        return report(app, &confirmed);
+        return report_as(app, noun, &confirmed);
     }
-    report(app, &revoked)?;
+    report_as(app, noun, &revoked)?;
     app.out.warn("warning: the cluster has not confirmed, so access there may last until its original end");
-    app.out.warn("An administrator of the cluster can delete the binding. `charter escalate status` shows it meanwhile.");
+    app.out.warn(
+        "An administrator of the cluster can delete the binding. `charter escalate ls` shows it meanwhile.",
+    );
     Ok(())
 }
 
@@ -355,10 +360,15 @@ async fn confirmation(client: &Client, id: Uuid) -> ApiResponse {
 }
 
 fn report(app: &App, response: &ApiResponse) -> Outcome<()> {
+    report_as(app, "Escalation", response)
+}
+
+/// `noun` is what the command calls an escalation.
+pub(super) fn report_as(app: &App, noun: &str, response: &ApiResponse) -> Outcome<()> {
     let escalation: Escalation = response.parse()?;
     warn_about_denies(app, escalation.denies.as_ref());
     let Escalation { id, role, scope, state, ends_at, rules, approvals, review, .. } = &escalation;
-    let kind = if escalation.direct.is_some() { "Direct escalation" } else { "Escalation" };
+    let kind = if escalation.direct.is_some() { "Direct escalation" } else { noun };
     let what = match state.as_str() {
         "pending" => format!(
             "has {} of {} approvals, and waits until {ends_at}",

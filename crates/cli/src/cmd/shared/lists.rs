@@ -17,11 +17,16 @@ pub(crate) async fn list(
     limit: LimitArgs,
     shape: &TableLayout,
 ) -> Outcome<()> {
-    let Rows { rows, has_more, may_hide_rows } = client.list(path, query, limit.limit).await?;
+    print_rows(app, &client.list(path, query, limit.limit).await?, limit, shape)
+}
+
+/// Prints a list, and says what it lacks.
+pub(crate) fn print_rows(app: &App, found: &Rows, limit: LimitArgs, shape: &TableLayout) -> Outcome<()> {
+    let Rows { has_more, may_hide_rows, .. } = *found;
     if may_hide_rows == Some(true) {
         app.out.warn("incomplete: this list has only what you may see");
     }
-    app.out.incomplete_if(may_hide_rows == Some(true)).rows(shape, &rows)?;
+    app.out.incomplete_if(may_hide_rows == Some(true)).rows(shape, &found.rows)?;
     if has_more {
         note_more(app, limit.limit);
     }

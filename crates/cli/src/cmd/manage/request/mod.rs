@@ -1,37 +1,25 @@
-//! `charter request`: asks for access to an object, and answers the requests of others.
+//! `charter request`: asks for access to an object, and answers the requests of others. Behind a request is an access
+//! request or an escalation, and the user need not know which.
 
+mod answer;
+mod list;
+
+use super::escalate;
 use crate::{
     app::App,
     client::{Client, route},
-    cmd::shared::{args::LimitArgs, lists::list, names::parse_permission},
+    cmd::shared::names::parse_permission,
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, as_sent, column, text_of},
+    output::{TableLayout, as_sent, column},
 };
 use charter_api_types::{
-    AccessRequest, AccessRequestCreate, AccessRequestDecline, AccessRequestGrant, AccessRequestOptions,
+    AccessRequest, AccessRequestCreate, AccessRequestOptions, EscalationCreate, EscalationDryRun,
 };
-use charter_events::{ObjectReference, PermissionKey, duration_text};
+use charter_events::{ObjectReference, PermissionKey};
 use charter_server::input::parse_seconds;
-use reqwest::Method;
-use serde_json::{Value, json};
-use std::borrow::Cow;
-
-const REQUESTS: &str = "/access-requests";
-
-const REQUEST: TableLayout = TableLayout {
-    columns: &[
-        column("REQUEST", "/id"),
-        column("USER", "/user"),
-        column("ACCESS", "/access"),
-        column("ON", "/on"),
-        column("LENGTH", "/length"),
-        column("STATE", "/state"),
-        column("REASON", "/reason"),
-    ],
-    name: "/id",
-    view: in_words,
-};
+use list::{Kind, REQUEST, REQUESTS};
+use serde_json::Value;
 
 const ROLE: TableLayout = TableLayout {
     columns: &[
@@ -57,25 +45,16 @@ pub(crate) enum Verb {
         permission: Option<PermissionKey>,
     },
     /// List requests, the newest first
-    Ls {
-        /// Only your own
-        #[arg(long, conflicts_with = "to_answer")]
-        own: bool,
-        /// Only those that wait for an answer that you can give
-        #[arg(long)]
-        to_answer: bool,
-        /// Only those in this state
-        #[arg(long, value_parser = ["pending", "granted", "declined", "withdrawn", "lapsed"])]
-        state: Option<String>,
-        #[command(flatten)]
-        limit: LimitArgs,
-    },
+    Ls(list::Args),
     /// Show a request
     Show {
         /// Id of the request
         id: String,
     },
-    /// Answer a request with the grant that it asks for
+    /// Answer a request with a yes
+    Approve(answer::Approval),
+    /// The earlier spelling of `approve`, which only warns of a deny
+    #[command(hide = true)]
     Grant {
         /// Id of the request
         id: String,
@@ -106,44 +85,49 @@ pub(crate) struct Ask {
     #[arg(short, long = "permission", value_name = "PERMISSION", value_parser = parse_permission::<PermissionKey>)]
     permissions: Vec<PermissionKey>,
     /// How long the access is to last, from the answer on, such as 4h [default: no end]
-    #[arg(long = "for", value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
+    #[arg(long = "for", alias = "until")]
+    #[arg(value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     seconds: Option<u32>,
+    /// Whom to ask. `any` uses an eligibility that fits, and otherwise asks an owner [default: any; with `-o`, owner]
+    #[arg(long, value_enum)]
+    kind: Option<Kind>,
 }
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
-    let action = |id: &str, action: &str| route(&["access-requests", id, action]);
     match verb {
         Verb::Ask(args) => ask(app, &client, args).await?,
         Verb::Roles { object, permission } => roles(app, &client, &object, permission).await?,
-        Verb::Ls { own, to_answer, state, limit } => {
-            let view = own.then_some("own").or(to_answer.then_some("to_answer"));
-            let filters = [view.map(|view| ("view", view.to_owned())), state.map(|state| ("state", state))];
-            let query: Vec<_> = filters.into_iter().flatten().collect();
-            list(app, &client, REQUESTS, &query, limit, &REQUEST).await?;
-        }
-        Verb::Show { id } => {
-            app.out.one(&REQUEST, &client.get(&route(&["access-requests", &id])?, &[]).await?.body)?
-        }
-        Verb::Grant { id, seconds } => {
-            let yes = AccessRequestGrant { seconds, reason: app.reason().unwrap_or_default() };
-            let response = client.post(&action(&id, "grant")?, &yes).await?;
-            app.report_change("Request", "granted", &REQUEST, &response.body)?;
-        }
-        Verb::Decline { id } => {
-            let reason = app.text_or_prompt(app.reason(), "Why do you decline it?", "--reason")?;
-            let response = client.post(&action(&id, "decline")?, &AccessRequestDecline { reason }).await?;
-            app.report_change("Request", "declined", &REQUEST, &response.body)?;
-        }
-        Verb::Withdraw { id } => {
-            let response = client.send(Method::POST, &action(&id, "withdraw")?).await?;
-            app.report_change("Request", "withdrawn", &REQUEST, &response.body)?;
-        }
+        Verb::Ls(args) => list::run(app, &client, args).await?,
+        Verb::Show { id } => answer::show(app, &client, &id).await?,
+        Verb::Approve(approval) => answer::approve(app, client, approval).await?,
+        Verb::Grant { id, seconds } => answer::grant(app, &client, &id, seconds).await?,
+        Verb::Decline { id } => answer::decline(app, &client, &id).await?,
+        Verb::Withdraw { id } => answer::withdraw(app, &client, &id).await?,
     }
     Ok(Exit::Done)
 }
 
 async fn ask(app: &App, client: &Client, args: Ask) -> Outcome<()> {
+    let by_eligibility = EscalationCreate {
+        role: args.role.clone(),
+        scope: Some(args.object.clone()),
+        seconds: args.seconds.unwrap_or_default(),
+        reason: app.reason().unwrap_or_default(),
+        ..EscalationCreate::default()
+    };
+    let names_role_and_length = args.role.is_some() && args.seconds.is_some();
+    let uses_eligibility = match Kind::or_default(args.kind, app) {
+        Kind::Owner => false,
+        Kind::Any => names_role_and_length && fits_eligibility(client, &by_eligibility).await?,
+        Kind::Eligibility if names_role_and_length => true,
+        Kind::Eligibility => {
+            return Err(Failure::usage("a request by an eligibility needs `--role` and `--for`"));
+        }
+    };
+    if uses_eligibility {
+        return escalate::report_as(app, "Request", &client.post("/escalations", &by_eligibility).await?);
+    }
     let body = AccessRequestCreate {
         object: args.object,
         permissions: args.role.is_none().then_some(args.permissions),
@@ -161,6 +145,15 @@ async fn ask(app: &App, client: &Client, args: Ask) -> Outcome<()> {
     Ok(())
 }
 
+async fn fits_eligibility(client: &Client, request: &EscalationCreate) -> Outcome<bool> {
+    let tried: EscalationDryRun = match client.post_query("/escalation-dry-run", &[], request).await {
+        // An owner may still be asked, and that request reports its own refusal.
+        Err(failure) if matches!(failure.status, Some(403 | 404 | 409 | 422)) => return Ok(false),
+        response => response?.parse()?,
+    };
+    Ok(tried.unmet.is_empty() && tried.seconds == request.seconds)
+}
+
 async fn roles(app: &App, client: &Client, object: &str, permission: Option<PermissionKey>) -> Outcome<()> {
     let ObjectReference { object_type, name } = ObjectReference::parse(object)
         .ok_or_else(|| Failure::usage(format!("write the object as `type:id`, such as server:{object}")))?;
@@ -174,28 +167,4 @@ async fn roles(app: &App, client: &Client, object: &str, permission: Option<Perm
         app.out.warn("warning: more roles fit than are listed: name a permission with --permission");
     }
     app.out.rows(&ROLE, response.body.get("roles").and_then(Value::as_array).map_or(&[], Vec::as_slice))
-}
-
-fn in_words(row: &Value) -> Cow<'_, Value> {
-    let Ok(it) = serde_json::from_value::<AccessRequest>(row.clone()) else { return Cow::Borrowed(row) };
-    let keys = || it.permissions.iter().map(|known| known.key.as_str()).collect::<Vec<_>>().join(", ");
-    let state = row.get("state").map(text_of).unwrap_or_default();
-    let state = match (&it.lapse_cause, &it.answer) {
-        (Some(cause), _) => format!("{state}: {}", cause.replace('_', " ")),
-        (None, Some(answer)) => {
-            let by = answer.by.username.clone().unwrap_or_else(|| answer.by.id.to_string());
-            let note = if answer.reason.is_empty() { String::new() } else { format!(": {}", answer.reason) };
-            format!("{state} by {by}{note}")
-        }
-        (None, None) => state,
-    };
-    Cow::Owned(json!({
-        "id": it.id,
-        "user": it.user.username.clone().unwrap_or_else(|| it.user.id.to_string()),
-        "access": it.role.as_ref().map_or_else(keys, |role| role.slug.clone()),
-        "on": it.reference,
-        "length": it.seconds.map_or_else(|| "no end".to_owned(), duration_text),
-        "state": state,
-        "reason": it.reason,
-    }))
 }

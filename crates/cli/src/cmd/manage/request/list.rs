@@ -1,0 +1,162 @@
+//! Lists the requests of both kinds in one table.
+
+use crate::{
+    app::App,
+    client::{Client, Rows},
+    cmd::{
+        manage::escalate::ESCALATION,
+        shared::{args::LimitArgs, lists::print_rows, names::user_name},
+    },
+    exit::Outcome,
+    output::{Format, TableLayout, column, text_of},
+};
+use charter_api_types::{AccessRequest, Escalation, EscalationNote};
+use charter_events::{Timestamp, duration_text};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::{borrow::Cow, cmp::Reverse};
+
+pub(super) const REQUESTS: &str = "/access-requests";
+
+pub(super) const REQUEST: TableLayout = TableLayout {
+    columns: &[
+        column("REQUEST", "/id"),
+        column("USER", "/user"),
+        column("ACCESS", "/access /role"),
+        column("ON", "/on /scope"),
+        column("LENGTH", "/length"),
+        column("STATE", "/state"),
+        column("REASON", "/reason"),
+    ],
+    name: "/id",
+    view: in_words,
+};
+
+/// Who answers a request: an owner of the object, or those whom an eligibility names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub(super) enum Kind {
+    Owner,
+    Eligibility,
+    Any,
+}
+
+impl Kind {
+    /// The two kinds have different members, and programs expect those of a request to an owner.
+    pub(super) fn or_default(given: Option<Self>, app: &App) -> Self {
+        given.unwrap_or(if app.out.format() == Format::Table { Self::Any } else { Self::Owner })
+    }
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Only your own
+    #[arg(long, conflicts_with = "to_answer")]
+    own: bool,
+    /// Only those that wait for an answer that you can give
+    #[arg(long)]
+    to_answer: bool,
+    /// Only those in this state
+    #[arg(long, value_parser = ["pending", "granted", "declined", "withdrawn", "lapsed"])]
+    state: Option<String>,
+    /// Only requests to an owner, or only requests by an eligibility [default: any; with `-o`, owner]
+    #[arg(long, value_enum)]
+    kind: Option<Kind>,
+    #[command(flatten)]
+    limit: LimitArgs,
+}
+
+pub(super) async fn run(app: &App, client: &Client, args: Args) -> Outcome<()> {
+    let kind = Kind::or_default(args.kind, app);
+    let limit = args.limit.limit;
+    let mut found = Rows::default();
+    if kind != Kind::Eligibility {
+        let view = args.own.then_some("own").or(args.to_answer.then_some("to_answer"));
+        let filters =
+            [view.map(|view| ("view", view.to_owned())), args.state.clone().map(|state| ("state", state))];
+        found = client.list(REQUESTS, &filters.into_iter().flatten().collect::<Vec<_>>(), limit).await?;
+    }
+    if kind != Kind::Owner {
+        match add_escalations(client, &args, &mut found).await {
+            Err(failure) if kind == Kind::Any && failure.status == Some(403) => {
+                app.out.warn(&format!(
+                    "incomplete: requests by an eligibility are missing: {}",
+                    failure.message
+                ));
+            }
+            added => added?,
+        }
+        found.rows.sort_by_cached_key(|row| Reverse(asked_at(row)));
+        found.has_more |= found.rows.len() > limit;
+        found.rows.truncate(limit);
+    }
+    if app.out.format() == Format::Table {
+        found.rows.iter_mut().for_each(name_object);
+    }
+    print_rows(app, &found, args.limit, &REQUEST)
+}
+
+async fn add_escalations(client: &Client, args: &Args, found: &mut Rows) -> Outcome<()> {
+    let caller = user_name(client, "me").await?;
+    let states: &[&str] = match args.state.as_deref().or(args.to_answer.then_some("pending")) {
+        None => &[""],
+        Some("granted") => &["approved", "active", "expired", "revoked", "extended"],
+        Some("declined") => &["denied"],
+        Some("withdrawn") => &["cancelled"],
+        Some(same) => &[same],
+    };
+    for state in states {
+        let mut query = Vec::from_iter(args.own.then(|| ("user", caller.clone())));
+        query.extend((!state.is_empty()).then(|| ("state", (*state).to_owned())));
+        let page = client.list("/escalations", &query, args.limit.limit).await?;
+        found.has_more |= page.has_more;
+        found.may_hide_rows = found.may_hide_rows.max(page.may_hide_rows);
+        found.rows.extend(page.rows.into_iter().filter(|row| !args.to_answer || waits_for(row, &caller)));
+    }
+    Ok(())
+}
+
+fn waits_for(row: &Value, caller: &str) -> bool {
+    let is_by_caller = |vote: &EscalationNote| vote.by.as_ref().is_some_and(|by| by.id.to_string() == caller);
+    Escalation::deserialize(row).is_ok_and(|it| {
+        let has_voted = it.approvals.iter().chain(&it.denials).any(is_by_caller);
+        it.state == "pending" && it.approver && it.user.id.to_string() != caller && !has_voted
+    })
+}
+
+fn asked_at(row: &Value) -> Option<Timestamp> {
+    Timestamp::deserialize(row.get("opened_at").or(row.get("requested_at"))?).ok()
+}
+
+/// The dashboard asks for an object by its id, which says nothing to a reader.
+fn name_object(row: &mut Value) {
+    let Ok(AccessRequest { object: Some(object), .. }) = AccessRequest::deserialize(&*row) else { return };
+    let has_key = uuid::Uuid::try_parse(&object.external_id).is_err();
+    let name = if has_key { object.external_id } else { object.name };
+    if let Some(reference) = row.get_mut("reference") {
+        *reference = format!("{}:{name}", object.object_type).into();
+    }
+}
+
+fn in_words(row: &Value) -> Cow<'_, Value> {
+    let Ok(it) = serde_json::from_value::<AccessRequest>(row.clone()) else { return (ESCALATION.view)(row) };
+    let keys = || it.permissions.iter().map(|known| known.key.as_str()).collect::<Vec<_>>().join(", ");
+    let state = row.get("state").map(text_of).unwrap_or_default();
+    let state = match (&it.lapse_cause, &it.answer) {
+        (Some(cause), _) => format!("{state}: {}", cause.replace('_', " ")),
+        (None, Some(answer)) => {
+            let by = answer.by.username.clone().unwrap_or_else(|| answer.by.id.to_string());
+            let note = if answer.reason.is_empty() { String::new() } else { format!(": {}", answer.reason) };
+            format!("{state} by {by}{note}")
+        }
+        (None, None) => state,
+    };
+    Cow::Owned(json!({
+        "id": it.id,
+        "user": it.user.username.clone().unwrap_or_else(|| it.user.id.to_string()),
+        "access": it.role.as_ref().map_or_else(keys, |role| role.slug.clone()),
+        "on": it.reference,
+        "length": it.seconds.map_or_else(|| "no end".to_owned(), duration_text),
+        "state": state,
+        "reason": it.reason,
+    }))
+}
