@@ -43,7 +43,7 @@ pub(crate) fn save_files(page: &str, folder: &Path) {
 
 #[test]
 fn decisions_are_made_as_printed() {
-    assert!(run_page("concepts/decisions.md").contains("\n$ charter test "));
+    assert!(run_page("concepts/decisions.md").contains("\n$ charter application test "));
 }
 
 #[test]
@@ -63,7 +63,7 @@ fn users_are_signed_out_as_printed() {
 
 #[test]
 fn access_is_requested_as_printed() {
-    assert!(run_page("administer/access-requests.md").contains("granted"));
+    assert!(run_page("administer/access-requests.md").contains("approved"));
 }
 
 #[test]
@@ -78,12 +78,12 @@ fn access_is_managed_as_printed() {
 
 #[test]
 fn question_leads_to_evidence_as_printed() {
-    assert!(run_page("audit/investigating.md").contains("\n$ charter replay check-proof "));
+    assert!(run_page("audit/investigating.md").contains("\n$ charter system replay check-proof "));
 }
 
 #[test]
 fn configuration_and_restore_work_as_printed() {
-    assert!(run_page("operate/production.md").contains("\n$ charter restore "));
+    assert!(run_page("operate/production.md").contains("\n$ charter system restore "));
 }
 
 #[test]
