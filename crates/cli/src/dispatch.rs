@@ -6,6 +6,7 @@ use crate::{
     cmd::{account, ask, history, host, manage, offline, set_up, shared},
     exit::{Failure, Outcome},
     help,
+    suggestions::with_suggestion,
 };
 use clap::CommandFactory;
 
@@ -51,6 +52,7 @@ pub(crate) async fn run(cli: Cli) -> Outcome {
     }
     match dispatch(&app, cli.verb).await {
         Err(Failure { previewed: Some(preview), .. }) => shared::previews::show_preview(&app, &preview),
+        Err(failure) => Err(with_suggestion(&app, failure, || help::presented(help::command())).await),
         result => result,
     }
 }

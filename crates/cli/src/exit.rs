@@ -50,12 +50,22 @@ pub(crate) struct Failure {
     pub(crate) cause: Cause,
 }
 
-/// The local causes of a failure that a caller acts on.
+/// The causes of a failure that a caller acts on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cause {
     /// The reader of a stream of data has closed stdout. The program ends without a word.
     ReaderLeft,
+    /// The server knows nothing of this name.
+    Unknown(NameKind),
     Other,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NameKind {
+    User,
+    Group,
+    Role,
+    Permission,
 }
 
 /// The result of a command.

@@ -16,6 +16,7 @@ mod help;
 mod output;
 mod prompts;
 mod proof;
+mod suggestions;
 mod variables;
 mod verb_groups;
 

@@ -1,6 +1,6 @@
 //! Turns the errors of requests into one line, hints and an exit code.
 
-use crate::exit::{Exit, Failure};
+use crate::exit::{Cause, Exit, Failure, NameKind};
 use charter_api_types::UndoBlocker;
 use charter_client::{Error, Refusal, StatusCode};
 
@@ -25,6 +25,13 @@ fn failure_of_refusal(refusal: &Refusal) -> Failure {
     failure.status = Some(refusal.status.as_u16());
     failure.code = refusal.code().map(str::to_owned);
     failure.field = refusal.problem.get("field").and_then(|field| field.as_str()).map(str::to_owned);
+    failure.cause = match refusal.resource().or(refusal.code()) {
+        Some("user") => Cause::Unknown(NameKind::User),
+        Some("group") => Cause::Unknown(NameKind::Group),
+        Some("role") => Cause::Unknown(NameKind::Role),
+        Some("unknown_permission") => Cause::Unknown(NameKind::Permission),
+        _ => Cause::Other,
+    };
     // The detail already describes the first event.
     for UndoBlocker { offset, type_name, detail, .. } in undo_blockers(refusal).iter().skip(1) {
         failure = failure.hint(format!("`{type_name}` at offset {offset}: {detail}"));
@@ -72,6 +79,9 @@ fn hint_for(refusal: &Refusal) -> Option<&'static str> {
         (StatusCode::UNAUTHORIZED, _) => Some("`charter login` signs you in"),
         (StatusCode::FORBIDDEN, Some("token_too_narrow")) => {
             Some("use another token, or sign in with `charter login`")
+        }
+        (StatusCode::FORBIDDEN, Some("forbidden")) => {
+            Some("`charter what me` lists what you may do, and `charter request ask` asks for more")
         }
         (StatusCode::NOT_FOUND, _) if refusal.resource() == Some("object") => {
             Some("`charter object ls --search NAME` finds an object by its name")

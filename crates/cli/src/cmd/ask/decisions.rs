@@ -18,8 +18,8 @@ use crate::{
     output::Format,
 };
 use charter_api_types::{
-    AllowedObjectsRequest, CheckRequest, Decision, EffectiveRequest, EligibleAccess, Explanation,
-    WhoCanRequest,
+    AllowedObjectsRequest, CheckRequest, Decision, DecisionReason, EffectiveRequest, EligibleAccess,
+    Explanation, WhoCanRequest,
 };
 use charter_events::PermissionKey;
 use serde::Serialize;
@@ -137,6 +137,11 @@ pub(crate) async fn check(app: &App, args: Check) -> Outcome {
 
 pub(super) async fn explain(app: &App, args: Check) -> Outcome {
     let is_platform_wide = args.object.is_none();
+    let how_to_ask = args
+        .object
+        .as_ref()
+        .filter(|_| args.as_of.is_now())
+        .map(|object| format!("To ask for it: charter request ask {object} -p {}", args.permission));
     let answer = args.send(app, "/explain").await?;
     let explanation: Explanation = answer.parse()?;
     let decision = explanation.decision;
@@ -159,6 +164,18 @@ pub(super) async fn explain(app: &App, args: Check) -> Outcome {
         let hidden = decision.grants.len().saturating_sub(grants.len());
         if hidden > 0 {
             app.out.note(&format!("Not shown: {} that you can't see.", counted(hidden, "grant")));
+        }
+        if let Some(overruled) =
+            answer.body.get("overruled").and_then(Value::as_array).filter(|all| !all.is_empty())
+        {
+            app.out.line("\nOverruled:")?;
+            app.out.rows(&GRANT, overruled)?;
+        }
+        let asking_may_help = !decision.allowed
+            && !matches!(decision.reason_code, DecisionReason::Ceiling | DecisionReason::InactiveSubject)
+            && explanation.token_allows != Some(false);
+        if let Some(text) = how_to_ask.filter(|_| asking_may_help) {
+            app.out.note(&text);
         }
     }
     note_platform_wide(app, is_platform_wide);

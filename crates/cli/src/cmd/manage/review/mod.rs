@@ -8,7 +8,8 @@ use crate::{
     client::{ApiResponse, Client, route},
     cmd::shared::{args::LimitArgs, lists::list, object_names, times::parse_end, values::counted},
     example::example,
-    exit::{Exit, Outcome},
+    exit::{Exit, Failure, Outcome},
+    output::text_of,
 };
 use charter_api_types::{AccessReview, AccessReviewAnswers, AccessReviewChange, AccessReviewCreate};
 use charter_events::Timestamp;
@@ -33,7 +34,7 @@ pub(crate) enum Verb {
     },
     /// Show how far a review is
     Show {
-        /// Id of the review
+        /// Name or id of the review
         id: String,
     },
     /// List the items of a review, with their last use
@@ -47,7 +48,7 @@ pub(crate) enum Verb {
     /// Give an open review a later date, or change whether it repeats
     #[command(after_help = example(&["charter review edit 019b6a3c-51e0-7d42-9a17-3c5e0f000007 --due 30d"]))]
     Edit {
-        /// Id of the review
+        /// Name or id of the review
         id: String,
         /// When it closes: a date, a time, or a duration from now, such as 30d
         #[arg(long, value_name = "TIME", value_parser = parse_end, required_unless_present = "quarterly")]
@@ -58,7 +59,7 @@ pub(crate) enum Verb {
     },
     /// Close a review before its date. What has no answer stays
     Close {
-        /// Id of the review
+        /// Name or id of the review
         id: String,
         /// Do not ask, even if items are open
         #[arg(short, long)]
@@ -66,7 +67,7 @@ pub(crate) enum Verb {
     },
     /// Print the evidence of a closed review, to keep in a file
     Evidence {
-        /// Id of the review
+        /// Name or id of the review
         id: String,
     },
     /// Verify the evidence of a review, without a server
@@ -106,7 +107,7 @@ pub(crate) struct Start {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Items {
-    /// Id of the review
+    /// Name or id of the review
     id: String,
     /// Only those that wait for you, or that you answered
     #[arg(long, group = "view")]
@@ -129,14 +130,46 @@ pub(crate) struct Items {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Answers {
-    /// Id of the review
+    /// Name or id of the review
     id: String,
     /// Numbers of at most 500 items
     #[arg(required = true, value_name = "ITEM")]
     items: Vec<u32>,
 }
 
-pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
+impl Verb {
+    const fn named_review(&mut self) -> Option<&mut String> {
+        match self {
+            Self::Show { id }
+            | Self::Edit { id, .. }
+            | Self::Close { id, .. }
+            | Self::Evidence { id }
+            | Self::Items(Items { id, .. })
+            | Self::Keep(Answers { id, .. })
+            | Self::Revoke(Answers { id, .. }) => Some(id),
+            Self::Start(_) | Self::Ls { .. } | Self::Verify(_) => None,
+        }
+    }
+}
+
+async fn id_of_review(client: &Client, name: &str) -> Outcome<String> {
+    let reviews = client.list(REVIEWS, &[], usize::MAX).await?.rows;
+    let named = reviews
+        .iter()
+        .filter(|review| review.get("name").is_some_and(|it| text_of(it).eq_ignore_ascii_case(name)));
+    let ids: Vec<String> = named.filter_map(|review| review.get("id")).map(text_of).collect();
+    let failure = match ids.as_slice() {
+        [id] => return Ok(id.clone()),
+        [] => Failure::error(format!("no review `{name}`, or you can't see it")),
+        _ => Failure::usage(format!("{} reviews are called `{name}`: use the id", ids.len())),
+    };
+    Err(failure.hint("`charter review ls` lists the reviews"))
+}
+
+pub(crate) async fn run(app: &App, mut verb: Verb) -> Outcome {
+    if let Some(name) = verb.named_review().filter(|text| uuid::Uuid::try_parse(text).is_err()) {
+        *name = id_of_review(&app.client()?, name).await?;
+    }
     let noted =
         AccessReviewAnswers { note: app.reason().unwrap_or_default(), ..AccessReviewAnswers::default() };
     match verb {
