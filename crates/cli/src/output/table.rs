@@ -1,6 +1,7 @@
 //! Formats tables for people: aligned columns without borders, which are easy to read and to cut.
 
 use super::columns::{TableLayout, text_of, text_or_dash};
+use charter_events::Timestamp;
 use comfy_table::{ContentArrangement, Table, presets};
 use serde_json::Value;
 
@@ -23,17 +24,34 @@ fn trimmed(table: &Table) -> String {
 pub(super) fn rows(shape: &TableLayout, rows: &[Value]) -> String {
     let cells: Vec<Vec<Option<String>>> = rows.iter().map(|row| shape.optional_cells(row)).collect();
     let has_value = |at: usize| cells.iter().any(|row| row.get(at).is_some_and(Option::is_some));
-    let shown: Vec<bool> =
-        shape.columns.iter().enumerate().map(|(at, column)| !column.is_optional() || has_value(at)).collect();
-    let is_shown = |at: usize| shown.get(at) == Some(&true);
+    let mut shown: Vec<_> = shape
+        .columns
+        .iter()
+        .enumerate()
+        .filter(|(at, column)| !column.is_optional() || has_value(*at))
+        .collect();
+    // People find a row by its names, so its id comes last. CSV keeps its order.
+    if shape.name == "/id" {
+        shown.sort_by_key(|(_, column)| column.pointer == "/id");
+    }
     let mut table = plain();
-    table
-        .set_header(shape.columns.iter().enumerate().filter(|(at, _)| is_shown(*at)).map(|(_, c)| c.heading));
-    for row in cells {
-        let row = row.into_iter().enumerate().filter(|(at, _)| is_shown(*at));
-        table.add_row(row.map(|(_, cell)| text_or_dash(cell)));
+    table.set_header(shown.iter().map(|(_, column)| column.heading));
+    for row in &cells {
+        table.add_row(
+            shown.iter().map(|(at, _)| to_the_second(text_or_dash(row.get(*at).cloned().flatten()))),
+        );
     }
     trimmed(&table)
+}
+
+/// Leaves out the microseconds of a time.
+fn to_the_second(cell: String) -> String {
+    match cell.split_once('.') {
+        Some((seconds, _)) if cell.ends_with('Z') && cell.parse::<Timestamp>().is_ok() => {
+            format!("{seconds}Z")
+        }
+        _ => cell,
+    }
 }
 
 /// Formats one resource, a member a line: first the columns of its kind, then its other members.

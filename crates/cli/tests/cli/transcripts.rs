@@ -185,6 +185,11 @@ fn revocation_says_whether_the_cluster_has_confirmed() {
 }
 
 #[test]
+fn one_word_serves_for_each_thing_and_mistakes_get_suggestions() {
+    in_company("one_word.md");
+}
+
+#[test]
 fn only_a_yes_exits_with_0() {
     in_company("exit_codes.md");
 }

@@ -10,7 +10,7 @@ use crate::{
 use charter_api_types::{Change, PreviewResponse, SummaryCauseKind, SummaryLineKind};
 use reqwest::Method;
 use serde_json::Value;
-use std::fmt::Write;
+use std::{collections::BTreeSet, fmt::Write};
 
 /// The most lines of a kind that a preview shows.
 const LINES_MAX: usize = 20;
@@ -31,15 +31,8 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
     if preview.others_hidden {
         app.out.warn("Other users are not named: to see the members of a group, you need `core.group.read`.");
     }
-    if (preview.events.len() as u64) < preview.event_count {
-        app.out.warn(&format!("Only the first {} events are listed.", preview.events.len()));
-    }
-    // The events of a new review would fill many screens with its items.
-    for event in preview.events.iter().filter(|_| preview.reviewers.is_none()) {
-        app.out.line(&format!("{} {}", event.type_name, event.payload))?;
-    }
     if preview.event_count > 0 {
-        app.out.line(&format!("\n{}", access_text(&preview)))?;
+        app.out.line(&access_text(&preview))?;
     }
     for load in preview.reviewers.iter().flatten() {
         let name =
@@ -53,10 +46,19 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
     warnings.for_each(|warning| app.out.warn(&warning));
     app.out.note(&match preview.event_count {
         0 => "This would change nothing.".to_owned(),
-        count => format!("This would append {}.", counted(count, "event")),
+        count => format!("This would append {}{}.", counted(count, "event"), event_types(&preview)),
     });
     app.out.warn(&format!("Nothing was changed: this is a preview at version {}.", preview.policy_version));
     Ok(Exit::Done)
+}
+
+/// Names the types of the events, if the preview has all of them. `-o json` has their contents.
+fn event_types(preview: &PreviewResponse) -> String {
+    if (preview.events.len() as u64) < preview.event_count {
+        return String::new();
+    }
+    let types: BTreeSet<&str> = preview.events.iter().map(|event| event.type_name.as_str()).collect();
+    format!(": {}", Vec::from_iter(types).join(", "))
 }
 
 /// Says who would gain and lose by a previewed change.
@@ -71,7 +73,7 @@ pub(crate) fn access_text(preview: &PreviewResponse) -> String {
 
 /// Describes what a change would do.
 pub(crate) fn preview_text(preview: &PreviewResponse) -> String {
-    let mut text = String::from("This would append:\n");
+    let mut text = format!("{}\nThis would append:\n", access_text(preview));
     let mut kinds: Vec<(&str, usize)> = Vec::new();
     for event in &preview.events {
         match kinds.last_mut() {
@@ -86,7 +88,7 @@ pub(crate) fn preview_text(preview: &PreviewResponse) -> String {
     append_lines(&mut text, lines);
     let unlisted = preview.event_count.saturating_sub(preview.events.len() as u64);
     text.extend((unlisted > 0).then(|| format!("  … and {unlisted} more events\n")));
-    text + &access_text(preview)
+    text.trim_end().to_owned()
 }
 
 /// Appends the first lines, and how many are left out.
@@ -155,8 +157,8 @@ mod tests {
     #[test]
     fn preview_counts_repeated_events_and_limits_lines() {
         let text = preview_text(&preview(&["group.created", "group.member_added", "group.member_added"], 3));
-        let expected = "This would append:\n  group.created\n  group.member_added, 2 times\n\
-                        No user gains or loses access.";
+        let expected = "No user gains or loses access.\n\
+                        This would append:\n  group.created\n  group.member_added, 2 times";
         assert_eq!(text, expected);
         let text = preview_text(&preview(&["grant.issued", "grant.revoked"].repeat(30), 65));
         assert!(text.contains("… and 40 more\n  … and 5 more events"), "{text}");

@@ -96,7 +96,7 @@ pub(crate) fn line(line: &SummaryLine) -> Vec<String> {
     let exception_count = line.places.iter().map(|place| place.exception_count).sum();
     if exception_count > 0 {
         let exceptions = line.places.iter().flat_map(|place| &place.exceptions).map(exception);
-        text.push(format!("    except {}", listed(exceptions, exception_count, DETAILS_MAX, "; ")));
+        text.push(format!("    unchanged: {}", listed(exceptions, exception_count, DETAILS_MAX, "; ")));
     }
     if !line.causes.is_empty() {
         let causes = line.causes.iter().map(cause);
