@@ -46,7 +46,7 @@ export interface ChangeProps<Response, Required extends string> {
   onDone?: (response: Response) => void;
 }
 
-function attempt<Result>(build: () => Result): { result?: Result; error?: unknown } {
+export function attempt<Result>(build: () => Result): { result?: Result; error?: unknown } {
   try {
     return { result: build() };
   } catch (error) {

@@ -1,8 +1,15 @@
 // The part of the address behind `#`, which says what is shown. An editor can ask before its page is left.
 
+import { presentAddress } from "./redirects";
 import { store } from "./store";
 
-const inBrowser = () => location.hash.slice(1) || "/";
+/** Returns the browser's address, after it has replaced an address of an earlier release. */
+function inBrowser(): string {
+  const typed = location.hash.slice(1) || "/";
+  const present = presentAddress(typed);
+  if (present !== typed) history.replaceState(null, "", `#${present}`);
+  return present;
+}
 
 export const shownAddress = store<string>();
 

@@ -3,8 +3,6 @@
 import type { ReactNode } from "react";
 import { Heading } from "../components/layout";
 import { t } from "../i18n/texts";
-import { AccessRequestPage } from "../screens/access-requests/AccessRequestPage";
-import { AccessRequests } from "../screens/access-requests/AccessRequests";
 import { AskPage } from "../screens/access-requests/AskPage";
 import { Account, Appearance, OwnSignIns } from "../screens/Account";
 import { AppPage } from "../screens/apps/AppPage";
@@ -39,12 +37,23 @@ import { ReviewPage } from "../screens/reviews/ReviewPage";
 import { Reviews } from "../screens/reviews/Reviews";
 import { RolePage, Roles } from "../screens/roles/Roles";
 import { Why } from "../screens/Why";
-import { SegmentsContext, usePath, useSegments } from "./address";
+import { SegmentsContext, useAddress, usePath, useSegments } from "./address";
 import { Boundary, Gate, type Needs } from "./Gate";
 import { match } from "./history";
 
 function PlatformOrObject() {
   return useSegments().id ? <ObjectPage /> : <Platform />;
+}
+
+function RequestsOrAsk() {
+  const [{ ask, object }] = useAddress();
+  return ask === undefined && !object ? (
+    <Requests />
+  ) : (
+    <Gate presentOnly>
+      <AskPage />
+    </Gate>
+  );
 }
 
 const screen = (pattern: string, element: ReactNode, needs: Needs = {}) => ({ pattern, element, needs });
@@ -81,12 +90,9 @@ const SCREENS = [
   screen("/findings", <Findings />, present("core.audit.read")),
   screen("/reviews", <Reviews />, present()),
   screen("/reviews/:id", <ReviewPage />, present()),
-  screen("/requests", <Requests />),
+  screen("/requests", <RequestsOrAsk />),
   screen("/requests/eligibilities", <Eligibilities />),
   screen("/requests/:id", <RequestPage />),
-  screen("/access-requests", <AccessRequests />, present()),
-  screen("/access-requests/:id", <AccessRequestPage />, present()),
-  screen("/ask", <AskPage />, present()),
   screen("/modules", <Modules />, present("core.module.read")),
   screen("/modules/:name", <ModulePage />, present("core.module.read")),
   screen("/integrations", <Integrations />, present("core.module.read")),

@@ -38,7 +38,7 @@ test("a ceiling takes away what an owner gave, and its removal gives it back", a
   await ada.inspect("ceiling-map");
   await ada.open(`/access-requests/${request.id}`);
   await expect(ada.main).toContainText("No one can approve this");
-  await expect(ada.main.getByRole("button", { name: "Grant", exact: true })).toHaveCount(0);
+  await expect(ada.main.getByRole("button", { name: "Approve" })).toBeDisabled();
   await carl.open(`/why?permission=${STOP}&object=${LOBBY}`);
   await expect(carl.main).toContainText("A ceiling forbids it. Without ceilings");
   await expect(carl.main).not.toContainText("How to get it");

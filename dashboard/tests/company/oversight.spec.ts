@@ -15,12 +15,11 @@ test("an approver confirms that a yes overrules a deny, and the history says so"
 
   await ada.open(`/access-requests/${id}`);
   await expect(ada.main).toContainText("This overrules the deny for Contractors on Europe.");
-  await ada.press("Grant");
-  await expect(ada.dialog.locator(".consequences > :first-child")).toContainText("This overrules the deny");
-  await expect(ada.dialog.getByRole("button", { name: "Grant", exact: true })).toBeDisabled();
+  await expect(ada.main.getByRole("button", { name: "Approve" })).toBeDisabled();
   await ada.inspect("overruled-deny");
   await ada.overrule();
-  await ada.confirm("Grant");
+  await ada.press("Approve");
+  await expect(ada.notice).toContainText("approved");
 
   expect(await site.allows("carl.jensen", STOP, LOBBY)).toBe(true);
   await ada.open("/history?q=overrules");

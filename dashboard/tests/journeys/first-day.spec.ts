@@ -28,11 +28,11 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await mia.follow(/^Decide: Noor Haddad asks for Restart a server/);
   await mia.inspect("access-request");
   await mia.page.setViewportSize(PHONE.viewport);
-  await mia.press("Grant");
+  await expect(mia.main.getByRole("button", { name: "Approve" })).toBeInViewport();
   await mia.select("For how long", "1 hour");
   await mia.seesPreview({ gains: "Noor Haddad" });
-  await mia.confirm("Grant");
-  await expect(mia.main).toContainText("Granted by Mia Novák");
+  await mia.press("Approve");
+  await expect(mia.main).toContainText("Approved by Mia Novák");
 
   await noor.go("My access");
   await noor.sees(/1 grant ends within a week\.$/);
@@ -51,7 +51,7 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await noor.go("My access");
   await site.api("POST", `/access-requests/${(await site.api("POST", "/access-requests", ask, session)).id}/grant`, {});
   await expect(noor.section("What you can reach")).toContainText("Stop a server");
-  await expect(noor.section("Your requests")).toContainText("Granted by Ada, and ended since");
+  await expect(noor.section("Your requests")).toContainText("Approved by Ada, and ended since");
   await expect(noor.section("What you can reach")).not.toContainText("Stop a server");
 });
 
@@ -71,11 +71,10 @@ test("a dead link leads to a request, whose no stays hidden", async ({ site, com
   }
 
   await ada.follow(/^Decide: Noah Berg asks for .* Player data/);
-  await ada.press("Decline");
   await ada.type("Reason", "Not for reports");
-  await ada.confirm("Decline");
+  await ada.press("Decline");
+  await expect(ada.notice).toContainText("declined");
   await ada.go("Requests");
-  await ada.follow("Access requests");
   await expect(ada.section("Ended")).toContainText("Declined by Ada");
   await ada.inspect("access-requests");
 

@@ -33,6 +33,7 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await ada.inspect("eligibilities");
 
   await greta.go("Requests");
+  await greta.follow("Ask for access");
   await ask(greta, /^Ask/, "Autumn tournament. I need to fix settings between rounds.");
   await greta.type("Minutes", "600");
   await expect(greta.dialog).toContainText("The rules shorten it to 1 hour.");
@@ -66,11 +67,11 @@ test("a request is approved, started, extended and ended, and each sees the othe
     /Game operator.*Active/,
   ]);
   await alice.type("Reason", "Finish tomorrow.");
-  await alice.press("Refuse");
-  await expect(greta.section("Refused")).toContainText("Finish tomorrow.");
+  await alice.press("Decline");
+  await expect(greta.section("Declined")).toContainText("Finish tomorrow.");
   await greta.go("Requests");
   await greta.inspect("requests");
-  await greta.follow(/Greta/, greta.section("Open"));
+  await greta.follow(/Greta/, greta.section("Active"));
   await greta.change("End now");
   expect(await mayConfigure()).toBe(false);
   await ada.press(/^Withdraw/);
@@ -85,6 +86,7 @@ test("today lists break-glass and grants that end, and leads to what settles the
   await site.api("POST", "/grants", { subject: "user:jun", role: "builder", scope: "folder:guild", expires_at });
   const kofi = await browse("kofi");
   await kofi.go("Requests");
+  await kofi.follow("Ask for access");
   await ask(kofi, /^Break the glass/, "Megabase is down, and the players are waiting for it.");
   await kofi.confirm("Break the glass");
   await kofi.sees(/by break-glass/);
@@ -113,7 +115,7 @@ test("today lists break-glass and grants that end, and leads to what settles the
   await ada.go("History");
   await ada.follow(/^Before/, ada.row(/Ada gave Jun/).first());
   await ada.go("Requests");
-  await expect(ada.section("Open")).toContainText(/Kofi Kuffour.*Active/);
+  await expect(ada.section("Active")).toContainText(/Kofi Kuffour.*Active/);
   await ada.inspect("requests-past");
 });
 
@@ -144,7 +146,9 @@ test("a direct escalation is marked, and stays open until its cluster confirms t
   }
   await expect(ada.main).toContainText("Access may last until its original end");
   await ada.go("Requests");
-  await expect(ada.section("Open")).toContainText(/Direct, without Charter.*The cluster has not confirmed/);
+  await expect(ada.section("Waiting for others")).toContainText(
+    /Direct, without Charter.*The cluster has not confirmed/,
+  );
   await site.api("POST", "/direct-escalations", { ...report, ended_at: new Date().toISOString() });
   await expect(ada.section("Ended")).toContainText("omar (no account)");
 });

@@ -1,69 +1,83 @@
 // One access request: what it asks for, and the answer.
 
 import { useState } from "react";
-import { useRead } from "../../api/queries";
-import { get, post } from "../../api/requests";
-import { Change, ChangeDialog, DialogButton } from "../../changes/Change";
-import { usePreview } from "../../changes/Consequences";
-import { OverruledNote, SOME_DENY } from "../../changes/Overruling";
-import { TextField } from "../../components/form";
-import { Facts, Heading, Resource, Section } from "../../components/layout";
+import { post } from "../../api/requests";
+import { attempt } from "../../changes/Change";
+import { Consequences, usePreview } from "../../changes/Consequences";
+import { OverruledNote, SOME_DENY, useOverruling } from "../../changes/Overruling";
+import { useSave } from "../../changes/save";
+import { Fields, TextField, useForm } from "../../components/form";
+import { Facts, Heading, Section } from "../../components/layout";
 import { LengthFields, NO_END, secondsOf } from "../../components/lengths";
-import { objectPage, UserLink, userName } from "../../components/names";
+import { objectPage, UserLink } from "../../components/names";
 import { Note } from "../../components/states";
 import { duration, fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
-import { Link, useSegments } from "../../shell/address";
+import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { CappedRequest } from "../ceilings/notes";
+import { AnswerButtons } from "../requests/AnswerButtons";
 import { Withdraw } from "./Withdraw";
-import { type AccessRequest, contentOf, headlineOf, lapseOf, placeOf, statusOf, targetOf } from "./words";
+import { type AccessRequest, contentOf, headlineOf, lapseOf, placeOf, statusOf } from "./words";
 
-function GrantDialog({ request }: { request: AccessRequest }) {
-  const [start] = useState(Date.now);
+function Permissions({ request }: { request: AccessRequest }) {
   return (
-    <ChangeDialog
-      title={t("Grant {target} to {user}", { target: targetOf(request), user: userName(request.user) })}
-      submit={t("Grant")}
-      done={t("The access is granted.")}
-      withoutReason
-      initial={{ length: String(request.seconds ?? NO_END) }}
-      fields={(values) => (
-        <>
-          <LengthFields values={values} start={start} longest={request.seconds} />
-          <TextField name="reason" label={t("A note for them")} rows={2} />
-        </>
-      )}
-      request={(values) =>
-        post("/access-requests/{id}/grant", {
-          path: { id: request.id },
-          body: { seconds: secondsOf(values, start), reason: values.reason },
-        })
-      }
-    />
+    <Section
+      title={request.object?.type === "folder" ? t("What it allows, on the folder and all in it") : t("What it allows")}
+    >
+      <ul className="lines">
+        {request.permissions.map(({ key, description }) => (
+          <li key={key}>{description}</li>
+        ))}
+      </ul>
+    </Section>
   );
 }
 
 function Answer({ request }: { request: AccessRequest }) {
+  const [start] = useState(Date.now);
+  const form = useForm([], { length: String(request.seconds ?? NO_END) });
+  const save = useSave<AccessRequest>();
+  const path = { id: request.id };
+  const { reason } = form.values;
+  const length = attempt(() => secondsOf(form.values, start));
+  const approval = (reason?: string) =>
+    request.above_ceiling || length.error
+      ? undefined
+      : post("/access-requests/{id}/grant", { path, body: { seconds: length.result, reason } });
+  const previewed = usePreview(approval(), !save.isPending && !save.isSuccess);
+  const overruling = useOverruling(request.overrules_deny ? SOME_DENY : previewed.result?.summary?.overruled);
   return (
-    <p className="actions actions--start">
-      {!request.above_ceiling && (
-        <DialogButton label={t("Grant")} main>
-          <GrantDialog request={request} />
-        </DialogButton>
-      )}
-      <Change
-        label={t("Decline")}
-        title={t("Decline the request of {user}", { user: userName(request.user) })}
-        about={request.hidden && t("They can't see the object, so they are told neither the no nor the reason.")}
-        done={t("The request is declined.")}
-        preview="none"
-        withoutReason
-        required={["reason"]}
-        fields={<TextField name="reason" label={t("Reason")} />}
-        request={({ reason }) => post("/access-requests/{id}/decline", { path: { id: request.id }, body: { reason } })}
-      />
-    </p>
+    <div className="cols approval">
+      <div>
+        {!request.above_ceiling && (
+          <Section title={t("If you approve")}>
+            <Consequences {...previewed} />
+          </Section>
+        )}
+        <Permissions request={request} />
+      </div>
+      <div>
+        <Section title={t("Your decision")}>
+          <Fields form={form} error={length.error ?? save.error ?? (save.isIdle ? previewed.error : undefined)}>
+            <TextField name="reason" label={t("Reason")} hint={t("To decline, give a reason.")} />
+            {request.hidden && (
+              <p className="small">{t("They can't see the object, so they are told neither the no nor the reason.")}</p>
+            )}
+            <LengthFields values={form.values} start={start} longest={request.seconds} />
+          </Fields>
+          <AnswerButtons
+            subject={headlineOf(request)}
+            save={save}
+            overruling={overruling}
+            approval={approval(reason)}
+            refusal={reason ? post("/access-requests/{id}/decline", { path, body: { reason } }) : undefined}
+          >
+            {t("Approve")}
+          </AnswerButtons>
+        </Section>
+      </div>
+    </div>
   );
 }
 
@@ -77,7 +91,7 @@ function OverruledByYes({ request: { id, can_answer } }: { request: AccessReques
   );
 }
 
-function Details({ request }: { request: AccessRequest }) {
+export function AccessRequestDetails({ request }: { request: AccessRequest }) {
   const { object, answer, seconds } = request;
   const isOwn = useCaller().user.id === request.user.id;
   const isPending = request.state === "pending";
@@ -96,13 +110,14 @@ function Details({ request }: { request: AccessRequest }) {
         {lapseOf(request)}
       </p>
       {isPending && request.hidden && <Note icon="lock">{hiddenText}</Note>}
+      {request.reason && <blockquote className="quote">{request.reason}</blockquote>}
+      {request.can_answer && <Answer key={request.id} request={request} />}
       <Facts
         facts={[
           [t("Who asks"), <UserLink user={request.user} key="user" />],
           [t("For"), contentOf(request)],
           [t("On"), object ? <Link to={objectPage(object)}>{placeOf(request)}</Link> : placeOf(request)],
           [t("For how long"), seconds === undefined ? t("No end") : duration(seconds)],
-          [t("Reason"), request.reason],
           [t("Asked"), fullTime(request.opened_at)],
           [t("Lapses"), isPending && fullTime(request.lapses_at)],
           [t("Answered"), answer && fullTime(answer.at)],
@@ -110,32 +125,12 @@ function Details({ request }: { request: AccessRequest }) {
           [t("Ends"), answer?.expires_at && fullTime(answer.expires_at)],
         ]}
       />
-      {request.can_answer && <Answer request={request} />}
       {isOwn && isPending && (
         <p className="actions actions--start">
           <Withdraw request={request} />
         </p>
       )}
-      {isPending && (
-        <Section
-          title={object?.type === "folder" ? t("What it allows, on the folder and all in it") : t("What it allows")}
-        >
-          <ul className="lines">
-            {request.permissions.map(({ key, description }) => (
-              <li key={key}>{description}</li>
-            ))}
-          </ul>
-        </Section>
-      )}
+      {isPending && !request.can_answer && <Permissions request={request} />}
     </>
-  );
-}
-
-export function AccessRequestPage() {
-  const { id = "" } = useSegments();
-  return (
-    <Resource title={t("Request")} query={useRead(get("/access-requests/{id}", { path: { id } }))}>
-      {(request) => <Details request={request} />}
-    </Resource>
   );
 }

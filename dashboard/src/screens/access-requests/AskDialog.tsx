@@ -76,7 +76,7 @@ function AskDialog(wanted: Wanted) {
       title={options ? t("Ask for access to {object}", { object: place }) : t("Ask for access")}
       submit={t("Ask")}
       about={options && aboutOf(options)}
-      done={t("The request is made. The answer comes to My access.")}
+      done={t("The request is made. The answer comes to Home.")}
       preview="none"
       withoutReason
       required={["reason"]}

@@ -9,6 +9,7 @@ import { Picker } from "../../components/Picker";
 import { Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { Link, useAddress } from "../../shell/address";
+import { CanAskFor } from "../requests/CanAskFor";
 import { AskForAccess, useRequestOptions, type Wanted } from "./AskDialog";
 
 function Refused(wanted: Wanted) {
@@ -66,6 +67,7 @@ export function AskPage() {
       ) : (
         <p className="hint">{t("For an object that you can't see, open a link to it, and ask there.")}</p>
       )}
+      <CanAskFor />
     </>
   );
 }

@@ -10,7 +10,7 @@ import { t } from "../../i18n/texts";
 
 export type AccessRequest = Schema<"AccessRequest">;
 
-export const requestPage = ({ id }: { id: string }) => `/access-requests/${id}`;
+export const requestPage = ({ id }: { id: string }) => `/requests/${id}`;
 
 /** The newest requests that wait for an answer that the caller can give. */
 export function useRequestsToAnswer() {
@@ -41,8 +41,8 @@ export function statusOf({ state, answer, owner }: AccessRequest): string {
         : t("Waits for an answer");
     case "granted":
       return answer?.grant_active
-        ? t("Granted by {name}", { name })
-        : t("Granted by {name}, and ended since", { name });
+        ? t("Approved by {name}", { name })
+        : t("Approved by {name}, and ended since", { name });
     case "declined":
       return t("Declined by {name}", { name });
     case "withdrawn":

@@ -4,14 +4,13 @@ import { usePages } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { useNow } from "../../components/hooks";
-import { Heading, Option, Section } from "../../components/layout";
+import { Heading, Section } from "../../components/layout";
 import { groupName } from "../../components/names";
 import { Loaded, More, Note } from "../../components/states";
 import { DAY_MILLISECONDS, fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
-import { AskByEligibility } from "../requests/Ask";
-import { rulesText, target } from "../requests/words";
+import { CanAskFor } from "../requests/CanAskFor";
 import { reviewPage, useWaitingReviews } from "../reviews/review";
 import { useWaiting, WEEK_DAYS } from "../today/waiting";
 import { OwnGrants } from "./OwnGrants";
@@ -64,36 +63,6 @@ function WaitingReviews() {
           </li>
         ))}
       </ul>
-    </Section>
-  );
-}
-
-function CanAskFor() {
-  const query = usePages((cursor) => get("/user/me/eligibilities", { query: { cursor } }));
-  return (
-    <Section title={t("What you can ask for")}>
-      <Loaded query={query}>
-        {({ pages }) => (
-          <ul className="options">
-            {pages
-              .flatMap((page) => page.items)
-              .map((it) => (
-                <Option key={it.id} title={target(it)} about={rulesText(it.rules)}>
-                  <AskByEligibility eligibility={it} />
-                </Option>
-              ))}
-            <Option
-              title={t("Any role on any object")}
-              about={t("Its owner decides, or another user who can grant it.")}
-            >
-              <Link className="btn" to="/ask">
-                {t("Ask an owner")}
-              </Link>
-            </Option>
-          </ul>
-        )}
-      </Loaded>
-      <More query={query} />
     </Section>
   );
 }

@@ -59,7 +59,7 @@ export function OwnRequests() {
   ].toSorted((a, b) => Number(b.isOpen) - Number(a.isOpen) || b.at.localeCompare(a.at));
   const error = requests.error ?? escalations.error;
   const all = lines.length > SHOWN_MAX && (
-    <Link className="small" to="/access-requests">
+    <Link className="small" to="/requests">
       {t("All requests")}
     </Link>
   );

@@ -1,10 +1,9 @@
 // What an approver needs to decide: what the request would give, the requester's earlier requests, and both answers.
 
-import { refresh, useRead } from "../../api/queries";
+import { useRead } from "../../api/queries";
 import { get, post } from "../../api/requests";
 import type { Escalation, Schema } from "../../api/types";
 import { usePreview } from "../../changes/Consequences";
-import { notice } from "../../changes/feedback";
 import { OverruledNote, SOME_DENY, useOverruling } from "../../changes/Overruling";
 import { useSave } from "../../changes/save";
 import { usePermissions } from "../../components/catalog";
@@ -16,6 +15,7 @@ import { Loaded, Note } from "../../components/states";
 import { fullTime, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
+import { AnswerButtons } from "./AnswerButtons";
 import { headline, MinutesField, stateName, target, toSeconds } from "./words";
 
 type Permission = Schema<"RequestedPermission">;
@@ -145,43 +145,24 @@ function Answer({ escalation: it }: { escalation: Escalation }) {
   const overruled =
     previewed.result?.summary?.overruled ?? (it.requested_access?.overrules_deny ? SOME_DENY : undefined);
   const overruling = useOverruling(overruled);
-  const answer = async (action: "approve" | "deny", message: string) => {
-    const reason = action === "approve" ? overruling.recorded() : undefined;
-    const receipt = await save.mutateAsync({ request: request(action, form.values.reason), reason });
-    notice.set({ message, subject: headline(it), receipt });
-    await refresh();
-  };
-  // The mutation keeps its error, and the form shows it.
-  const send = (action: "approve" | "deny", message: string) => {
-    if (!save.isPending && !save.isSuccess) void Promise.allSettled([answer(action, message)]);
-  };
   const startsAtOnce =
     !it.rules.activation_seconds && !it.extends && it.approvals.length + 1 >= (it.rules.approvals ?? 1);
   return (
     <Section title={t("Your decision")}>
       {overruled && <OverruledNote overruled={overruled} />}
       <Fields form={form} error={save.error ?? (save.isIdle ? previewed.error : undefined)}>
-        <TextField name="reason" label={t("Reason")} hint={t("A refusal needs one.")} />
+        <TextField name="reason" label={t("Reason")} hint={t("To decline, give a reason.")} />
         <MinutesField name="seconds" label={t("Shorten to, in minutes")} />
-        {overruling.box}
       </Fields>
-      <p className="actions actions--start">
-        <button
-          className="btn btn--main"
-          aria-busy={save.isPending}
-          disabled={overruling.isUnconfirmed}
-          onClick={() => send("approve", t("You approved the request."))}
-        >
-          {startsAtOnce ? t("Approve until {time}", { time: fullTime(now + seconds * 1_000) }) : t("Approve")}
-        </button>
-        <button
-          className="btn"
-          disabled={!form.values.reason}
-          onClick={() => send("deny", t("You refused the request."))}
-        >
-          {t("Refuse")}
-        </button>
-      </p>
+      <AnswerButtons
+        subject={headline(it)}
+        save={save}
+        overruling={overruling}
+        approval={request("approve", form.values.reason)}
+        refusal={form.values.reason ? request("deny", form.values.reason) : undefined}
+      >
+        {startsAtOnce ? t("Approve until {time}", { time: fullTime(now + seconds * 1_000) }) : t("Approve")}
+      </AnswerButtons>
     </Section>
   );
 }

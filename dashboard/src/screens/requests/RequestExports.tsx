@@ -1,5 +1,6 @@
 // The requests, and who may ask, as files.
 
+import { useRead } from "../../api/queries";
 import { subjectReference } from "../../api/references";
 import { get } from "../../api/requests";
 import type { Escalation, Schema } from "../../api/types";
@@ -46,10 +47,14 @@ const ELIGIBILITY_COLUMNS: ExportColumns<Schema<"Eligibility">> = {
 export function RequestsExport() {
   const as_of = useMoment();
   const seesAll = useCaller().canRead("core.escalation.read");
+  const hasNoneToOwners = useRead(get("/access-requests", { query: { limit: 1 } })).data?.items.length === 0;
   return (
     <ListExport
       name="requests"
-      gaps={seesAll ? [] : [t("Requests that you may not see are missing.")]}
+      gaps={[
+        seesAll ? [] : t("Requests that you may not see are missing."),
+        hasNoneToOwners ? [] : t("Requests to owners are missing. The history has them."),
+      ].flat()}
       request={(page) => get("/escalations", { query: { ...page, as_of } })}
       columns={REQUEST_COLUMNS}
     />

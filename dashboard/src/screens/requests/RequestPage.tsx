@@ -1,5 +1,6 @@
 // One request for a role: its reason, its times, what it adds, and what the caller can do about it.
 
+import { problemOf } from "../../api/client";
 import { useRead } from "../../api/queries";
 import { get, post } from "../../api/requests";
 import type { Escalation, Schema } from "../../api/types";
@@ -12,6 +13,7 @@ import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { AccessRequestDetails } from "../access-requests/AccessRequestPage";
 import { Approval } from "./Approval";
 import { Ask } from "./Ask";
 import { awaitsDecision, confirmationText, headline, isOpen, rulesText, stateName, target } from "./words";
@@ -141,8 +143,17 @@ export function RequestPage() {
   const { id = "" } = useSegments();
   const caller = useCaller();
   const as_of = useMoment();
+  // An id does not say which kind of request it names.
+  const escalation = useRead(get("/escalations/{id}", { path: { id }, query: { as_of } }));
+  const toOwner = useRead(!as_of && !escalation.data && get("/access-requests/{id}", { path: { id } }));
+  if (toOwner.data || (!as_of && !escalation.data && problemOf(escalation.error)?.status === 404))
+    return (
+      <Resource title={t("Request")} query={toOwner}>
+        {(request) => <AccessRequestDetails request={request} />}
+      </Resource>
+    );
   return (
-    <Resource title={t("Request")} query={useRead(get("/escalations/{id}", { path: { id }, query: { as_of } }))}>
+    <Resource title={t("Request")} query={escalation}>
       {(it) => (
         <>
           <Heading title={headline(it)} />
@@ -157,7 +168,7 @@ export function RequestPage() {
                 [t("Reported by the cluster"), it.direct && fullTime(it.requested_at)],
                 [t("Ticket"), it.ticket],
                 [t("Approved by"), notes(it.approvals)],
-                [t("Refused by"), notes(it.denials)],
+                [t("Declined by"), notes(it.denials)],
                 [t("Ended by"), notes([it.early_end])],
                 [t("End in the cluster"), confirmationText(it)],
                 [t("Review"), it.needs_review ? t("Break-glass, needs a review") : notes([it.review])],

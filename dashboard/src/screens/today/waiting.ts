@@ -95,7 +95,7 @@ export function useWaiting() {
       kind: "decision",
       title: t("More access requests wait than are listed here"),
       detail: t("These are the newest {count}.", { count: requests.data.items.length }),
-      action: open("/access-requests"),
+      action: open("/requests"),
     });
   for (const it of requests.data?.items ?? []) {
     const action = open(requestPage(it), t("Decide"));
