@@ -5,11 +5,11 @@ import { t } from "../i18n/texts";
 
 const ROWS_MAX = 10;
 
-export function Copy({ label, text }: { label: string; text: string }) {
+export function Copy({ label, text, rowsMax = ROWS_MAX }: { label: string; text: string; rowsMax?: number }) {
   const input = useRef<HTMLInputElement & HTMLTextAreaElement>(null);
   const lines = text.split("\n").length;
   const Control = lines > 1 ? "textarea" : "input";
-  const rows = lines > 1 ? Math.min(lines, ROWS_MAX) : undefined;
+  const rows = lines > 1 ? Math.min(lines, rowsMax) : undefined;
   const [status, setStatus] = useState("");
   const copy = async () => {
     input.current?.select();

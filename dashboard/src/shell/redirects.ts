@@ -3,6 +3,7 @@
 const MOVED: [earlier: RegExp, present: string][] = [
   [/^\/access-requests(?=\/|$)/, "/requests"],
   [/^\/ask$/, "/requests?ask=1"],
+  [/^\/(integrations|services|catalog)$|^\/modules(?=\/|$)/, "/applications"],
 ];
 
 /** Returns where an address leads today, with its query. */

@@ -5,6 +5,8 @@ import { Heading } from "../components/layout";
 import { t } from "../i18n/texts";
 import { AskPage } from "../screens/access-requests/AskPage";
 import { Account, Appearance, OwnSignIns } from "../screens/Account";
+import { ApplicationPage, Applications } from "../screens/applications/Applications";
+import { NewApplication } from "../screens/applications/NewApplication";
 import { AppPage } from "../screens/apps/AppPage";
 import { Apps } from "../screens/apps/Apps";
 import { Differences } from "../screens/apps/Differences";
@@ -23,13 +25,10 @@ import { MapPage } from "../screens/map/MapPage";
 import { Browser, Platform } from "../screens/objects/Browser";
 import { ObjectPage } from "../screens/objects/ObjectPage";
 import { Agents } from "../screens/operations/Agents";
-import { Catalog } from "../screens/operations/Catalog";
-import { Integrations } from "../screens/operations/Integrations";
-import { ModulePage, Modules } from "../screens/operations/Modules";
 import { System } from "../screens/operations/System";
 import { GroupPage, Groups } from "../screens/people/Groups";
 import { UserPage } from "../screens/people/UserPage";
-import { Invitations, Users } from "../screens/people/Users";
+import { Invitations, People } from "../screens/people/Users";
 import { Eligibilities } from "../screens/requests/Eligibilities";
 import { RequestPage } from "../screens/requests/RequestPage";
 import { Requests } from "../screens/requests/Requests";
@@ -71,8 +70,7 @@ const SCREENS = [
     </Browser>,
   ),
   screen("/objects/:type/:id/:tab", <ObjectPage />),
-  screen("/people", <Users kind="person" />, { permission: "core.user.read" }),
-  screen("/services", <Users kind="service" />, { permission: "core.user.read" }),
+  screen("/people", <People />, { permission: "core.user.read" }),
   screen("/invitations", <Invitations />, present("core.user.read")),
   screen("/people/:id/:tab?", <UserPage />, { permission: "core.user.read" }),
   screen("/groups", <Groups />, { permission: "core.group.read" }),
@@ -93,10 +91,9 @@ const SCREENS = [
   screen("/requests", <RequestsOrAsk />),
   screen("/requests/eligibilities", <Eligibilities />),
   screen("/requests/:id", <RequestPage />),
-  screen("/modules", <Modules />, present("core.module.read")),
-  screen("/modules/:name", <ModulePage />, present("core.module.read")),
-  screen("/integrations", <Integrations />, present("core.module.read")),
-  screen("/catalog", <Catalog />, { permission: "core.permission.read" }),
+  screen("/applications", <Applications />),
+  screen("/applications/new", <NewApplication />, present("core.module.install")),
+  screen("/applications/:name", <ApplicationPage />, present("core.module.read")),
   screen("/agents", <Agents />, present("core.agent.read")),
   screen("/apps", <Apps />, present()),
   screen("/apps/:tenant/:app", <AppPage />, present()),

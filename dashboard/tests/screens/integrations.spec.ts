@@ -12,22 +12,23 @@ object_types:
 `;
 
 test("an integration is created, acts for its user, and is changed and removed", async ({ site, ada }) => {
-  await ada.go("Modules");
-  await ada.follow("Integrations");
-  await ada.press("New integration");
+  await ada.go("Applications");
+  await ada.follow("Add your application");
+  await ada.tick("I have a catalog file already");
   await ada.chooseFile("YAML or JSON file", { name: "docs.yaml", mimeType: "text/yaml", buffer: Buffer.from(CATALOG) });
-  await ada.type("Id of its folder", "documents");
-  await ada.seesPreview({ gains: "docs" });
-  await ada.inspect("integration-new");
-  const token = await ada.copySecret("Create");
+  await ada.press("Next: roles");
+  await ada.press("Next: users");
+  await ada.press("Create Docs");
+  const token = (await ada.page.getByLabel("Variables").inputValue()).split("=").at(-1);
+  await ada.go("Applications");
 
   const changes = [
     { user: { external_id: "u-17", username: "alice" } },
-    { grant: { subject: "user:u-17", permissions: ["docs.doc.create"], scope: "folder:documents" } },
+    { grant: { subject: "user:u-17", permissions: ["docs.doc.create"], scope: "folder:docs" } },
   ];
   await site.api("POST", "/changes", { changes }, token);
-  await site.api("PUT", "/objects/doc/42", { parent: "folder:documents" }, token, { "charter-acting-for": "u-17" });
-  await expect(ada.row(/docs/)).toContainText(/Active.*documents.*1.*1/);
+  await site.api("PUT", "/objects/doc/42", { parent: "folder:docs" }, token, { "charter-acting-for": "u-17" });
+  await expect(ada.row(/Edit: docs/)).toContainText(/Active.*docs.*1.*1/);
   await ada.inspect("integrations");
 
   await ada.open("/objects/doc/42/history");
@@ -53,7 +54,7 @@ test("an integration is created, acts for its user, and is changed and removed",
   await ada.type("Type “docs” to confirm", "docs");
   await ada.inspect("integration-remove");
   await ada.confirm("Remove");
-  await expect(ada.main).toContainText("There is no integration.");
+  await expect(ada.main).toContainText("There is no application yet.");
 });
 
 test("all people are offered in sharing before their first grant, and take no deny", async ({ site, ada }) => {

@@ -180,7 +180,7 @@ test("a game server runs on an enrolled node with all its screens, and its modul
 }) => {
   await site.setUp();
   const ada = await browse("ada");
-  await ada.go("Modules");
+  await ada.go("Applications");
   await ada.press("Install");
   await ada.settled();
   await ada.select("Module", "minetest");
@@ -223,7 +223,7 @@ test("a game server runs on an enrolled node with all its screens, and its modul
   await ada.type("Type “mistake” to confirm", "mistake");
   await ada.confirm("Delete");
 
-  await ada.go("Modules");
+  await ada.go("Applications");
   await ada.follow("Minetest");
   await ada.press("Upgrade");
   await ada.confirm("Upgrade");

@@ -8,8 +8,7 @@ import { expect, test } from "../support/test";
 test("a catalog file is taken as Windows saves it, or refused with the cause", async ({ ada }) => {
   const file = (buffer: Buffer) => ({ name: "wiki.yaml", mimeType: "text/yaml", buffer });
   const text = "namespace: wiki\r\npermissions:\r\n  - {key: wiki.page.edit, description: Seiten ändern}\r\n";
-  await ada.go("Modules");
-  await ada.follow("Catalog");
+  await ada.go("Applications");
   await ada.press("Apply a file");
   await ada.chooseFile("YAML or JSON file", file(Buffer.from("namespace: wiki\npermissions: [\n\t- x")));
   await expect(ada.dialog.getByRole("alert")).toContainText(/line 3/);

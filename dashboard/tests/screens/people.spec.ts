@@ -75,8 +75,7 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
 });
 
 test("a service gets a token that is shown once, and a deleted group comes back by undo", async ({ site, ada }) => {
-  await ada.go("People");
-  await ada.follow("Services");
+  await ada.go("Applications");
   await ada.inspect("services");
   await ada.press("New service");
   await ada.type("Name", "Робот 2");

@@ -7,7 +7,7 @@ import type { Schema, User } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { Field, SearchBox, slugOf, suggestSlug } from "../../components/form";
 import { useSettled } from "../../components/hooks";
-import { Heading, PagedTable, Tabs } from "../../components/layout";
+import { Heading, PagedTable, Section, Tabs } from "../../components/layout";
 import { UserLink, userName } from "../../components/names";
 import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
@@ -32,7 +32,7 @@ export function PeopleHeading({ title, children }: { title: string; children?: R
         tabs={[
           users && ["/people", t("People")],
           caller.canRead("core.group.read") && ["/groups", t("Groups")],
-          users && ["/services", t("Services")],
+          caller.canRead("core.role.read") && ["/roles", t("Roles")],
           users && !isPast && ["/invitations", t("Invitations")],
         ]}
       />
@@ -104,7 +104,6 @@ function NewUser({ kind }: { kind: User["kind"] }) {
   return (
     <Change
       label={label}
-      main={kind === "service"}
       title={label}
       submit={t("Create")}
       about={
@@ -129,41 +128,50 @@ function NewUser({ kind }: { kind: User["kind"] }) {
   );
 }
 
-export function Users({ kind }: { kind: User["kind"] }) {
+export function People() {
   const caller = useCaller();
-  const title = kind === "person" ? t("People") : t("Services");
   return (
     <>
-      <PeopleHeading title={title}>
-        {kind === "person" && caller.administrator && <SignEveryoneOut />}
+      <PeopleHeading title={t("People")}>
+        {caller.administrator && <SignEveryoneOut />}
         {caller.can("core.user.create") && (
           <>
-            <NewUser kind={kind} />
-            {kind === "person" && (
-              <>
-                <InviteMany />
-                <Invite />
-              </>
-            )}
+            <NewUser kind="person" />
+            <InviteMany />
+            <Invite />
           </>
         )}
       </PeopleHeading>
-      <UserList
-        key={kind}
-        label={title}
-        given={{ kind }}
-        empty={t("There is no service yet. Create one for each program that asks Charter.")}
-        columns={[
-          kind === "person" && { head: t("E-mail address"), cell: (user) => user.email },
-          { head: t("Created"), cell: (user) => user.created_at && shortTime(user.created_at) },
-        ]}
-        actions={
-          caller.can("core.group.manage") &&
-          caller.can("core.group.read") &&
-          ((users, onDone) => <AddToGroup users={users} onDone={onDone} />)
-        }
-      />
+      <Users kind="person" />
     </>
+  );
+}
+
+export function Services() {
+  return (
+    <Section title={t("Services")} actions={useCaller().can("core.user.create") && <NewUser kind="service" />}>
+      <Users kind="service" />
+    </Section>
+  );
+}
+
+function Users({ kind }: { kind: User["kind"] }) {
+  const caller = useCaller();
+  return (
+    <UserList
+      label={kind === "person" ? t("People") : t("Services")}
+      given={{ kind }}
+      empty={t("There is no service yet. A service is the account of a program that only asks about existing objects.")}
+      columns={[
+        kind === "person" && { head: t("E-mail address"), cell: (user) => user.email },
+        { head: t("Created"), cell: (user) => user.created_at && shortTime(user.created_at) },
+      ]}
+      actions={
+        caller.can("core.group.manage") &&
+        caller.can("core.group.read") &&
+        ((users, onDone) => <AddToGroup users={users} onDone={onDone} />)
+      }
+    />
   );
 }
 

@@ -18,8 +18,10 @@ export const signIn = (username: string, password: string) =>
   post("/session", { body: { username, password, cookie: true } });
 
 function Setup() {
+  const [{ setup }, setAddress] = useAddress();
   const start = useMutation({
     mutationFn: (session: ReturnType<typeof signIn>) => send(session),
+    onMutate: () => setAddress({ setup: undefined }),
     onSettled: refresh,
     gcTime: 0,
   });
@@ -27,14 +29,21 @@ function Setup() {
     <Entry title={t("Set up Charter")} intro={t("The code that the server printed makes you its first administrator.")}>
       <EntryForm
         required={["code", "username", "password"]}
+        initial={{ code: setup }}
         submit={t("Become administrator")}
         request={({ code, username, display_name, password }) =>
           post("/setup", { body: { code, username, display_name, password } })
         }
         onDone={(_, { username, password }) => start.mutate(signIn(username, password))}
       >
-        <Field name="code" label={t("Setup code")} autoFocus />
-        <Field name="username" label={t("Username")} autoComplete="username" autoCapitalize="none" />
+        <Field name="code" label={t("Setup code")} autoFocus={!setup} />
+        <Field
+          name="username"
+          label={t("Username")}
+          autoComplete="username"
+          autoCapitalize="none"
+          autoFocus={!!setup}
+        />
         <Field name="display_name" label={t("Full name")} autoComplete="name" />
         <NewPassword label={t("Password")} />
       </EntryForm>

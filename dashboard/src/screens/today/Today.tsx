@@ -167,7 +167,7 @@ function Health() {
       <dl className="sys">
         {ratio(t("Projections"), "/system", projections, (it) => it.status === "following")}
         {stream?.isSetUp && line(t("Stream on NATS"), "/system", stream.isHealthy, stream.text)}
-        {ratio(t("Modules"), "/modules", modules, (it) => it.status === "running")}
+        {ratio(t("Modules"), "/applications", modules, (it) => it.status === "running")}
         {ratio(
           t("Agents"),
           "/agents",

@@ -107,7 +107,7 @@ export function useWaiting() {
         key: `module ${name}`,
         title: t("The module {name} is not running", { name: title }),
         detail: cause,
-        action: open(`/modules/${name}`),
+        action: open(`/applications/${name}`),
       });
   }
   for (const { id, name, alarm, status } of agents.data?.items ?? []) {

@@ -1,6 +1,5 @@
 // Modules: installing, upgrading, and uninstalling with a preview of what goes.
 
-import type { ReactNode } from "react";
 import { useRead } from "../../api/queries";
 import { get, post, remove } from "../../api/requests";
 import type { Schema } from "../../api/types";
@@ -8,15 +7,15 @@ import { Change, ChangeDialog, DialogButton } from "../../changes/Change";
 import { SummaryLines } from "../../changes/Summary";
 import { usePermissions } from "../../components/catalog";
 import { CheckField, SelectField, useField } from "../../components/form";
-import { Facts, Heading, Resource, Section, Table, Tabs } from "../../components/layout";
+import { Facts, Heading, Resource, Section, Table } from "../../components/layout";
 import { grantContent, onScope, subjectName } from "../../components/names";
 import { asSentence, Failure, Loaded, Note } from "../../components/states";
 import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
-import { Link, useMoment, useSegments } from "../../shell/address";
+import { Link, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { Overviews } from "../modules/Overviews";
-import { useModules } from "./status";
+import { useModules } from "../operations/status";
 
 const MODULE_STATES: Record<Schema<"ModuleStatus">, string> = {
   starting: t("Starting"),
@@ -26,24 +25,6 @@ const MODULE_STATES: Record<Schema<"ModuleStatus">, string> = {
 };
 
 type Module = Schema<"Module">;
-
-export function ModulesHeading({ title, children }: { title: string; children?: ReactNode }) {
-  const caller = useCaller();
-  const isPast = useMoment() !== undefined;
-  return (
-    <>
-      <Heading title={title}>{children}</Heading>
-      <Tabs
-        label={t("Modules")}
-        tabs={[
-          !isPast && caller.can("core.module.read") && ["/modules", t("Modules")],
-          !isPast && caller.can("core.module.read") && ["/integrations", t("Integrations")],
-          caller.canRead("core.permission.read") && ["/catalog", t("Catalog")],
-        ]}
-      />
-    </>
-  );
-}
 
 /** It is required whenever it is shown, which a form can't be told. */
 function PathField() {
@@ -111,14 +92,16 @@ function InstallDialog() {
 
 export function Modules() {
   return (
-    <>
-      <ModulesHeading title={t("Modules")}>
-        {useCaller().can("core.module.install") && (
-          <DialogButton label={t("Install")} main>
+    <Section
+      title={t("Modules")}
+      actions={
+        useCaller().can("core.module.install") && (
+          <DialogButton label={t("Install")}>
             <InstallDialog />
           </DialogButton>
-        )}
-      </ModulesHeading>
+        )
+      }
+    >
       <Loaded query={useModules()}>
         {({ items }) => (
           <Table
@@ -132,7 +115,7 @@ export function Modules() {
                 head: t("Name"),
                 cell: (it) => (
                   <>
-                    <Link to={`/modules/${it.name}`}>{it.title}</Link>
+                    <Link to={`/applications/${it.name}`}>{it.title}</Link>
                     <small className="key">{it.name}</small>
                   </>
                 ),
@@ -151,7 +134,7 @@ export function Modules() {
           />
         )}
       </Loaded>
-    </>
+    </Section>
   );
 }
 
@@ -244,7 +227,7 @@ export function ModulePage() {
             <>
               <Heading title={t("{name} is not installed", { name })} />
               <p>
-                <Link to="/modules">{t("All modules")}</Link>
+                <Link to="/applications">{t("All applications")}</Link>
               </p>
             </>
           );

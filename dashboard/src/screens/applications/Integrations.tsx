@@ -11,9 +11,9 @@ import { Facts, Table } from "../../components/layout";
 import { ScopeLink, scopeName } from "../../components/names";
 import { Failure, Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
+import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { CATALOG_FILE_FIELD, readCatalog, useYaml } from "./catalogFile";
-import { ModulesHeading } from "./Modules";
+import { applicationPage } from "./connection";
 
 type Integration = Schema<"Integration">;
 type Kind = keyof Schema<"IntegrationCounts">;
@@ -42,38 +42,6 @@ const ACTS_FOR_FIELD = (
 
 const slugs = (text = "") => text.split(/[\s,]+/).filter(Boolean);
 
-function Create() {
-  const { data: parse, error } = useYaml();
-  if (!parse) return error && <Failure error={error} />;
-  return (
-    <Change
-      label={t("New integration")}
-      main
-      title={t("New integration")}
-      submit={t("Create")}
-      about={t("It gets the name of its catalog's namespace, and reaches nothing outside its folder.")}
-      done={t("The integration is created.")}
-      required={["file", "folder"]}
-      fields={
-        <>
-          {CATALOG_FILE_FIELD}
-          <Field name="folder" label={t("Id of its folder")} hint={t("If there is no such folder, it is created.")} />
-          {ACTS_FOR_FIELD}
-        </>
-      }
-      request={({ file, folder, acts_for }) => {
-        const catalog = readCatalog(parse, file);
-        return post("/integrations", { body: { name: catalog.namespace, folder, catalog, acts_for: slugs(acts_for) } });
-      }}
-      secret={({ secret }) => ({
-        label: t("Token"),
-        text: secret,
-        about: t("The application sends this token. It gives everything in the folder."),
-      })}
-    />
-  );
-}
-
 function Edit({ integration: { name, acts_for, quota, changed_at } }: { integration: Integration }) {
   const present = Object.fromEntries(KINDS.map(([kind]) => [kind, String(quota[kind])]));
   return (
@@ -82,7 +50,7 @@ function Edit({ integration: { name, acts_for, quota, changed_at } }: { integrat
       of={name}
       title={t("Edit {name}", { name })}
       submit={t("Save")}
-      done={t("The integration is changed.")}
+      done={t("The application is changed.")}
       preview="none"
       required={KINDS.map(([kind]) => kind)}
       initial={{ ...present, acts_for: acts_for.map((group) => group.slug).join(", ") }}
@@ -155,17 +123,16 @@ export function Integrations() {
     );
   return (
     <>
-      <ModulesHeading title={t("Integrations")}>{administrator && <Create />}</ModulesHeading>
       {removal.error && <Failure error={removal.error} />}
       <Loaded query={useRead(get("/integrations"))}>
         {({ items }) => (
           <Table
-            label={t("Integrations")}
+            label={t("Applications")}
             rows={items}
             rowKey={(it) => it.name}
-            empty={t("There is no integration. An integration is an application whose users share through Charter.")}
+            empty={t("There is no application yet. An application asks Charter what its users may do.")}
             columns={[
-              { head: t("Name"), cell: (it) => it.name },
+              { head: t("Name"), cell: (it) => <Link to={applicationPage(it.name)}>{it.name}</Link> },
               { head: t("Status"), cell: (it) => STATES[it.status] },
               { head: t("Folder"), cell: (it) => <ScopeLink scope={it.folder} /> },
               { head: t("Users"), cell: (it) => it.usage.users },

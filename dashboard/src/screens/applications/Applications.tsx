@@ -1,0 +1,49 @@
+// Everything that asks Charter or brings permissions: applications, modules and services.
+
+import { useRead } from "../../api/queries";
+import { get } from "../../api/requests";
+import { Heading, Resource } from "../../components/layout";
+import { t } from "../../i18n/texts";
+import { Link, useMoment, useSegments } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
+import { Gate } from "../../shell/Gate";
+import { Services } from "../people/Users";
+import { Catalog } from "./Catalog";
+import { Connect } from "./Connect";
+import { Integrations } from "./Integrations";
+import { ModulePage, Modules } from "./Modules";
+
+export function Applications() {
+  const caller = useCaller();
+  const isPast = useMoment() !== undefined;
+  const showsModules = !isPast && caller.can("core.module.read");
+  const showsServices = caller.canRead("core.user.read");
+  return (
+    <Gate permission={showsModules || showsServices ? undefined : "core.permission.read"}>
+      <Heading title={t("Applications")}>
+        {caller.administrator && !isPast && (
+          <Link className="btn btn--main" to="/applications/new">
+            {t("Add your application")}
+          </Link>
+        )}
+      </Heading>
+      {isPast && <p className="hint">{t("Applications and modules are listed only for the present.")}</p>}
+      {showsModules && <Integrations />}
+      {showsModules && <Modules />}
+      {showsServices && <Services />}
+      {caller.canRead("core.permission.read") && <Catalog />}
+    </Gate>
+  );
+}
+
+export function ApplicationPage() {
+  const { name = "" } = useSegments();
+  return (
+    <Resource title={name} query={useRead(get("/integrations"))}>
+      {({ items }) => {
+        const application = items.find((it) => it.name === name);
+        return application ? <Connect key={name} application={application} /> : <ModulePage />;
+      }}
+    </Resource>
+  );
+}

@@ -1,0 +1,111 @@
+// All permissions by namespace, and catalog files for programs that have no module.
+
+import { useState } from "react";
+import { put, remove } from "../../api/requests";
+import { Change } from "../../changes/Change";
+import { useCatalog } from "../../components/catalog";
+import { Section, Table } from "../../components/layout";
+import { PermissionKey } from "../../components/names";
+import { Failure, Loaded } from "../../components/states";
+import { t } from "../../i18n/texts";
+import { useCaller } from "../../shell/caller";
+import { CATALOG_FILE_FIELD, readCatalog, useYaml } from "./catalogFile";
+import { useModules } from "../operations/status";
+
+function ApplyFile() {
+  const { data: parse, error } = useYaml();
+  if (!parse) return error && <Failure error={error} />;
+  return (
+    <Change
+      label={t("Apply a file")}
+      title={t("Apply a catalog file")}
+      submit={t("Apply")}
+      about={t("It replaces the earlier file of its namespace. Permissions that it leaves out become deprecated.")}
+      done={t("The catalog is applied.")}
+      required={["file"]}
+      fields={CATALOG_FILE_FIELD}
+      request={({ file }) => {
+        const body = readCatalog(parse, file);
+        return put("/catalog/{namespace}", { path: { namespace: body.namespace }, body });
+      }}
+    />
+  );
+}
+
+export function Catalog() {
+  const caller = useCaller();
+  const { query, tree } = useCatalog();
+  const [showsCore, setShowsCore] = useState(false);
+  const modules = useModules().data?.items;
+  const isRemovable = (namespace: string) =>
+    caller.can("core.module.uninstall") && namespace !== "core" && !modules?.some((it) => it.name === namespace);
+  return (
+    <>
+      <Section title={t("Permissions")} actions={caller.can("core.module.install") && <ApplyFile />}>
+        <label className="tick">
+          <input type="checkbox" checked={showsCore} onChange={(event) => setShowsCore(event.target.checked)} />
+          {t("Also show the permissions of Charter itself")}
+        </label>
+      </Section>
+      <Loaded query={query}>
+        {() =>
+          tree
+            .filter(({ namespace }) => showsCore || namespace !== "core")
+            .map(({ namespace, resources }) => (
+              <Section
+                key={namespace}
+                title={namespace}
+                actions={
+                  isRemovable(namespace) && (
+                    <Change
+                      label={t("Remove")}
+                      of={namespace}
+                      title={t("Remove {name}", { name: namespace })}
+                      about={t("It must have no objects. Roles and allows lose its permissions.")}
+                      done={t("The namespace is removed.")}
+                      confirmName={namespace}
+                      request={() => remove("/catalog/{namespace}", { path: { namespace } })}
+                    />
+                  )
+                }
+              >
+                <div className="catalog">
+                  <Table
+                    label={namespace}
+                    rows={resources.flatMap((resource) => resource.permissions)}
+                    rowKey={(it) => it.key}
+                    empty={t("None")}
+                    columns={[
+                      {
+                        head: t("Permission"),
+                        cell: (it) => (
+                          <>
+                            {it.description}
+                            {it.deprecated && <small>{t("Deprecated")}</small>}
+                          </>
+                        ),
+                      },
+                      {
+                        head: t("Key"),
+                        cell: (it) => (
+                          <code>
+                            <PermissionKey value={it.key} />
+                          </code>
+                        ),
+                      },
+                      {
+                        head: t("Applies to"),
+                        cell: (it) =>
+                          it.object_types.map((type) => (type === "any" ? t("every object") : type)).join(", ") ||
+                          t("the platform"),
+                      },
+                    ]}
+                  />
+                </div>
+              </Section>
+            ))
+        }
+      </Loaded>
+    </>
+  );
+}

@@ -1,0 +1,26 @@
+// What the server has seen of an application, and the token that was just created for it.
+
+import { urlOf } from "../../api/client";
+import { useRead } from "../../api/queries";
+import { get } from "../../api/requests";
+import { useCaller } from "../../shell/caller";
+import { store } from "../../shell/store";
+
+const NEEDED_PERMISSIONS = ["core.module.read", "core.audit.read", "core.user.read"];
+
+export const applicationPage = (name: string) => `/applications/${name}`;
+
+/** The address at which this browser reaches Charter, for a shell. */
+export const quotedServerUrl = () => `'${urlOf({ path: "/" }).href.replace(/\/$/, "").replaceAll("'", "%27")}'`;
+
+/** It takes the token from the last step of a new application to the application's page. */
+export const newToken = store<string>();
+
+export function useMayWatch(): boolean {
+  const caller = useCaller();
+  return NEEDED_PERMISSIONS.every((key) => caller.can(key));
+}
+
+export function useConnection(name: string, everyMilliseconds: number) {
+  return useRead(get("/integrations/{name}/connection", { path: { name } }), { every: everyMilliseconds });
+}
