@@ -2,7 +2,8 @@
 
 import type { InfiniteData, UseInfiniteQueryResult } from "@tanstack/react-query";
 import { type ReactNode, useEffect, useId } from "react";
-import { Link, usePath } from "../shell/address";
+import { Link, useAddress, usePath } from "../shell/address";
+import { split } from "../shell/history";
 import { hiddenRows } from "./hiddenRows";
 import { current, Loaded, More, Note } from "./states";
 
@@ -26,12 +27,17 @@ export function Heading({ title, beside, children }: { title: string; beside?: R
 /** Links to the parts of a page. A part that the caller may not open is `false`. */
 export function Tabs({ label, tabs }: { label: string; tabs: ([to: string, name: string] | false)[] }) {
   const path = usePath();
+  const [parameters] = useAddress();
+  const isShown = (tab: ReturnType<typeof split>) =>
+    tab.path === path && Object.entries(tab.parameters).every(([name, value]) => parameters[name] === value);
+  // A tab with a query follows the tab that has the same path without a query.
+  const shown = tabs.findLast((tab) => tab && isShown(split(tab[0])));
   return (
     <nav className="tabs" aria-label={label}>
       {tabs.map(
         (tab) =>
           tab && (
-            <Link key={tab[0]} to={tab[0]} aria-current={tab[0] === path ? "page" : undefined}>
+            <Link key={tab[0]} to={tab[0]} aria-current={tab === shown ? "page" : undefined}>
               {tab[1]}
             </Link>
           ),

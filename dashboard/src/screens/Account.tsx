@@ -4,7 +4,7 @@ import { useState } from "react";
 import { put } from "../api/requests";
 import { Change } from "../changes/Change";
 import { Field } from "../components/form";
-import { Heading, Option, Tabs } from "../components/layout";
+import { Heading, Option, Section } from "../components/layout";
 import { userName } from "../components/names";
 import { Failure } from "../components/states";
 import { LANGUAGES, t } from "../i18n/texts";
@@ -17,7 +17,7 @@ import { SignIns } from "./people/SignIns";
 import { Tokens } from "./people/Tokens";
 import { NewPassword } from "./sign-in/Entry";
 
-function SettingsHeading({ title }: { title: string }) {
+function AccountHeading({ title }: { title: string }) {
   const signOut = useSignOut();
   return (
     <>
@@ -27,14 +27,6 @@ function SettingsHeading({ title }: { title: string }) {
         </button>
       </Heading>
       {signOut.error && <Failure error={signOut.error} />}
-      <Tabs
-        label={t("Settings")}
-        tabs={[
-          ["/account", t("Your account")],
-          ["/account/sign-ins", t("Sign-ins")],
-          ["/settings", t("Appearance")],
-        ]}
-      />
     </>
   );
 }
@@ -43,7 +35,7 @@ export function Account() {
   const { user, identity } = useCaller();
   return (
     <>
-      <SettingsHeading title={userName(user)} />
+      <AccountHeading title={userName(user)} />
       <ul className="options">
         <Option title={t("Password")} about={t("You sign in as {username}.", { username: user.username ?? "" })}>
           <Change
@@ -68,15 +60,10 @@ export function Account() {
       <OwnFactors />
       <Sessions />
       <Tokens />
-    </>
-  );
-}
-
-export function OwnSignIns() {
-  return (
-    <>
-      <SettingsHeading title={t("Your sign-ins")} />
-      <SignIns of="me" />
+      <Appearance />
+      <Section title={t("Your sign-ins")}>
+        <SignIns of="me" />
+      </Section>
     </>
   );
 }
@@ -111,10 +98,9 @@ function Preference({
   );
 }
 
-export function Appearance() {
+function Appearance() {
   return (
-    <>
-      <SettingsHeading title={t("Appearance")} />
+    <Section title={t("Appearance")}>
       <div className="filters">
         <Preference
           name="theme"
@@ -130,6 +116,6 @@ export function Appearance() {
       <p className="hint">
         <a href="assets/licenses.txt">{t("Licenses of the dashboard's libraries")}</a>
       </p>
-    </>
+    </Section>
   );
 }

@@ -8,10 +8,9 @@ import { urlOf } from "../api/client";
 import { Heading } from "../components/layout";
 import { Loading, Note } from "../components/states";
 import { t } from "../i18n/texts";
-import { MyAccess } from "../screens/my-access/MyAccess";
-import { Today } from "../screens/today/Today";
+import { Home } from "../screens/home/Home";
+import { usePath } from "./address";
 import { Boundary, Gate } from "./Gate";
-import { useScreenPath } from "./home";
 import type * as Routes from "./routes";
 import { store } from "./store";
 
@@ -66,11 +65,13 @@ function Missing() {
 
 export function LazyScreen() {
   const loaded = useSyncExternalStore(screens.subscribe, screens.get);
-  const path = useScreenPath();
-  if (path === "/today" || path === "/my-access") {
+  const path = usePath();
+  if (path === "/") {
     return (
-      <Boundary key={path}>
-        <Gate presentOnly>{path === "/today" ? <Today /> : <MyAccess />}</Gate>
+      <Boundary>
+        <Gate presentOnly>
+          <Home />
+        </Gate>
       </Boundary>
     );
   }

@@ -43,7 +43,7 @@ function MomentDialog() {
 
 export function ChooseMoment() {
   return (
-    <button className="moment" onClick={() => dialog.set(<MomentDialog />)}>
+    <button className="btn" onClick={() => dialog.set(<MomentDialog />)}>
       <Icon name="clock" />
       <span>{t("Look at the past")}</span>
     </button>

@@ -7,109 +7,13 @@ import { NoticeBar } from "../changes/NoticeBar";
 import { Brand, Icon } from "../components/Icon";
 import { Note } from "../components/states";
 import { t } from "../i18n/texts";
-import { useMayReadApps } from "../screens/apps/app";
-import { useWaitingReviews } from "../screens/reviews/review";
 import { providerFailure } from "../screens/sign-in/Provider";
-import { useWaiting } from "../screens/today/waiting";
 import { AccountMenu } from "./AccountMenu";
-import { Link, useAddress, useGoTo, useMoment, usePath } from "./address";
+import { Link, useAddress, useGoTo, usePath } from "./address";
 import { useCaller } from "./caller";
 import { leaveGuard } from "./history";
-import { useHome, useScreenPath } from "./home";
-import { ChooseMoment, PastBar } from "./Past";
-
-interface Item {
-  name: string;
-  /** The screens of the item, each with its permission. It leads to the first that the caller may open. */
-  screens: Record<string, string | undefined>;
-  presentOnly?: boolean;
-}
-
-const firstItems = (): Item[] => [
-  { name: t("Today"), screens: { "/today": undefined }, presentOnly: true },
-  { name: t("My access"), screens: { "/my-access": undefined }, presentOnly: true },
-];
-
-const itemGroups = (home: string): Item[][] => [
-  [
-    ...(home === "/today" ? firstItems() : firstItems().toReversed()),
-    { name: t("Map"), screens: { "/map": "core.decision.read" } },
-    { name: t("Objects"), screens: { "/objects": undefined } },
-    {
-      name: t("People"),
-      screens: {
-        "/people": "core.user.read",
-        "/groups": "core.group.read",
-        "/services": "core.user.read",
-        "/invitations": "core.user.read",
-      },
-    },
-    { name: t("Roles"), screens: { "/roles": "core.role.read" } },
-  ],
-  [
-    { name: t("Why"), screens: { "/why": undefined } },
-    { name: t("History"), screens: { "/history": "core.audit.read" } },
-    { name: t("Reviews"), screens: { "/reviews": undefined, "/findings": "core.audit.read" }, presentOnly: true },
-    { name: t("Requests"), screens: { "/requests": undefined, "/access-requests": undefined, "/ask": undefined } },
-  ],
-  [
-    {
-      name: t("Modules"),
-      screens: {
-        "/modules": "core.module.read",
-        "/integrations": "core.module.read",
-        "/catalog": "core.permission.read",
-      },
-    },
-    { name: t("Agents"), screens: { "/agents": "core.agent.read" }, presentOnly: true },
-    { name: t("Apps"), screens: { "/apps": undefined }, presentOnly: true },
-    { name: t("System"), screens: { "/system": "core.projection.read" }, presentOnly: true },
-    { name: t("Settings"), screens: { "/account": undefined, "/settings": undefined }, presentOnly: true },
-  ],
-];
-
-function Navigation() {
-  const caller = useCaller();
-  const isPast = useMoment() !== undefined;
-  const waiting: Partial<Record<string, number>> = {
-    "/today": useWaiting().items.length,
-    "/reviews": useWaitingReviews().reviews.length,
-  };
-  const mayReadApps = useMayReadApps();
-  const home = useHome();
-  const section = `/${useScreenPath().split("/")[1] ?? ""}`;
-  const link = ({ name, screens, presentOnly }: Item) => {
-    const isOpen = ([path, permission]: [string, string | undefined]) =>
-      (!permission || caller.canRead(permission)) &&
-      !(isPast && ["/modules", "/integrations"].includes(path)) &&
-      (path !== "/apps" || mayReadApps);
-    const to = Object.entries(screens).find(isOpen)?.[0];
-    if (!to || (isPast && presentOnly)) return [];
-    return (
-      <li key={to}>
-        <Link to={to === home ? "/" : to} aria-current={section in screens ? "page" : undefined}>
-          {name}
-          {!!waiting[to] && (
-            <b className="marked-n">
-              {waiting[to]}
-              <span className="vh"> {t("waiting")}</span>
-            </b>
-          )}
-        </Link>
-      </li>
-    );
-  };
-  const groups = itemGroups(home)
-    .map((items) => items.flatMap(link))
-    .filter((links) => links.length > 0);
-  return (
-    <nav className="nav" id="navigation" aria-label={t("Main")}>
-      {groups.map((links, index) => (
-        <ul key={index}>{links}</ul>
-      ))}
-    </nav>
-  );
-}
+import { Navigation } from "./Navigation";
+import { PastBar } from "./Past";
 
 function useShortcuts() {
   const goTo = useGoTo();
@@ -180,7 +84,6 @@ export function Shell({ children }: { children: ReactNode }) {
           {t("Menu")}
         </button>
         <Navigation />
-        {caller.can("core.audit.read") && <ChooseMoment />}
         <AccountMenu />
       </header>
       <main className="main" ref={main} tabIndex={-1}>

@@ -4,6 +4,14 @@ const MOVED: [earlier: RegExp, present: string][] = [
   [/^\/access-requests(?=\/|$)/, "/requests"],
   [/^\/ask$/, "/requests?ask=1"],
   [/^\/(integrations|services|catalog)$|^\/modules(?=\/|$)/, "/applications"],
+  [/^\/(today|my-access)$/, "/"],
+  [/^\/invitations$/, "/people?state=invited"],
+  [/^\/agents$/, "/system/agents"],
+  [/^\/apps(?=\/|$)/, "/system/deploys"],
+  [/^\/(settings|account\/sign-ins)$/, "/account"],
+  [/^(\/people\/[^/]+)\/permissions$/, "$1"],
+  [/^(\/people\/[^/]+)\/(sessions|tokens)$/, "$1/sign-ins"],
+  [/^(\/people\/[^/]+)\/decisions$/, "$1/history"],
 ];
 
 /** Returns where an address leads today, with its query. */

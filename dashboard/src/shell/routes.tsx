@@ -4,7 +4,7 @@ import type { ReactNode } from "react";
 import { Heading } from "../components/layout";
 import { t } from "../i18n/texts";
 import { AskPage } from "../screens/access-requests/AskPage";
-import { Account, Appearance, OwnSignIns } from "../screens/Account";
+import { Account } from "../screens/Account";
 import { ApplicationPage, Applications } from "../screens/applications/Applications";
 import { NewApplication } from "../screens/applications/NewApplication";
 import { AppPage } from "../screens/apps/AppPage";
@@ -55,6 +55,17 @@ function RequestsOrAsk() {
   );
 }
 
+function PeopleOrInvitations() {
+  const [{ state }] = useAddress();
+  return state === "invited" ? (
+    <Gate presentOnly>
+      <Invitations />
+    </Gate>
+  ) : (
+    <People />
+  );
+}
+
 const screen = (pattern: string, element: ReactNode, needs: Needs = {}) => ({ pattern, element, needs });
 const present = (permission?: string): Needs => ({ permission, presentOnly: true });
 
@@ -70,8 +81,7 @@ const SCREENS = [
     </Browser>,
   ),
   screen("/objects/:type/:id/:tab", <ObjectPage />),
-  screen("/people", <People />, { permission: "core.user.read" }),
-  screen("/invitations", <Invitations />, present("core.user.read")),
+  screen("/people", <PeopleOrInvitations />, { permission: "core.user.read" }),
   screen("/people/:id/:tab?", <UserPage />, { permission: "core.user.read" }),
   screen("/groups", <Groups />, { permission: "core.group.read" }),
   screen("/groups/:id/:tab?", <GroupPage />),
@@ -94,14 +104,12 @@ const SCREENS = [
   screen("/applications", <Applications />),
   screen("/applications/new", <NewApplication />, present("core.module.install")),
   screen("/applications/:name", <ApplicationPage />, present("core.module.read")),
-  screen("/agents", <Agents />, present("core.agent.read")),
-  screen("/apps", <Apps />, present()),
-  screen("/apps/:tenant/:app", <AppPage />, present()),
-  screen("/apps/:tenant/:app/:from/:to", <Differences />, present()),
+  screen("/system/agents", <Agents />, present("core.agent.read")),
+  screen("/system/deploys", <Apps />, present()),
+  screen("/system/deploys/:tenant/:app", <AppPage />, present()),
+  screen("/system/deploys/:tenant/:app/:from/:to", <Differences />, present()),
   screen("/system", <System />, present("core.projection.read")),
   screen("/account", <Account />, present()),
-  screen("/account/sign-ins", <OwnSignIns />, present()),
-  screen("/settings", <Appearance />),
 ];
 
 export function Screen() {

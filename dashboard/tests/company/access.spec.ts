@@ -55,8 +55,7 @@ test("who may do what leaves no one out, a person's page has all they may do, an
 
   await ada.open("/people/omar.haddad");
   await expect(ada.section("Grants through groups")).toContainText("Game operator");
-  await ada.follow("What they may do");
-  const report = ada.section(`What ${OMAR} may do`);
+  const report = ada.main;
   await expect(report.getByRole("row", { name: /Allowed Game operator Operations no end/ })).toHaveCount(4);
   await expect(report.getByRole("row", { name: /Denied/ })).toContainText(/Europe.*Restart a server.*until/);
   await ada.inspect("person-report");

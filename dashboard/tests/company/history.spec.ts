@@ -23,7 +23,7 @@ test("the history finds people, authors, inherited changes and deleted objects, 
   await site.api("PATCH", "/objects/server/eu-production-lobbies-2", { name: "Old arena" });
   await site.api("DELETE", "/objects/server/eu-production-lobbies-2");
 
-  await ada.go("History");
+  await ada.go("Audit");
   await expect(ada.row(/Ada created the account of =Bond/)).toBeVisible();
   await expect(ada.row(/Ada removed Ольга/).getByRole("button", { name: /^Undo/ })).toBeVisible();
   await expect(ada.row(/Old arena/).getByRole("button", { name: /^Undo/ })).toHaveCount(0);
@@ -108,14 +108,13 @@ test("self-service is a choice, alarms come first, and an approver sees what the
   await noah.press(/^Break the glass/);
   await noah.type("Reason", "All servers of the region are down for everyone.");
   await noah.confirm("Break the glass");
-  await ada.go("Today");
+  await ada.go("Home");
   await ada.sees("1 thing waits for you");
   await expect(ada.page.getByRole("link", { name: "Today 1 waiting" })).toBeVisible();
   await expect(ada.section(/this week/)).toContainText("Erin Walsh Builder on South America");
   await ada.inspect("company-today");
 
   const lena = await browse("lena.fischer");
-  await lena.follow("Open Today");
   await expect(lena.main.locator(".todo")).toHaveText([/^Alarm.*Noah Berg/, /Decide$/, /Decide$/]);
   await lena.follow(/^Decide: Dev Patel/);
   const added = lena.main.getByRole("table", { name: /are new to Dev Patel/ });

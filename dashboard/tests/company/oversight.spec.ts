@@ -35,7 +35,6 @@ test("an auditor's report has the folders without inheritance, and another reade
   const { id } = await site.api("GET", "/users/mateo.dubois");
   const aisha = await browse("aisha.khan");
   await aisha.open(`/people/${id}`);
-  await aisha.follow("What they may do");
   await expect(aisha.row(/Player data/)).toHaveCount(2);
   const whole = await aisha.download("Export");
   expect(whole).toContain("Player data");
@@ -56,7 +55,6 @@ test("an auditor's report has the folders without inheritance, and another reade
   await site.api("POST", "/grants", { subject: "user:carl.jensen", permissions, scope: "global" });
   const carl = await browse("carl.jensen");
   await carl.open(`/people/${id}`);
-  await carl.follow("What they may do");
   await expect(carl.main).toContainText("This list may be incomplete");
   const part = await carl.download("Export");
   expect(part).toContain("This list may be incomplete");
@@ -66,7 +64,7 @@ test("an auditor's report has the folders without inheritance, and another reade
 test("one download from a row of the history proves what the event says", async ({ site, company: ada }) => {
   await site.api("POST", "/groups", { slug: "night-shift", name: "Night [shift] 夜" });
   const { head } = await site.api<{ head: number }>("GET", "/log");
-  await ada.go("History");
+  await ada.go("Audit");
   await ada.inspect("history-of-company");
   const proof = await ada.download(`Prove: event ${head}`);
   const command = await ada.dialog.getByRole("textbox").inputValue();
@@ -86,7 +84,8 @@ test("the starter of a review chooses its reviewers, and leaves out memberships"
   await site.api("POST", "/objects/folder/eu-staging/transfer", { owner: "noah.berg" });
   await site.api("POST", "/invitations", { username: "newcomer" });
   await site.api("POST", "/grants", { subject: "user:newcomer", permissions: [STOP], scope: LOBBY });
-  await ada.go("Reviews");
+  await ada.go("Audit");
+  await ada.follow("Access reviews");
   await ada.press("Start a review");
   await ada.type("Name", "Europe");
   await ada.pick("Scope", "Europe");

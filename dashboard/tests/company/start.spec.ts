@@ -34,7 +34,7 @@ test("an administrator loads the company, also after a lost response", async ({ 
   const ada = await browse("ada");
   await ada.go("Objects");
   await expect(ada.main).toContainText("Nothing here yet.");
-  await ada.go("Today");
+  await ada.go("Home");
   await ada.press("Load the company");
   const plan = withFewObjects(await site.api("GET", "/demo/company"));
   await ada.page.route("**/api/v1/demo/company", (route) => route.fulfill({ json: plan }), { times: 1 });
@@ -80,18 +80,19 @@ test("the first page needs only files that servers of every build have", async (
 test("an open page keeps to the screens of its build during an upgrade", async ({ site, browse }) => {
   await site.setUp();
   const ada = await browse("ada");
-  await ada.go("Roles");
+  await ada.go("People");
+  await ada.follow("Roles");
   await ada.sees("Roles");
   // A server of another build does not have the file.
   let refusals = Infinity;
   await ada.page.route(SCREENS, (route) => (refusals-- > 0 ? route.fulfill({ status: 404 }) : route.fallback()));
 
-  await ada.go("History");
+  await ada.go("Audit");
   await ada.sees("History");
 
-  await ada.go("Today");
+  await ada.go("Home");
   await ada.page.reload();
-  await ada.sees("Nothing waits for you");
+  await ada.sees("Welcome, Ada");
   await ada.go("People");
   await ada.sees("This page could not be loaded");
   await ada.inspect("screens-missing");

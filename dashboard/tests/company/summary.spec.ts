@@ -49,7 +49,7 @@ test("an ordinary day is compared and exported, and warnings come before saving"
   await site.api("POST", "/users/omar.haddad/suspend", {});
   const { policy_version: version } = await site.api<{ policy_version: number }>("GET", "/user/me");
 
-  await ada.go("History");
+  await ada.go("Audit");
   await ada.follow("Then and now");
   await expect(ada.section(/^From A to B: \d+ lose/)).toBeVisible();
   await expect(ada.row(/Ольга Петрова/).first()).toContainText(/Loses.*Left the group: Game operator for Operations/);

@@ -13,7 +13,7 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await site.api("PUT", "/groups/developers/members/noor");
   const noor = await browse("noor");
   await noor.sees(/^You reach \d+ objects\./);
-  await expect(noor.row(/^Europe/)).toContainText(/Game viewer.*Everyone.*Never/);
+  await expect(noor.row(/^Europe/)).toContainText(/Game viewer.*Everyone.*No end/);
 
   await noor.open(`/objects/server/${SERVER}`);
   await noor.press("Ask Mia Novák: Restart a server");
@@ -24,7 +24,6 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await noor.sees(/^Noor Haddad asks for Restart a server on Europe \/ Staging \/ Survival \/ .* for 4 hours$/);
 
   const mia = await browse("mia.novak", PHONE);
-  await mia.follow("Open Today");
   await mia.follow(/^Decide: Noor Haddad asks for Restart a server/);
   await mia.inspect("access-request");
   await mia.page.setViewportSize(PHONE.viewport);
@@ -34,7 +33,7 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await mia.press("Approve");
   await expect(mia.main).toContainText("Approved by Mia Novák");
 
-  await noor.go("My access");
+  await noor.go("Home");
   await noor.sees(/1 grant ends within a week\.$/);
   await expect(noor.row(/^Survival/)).toContainText(/Restart a server.*your request/);
   await noor.inspect("my-access");
@@ -48,11 +47,11 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
 
   // An hour is too long for a test, so the second yes is for a few seconds.
   const ask = { object: `server:${SERVER}`, permissions: ["minecraft.server.stop"], seconds: 8 };
-  await noor.go("My access");
+  await noor.go("Home");
   await site.api("POST", `/access-requests/${(await site.api("POST", "/access-requests", ask, session)).id}/grant`, {});
-  await expect(noor.section("What you can reach")).toContainText("Stop a server");
+  await expect(noor.section("Your access")).toContainText("Stop a server");
   await expect(noor.section("Your requests")).toContainText("Approved by Ada, and ended since");
-  await expect(noor.section("What you can reach")).not.toContainText("Stop a server");
+  await expect(noor.section("Your access")).not.toContainText("Stop a server");
 });
 
 test("a dead link leads to a request, whose no stays hidden", async ({ site, company: ada, browse }) => {
@@ -78,7 +77,7 @@ test("a dead link leads to a request, whose no stays hidden", async ({ site, com
   await expect(ada.section("Ended")).toContainText("Declined by Ada");
   await ada.inspect("access-requests");
 
-  await noah.go("My access");
+  await noah.go("Home");
   await expect(noah.section("Your requests").getByText("Waits for an answer")).toHaveCount(2);
   await noah.press(/^Withdraw: .*player-data$/);
   await noah.confirm("Withdraw");

@@ -37,7 +37,8 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await site.hasRecorded(1);
 
   const ada = await browse("ada");
-  await ada.go("Reviews");
+  await ada.go("Audit");
+  await ada.follow("Access reviews");
   await ada.press("Start a review");
   await ada.type("Name", "Fourth quarter");
   await ada.pick("Scope", "Platform");
@@ -53,7 +54,7 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await expect(ada.main).toContainText(/Its date was extended from .* It starts again on/);
 
   const noah = await browse("noah.berg");
-  await noah.follow("Fourth quarter");
+  await noah.follow(/^Review: .*Fourth quarter/);
   await expect(noah.main).toContainText("Only the items that you may see are counted.");
   await noah.press("Keep", noah.row(/^Moderators Europe/));
   await noah.press("Revoke", noah.row(/^Maximiliane/));
@@ -104,7 +105,8 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
 
   const command = await ada.page.getByRole("textbox", { name: "Command that verifies the evidence" }).inputValue();
   await writeFile(join(site.folder, /\S+\.json/.exec(command)?.[0] ?? ""), await ada.download("Download the evidence"));
-  await ada.go("Reviews");
+  await ada.go("Audit");
+  await ada.follow("Access reviews");
   await expect(ada.row(/^Fourth quarter/)).toContainText("closed");
   await ada.inspect("reviews");
 

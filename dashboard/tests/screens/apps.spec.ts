@@ -26,7 +26,7 @@ async function switchInBucket(app: string, component: Buffer) {
 test("a node falls behind, and an app is rolled back only as it was previewed", async ({ site, browse }) => {
   await site.setUp();
   const ada = await browse("ada");
-  await ada.go("Apps");
+  await ada.open("/apps");
   await expect(ada.main).toContainText("This server has no bucket for apps.");
   await ada.inspect("apps-off");
   const bucket = join(site.folder, "bucket");
@@ -55,7 +55,7 @@ test("a node falls behind, and an app is rolled back only as it was previewed", 
   await ada.inspect("app");
   await ada.follow("Differences: sequence 2");
   await expect(ada.row(/The access rule changes/)).toContainText("open → existing");
-  await ada.go("Apps");
+  await ada.open("/apps");
   await expect(ada.row(/acme\/chat/)).toContainText("1 of 1 is behind");
   await ada.inspect("apps");
   await ada.follow("acme/chat");
@@ -84,7 +84,7 @@ test("a node falls behind, and an app is rolled back only as it was previewed", 
   await ada.confirm("Roll back");
   await expect(ada.row(/Guests need their rooms/)).toContainText(/Current6Rollback/);
   await expect(ada.row(/^room/)).toContainText("Requests reach only actors that exist.");
-  await ada.go("History");
+  await ada.go("Audit");
   await expect(ada.row(/Ada rolled acme\/chat back/)).toContainText("Guests need their rooms");
   await ada.inspect("app-history");
 
@@ -94,7 +94,7 @@ test("a node falls behind, and an app is rolled back only as it was previewed", 
   const scope = "core-app:acme/chat";
   await site.api("POST", "/grants", { subject: "user:kofi", permissions: ["core.app.read"], scope });
   const kofi = await browse("kofi");
-  await kofi.go("Apps");
+  await kofi.go("System");
   await kofi.follow("acme/chat");
   await expect(kofi.row(/No more new rooms/)).toContainText(/No longer in the bucket.*GREETING added/);
   await expect(kofi.main.getByRole("button", { name: "Roll back" })).toBeHidden();

@@ -9,7 +9,7 @@ test("recorded decisions are listed, tried in a preview, and explained after the
   site,
   ada,
 }) => {
-  await ada.go("History");
+  await ada.go("Audit");
   await ada.follow("Decisions");
   await expect(ada.main).toContainText(/The decision log is off\..*--decision-days 90/);
   await ada.inspect("decisions-off");
@@ -41,7 +41,7 @@ test("recorded decisions are listed, tried in a preview, and explained after the
   await ada.inspect("refused-requests");
   await ada.confirm("Revoke");
 
-  await ada.follow("Decisions");
+  await ada.follow("History");
   await ada.follow("Why");
   await ada.sees(/^Emeka Eze was allowed “Restart a server” on .*Survival\.$/);
   await expect(ada.row(/^Decides/)).toContainText("Game operator");
@@ -54,7 +54,8 @@ test("findings say what was not looked for, and are fixed through the preview", 
   await site.api("POST", "/users/jun/suspend", {});
   await site.api("POST", "/eligibilities", { subject: "group:builders", role: "game-operator", scope: "folder:eu" });
   await site.api("POST", "/grants", { subject: "user:kofi", role: "administrator", scope: "global" });
-  await ada.go("Reviews");
+  await ada.go("Audit");
+  await ada.follow("Access reviews");
   await ada.follow("Findings");
   await expect(ada.main).toContainText("Unused access was not looked for");
   await ada.inspect("findings");

@@ -112,7 +112,7 @@ test("a passkey is added, signs in, and steps up in the middle of a filled form"
   await ada.seesPreview({ gains: "Ada" });
   await ada.press("Cancel");
 
-  await ada.go("Settings");
+  await ada.openAccount();
   await ada.change("Remove: Laptop");
   await expect(ada.section("Second factor")).toContainText("You have none.");
 });
@@ -138,7 +138,7 @@ test("a required factor is added first, its codes sign in, and an administrator 
   await hugo.press("Save");
   const [recoveryCode = ""] = await takeRecoveryCodes(hugo);
 
-  await hugo.go("Settings");
+  await hugo.openAccount();
   await hugo.press("Sign out");
   await hugo.signIn("hugo");
   await hugo.type("One-time code", spent);
@@ -150,14 +150,13 @@ test("a required factor is added first, its codes sign in, and an administrator 
   await hugo.sees(HOME);
 
   await site.restartLater(STALE_MINUTES);
-  await hugo.go("Settings");
+  await hugo.openAccount();
   await hugo.press("Replace: Recovery codes");
   await hugo.press("Replace", hugo.dialog);
   await hugo.press("Use a recovery code");
   await hugo.type("Recovery code", recoveryCode);
   await hugo.press("Continue");
   expect(await takeRecoveryCodes(hugo)).not.toContain(recoveryCode);
-  await hugo.follow("Sign-ins");
   await expect(hugo.row(/Wrong proof/)).toContainText("Refused");
 
   const ada = await browse();

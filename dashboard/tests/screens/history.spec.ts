@@ -3,7 +3,7 @@
 import { expect, test } from "../support/test";
 
 test("the history is filtered by its address, and undoes a change", async ({ site, ada }) => {
-  await ada.go("History");
+  await ada.go("Audit");
   await ada.inspect("history");
   await ada.pick("About a person or group", "Hugo Haas");
   await ada.select("Kind", "Grants");
@@ -31,7 +31,7 @@ test("the history is filtered by its address, and undoes a change", async ({ sit
 test("screens show the past without a way to change it, and two moments are compared", async ({ site, ada }) => {
   await site.api("DELETE", "/objects/server/lobby");
   await site.api("DELETE", "/groups/contractors/members/dmitri");
-  await ada.go("History");
+  await ada.go("Audit");
   await ada.follow(/^Before/, ada.row(/Ada deleted Lobby/));
   const bar = ada.main.getByRole("status").filter({ hasText: "You are looking at" });
   await expect(bar).toBeVisible();
@@ -59,11 +59,12 @@ test("screens show the past without a way to change it, and two moments are comp
   await ada.page.keyboard.press("Home");
   await expect(ada.main).toContainText("No one gained or lost access between A and B.");
 
-  await ada.open("/roles");
   await ada.press("Look at the past");
   await ada.typeTime("Moment", "2020-01-02T03:04:05");
   await ada.inspect("choose-moment");
   await ada.confirm("Show");
+  await ada.go("People");
+  await ada.follow("Roles");
   await expect(ada.main.getByRole("alert")).toContainText(/before/);
   await ada.press("Back to now");
   await expect(ada.row(/Game support/)).toBeVisible();

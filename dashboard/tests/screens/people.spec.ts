@@ -29,7 +29,6 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
   await expect(ada.row(/Lobby/)).toContainText(/until Jun 1, 2099.*08:00/);
   await ada.inspect("person");
 
-  await ada.follow("What they may do");
   await ada.pick("Scope", "Lobby");
   await expect(ada.row(/Stop a server/, ada.section("Each permission on one scope"))).toContainText(
     "own grant, on Europe / Lobby",
@@ -37,7 +36,6 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
   await ada.pick("Permission", "Stop a server");
   await expect(ada.section("Where Inés Ibarra has a permission").getByRole("row")).toHaveText([/Object/, /Lobby/]);
   await ada.inspect("person-permissions");
-  await ada.follow("Access");
   await ada.change("Revoke: Inés Ibarra, Stop a server, Europe / Lobby");
   await ada.change("Remove: Support");
   expect(await site.allows("ines", "minecraft.server.read", "server:lobby")).toBe(false);
@@ -111,7 +109,8 @@ test("a service gets a token that is shown once, and a deleted group comes back 
 });
 
 test("the role editor ticks on two levels, compares, and says who is affected", async ({ site, ada }) => {
-  await ada.go("Roles");
+  await ada.go("People");
+  await ada.follow("Roles");
   await ada.inspect("roles");
   await ada.follow("Game support");
   const tick = (name: string) => ada.main.getByRole("checkbox", { name, exact: true });

@@ -29,10 +29,10 @@ test("a new installation is set up, filled, asked and audited without the comman
   await expect(ada.page.getByLabel("Password")).toHaveAccessibleDescription(/common/);
   await ada.type("Password", PASSWORD);
   await ada.press("Become administrator");
-  await ada.sees("Nothing waits for you");
+  await ada.sees("Welcome, Ada");
   await ada.inspect("today-empty");
 
-  await ada.follow("Catalog: Register permissions");
+  await ada.go("Applications");
   await ada.press("Apply a file");
   await ada.chooseFile("YAML or JSON file", join(ROOT, "crates/cli/examples/minecraft.yaml"));
   await ada.seesPreview({ gains: "Ada" });
@@ -54,7 +54,8 @@ test("a new installation is set up, filled, asked and audited without the comman
     await ada.sees(name);
   }
 
-  await ada.go("Roles");
+  await ada.go("People");
+  await ada.follow("Roles");
   await ada.press("New role");
   await ada.type("Name", "Game operator");
   await ada.confirm("Create");
@@ -111,7 +112,7 @@ test("a new installation is set up, filled, asked and audited without the comman
   await expect(ada.row(/Overruled/)).toContainText(/Survival is nearer.*Europe.*Operations.*Allowed/);
   await picture(ada, "why");
 
-  await ada.go("History");
+  await ada.go("Audit");
   await expect(ada.row(/Bob is still learning/)).toContainText(
     "Ada denied Bob “Restart a server” on Europe / Survival",
   );

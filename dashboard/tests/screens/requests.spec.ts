@@ -40,7 +40,6 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await greta.type("Minutes", "30");
   await greta.inspect("ask");
   await greta.confirm("Ask");
-  await alice.follow("Open Today");
   await alice.sees("1 thing waits for you");
   await alice.follow(/^Decide/);
   // Alice may not see folders.
@@ -99,7 +98,7 @@ test("today lists break-glass and grants that end, and leads to what settles the
   await ada.follow("Kofi Kuffour");
   await expect(ada.row(/Game operator/).getByRole("button")).toHaveCount(0);
   await ada.follow("From a request");
-  await ada.go("Today");
+  await ada.go("Home");
   await ada.follow(/^Look: Kofi/);
   await ada.press("End now");
   await ada.type("Reason", "It runs again.");
@@ -109,10 +108,10 @@ test("today lists break-glass and grants that end, and leads to what settles the
   await ada.type("Reason", "Needed, and nothing else was done.");
   await ada.confirm("Close the review");
   await ada.inspect("request-ended");
-  await ada.go("Today");
+  await ada.go("Home");
   await ada.sees("Nothing waits for you");
 
-  await ada.go("History");
+  await ada.go("Audit");
   await ada.follow(/^Before/, ada.row(/Ada gave Jun/).first());
   await ada.go("Requests");
   await expect(ada.section("Active")).toContainText(/Kofi Kuffour.*Active/);

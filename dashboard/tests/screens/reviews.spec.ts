@@ -13,7 +13,7 @@ test("marks outlast tabs and ask before they are lost, and lifting a deny says w
   await ada.press("Lift", deny);
   await expect(deny).toContainText(/Not known.*1 user gains access/);
   await ada.follow("To revoke 1");
-  await ada.go("Today");
+  await ada.go("Home");
   await ada.confirm("Stay");
   await ada.press("Close this review");
   await expect(ada.dialog.getByRole("button", { name: "Close this review" })).toBeDisabled();

@@ -13,7 +13,7 @@ test("a saved plan is applied, later changes are listed, and the apply is undone
   const outdated = await plan();
   await grant("server:lobby", "hugo");
 
-  await ada.go("History");
+  await ada.go("Audit");
   await ada.follow("Access in files");
   await expect(ada.main).toContainText("No plan has been applied yet.");
   await ada.press("Apply a plan");

@@ -23,7 +23,7 @@ test("sharing shows where each permission comes from, previews a change, saves i
     gains: /Bruno Bauer, Chiara Conti, Dmitri Danilov.*Ban a player/,
   });
   await ada.inspect("sharing");
-  await ada.go("Today");
+  await ada.go("Home");
   await ada.confirm("Stay");
   await ada.page.goBack();
   await ada.confirm("Stay");
@@ -72,7 +72,7 @@ test("an edit survives another user's change, and says so", async ({ site, ada }
   const grants = ada.section("Their grants on Autumn tournament").getByRole("row");
   await expect(grants).toHaveText([/What/, /Restart a server.*until/, /Stop a server.*until May 17, 2099.*09:30/]);
   await ada.set("Stop a server", "Denied");
-  await ada.go("Today");
+  await ada.go("Home");
   await ada.confirm("Leave and discard");
   await ada.sees(/for you/);
 });
@@ -81,13 +81,9 @@ test("an owner without any other permission shares, undoes, and sees nothing els
   const ines = await browse("ines");
   const hugo = await browse("hugo");
   await expect(ines.page.getByRole("navigation", { name: "Main" }).getByRole("link")).toHaveText([
-    "My access",
-    "Today",
+    "Home",
     "Objects",
-    "Why",
-    "Reviews",
     "Requests",
-    "Settings",
   ]);
   await ines.go("Objects");
   await expect(ines.page.getByRole("treeitem")).toHaveCount(1);
@@ -118,7 +114,7 @@ test("an owner without any other permission shares, undoes, and sees nothing els
 });
 
 test("why gives the verdict, the line of scopes, what lost, and a way to change it", async ({ ada }) => {
-  await ada.go("Why");
+  await ada.open("/why");
   await ada.inspect("why-empty");
   await ada.pick("Person", "Dmitri Danilov");
   await ada.pick("Scope", "Survival");

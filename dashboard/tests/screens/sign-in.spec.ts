@@ -69,7 +69,7 @@ test("a user manages their password, sessions and tokens, and the next user sees
 }) => {
   await site.givePassword("hugo");
   await ada.go("People");
-  await ada.go("Settings");
+  await ada.openAccount();
   await ada.press("New token");
   await ada.type("Name", "laptop");
   await ada.type("Only these permissions", "core.user.read, core.role.read");
@@ -88,7 +88,7 @@ test("a user manages their password, sessions and tokens, and the next user sees
   await ada.confirm("Change password");
   await ada.press("Sign out");
   await ada.signIn("ada", NEW_PASSWORD);
-  await ada.go("Settings");
+  await ada.openAccount();
   await ada.change("End all");
 
   await ada.signIn("hugo");
@@ -102,7 +102,7 @@ test("an administrator ends one session, those of a person, and everyone's", asy
   await site.givePassword("hugo");
   await site.signIn("hugo");
   await ada.open("/people/hugo");
-  await ada.follow("Sessions");
+  await ada.follow("Sign-ins");
   await ada.inspect("sessions");
   await ada.press(/^End:/);
   await ada.confirm("End");
@@ -118,7 +118,7 @@ test("an administrator ends one session, those of a person, and everyone's", asy
   await ada.go("People");
   await ada.change("Sign everyone out");
   expect(await statusOf(third)).toBe(401);
-  await ada.go("Settings");
+  await ada.openAccount();
   await expect(ada.section("Sessions").getByRole("row")).toHaveText([/Began/, /This session/]);
 });
 
@@ -157,19 +157,18 @@ test("the browser's language and the user's choices decide how it looks", async 
   await expect(german.main).toContainText("1 Änderung, nicht gespeichert");
   await german.inspect("german");
 
-  await ada.go("Settings");
-  await ada.follow("Appearance");
+  await ada.openAccount();
   await ada.select("Theme", "Dark");
   await ada.select("Tables", "Compact");
   await ada.inspect("appearance");
   await ada.select("Language", "Deutsch");
-  await ada.sees("Darstellung");
+  await expect(ada.section("Darstellung")).toBeVisible();
   await expect(ada.page.locator("html")).toHaveAttribute("lang", "de");
   await expect(ada.page.locator("body")).toHaveCSS("background-color", "rgb(17, 20, 22)");
   await ada.page.setViewportSize({ width: 390, height: 800 });
   await ada.press("Menü");
-  await ada.follow("Rollen", ada.page);
-  await ada.sees("Rollen");
+  await ada.follow("Personen", ada.page);
+  await ada.sees("Personen");
 });
 
 test.describe("with a mail server", () => {

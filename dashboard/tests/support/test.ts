@@ -10,8 +10,8 @@ import { type Input, User } from "./user";
 
 export { expect };
 
-/** The heading of Today, or of My access. */
-export const HOME = /waits? for you|^You reach/;
+/** The heading of Home. */
+export const HOME = /waits? for you|^You reach|^Welcome/;
 
 export interface Options extends Settings {
   input: Input;

@@ -94,6 +94,12 @@ export class User {
     return this.follow(new RegExp(`^${name}`), this.page.getByRole("navigation", { name: "Main" }));
   }
 
+  async openAccount() {
+    await this.activate(this.page.locator(".me summary"));
+    await this.follow("Your account", this.page);
+    await expect(this.section("Appearance")).toBeVisible();
+  }
+
   tick(name: Name, within: Within = this.page) {
     return this.activate(within.getByRole("checkbox", { name, exact: true }), "Space");
   }

@@ -6,11 +6,12 @@ import { isUserAway, queryOf, usePages } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { Copy } from "../../components/Copy";
-import { Heading, PagedTable } from "../../components/layout";
+import { PagedTable } from "../../components/layout";
 import { current, errorMessage, Note } from "../../components/states";
 import { shortTime } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
+import { SystemHeading } from "../operations/SystemHeading";
 import { appPage, appPath } from "./app";
 
 /** Each row reads the bucket for its nodes, so the pages are small. */
@@ -62,7 +63,7 @@ export function Apps() {
   const isEmpty = current(query)?.pages.every((page) => page.items.length === 0) && !query.hasNextPage;
   return (
     <>
-      <Heading title={t("Apps")} />
+      <SystemHeading title={t("Deploys")} />
       {problemOf(query.error)?.code === "deploys_disabled" ? (
         <Note>
           <strong>{t("This server has no bucket for apps.")}</strong>{" "}
@@ -74,7 +75,7 @@ export function Apps() {
         </Note>
       ) : (
         <PagedTable
-          label={t("Apps")}
+          label={t("Deploys")}
           query={query}
           rowKey={(it) => it.name}
           empty={t(

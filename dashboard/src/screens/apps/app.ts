@@ -14,7 +14,7 @@ export function appPath(name: string) {
   return { tenant, app };
 }
 
-export const appPage = (name: string) => `/apps/${name.split("/").map(encodeURIComponent).join("/")}`;
+export const appPage = (name: string) => `/system/deploys/${name.split("/").map(encodeURIComponent).join("/")}`;
 
 /** Without `from`, all of `to` is new. */
 export const differencesPage = (name: string, from: string | null | undefined, to: string) =>
@@ -27,11 +27,10 @@ export function useAppName(): string {
 }
 
 /** Owners and those with a shared app have no platform-wide permission. The list of objects refuses no caller. */
-export function useMayReadApps(): boolean {
+export function useSeesDeploys(): boolean {
   const caller = useCaller();
   const isPast = useMoment() !== undefined;
-  const mayReadAll = caller.can("core.app.read");
-  const mayHaveSome = !mayReadAll && !isPast && caller.object_types?.some((type) => type.name === APP_TYPE);
+  const mayHaveSome = !isPast && caller.object_types?.some((type) => type.name === APP_TYPE);
   const own = useRead(mayHaveSome && get("/objects", { query: { type: APP_TYPE, limit: 1 } }));
-  return mayReadAll || !!own.data?.items.length;
+  return !!own.data?.items.length;
 }

@@ -14,8 +14,8 @@ import { DAY_MILLISECONDS, duration } from "../../i18n/format";
 import { formatNumber, t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { Coverage } from "../decisions/Coverage";
+import { HistoryHeading } from "../history/Audit";
 import { rulesText, target } from "../requests/words";
-import { ReviewsHeading } from "../reviews/Reviews";
 import { Fix } from "./Fix";
 import { type Finding, findingName, KINDS } from "./words";
 
@@ -129,7 +129,7 @@ export function Findings() {
   });
   return (
     <>
-      <ReviewsHeading title={t("Findings")} />
+      <HistoryHeading title={t("Findings")} />
       <div className="filters">
         <SelectFilter
           label={t("Kind")}

@@ -16,6 +16,7 @@ import { exactTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { ChooseMoment } from "../../shell/Past";
 import { auditExport, type AuditFilter } from "./auditExport";
 import { PastObjectFilter } from "./PastObjectFilter";
 import { Prove } from "./Prove";
@@ -34,20 +35,27 @@ const AREAS = {
   catalog: t("Catalog"),
   module: t("Modules"),
   agent: t("Agents"),
-  app: t("Apps"),
+  app: t("Deploys"),
   operations: t("System"),
 };
 
 export function HistoryHeading({ title, children }: { title: string; children?: ReactNode }) {
   const isPast = useMoment() !== undefined;
+  // A reviewer opens their reviews without the other pages.
+  if (!useCaller().can("core.audit.read")) return <Heading title={title}>{children}</Heading>;
   return (
     <>
-      <Heading title={title}>{children}</Heading>
+      <Heading title={title}>
+        {children}
+        <ChooseMoment />
+      </Heading>
       <Tabs
-        label={t("History")}
+        label={t("Audit")}
         tabs={[
           ["/history", t("Changes")],
           ["/history/compare", t("Then and now")],
+          !isPast && ["/reviews", t("Access reviews")],
+          !isPast && ["/findings", t("Findings")],
           !isPast && ["/history/decisions", t("Decisions")],
           !isPast && ["/history/sign-ins", t("Sign-ins")],
           !isPast && ["/history/sets", t("Access in files")],

@@ -4,13 +4,14 @@ import { post, remove } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { Field } from "../../components/form";
-import { Heading, Table } from "../../components/layout";
+import { Table } from "../../components/layout";
 import { Loaded } from "../../components/states";
 import { fullTime, shortTime } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 import { Overviews } from "../modules/Overviews";
 import { useAgents } from "./status";
+import { SystemHeading } from "./SystemHeading";
 
 const AGENT_STATES: Record<Schema<"AgentStatus">, string> = {
   pending: t("Waits for its node"),
@@ -114,7 +115,7 @@ export function Agents() {
   );
   return (
     <>
-      <Heading title={t("Agents")}>{useCaller().can("core.agent.enroll") && <Enroll />}</Heading>
+      <SystemHeading title={t("Agents")}>{useCaller().can("core.agent.enroll") && <Enroll />}</SystemHeading>
       <Loaded query={agents}>
         {({ items }) => (
           <Table

@@ -4,12 +4,13 @@ import { post } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { CheckField } from "../../components/form";
-import { Heading, Section, Table } from "../../components/layout";
+import { Section, Table } from "../../components/layout";
 import { asSentence, Loaded, Note } from "../../components/states";
 import { duration, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 import { useOperations, useProjections, useServers, useStream } from "./status";
+import { SystemHeading } from "./SystemHeading";
 
 type Projection = Schema<"Projection">;
 type Operation = Schema<"Operation">;
@@ -209,7 +210,7 @@ export function System() {
   };
   return (
     <>
-      <Heading title={t("System")} />
+      <SystemHeading title={t("System")} />
       <Section title={t("Projections")}>
         <Loaded query={useProjections()}>
           {({ items }) => (

@@ -196,26 +196,18 @@ async function readReport(id: string, unseen: string[], as_of?: string): Promise
   };
 }
 
-export function AccessReport({ user }: { user: User }) {
+export function ReportExport({ user }: { user: User }) {
   const as_of = useMoment();
-  const query = useGrantsOf([`user:${user.id}`, ...groupsOf(user)]);
-  const name = userName(user);
   const gaps = user.groups ? [] : [t("Grants through groups are missing, because you may not see groups.")];
+  return <ExportButton read={() => readReport(user.id, gaps, as_of)} />;
+}
+
+export function OwnedObjects({ user }: { user: User }) {
   return (
-    <Loaded query={query}>
-      {({ grants, gaps: cuts }) => (
+    <Loaded query={useGrantsOf([`user:${user.id}`])}>
+      {({ grants, gaps }) => (
         <>
-          <Section
-            title={t("What {name} may do", { name })}
-            actions={<ExportButton read={() => readReport(user.id, gaps, as_of)} />}
-          >
-            <Warnings texts={[...cuts, ...gaps]} />
-            {user.status !== "active" && <Note icon="warn">{t("The account is not active, so no grant counts.")}</Note>}
-            <GrantTable
-              grants={grants.filter((grant) => !grant.owner_grant)}
-              empty={t("There is no grant to them or their groups that you may see.")}
-            />
-          </Section>
+          <Warnings texts={gaps} />
           <Owned user={user} grants={grants.filter((grant) => grant.owner_grant)} />
         </>
       )}

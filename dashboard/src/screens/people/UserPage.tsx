@@ -20,7 +20,7 @@ import { address, Link, useAddress, useMoment, useSegments } from "../../shell/a
 import { useCaller } from "../../shell/caller";
 import { DecisionList } from "../decisions/Decisions";
 import { AuditList } from "../history/Audit";
-import { AccessReport, GroupGrants } from "./AccessReport";
+import { GroupGrants, OwnedObjects, ReportExport } from "./AccessReport";
 import { RemoveMember } from "./Groups";
 import { StillKept } from "./Keepers";
 import { Offboard, SameAccessAs } from "./Offboard";
@@ -67,6 +67,7 @@ function Access({ user }: { user: User }) {
   );
   return (
     <>
+      {user.status !== "active" && <Note icon="warn">{t("The account is not active, so no grant counts.")}</Note>}
       <Section title={t("Groups")} actions={join}>
         {user.groups ? (
           <Table
@@ -91,7 +92,9 @@ function Access({ user }: { user: User }) {
         <Grants filter={{ subject }} empty={t("{name} has no grant of their own that you may see.", { name })} />
       </Section>
       <GroupGrants user={user} />
+      <OwnedObjects user={user} />
       <Eligibilities user={user} />
+      {caller.canRead("core.decision.read") && <Permissions user={user} />}
     </>
   );
 }
@@ -180,8 +183,6 @@ function Permissions({ user }: { user: User }) {
   const types = listed.includes("any") ? (caller.object_types ?? []).map((type) => type.name) : listed;
   return (
     <>
-      <AccessReport user={user} />
-      <Eligibilities user={user} />
       <Section
         title={t("Each permission on one scope")}
         actions={
@@ -235,12 +236,28 @@ export function UserPage() {
         const showsSessions = showsTokens && user.kind === "person" && (caller.administrator || !user.administrator);
         const showsSignIns = !as_of && !user.integration && user.kind === "person" && caller.can("core.audit.read");
         const tabs: Partial<Record<string, React.ReactNode>> = {
-          permissions: <Permissions user={user} />,
-          sessions: <Sessions user={user.id === caller.user.id ? undefined : user} />,
-          "sign-ins": <SignIns of={{ user: user.id }} />,
-          tokens: <Tokens user={user} />,
-          decisions: <DecisionList about={{ user: user.id }} />,
-          history: <AuditList filter={{ subject: `user:${user.id}` }} />,
+          "sign-ins": (
+            <>
+              {showsSessions && <Sessions user={user.id === caller.user.id ? undefined : user} />}
+              {showsTokens && <Tokens user={user} />}
+              {showsSignIns && (
+                <Section title={t("Sign-ins")}>
+                  <SignIns of={{ user: user.id }} />
+                </Section>
+              )}
+              {!showsTokens && !showsSignIns && <NoPermission missing={[]} />}
+            </>
+          ),
+          history: (
+            <>
+              <AuditList filter={{ subject: `user:${user.id}` }} />
+              {!as_of && (
+                <Section title={t("Decisions")}>
+                  <DecisionList about={{ user: user.id }} />
+                </Section>
+              )}
+            </>
+          ),
           settings: <UserSettings user={user} />,
         };
         return (
@@ -251,6 +268,7 @@ export function UserPage() {
                   {t("Map")}
                 </Link>
               )}
+              {!tab && caller.canRead("core.decision.read") && <ReportExport user={user} />}
               <SameAccessAs user={user} />
               <Offboard user={user} />
             </Heading>
@@ -259,11 +277,10 @@ export function UserPage() {
               label={userName(user)}
               tabs={[
                 [page, t("Access")],
-                caller.canRead("core.decision.read") && [`${page}/permissions`, t("What they may do")],
-                showsSessions && [`${page}/sessions`, t("Sessions")],
-                showsSignIns && [`${page}/sign-ins`, t("Sign-ins")],
-                showsTokens && [`${page}/tokens`, t("Tokens")],
-                !as_of && caller.can("core.audit.read") && [`${page}/decisions`, t("Decisions")],
+                (showsSignIns || showsTokens) && [
+                  `${page}/sign-ins`,
+                  user.kind === "service" ? t("Tokens") : t("Sign-ins"),
+                ],
                 caller.can("core.audit.read") && [`${page}/history`, t("History")],
                 [`${page}/settings`, t("Account")],
               ]}

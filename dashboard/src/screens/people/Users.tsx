@@ -33,7 +33,7 @@ export function PeopleHeading({ title, children }: { title: string; children?: R
           users && ["/people", t("People")],
           caller.canRead("core.group.read") && ["/groups", t("Groups")],
           caller.canRead("core.role.read") && ["/roles", t("Roles")],
-          users && !isPast && ["/invitations", t("Invitations")],
+          users && !isPast && ["/people?state=invited", t("Invitations")],
         ]}
       />
     </>

@@ -1,30 +1,17 @@
 // The access reviews that the caller has a part in, and the start of a new one.
 
-import type { ReactNode } from "react";
 import { usePages } from "../../api/queries";
 import { get } from "../../api/requests";
-import { Heading, PagedTable, Tabs } from "../../components/layout";
+import { PagedTable } from "../../components/layout";
 import { scopeName, userName } from "../../components/names";
 import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { HistoryHeading } from "../history/Audit";
 import { type Review, reviewPage } from "./review";
 import { Start } from "./Start";
 import { dateText } from "./words";
-
-export function ReviewsHeading({ title, children }: { title: string; children?: ReactNode }) {
-  const tabs: [string, string][] = [
-    ["/reviews", t("Access reviews")],
-    ["/findings", t("Findings")],
-  ];
-  return (
-    <>
-      <Heading title={title}>{children}</Heading>
-      {useCaller().can("core.audit.read") && <Tabs label={t("Reviews")} tabs={tabs} />}
-    </>
-  );
-}
 
 export function Progress({ review }: { review: Review }) {
   const { items: total, open, unanswered } = review.counts;
@@ -56,7 +43,7 @@ export function Reviews() {
   const query = usePages((cursor) => get("/access-reviews", { query: { cursor } }));
   return (
     <>
-      <ReviewsHeading title={t("Access reviews")}>{caller.administrator && <Start />}</ReviewsHeading>
+      <HistoryHeading title={t("Access reviews")}>{caller.administrator && <Start />}</HistoryHeading>
       <p className="intro">
         {t("Owners keep or revoke each grant, membership and eligibility by a date. No one reviews their own.")}{" "}
         {!seesAll && t("Only the items that you may see are counted.")}

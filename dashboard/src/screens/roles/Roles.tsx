@@ -14,6 +14,7 @@ import { t } from "../../i18n/texts";
 import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { homePage, slugIn, useManagement } from "../homes/home";
+import { PeopleHeading } from "../people/Users";
 import { RoleEditor } from "./RoleEditor";
 
 const SCOPES: Record<Role["scope"], string> = {
@@ -69,10 +70,10 @@ export function Roles() {
   const as_of = useMoment();
   return (
     <>
-      <Heading title={t("Roles")}>
+      <PeopleHeading title={t("Roles")}>
         <ListExport name="roles" request={(page) => get("/roles", { query: { ...page, as_of } })} columns={EXPORTED} />
         <NewRole />
-      </Heading>
+      </PeopleHeading>
       <Loaded query={useRoleList()}>
         {(roles) => (
           <Table

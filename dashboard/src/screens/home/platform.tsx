@@ -1,4 +1,4 @@
-// The first screen: what waits for the caller, what ends this week, what changed, and how the system is.
+// The parts of Home for those who run the platform: what ends this week, what changed, and how the system is.
 
 import { useRead } from "../../api/queries";
 import { get } from "../../api/requests";
@@ -8,54 +8,22 @@ import { ChangeEnd } from "../../components/ChangeEnd";
 import { DenyMark, isDeny } from "../../components/grantWords";
 import { useNow } from "../../components/hooks";
 import { Icon } from "../../components/Icon";
-import { Heading, Option, Section } from "../../components/layout";
+import { Section } from "../../components/layout";
 import { grantContent, onScope, SubjectLink } from "../../components/names";
-import { Failure, Loaded, Loading } from "../../components/states";
-import { clockTime, DAY_MILLISECONDS, fullTime, shortDate, shortTime, weekday } from "../../i18n/format";
+import { Loaded } from "../../components/states";
+import { clockTime, DAY_MILLISECONDS, shortTime, weekday } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { useAgents, useModules, useOperations, useProjections, useStream } from "../operations/status";
 import { AfterDeny } from "./AfterDeny";
-import { LoadCompany } from "./LoadCompany";
-import { Protection } from "./Protection";
-import { startOfDay, useEndingGrants, useWaiting, type Waiting, WEEK_DAYS } from "./waiting";
+import { startOfDay, useEndingGrants, WEEK_DAYS } from "./waiting";
 
 const ENDS_SHOWN = 50;
 /** Each takes a preview on the server, after every change. */
 const DENIES_PREVIEWED = 5;
 
-function WaitingItem({ item: { kind, due, title, detail, action }, isFirst }: { item: Waiting; isFirst: boolean }) {
-  const now = useNow(60_000);
-  return (
-    <li className={isFirst ? "todo todo--next" : "todo"}>
-      <p className="todo-when">
-        {kind === "alarm" ? (
-          <>
-            {t("Alarm")}
-            {due && <small>{shortTime(due)}</small>}
-          </>
-        ) : due ? (
-          <>
-            {clockTime(due)}
-            <small>{Date.parse(due) < now + WEEK_DAYS * DAY_MILLISECONDS ? weekday(due) : shortDate(due)}</small>
-          </>
-        ) : (
-          <span className="quiet">{t("No date")}</span>
-        )}
-      </p>
-      <div className="todo-what">
-        <h2>{title}</h2>
-        <p>{detail}</p>
-      </div>
-      <Link className="btn" to={action.to} aria-label={`${action.label}: ${title}`}>
-        {action.label}
-      </Link>
-    </li>
-  );
-}
-
-function Week() {
+export function Week() {
   const now = useNow(60_000);
   const { grants, isComplete } = useEndingGrants();
   const { describe } = usePermissions();
@@ -101,7 +69,7 @@ function Week() {
   );
 }
 
-function Recent() {
+export function Recent() {
   const today = startOfDay(useNow(60_000));
   const { describe } = usePermissions();
   return (
@@ -134,7 +102,7 @@ function Recent() {
   );
 }
 
-function Health() {
+export function Health() {
   const projections = useProjections().data?.items;
   const modules = useModules().data?.items;
   const agents = useAgents().data?.items;
@@ -170,7 +138,7 @@ function Health() {
         {ratio(t("Modules"), "/applications", modules, (it) => it.status === "running")}
         {ratio(
           t("Agents"),
-          "/agents",
+          "/system/agents",
           agents?.filter((it) => it.status !== "revoked" && it.status !== "pending"),
           (it) => it.status === "connected",
         )}
@@ -178,98 +146,5 @@ function Health() {
           line(t("Backup"), "/system", backup !== undefined, backup ? shortTime(backup) : t("None listed"))}
       </dl>
     </Section>
-  );
-}
-
-/** Leads the administrator of an empty installation to its first steps. */
-function FirstSteps() {
-  const caller = useCaller();
-  const isEmpty = useRead(caller.administrator && get("/objects", { query: { limit: 1 } })).data?.items.length === 0;
-  const steps = [
-    [t("Register permissions"), t("Apply a catalog file, or install a module."), "/catalog", t("Catalog")],
-    [t("Invite people"), t("Put them into groups, so that one grant serves many."), "/people", t("People")],
-    [
-      t("Create folders and objects, and share them"),
-      t("A grant on a folder also applies to what is in it."),
-      "/objects",
-      t("Objects"),
-    ],
-  ] as const;
-  return (
-    isEmpty && (
-      <Section title={t("First steps")}>
-        <ul className="options">
-          {steps.map(([title, about, to, label]) => (
-            <Option key={to} title={title} about={about}>
-              <Link className="btn" to={to} aria-label={`${label}: ${title}`}>
-                {label}
-              </Link>
-            </Option>
-          ))}
-          <Option
-            title={t("Or try it on a made-up company")}
-            about={t("300 people, 25 groups and 2,000 objects, with denies and open requests.")}
-          >
-            <LoadCompany />
-          </Option>
-        </ul>
-      </Section>
-    )
-  );
-}
-
-export function Today() {
-  const caller = useCaller();
-  const now = useNow();
-  const { items, isLoading, error } = useWaiting();
-  if (isLoading) return <Loading />;
-  const count = items.length;
-  return (
-    <>
-      <p className="quiet">{fullTime(now)}</p>
-      <Heading
-        title={
-          count > 0
-            ? t("{count} thing waits for you|{count} things wait for you", { count })
-            : error
-              ? t("Today")
-              : t("Nothing waits for you")
-        }
-      />
-      {error && <Failure error={error} />}
-      <div className="cols">
-        <div>
-          {count > 0 && (
-            <ol className="todos">
-              {items.map((item, index) => (
-                <WaitingItem key={item.key} item={item} isFirst={index === 0} />
-              ))}
-            </ol>
-          )}
-          <FirstSteps />
-          <Week />
-          {count === 0 && (
-            <Section title={t("Where to go")}>
-              <ul className="lines">
-                <li>
-                  <Link to="/objects">{t("See and share your objects")}</Link>
-                </li>
-                <li>
-                  <Link to="/why">{t("Ask why something is allowed or not")}</Link>
-                </li>
-                <li>
-                  <Link to="/requests">{t("Ask for a role for a time")}</Link>
-                </li>
-              </ul>
-            </Section>
-          )}
-        </div>
-        <div>
-          {caller.can("core.audit.read") && <Recent />}
-          {caller.can("core.projection.read") && <Health />}
-          {caller.administrator && <Protection />}
-        </div>
-      </div>
-    </>
   );
 }

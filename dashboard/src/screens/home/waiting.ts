@@ -8,6 +8,7 @@ import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 import { headlineOf, requestPage, useRequestsToAnswer } from "../access-requests/words";
 import { useAgents, useModules, useProjections, useStream } from "../operations/status";
+import { warningOf } from "../requests/rows";
 import { awaitsDecision, headline, isOpen, useOpenEscalations } from "../requests/words";
 import { type Review, reviewPage, useWaitingReviews } from "../reviews/review";
 
@@ -21,6 +22,7 @@ export interface Waiting {
   due?: string;
   title: string;
   detail: string;
+  warning?: string;
   action: { label: string; to: string };
 }
 
@@ -99,7 +101,15 @@ export function useWaiting() {
     });
   for (const it of requests.data?.items ?? []) {
     const action = open(requestPage(it), t("Decide"));
-    items.push({ key: it.id, kind: "decision", due: it.lapses_at, title: headlineOf(it), detail: it.reason, action });
+    items.push({
+      key: it.id,
+      kind: "decision",
+      due: it.lapses_at,
+      title: headlineOf(it),
+      detail: it.reason,
+      warning: warningOf(it),
+      action,
+    });
   }
   for (const { name, title, cause } of modules.data?.items ?? []) {
     if (cause)
@@ -120,7 +130,7 @@ export function useWaiting() {
       kind: alarm ? "alarm" : "failure",
       title: t("The node {name} needs a look", { name }),
       detail,
-      action: open("/agents"),
+      action: open("/system/agents"),
     });
   }
   for (const { name, status, behind } of projections.data?.items ?? []) {

@@ -13,7 +13,7 @@ import { useCaller } from "../../shell/caller";
 import { Withdraw } from "../access-requests/Withdraw";
 import { type AccessRequest, lapseOf, requestPage, statusOf, targetOf } from "../access-requests/words";
 import { isOpen, stateName, target } from "../requests/words";
-import { startOfDay } from "../today/waiting";
+import { startOfDay } from "./waiting";
 
 const SHOWN_MAX = 6;
 
@@ -58,6 +58,7 @@ export function OwnRequests() {
     })),
   ].toSorted((a, b) => Number(b.isOpen) - Number(a.isOpen) || b.at.localeCompare(a.at));
   const error = requests.error ?? escalations.error;
+  if (lines.length === 0 && !error) return null;
   const all = lines.length > SHOWN_MAX && (
     <Link className="small" to="/requests">
       {t("All requests")}
@@ -66,7 +67,6 @@ export function OwnRequests() {
   return (
     <Section title={t("Your requests")} actions={all}>
       {error && <Failure error={error} />}
-      {requests.data && escalations.data && lines.length === 0 && <p className="quiet">{t("You have made none.")}</p>}
       <ol className="log">
         {lines.slice(0, SHOWN_MAX).map((line) => (
           <li key={line.to}>

@@ -14,7 +14,7 @@ import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { AskForAccess } from "../access-requests/AskDialog";
 import { requestPage } from "../access-requests/words";
-import { WEEK_DAYS } from "../today/waiting";
+import { WEEK_DAYS } from "./waiting";
 
 type OwnGrant = Schema<"OwnGrant">;
 type Describe = (keys: string[]) => string;
@@ -26,6 +26,8 @@ function Place({ grant: { scope, objects, affects } }: { grant: OwnGrant }) {
     scope.object.path?.every((name) => name === null) && scope.object.path.length > 0
       ? t("In a hidden folder")
       : objectPath(scope.object),
+    // The names of hidden folders stay hidden, but the object's own key often tells it from its namesakes.
+    scope.object.path?.includes(null) && scope.object.external_id !== scope.object.id && scope.object.external_id,
     objects !== undefined && t("{count} object|{count} objects", { count: objects }),
     affects !== "all" && reaches()[affects],
   ];
@@ -68,7 +70,7 @@ function Until({ grant }: { grant: OwnGrant }) {
   const canAsk = expires_at && grant.effect === "allow" && scope.kind === "object" && !grant.escalation_grant;
   return (
     <>
-      {expires_at ? fullTime(expires_at) : <span className="quiet">{t("Never")}</span>}
+      {expires_at ? fullTime(expires_at) : <span className="quiet">{t("No end")}</span>}
       {not_before && <small>{t("It begins on {time}.", { time: fullTime(not_before) })}</small>}
       {canAsk && (
         <small>
@@ -96,7 +98,7 @@ export function OwnGrants({ pages, now }: { pages: Schema<"OwnAccess">[]; now: n
       {pages[0]?.complete === false && <Note icon="warn">{t("You have more grants than can be listed.")}</Note>}
       {rows.length < total && <p className="small">{t("{shown} of {total}", { shown: rows.length, total })}</p>}
       <Table
-        label={t("What you can reach")}
+        label={t("Your access")}
         rows={rows}
         rowKey={(it) => it.id}
         isMarked={(it) => Date.parse(it.expires_at ?? "") < now + WEEK_DAYS * DAY_MILLISECONDS}
@@ -104,10 +106,10 @@ export function OwnGrants({ pages, now }: { pages: Schema<"OwnAccess">[]; now: n
           "Nothing is shared with you yet. If a link leads to something that you can't open, you can ask there.",
         )}
         columns={[
-          { head: t("Place"), cell: (it) => <Place grant={it} /> },
+          { head: t("Where"), cell: (it) => <Place grant={it} /> },
           { head: t("You have"), cell: (it) => <Content grant={it} describe={describe} /> },
           { head: t("Through"), cell: (it) => <Through grant={it} /> },
-          { head: t("Ends"), cell: (it) => <Until grant={it} /> },
+          { head: t("Until"), cell: (it) => <Until grant={it} /> },
         ]}
       />
       {rows.length > 1 && (
