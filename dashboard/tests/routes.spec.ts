@@ -10,6 +10,7 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["SCIM and AuthZEN are protocols of other programs", /^\w+ \/(scim|access)\//],
   ["the screen sends a handover, which states what it confirms", /\/identity\/confirm$/],
   ["the identity provider sends it", /\/oidc\/sign-out$/],
+  ["the command line sends it, with the code that a screen has confirmed", /\/session\/terminal$/],
   ["they change nothing, and `explain` has their answer", /^POST \/api\/v1\/check\/batch/],
   ["it changes nothing, and is for the databases of applications", /^POST \/api\/v1\/filter$/],
   ["applications mirror their data by this", /^PUT \/api\/v1\/objects\//],

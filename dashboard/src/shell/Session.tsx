@@ -11,6 +11,7 @@ import { Entry } from "../screens/sign-in/Entry";
 import { FirstFactor, FirstRecoveryCodes } from "../screens/sign-in/FirstFactor";
 import { GATEWAY_PATH, OpenApplication } from "../screens/sign-in/OpenApplication";
 import { ChoosePassword, SignIn } from "../screens/sign-in/SignIn";
+import { Terminal, TERMINAL_PATH } from "../screens/sign-in/Terminal";
 import { usePath } from "./address";
 import { CallerContext } from "./caller";
 import { leaveGuard } from "./history";
@@ -104,6 +105,13 @@ export function Session({ children }: { children: ReactNode }) {
       <Loading />
     );
   if (path === GATEWAY_PATH) return <OpenApplication />;
+  if (path === TERMINAL_PATH)
+    return (
+      <>
+        <Terminal user={userName(me.data.user)} />
+        {stepUp}
+      </>
+    );
   return (
     <CallerContext value={me.data}>
       <Shell key={user}>{children}</Shell>

@@ -9,7 +9,7 @@ import type { Secret } from "../../changes/Dialog";
 import { Copy } from "../../components/Copy";
 import { Field, Fields, useForm } from "../../components/form";
 import { errorMessage, Loading, Note } from "../../components/states";
-import { t } from "../../i18n/texts";
+import { rich, t } from "../../i18n/texts";
 import { createPasskey } from "./passkeys";
 import { CodeField, withoutSpaces } from "./ProofForm";
 import { QrCode } from "./QrCode";
@@ -57,6 +57,11 @@ function AddPasskey({ onAdded, back }: AddProps) {
       }}
     >
       <p className="intro">{t("Your browser asks where to keep it: on this device, a phone or a security key.")}</p>
+      <p className="hint">
+        {rich("A terminal can't use a passkey, so you then sign in there with {command}.", {
+          command: <code>{"charter login --browser"}</code>,
+        })}
+      </p>
       <Fields form={form} error={save.error}>
         <NameField autoFocus />
       </Fields>
