@@ -13,6 +13,7 @@ import { useAddress } from "../../shell/address";
 import { Entry, EntryForm, NewPassword } from "./Entry";
 import { DeviceCode, providerFailure } from "./Provider";
 import { type FirstStep, SecondStep } from "./SecondStep";
+import { TryAs } from "./TryAs";
 
 export const signIn = (username: string, password: string) =>
   post("/session", { body: { username, password, cookie: true } });
@@ -112,6 +113,7 @@ export function SignIn({
 }) {
   const setup = useRead(get("/setup"));
   const methods = useRead(get("/sign-in"));
+  const [wantsPassword, setWantsPassword] = useState(false);
   const [hasForgotten, setForgotten] = useState(false);
   const [{ sign_in_error }, setAddress] = useAddress();
   const [first, setFirst] = useState<FirstStep>();
@@ -122,6 +124,7 @@ export function SignIn({
   const enter = (session: Schema<"SessionStarted">, password: string) =>
     session.must_change_password ? onOneTimePassword(password) : open();
   if (setup.data?.needed) return <Setup />;
+  if (methods.data?.demo && !wantsPassword) return <TryAs onPassword={() => setWantsPassword(true)} />;
   if (first)
     return (
       <SecondStep
