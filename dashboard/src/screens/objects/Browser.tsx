@@ -6,7 +6,7 @@ import { post } from "../../api/requests";
 import type { CharterObject } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { searchWords } from "../../components/choices";
-import { Field, SearchBox, SelectField } from "../../components/form";
+import { Field, SearchBox, SelectField, suggestSlug } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
 import { useSettled } from "../../components/hooks";
 import { Mark } from "../../components/Icon";
@@ -29,7 +29,7 @@ export function Browser({ children }: { children: ReactNode }) {
   const [{ find }, setAddress] = useAddress();
   const search = searchWords(useSettled(find, 120) ?? "");
   return (
-    <div className="browse">
+    <div className={id ? "browse browse--object" : "browse"}>
       <section aria-label={t("All objects")}>
         <SearchBox label={t("Find an object")} value={find} onChange={(find) => setAddress({ find })} />
         <div className="node node--head" aria-hidden="true">
@@ -69,6 +69,12 @@ export function NewObject({ folder }: { folder?: CharterObject }) {
   const creatable = (caller.object_types ?? []).filter((type) => caller.can(type.create, folder));
   const { buttons: ofModules, others: types } = useCreation(creatable, folder);
   const mayNameId = (name?: string) => types.some((type) => type.name === name && caller.can(type.create));
+  // Names repeat in other folders, so the id begins with that of the folder.
+  const idFor = (name: string) => {
+    const slug = suggestSlug(name);
+    if (!slug || (folder && folder.external_id === folder.id)) return undefined;
+    return folder ? suggestSlug(`${folder.external_id} ${slug}`) : slug;
+  };
   return (
     <>
       {ofModules}
@@ -81,7 +87,7 @@ export function NewObject({ folder }: { folder?: CharterObject }) {
           object={folder}
           required={["type", "name"]}
           initial={{ type: (types.find((type) => type.name === "folder") ?? types[0])?.name }}
-          fields={({ type }) => (
+          fields={({ type, name = "" }) => (
             <>
               <Field name="name" label={t("Name")} />
               <SelectField
@@ -93,12 +99,13 @@ export function NewObject({ folder }: { folder?: CharterObject }) {
                 <Field
                   name="external_id"
                   label={t("External id")}
+                  placeholder={idFor(name)}
                   hint={t("Programs and the command line find the object by it.")}
                 />
               )}
             </>
           )}
-          request={({ type, name, external_id }) =>
+          request={({ type, name, external_id = mayNameId(type) ? idFor(name) : undefined }) =>
             post("/objects", { body: { type, name, external_id, parent: folder && objectReference(folder) } })
           }
           onDone={(object) => goTo(objectPage(object))}

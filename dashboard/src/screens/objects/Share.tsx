@@ -14,7 +14,7 @@ import type { Values } from "../../components/form";
 import { endOf, LengthFields, NO_END } from "../../components/lengths";
 import { objectPage, objectPath } from "../../components/names";
 import { ManyPickerField } from "../../components/PickerField";
-import { Failure, Loading } from "../../components/states";
+import { Failure, Loading, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -28,7 +28,8 @@ interface Offer extends Described {
 /** Returns the roles that the caller may give, the smallest first. Each lets its holders see the object. */
 function useOffers(object: CharterObject) {
   const query = useSharingOptions(object);
-  const read = useCaller().object_types?.find((type) => type.name === object.type)?.read ?? "";
+  const types = useCaller().object_types ?? [];
+  const read = types.find((type) => type.name === object.type)?.read ?? "";
   const permissions = (query.data?.permissions ?? []).toSorted((a, b) => Number(isCore(a.key)) - Number(isCore(b.key)));
   const seeing = permissions.filter((it) => it.key === read);
   const toSee = seeing.map(({ key }) => ({ permissions: [key] }));
@@ -46,13 +47,22 @@ function useOffers(object: CharterObject) {
       contents: [{ role: role.id }, ...(includesSeeing ? [] : toSee)],
     };
   });
-  const onlySee = seeing.map((it) => ({ id: "see", name: t("Only see it"), about: it.description, contents: toSee }));
-  return { query, offers: [...onlySee, ...offers] };
+  // A folder would look empty without the permissions to see what applications keep in it.
+  const isOfContents = (key: string) =>
+    object.type === "folder" && !isCore(key) && types.some((type) => type.read === key);
+  const reading = permissions.filter(({ key }) => key === read || isOfContents(key));
+  const onlySee = {
+    id: "see",
+    name: t("Only see it"),
+    about: permissionsText(reading.map((it) => it.description)),
+    contents: [{ permissions: reading.map((it) => it.key) }],
+  };
+  return { query, offers: seeing.length > 0 ? [onlySee, ...offers] : offers, hasRoles: offers.length > 0 };
 }
 
 function ShareDialog({ object }: { object: CharterObject }) {
   const [start] = useState(Date.now);
-  const { query, offers } = useOffers(object);
+  const { query, offers, hasRoles } = useOffers(object);
   const caller = useCaller();
   const useChoices = (text: string) => useRecipients(text, object);
   const page = objectPage(object);
@@ -80,6 +90,16 @@ function ShareDialog({ object }: { object: CharterObject }) {
           {!query.data && (query.error ? <Failure error={query.error} /> : <Loading />)}
           {query.data?.more && <p className="small">{t("More roles fit than are listed.")}</p>}
           {offers.length > 0 && <ChoiceField name="role" label={t("Role")} choices={offers} />}
+          {query.data && !hasRoles && (
+            <Note>
+              {t("No role fits here that you may give.")}{" "}
+              {caller.can("core.role.create") && (
+                <Link to="/roles" onClick={closeDialog}>
+                  {t("Create a role")}
+                </Link>
+              )}
+            </Note>
+          )}
           <LengthFields values={values} start={start} />
         </>
       )}

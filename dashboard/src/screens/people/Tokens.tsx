@@ -11,7 +11,7 @@ import { Loaded } from "../../components/states";
 import { fromLocalInput, shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 
-function NewToken({ user }: { user?: User }) {
+export function NewToken({ user }: { user?: User }) {
   return (
     <Change
       label={t("New token")}

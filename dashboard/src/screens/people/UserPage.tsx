@@ -21,6 +21,7 @@ import { useCaller } from "../../shell/caller";
 import { DecisionList } from "../decisions/Decisions";
 import { AuditList } from "../history/Audit";
 import { GroupGrants, OwnedObjects, ReportExport } from "./AccessReport";
+import { ConnectService } from "./ConnectService";
 import { RemoveMember } from "./Groups";
 import { StillKept } from "./Keepers";
 import { Offboard, SameAccessAs } from "./Offboard";
@@ -285,6 +286,7 @@ export function UserPage() {
                 [`${page}/settings`, t("Account")],
               ]}
             />
+            {!tab && !as_of && caller.administrator && user.kind === "service" && <ConnectService user={user} />}
             {tabs[tab] ?? <Access user={user} />}
           </>
         );
