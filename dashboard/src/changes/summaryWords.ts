@@ -118,7 +118,7 @@ export function exceptions(line: Line, describe: Describe, max = 3): string {
     return details ? `${scopeName(scope)} (${details})` : scopeName(scope);
   };
   const texts = line.places.flatMap((it) => it.exceptions).map(text);
-  return texts.length === 0 ? "" : t("Except {places}", { places: few(texts, exceptionCount(line), max, "; ") });
+  return texts.length === 0 ? "" : t("Unchanged: {places}", { places: few(texts, exceptionCount(line), max, "; ") });
 }
 
 /** For each kind of cause: if its grant decides only before, and if only afterwards. */

@@ -54,7 +54,7 @@ test("the palette answers a question", async ({ company: ada }) => {
   await ada.page.keyboard.press("/");
   await ada.type("A name, or a question", "can ana.souza restart north production lobby 1?");
   await expect(ada.section("Answers").getByRole("listitem").first()).toHaveText(
-    /^AllowedAna Souza: “Restart a server” on North America \/ Production \/ Lobbies \/ Lobby 01$/,
+    /^Yes\.Ana Souza: “Restart a server” on North America \/ Production \/ Lobbies \/ Lobby 01$/,
   );
   await ada.inspect("palette");
   await ada.page.keyboard.press("Enter");

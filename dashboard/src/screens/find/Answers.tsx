@@ -6,14 +6,14 @@ import { get, post } from "../../api/requests";
 import type { CharterObject, Permission } from "../../api/types";
 import { usePermissions } from "../../components/catalog";
 import { searchWords, useUsers } from "../../components/choices";
-import { State, stateOfDecision } from "../../components/decisions";
 import { Section } from "../../components/layout";
-import { objectName, userName } from "../../components/names";
+import { objectName, objectPage, userName } from "../../components/names";
 import type { Choice } from "../../components/Picker";
 import { errorMessage, Failure, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { address, Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { AskForAccess } from "../access-requests/AskDialog";
 import { permissionsWith, type Question, splitWords } from "./question";
 
 const USERS_MAX = 2;
@@ -23,19 +23,29 @@ const PERMISSIONS_MAX = 2;
 function Answer({ user, permission, object }: { user: Choice; permission: Permission; object?: CharterObject }) {
   const question = { user: user.id, permission: permission.key, object: object && objectReference(object) };
   const { data, error } = useRead(post("/check", { body: question, query: { as_of: useMoment() } }));
+  const mayAsk = useCaller().user.id === user.id && data?.allowed === false && data.reason_code !== "ceiling";
   const place = object ? objectName(object) : t("Platform");
   return (
     <li className="answer">
-      {data ? <State state={stateOfDecision(data)} /> : <span>{error && errorMessage(error)}</span>}
+      {data ? (
+        <strong className={data.allowed ? "state allow" : "state deny"}>{data.allowed ? t("Yes.") : t("No.")}</strong>
+      ) : (
+        <span>{error && errorMessage(error)}</span>
+      )}
       <Link to={address("/why", question)}>
         {t("{user}: “{action}” on {object}", { user: user.name, action: permission.description, object: place })}
       </Link>
+      {mayAsk && question.object && (
+        <AskForAccess label={t("Ask")} of={place} object={question.object} permission={permission.key} />
+      )}
     </li>
   );
 }
 
-function AnswersOn({ users, action, object }: { users: Choice[]; action: string[]; object?: CharterObject }) {
+/** Without `users`, the question is who may do it. */
+function AnswersOn({ users, action, object }: { users?: Choice[]; action: string[]; object?: CharterObject }) {
   const { permissions, isLoading } = usePermissions(object);
+  const mayCheckOthers = useCaller().canRead("core.decision.read", object);
   const fitting = permissionsWith(permissions, action);
   if (fitting.length === 0 && object && !isLoading)
     return (
@@ -45,6 +55,24 @@ function AnswersOn({ users, action, object }: { users: Choice[]; action: string[
           object: objectName(object),
         })}
       </li>
+    );
+  if (!users)
+    return (
+      object &&
+      fitting.slice(0, PERMISSIONS_MAX).map(({ key, description }) => {
+        const values = { action: description, object: objectName(object) };
+        return (
+          <li key={key}>
+            {mayCheckOthers ? (
+              <Link to={address(`${objectPage(object)}/access`, { permission: key })}>
+                {t("Who has “{action}” on {object}", values)}
+              </Link>
+            ) : (
+              t("You may not see who has “{action}” on {object}.", values)
+            )}
+          </li>
+        );
+      })
     );
   return users.flatMap((user) =>
     fitting
@@ -90,7 +118,7 @@ export function Answers({ question }: { question: Question }) {
       )}
       <ul className="lines">
         {(objects.data?.items ?? [undefined]).map((it) => (
-          <AnswersOn key={it?.id ?? ""} users={users} action={action} object={it} />
+          <AnswersOn key={it?.id ?? ""} users={question.isAboutAll ? undefined : users} action={action} object={it} />
         ))}
       </ul>
     </Section>

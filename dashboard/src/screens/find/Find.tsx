@@ -14,6 +14,7 @@ import { Link, useAddress } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { Answers } from "./Answers";
 import { readQuestion } from "./question";
+import { useScreens } from "./screens";
 
 function Results({ text }: { text: string }) {
   const caller = useCaller();
@@ -23,6 +24,7 @@ function Results({ text }: { text: string }) {
     [t("People and services"), caller.canRead("core.user.read") ? users : { choices: [] }, (id) => `/people/${id}`],
     [t("Groups"), useGroups(text), (id) => `/groups/${id}`],
     [t("Roles"), useRoles(text), (id) => `/roles/${id}`],
+    [t("Pages"), useScreens(text), (id) => id],
   ];
   const found = kinds.filter(([, { choices, error }]) => choices.length > 0 || error);
   if (found.length === 0 && !kinds.some(([, { isLoading }]) => isLoading))

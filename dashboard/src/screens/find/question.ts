@@ -7,6 +7,8 @@ const FILLERS = ["a", "an", "the", "on", "in", "to", "of", "den", "die", "das", 
 export interface Question {
   /** The first word of the person's name. Without it, the question is about the caller. */
   who?: string;
+  /** Whether it asks for all who may, as in "who can restart survival". */
+  isAboutAll?: true;
   /** The words that follow. */
   words: string[];
 }
@@ -14,6 +16,8 @@ export interface Question {
 export function readQuestion(text: string): Question | undefined {
   const [opener = "", who, ...rest] = text.toLowerCase().replace(/\?+$/, "").trim().split(/\s+/);
   const words = rest.filter((word) => !FILLERS.includes(word));
+  if (["who", "wer"].includes(opener) && OPENERS.includes(who ?? "") && words.length > 1)
+    return { isAboutAll: true, words };
   if (!OPENERS.includes(opener) || !who || words.length === 0) return undefined;
   return { who: SELF.includes(who) ? undefined : who, words };
 }

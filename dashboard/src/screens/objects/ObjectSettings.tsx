@@ -1,7 +1,8 @@
 // What can be done with an object itself: rename, move, inheritance, owner, deletion.
 
+import { useRead } from "../../api/queries";
 import { pathOf } from "../../api/references";
-import { patch, post, remove } from "../../api/requests";
+import { get, patch, post, remove } from "../../api/requests";
 import type { CharterObject } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { PLATFORM, useScopes, useUsers } from "../../components/choices";
@@ -9,12 +10,21 @@ import { Field } from "../../components/form";
 import { PickerField } from "../../components/PickerField";
 import { Option } from "../../components/layout";
 import { objectName, objectPage, UserLink } from "../../components/names";
+import { Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useGoTo } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { useDeletion } from "../modules/lifecycle";
 
 const useFolders = (text: string) => useScopes(text, "folder");
+
+function Namesake({ object: { id, type, name }, parent }: { object: CharterObject; parent: string }) {
+  const query = { type, q: name, parent: parent === PLATFORM.id ? "none" : parent };
+  const hasNamesake = useRead(get("/objects", { query })).data?.items.some((it) => it.name === name && it.id !== id);
+  return (
+    hasNamesake && <Note icon="warn">{t("That folder has a “{name}” already. It would have two.", { name })}</Note>
+  );
+}
 
 export function ObjectSettings({ object }: { object: CharterObject }) {
   const caller = useCaller();
@@ -89,7 +99,12 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
             done={t("The object is moved.")}
             object={object}
             required={["parent"]}
-            fields={<PickerField name="parent" label={t("Folder")} useChoices={useFolders} />}
+            fields={({ parent }) => (
+              <>
+                <PickerField name="parent" label={t("Folder")} useChoices={useFolders} />
+                {parent && <Namesake object={object} parent={parent} />}
+              </>
+            )}
             request={({ parent }) =>
               post("/objects/{type}/{id}/move", { path, body: { parent: parent === PLATFORM.id ? null : parent } })
             }

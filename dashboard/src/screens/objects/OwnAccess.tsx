@@ -63,11 +63,21 @@ export function OwnAccess({ object }: { object: CharterObject }) {
             <Section title={t("What you may not do")}>
               <Table
                 label={t("What you may not do")}
-                rows={entries.filter((it) => it.state !== "allowed")}
+                rows={entries.filter((it) => it.state !== "allowed" && !isCore(it.permission))}
                 rowKey={(it) => it.permission}
                 empty={t("None")}
                 columns={[...columns, remedy]}
               />
+              <details className="sec">
+                <summary>{t("Sharing, moving and other permissions of Charter itself")}</summary>
+                <Table
+                  label={t("Sharing, moving and other permissions of Charter itself")}
+                  rows={entries.filter((it) => it.state !== "allowed" && isCore(it.permission))}
+                  rowKey={(it) => it.permission}
+                  empty={t("None")}
+                  columns={[...columns, remedy]}
+                />
+              </details>
             </Section>
           </>
         );
