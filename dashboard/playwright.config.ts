@@ -3,8 +3,10 @@ import { findChromium } from "./tests/support/programs";
 import type { Options } from "./tests/support/test";
 
 const SCREENS = "screens/*.spec.ts";
-// A test by keyboard takes half as long again as by mouse. These two pass through most screens, and behind the proxy.
-const KEYBOARD_SCREENS = process.env.CHARTER_TEST_FULL ? SCREENS : /screens\/(quickstart|gateway)\.spec/;
+// A test by keyboard takes half as long again as by mouse. These pass through most screens, and behind the proxy.
+const KEYBOARD_SCREENS = process.env.CHARTER_TEST_FULL
+  ? SCREENS
+  : /screens\/(quickstart|gateway|first-application)\.spec/;
 const KEYBOARD_JOURNEYS = process.env.CHARTER_TEST_FULL ? /./ : /an owner shares/;
 const JOURNEYS = { testMatch: "journeys/*.spec.ts", dependencies: ["company-data"] };
 
