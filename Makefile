@@ -94,7 +94,7 @@ BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   images package-charts charts lint-packaging example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
-  sdk-versions sdk-compat lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
+  sdk-versions sdk-compat snippets lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
@@ -258,9 +258,9 @@ firefox: ## walk the journeys of `browser` in Firefox
 	$(SETUP) node dashboard-tools firefox
 	$(MAKE) --no-print-directory browser TESTS="--config playwright.firefox.config.ts $(TESTS)"
 
-sdks: sdk-python sdk-typescript sdk-go sdk-rust ## test the SDKs and the example
+sdks: sdk-python sdk-typescript sdk-go sdk-rust snippets ## test the SDKs and the example
 
-SDK_STEPS := sdk-python sdk-typescript sdk-go sdk-rust sdk-versions sdk-compat
+SDK_STEPS := sdk-python sdk-typescript sdk-go sdk-rust sdk-versions sdk-compat snippets
 $(SDK_STEPS): programs
 $(SDK_STEPS): export CHARTER_PROGRAM := $(abspath $(BUILT))/debug/charter
 
@@ -277,6 +277,9 @@ sdk-versions:
 	  SDK_TOOLCHAIN=$(CURDIR)/target/tools/$$node $(MAKE) --no-print-directory sdk-typescript; \
 	done
 	SDK_TOOLCHAIN=$(CURDIR)/target/tools/newest-go $(MAKE) --no-print-directory sdk-go
+
+snippets:
+	tests/snippets.sh
 
 sdk-compat:
 	tests/compat/sdks.sh
