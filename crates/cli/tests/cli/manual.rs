@@ -137,3 +137,8 @@ fn integration_shares_for_its_users_as_printed() {
     save_files(&read_page("integrate/first-app.md"), terminal.folder());
     assert!(run_page_in(&terminal, "integrate/integrations.md").contains("\ndocs:alice, through docs\n"));
 }
+
+#[test]
+fn application_is_connected_as_printed() {
+    assert!(run_page("integrate/connect.md").contains("\n\"allowed\":true\n"));
+}
