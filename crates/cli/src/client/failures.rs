@@ -25,7 +25,8 @@ fn failure_of_refusal(refusal: &Refusal) -> Failure {
     failure.status = Some(refusal.status.as_u16());
     failure.code = refusal.code().map(str::to_owned);
     failure.field = refusal.problem.get("field").and_then(|field| field.as_str()).map(str::to_owned);
-    failure.cause = match refusal.resource().or(refusal.code()) {
+    let missing_member = failure.field.as_deref().filter(|_| refusal.code() == Some("not_found"));
+    failure.cause = match refusal.resource().or(missing_member).or(refusal.code()) {
         Some("user") => Cause::Unknown(NameKind::User),
         Some("group") => Cause::Unknown(NameKind::Group),
         Some("role") => Cause::Unknown(NameKind::Role),
@@ -80,9 +81,9 @@ fn hint_for(refusal: &Refusal) -> Option<&'static str> {
         (StatusCode::FORBIDDEN, Some("token_too_narrow")) => {
             Some("use another token, or sign in with `charter login`")
         }
-        (StatusCode::FORBIDDEN, Some("forbidden")) => {
-            Some("`charter what me` lists what you may do, and `charter request ask` asks for more")
-        }
+        (StatusCode::FORBIDDEN, Some("forbidden")) => Some(
+            "`charter what me` lists what you may do, and `charter request ask` asks for access to an object",
+        ),
         (StatusCode::NOT_FOUND, _) if refusal.resource() == Some("object") => {
             Some("`charter object ls --search NAME` finds an object by its name")
         }

@@ -43,6 +43,8 @@ fn second_run_resumes_and_no_file_is_overwritten() {
     let token = fs::read(&token_file).unwrap();
     assert_eq!(fs::metadata(&token_file).unwrap().permissions().mode() & 0o777, 0o600);
 
+    assert!(run("charter grant allow ada --role viewer --on folder:docs").contains("like `docs.viewer`"));
+    assert!(run("charter request ask folder:docs --role editor").contains("did you mean `docs.editor`?"));
     assert!(!run("charter role rm docs.viewer --yes").contains("[exit"));
     assert!(run("charter init Docs --no-wait").contains("document:welcome"));
     assert!(

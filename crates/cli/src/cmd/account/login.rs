@@ -206,6 +206,7 @@ pub(crate) async fn whoami(app: &App) -> Outcome {
     if let Some(members) = body.as_object_mut() {
         members.insert("server".to_owned(), json!(client.server()));
         if app.out.format() == crate::output::Format::Table {
+            members.remove("object_types");
             let count = members.get("permissions").and_then(Value::as_array).map_or(0, Vec::len);
             members.insert(
                 "permissions".to_owned(),

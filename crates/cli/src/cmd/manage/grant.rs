@@ -213,9 +213,27 @@ async fn issue(
         affects: conditions.affects.map(Into::into),
         child_types: conditions.child_types.map(Into::into),
     };
+    if body.role.as_deref() == Some("viewer") && body.scope != "global" {
+        warn_of_other_viewers(app, client).await;
+    }
     match client.post("/grants", &body).await {
         Ok(issued) => app.report(&issued_text(&issued.body), &GRANT, &issued.body),
+        Err(failure) if body.scope == "global" && failure.field.as_deref() == Some("scope") => {
+            Err(failure.hint("`--on OBJECT` says where the grant applies"))
+        }
         Err(failure) => Err(with_group_hint(client, subject, failure).await),
+    }
+}
+
+/// An application calls its own role `viewer`, but for everyone else that is the name of a built-in role.
+async fn warn_of_other_viewers(app: &App, client: &Client) {
+    // A caller who may not list roles can still grant the role.
+    let Ok(roles) = client.list("/roles", &[], 1_000).await else { return };
+    let mut slugs = roles.rows.iter().filter_map(|role| role.get("slug")?.as_str());
+    if let Some(other) = slugs.find(|slug| slug.split_once('.').is_some_and(|(_, name)| name == "viewer")) {
+        app.out.warn(&format!(
+            "warning: `viewer` is Charter's own role. An application's role is named like `{other}`"
+        ));
     }
 }
 

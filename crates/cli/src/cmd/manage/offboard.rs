@@ -47,6 +47,9 @@ pub(super) async fn offboard(app: &App, client: &Client, args: Offboard) -> Outc
         let account = token.user.username.clone().unwrap_or_else(|| token.user.id.to_string());
         app.out.warn(&format!("warning: the token `{}` that they issued for {account} {fate}", token.name));
     }
+    if has.owns_objects && args.successor.is_none() {
+        app.out.warn(&format!("{} owns objects: name their new owner with `--successor USER`.", args.user));
+    }
     app.confirm(args.confirm.yes, &format!("take all access from {}", args.user), &args.user)?;
     let body = OffboardRequest {
         successor: args.successor.as_deref().map(without_user_prefix).map(str::to_owned),

@@ -42,6 +42,9 @@ pub(crate) fn parse_permission<T: FromStr<Err = InvalidName>>(text: &str) -> Res
             "wildcards go into roles: create one with `charter role create`, and grant it with `--role`"
                 .to_owned()
         }
+        _ if !text.contains('.') => {
+            "name the whole permission, as `charter application permission ls` does".to_owned()
+        }
         _ => error.to_string(),
     })
 }

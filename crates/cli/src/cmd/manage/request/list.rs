@@ -129,11 +129,16 @@ fn asked_at(row: &Value) -> Option<Timestamp> {
 
 /// The dashboard asks for an object by its id, which says nothing to a reader.
 fn name_object(row: &mut Value) {
-    let Ok(AccessRequest { object: Some(object), .. }) = AccessRequest::deserialize(&*row) else { return };
-    let has_key = uuid::Uuid::try_parse(&object.external_id).is_err();
-    let name = if has_key { object.external_id } else { object.name };
-    if let Some(reference) = row.get_mut("reference") {
-        *reference = format!("{}:{name}", object.object_type).into();
+    let Ok(AccessRequest { object, reference, .. }) = AccessRequest::deserialize(&*row) else { return };
+    let name = match object {
+        None => format!("{reference} (missing or hidden)"),
+        Some(object) if uuid::Uuid::try_parse(&object.external_id).is_ok() => {
+            format!("{}:{}", object.object_type, object.name)
+        }
+        Some(object) => format!("{}:{}", object.object_type, object.external_id),
+    };
+    if let Some(shown) = row.get_mut("reference") {
+        *shown = name.into();
     }
 }
 

@@ -66,8 +66,7 @@ pub(super) async fn plan(app: &App, client: &Client, args: DescriptionArgs) -> O
     };
     if is_interview {
         let permissions = counted(draft.catalog.permissions.len(), "permission");
-        let question =
-            format!("Create {}, with {permissions} and the roles viewer, editor and admin?", draft.name);
+        let question = format!("Create {}, with {permissions} and three roles?", draft.name);
         if !ask(app, &question, "yes")?.starts_with(['y', 'Y']) {
             return Err(Failure::error("cancelled: nothing was created"));
         }

@@ -32,9 +32,11 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let plan = describe::plan(app, &client, args.description).await?;
     create::create_or_resume(app, &client, &plan).await?;
     let name = &plan.draft.name;
+    app.out.note(&format!("Its roles are {name}.viewer, {name}.editor and {name}.admin."));
     watch::print_snippet(app, &client, name, &args.language).await?;
     if !args.no_wait {
         watch::until_first_check(app, &client, name).await?;
+        app.out.note(&format!("To share: charter grant allow USER --role {name}.editor --on folder:{name}"));
     }
     Ok(Exit::Done)
 }
