@@ -19,13 +19,13 @@ fn preview_shows_effects_and_changes_nothing() {
     let (_server, ada) = prepared(data.path());
     let before = ada.run("events ls -o json").done().stdout;
     let shown = ada.run("grant allow bob -p minecraft.server.restart --on server:s1 --preview").done();
-    assert!(shown.stdout.starts_with("grant.issued {"), "{}", shown.stdout);
+    assert!(shown.stdout.starts_with("1 user gains"), "{}", shown.stdout);
     assert!(
         shown.stdout.contains("1 user gains access.\n+ bob gains minecraft.server.restart on server:s1\n"),
         "{}",
         shown.stdout
     );
-    assert!(shown.stderr.contains("This would append 1 event."), "{}", shown.stderr);
+    assert!(shown.stderr.contains("This would append 1 event: grant.issued."), "{}", shown.stderr);
     assert!(shown.stderr.contains("Nothing was changed: this is a preview at version "), "{}", shown.stderr);
     // An administrator is one line, however many permissions there are. No confirmation is needed.
     let shown = ada.run("--preview grant allow bob --role administrator").done();

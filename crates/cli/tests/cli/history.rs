@@ -35,7 +35,7 @@ fn undo_needs_confirmation_and_can_be_undone() {
     }
     assert_eq!(head(&ada), at);
     let only = ada.run(&format!("--preview undo {at}")).done();
-    assert!(only.stdout.contains("group.created"), "{only:?}");
+    assert!(only.stderr.contains("group.created"), "{only:?}");
     assert_eq!(head(&ada), at);
 
     let undone = ada.run(&format!("undo {at} --yes")).done();

@@ -240,10 +240,10 @@ fn grants_are_issued_listed_and_revoked() {
     let listed = ada.run("grant ls --to bob").done();
     let rows: Vec<Vec<String>> =
         masked(&listed.stdout).lines().map(|l| l.split_whitespace().map(str::to_owned).collect()).collect();
-    assert_eq!(rows[0], ["GRANT", "EFFECT", "TO", "WHAT", "ON", "REACH", "UNTIL", "ACTIVE"]);
-    let allow = "<id> allow user:bob minecraft.server.restart folder:eu children_only, objects <time> yes";
+    assert_eq!(rows[0], ["EFFECT", "TO", "WHAT", "ON", "REACH", "UNTIL", "ACTIVE", "GRANT"]);
+    let allow = "allow user:bob minecraft.server.restart folder:eu children_only, objects <time> yes <id>";
     assert_eq!(rows[1].join(" "), allow);
-    let deny = "<id> deny user:bob minecraft.server.restart, minecraft.server.stop server:s1 - - yes";
+    let deny = "deny user:bob minecraft.server.restart, minecraft.server.stop server:s1 - - yes <id>";
     assert_eq!(rows[2].join(" "), deny);
     let later = "grant allow me -p minecraft.server.read --from 2998-01-31 --until 2998-12-31";
     let ran = ada.run(later).done();
