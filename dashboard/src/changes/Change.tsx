@@ -73,6 +73,8 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
   const overruling = useOverruling(previewed.result?.summary?.overruled);
   const isNameTyped = confirmName === undefined || form.values.confirmation === confirmName;
   const isReady = request !== undefined && isNameTyped && !overruling.isUnconfirmed;
+  // The browser reports an empty field, but not a picker without a choice.
+  const [wasSentUnfilled, setSentUnfilled] = useState(false);
   const isSubmitting = useRef(false);
 
   const submit = async (request: ApiRequest<Response>) => {
@@ -103,7 +105,10 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
   useEffect(() => element.current?.querySelector<HTMLElement>(start)?.focus(), [start]);
 
   const failure = unreadable ?? errorOf(save, request) ?? (save.isPending ? undefined : previewed.error);
-  const message = props.refusals?.[problemOf(failure)?.code ?? ""];
+  const message =
+    wasSentUnfilled && !isFilled
+      ? t("A choice is missing. Type a name into the empty field, and choose it from the list.")
+      : props.refusals?.[problemOf(failure)?.code ?? ""];
   const error = message ? new Error(message) : failure;
   return (
     <Dialog
@@ -119,6 +124,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
           ref={element}
           onSubmit={(event) => {
             event.preventDefault();
+            setSentUnfilled(!isFilled);
             if (!isReady || isSubmitting.current) return;
             isSubmitting.current = true;
             // The preview and the mutation each keep their error, and the form shows it.

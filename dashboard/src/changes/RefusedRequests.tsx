@@ -17,7 +17,7 @@ function Questions({ refused: { items = [], questions }, describe }: Props) {
   if (items.length === 0) return null;
   return (
     <details>
-      <summary>{t("Show the requests")}</summary>
+      <summary>{t("Show the checks")}</summary>
       {questions > items.length && (
         <p>{t("{shown} of {total} are listed.", { shown: items.length, total: questions })}</p>
       )}
@@ -43,14 +43,14 @@ function Numbers({ requests: count, users, complete, only_own, coverage }: Props
   const time = shortTime(coverage.from);
   if (count === 0) {
     return complete && !only_own
-      ? t("None of the requests recorded since {time} would now be refused.", { time })
+      ? t("None of the checks recorded since {time} would now be refused.", { time })
       : t("None of those that were tried would now be refused.");
   }
   const people = t("{count} person|{count} people", { count: users });
   return (
     <strong className="marked">
       {t(
-        "Of the requests recorded since {time}, {count} by {people} would now be refused.|Of the requests recorded since {time}, {count} by {people} would now be refused.",
+        "Of the checks recorded since {time}, {count} by {people} would now be refused.|Of the checks recorded since {time}, {count} by {people} would now be refused.",
         { count, people, time },
       )}
     </strong>
@@ -59,13 +59,13 @@ function Numbers({ requests: count, users, complete, only_own, coverage }: Props
 
 export function RefusedRequests({ refused, describe }: Props) {
   if (!refused.coverage)
-    return <p>{t("The decision log could not be read, so it is not known which requests would now be refused.")}</p>;
+    return <p>{t("The decision log could not be read, so it is not known which checks would now be refused.")}</p>;
   const hasGaps = refused.coverage.gap_count > 0;
   return (
-    <div className="refused" role="group" aria-label={t("Last week's requests")}>
+    <div className="refused" role="group" aria-label={t("Last week's checks")}>
       {hasGaps && <Coverage coverage={refused.coverage} />}
-      {refused.only_own && <p>{t("Of last week's requests, only your own were tried.")}</p>}
-      {!refused.complete && <p>{t("Not all of last week's requests were tried: more may be refused.")}</p>}
+      {refused.only_own && <p>{t("Of last week's checks, only your own were tried.")}</p>}
+      {!refused.complete && <p>{t("Not all of last week's checks were tried: more may be refused.")}</p>}
       <p>
         <Numbers {...refused} />
       </p>

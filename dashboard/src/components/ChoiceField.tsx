@@ -7,6 +7,8 @@ export interface Described {
   id: string;
   name: string;
   about: string;
+  /** The names of all its permissions, which unfold while it is chosen. */
+  permissions?: string[];
 }
 
 /** The most permissions that are named beside a role. */
@@ -27,6 +29,7 @@ export function chosenOf<Choice extends Described>(choices: Choice[], value: str
 export function ChoiceField({ choices, ...props }: FieldProps & { choices: Described[] }) {
   const { wrap, value, set, describedBy } = useField(props);
   const chosen = chosenOf(choices, value);
+  const all = chosen?.permissions ?? [];
   return wrap(
     <fieldset className="choices" aria-describedby={describedBy}>
       <legend className="label">{props.label}</legend>
@@ -36,6 +39,12 @@ export function ChoiceField({ choices, ...props }: FieldProps & { choices: Descr
           <strong>{choice.name}</strong> <span>{choice.about}</span>
         </label>
       ))}
+      {all.length > NAMED_MAX && (
+        <details className="gaps small">
+          <summary>{t("All {count} permissions of {name}", { count: all.length, name: chosen?.name ?? "" })}</summary>
+          {all.join("; ")}
+        </details>
+      )}
     </fieldset>,
     false,
   );

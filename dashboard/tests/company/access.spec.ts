@@ -57,7 +57,7 @@ test("who may do what leaves no one out, a person's page has all they may do, an
   await expect(ada.section("Grants through groups")).toContainText("Game operator");
   const report = ada.main;
   await expect(report.getByRole("row", { name: /Allowed Game operator Operations no end/ })).toHaveCount(4);
-  await expect(report.getByRole("row", { name: /Denied/ })).toContainText(/Europe.*Restart a server.*until/);
+  await expect(report.getByRole("row", { name: /Denied/ })).toContainText(/Restart a server.*Europe.*until/);
   await ada.inspect("person-report");
   await ada.open("/people/mia.novak/permissions");
   await expect(ada.section("What Mia Novák owns")).toContainText("Europe / Staging / Survival");

@@ -104,13 +104,16 @@ test("self-service is a choice, alarms come first, and an approver sees what the
   await site.api("POST", "/grants", { subject: "user:erin.walsh", role: "builder", scope: "folder:sa", expires_at });
   const noah = await browse("noah.berg");
   await noah.go("Requests");
-  await expect(noah.row(/without approval/).getByRole("button")).toHaveText("Take");
+  await noah.follow("Ask for access");
+  await expect(noah.main.getByRole("listitem").filter({ hasText: "without approval" }).getByRole("button")).toHaveText(
+    "Take",
+  );
   await noah.press(/^Break the glass/);
   await noah.type("Reason", "All servers of the region are down for everyone.");
   await noah.confirm("Break the glass");
   await ada.go("Home");
   await ada.sees("1 thing waits for you");
-  await expect(ada.page.getByRole("link", { name: "Today 1 waiting" })).toBeVisible();
+  await expect(ada.page.getByRole("link", { name: "Home 1 waiting" })).toBeVisible();
   await expect(ada.section(/this week/)).toContainText("Erin Walsh Builder on South America");
   await ada.inspect("company-today");
 

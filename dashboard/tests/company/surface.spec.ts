@@ -43,6 +43,13 @@ test("earlier addresses lead on with their query, and a move warns of a namesake
   await expect(ada.dialog).toContainText("That folder has a “Production” already.");
   await expect(ada.dialog).toContainText("Unchanged: ");
   await expect(ada.dialog.getByRole("button", { name: /^Move/ })).toBeInViewport({ ratio: 1 });
+  await ada.press("Cancel");
+
+  await ada.open("/people/mia.novak");
+  await ada.press("Offboard");
+  await expect(ada.dialog).toContainText("New owner");
+  await ada.press(/^Offboard/, ada.dialog);
+  await expect(ada.dialog.getByRole("alert")).toContainText("A choice is missing.");
 });
 
 test("on a phone, an ordinary user sees the object first, and a no leads to a request", async ({
@@ -64,4 +71,12 @@ test("on a phone, an ordinary user sees the object first, and a no leads to a re
   await sam.confirm("Ask");
   await sam.open("/requests");
   await expect(sam.section("Waiting for others")).toContainText("Restart a server");
+
+  await sam.follow("Ask for access");
+  await sam.pick("Object", "Europe");
+  await expect(sam.dialog.getByRole("radio").last()).toHaveAccessibleName("Game viewer You have this already.");
+  await sam.choose(/^Server admin/);
+  await sam.activate(sam.dialog.getByText(/^All \d+ permissions of Server admin/));
+  await expect(sam.dialog.locator("details[open]")).toContainText("delete a server");
+  await sam.inspect("ask-roles");
 });

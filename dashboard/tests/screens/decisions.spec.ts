@@ -36,7 +36,7 @@ test("recorded decisions are listed, tried in a preview, and explained after the
   await ada.open("/people/emeka");
   await ada.press(/^Revoke: Emeka Eze, Game operator/);
   await expect(ada.dialog).toContainText(/recorded since .*, 3 by 1 person would now be refused/);
-  await ada.activate(ada.dialog.getByText("Show the requests"));
+  await ada.activate(ada.dialog.getByText("Show the checks"));
   await expect(ada.dialog.getByRole("link", { name: /^Emeka Eze ?: Restart a server on .*Survival/ })).toBeVisible();
   await ada.inspect("refused-requests");
   await ada.confirm("Revoke");
@@ -108,7 +108,7 @@ if (process.env.CHARTER_TEST_FULL) {
       await expect(ada.section("Unused grants")).toContainText("Jun Jeong");
       await ada.inspect("findings-unused");
       await ada.press("Remove from the role: Game operator");
-      await expect(ada.dialog).toContainText(/None of the requests recorded since .* would now be refused/);
+      await expect(ada.dialog).toContainText(/None of the checks recorded since .* would now be refused/);
       await ada.confirm("Save");
       expect(await site.allows("alice", RESTART, SURVIVAL)).toBe(true);
       expect(await site.allows("alice", "factorio.factory.read", "factory:megabase")).toBe(false);

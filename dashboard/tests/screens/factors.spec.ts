@@ -79,7 +79,9 @@ test("a passkey is added, signs in, and steps up in the middle of a filled form"
   await expect(ada.main.getByRole("alert")).toContainText("No passkey was used");
   await setRecognised(true);
   await ada.press("Use a passkey");
-  await expect(ada.section("Latest changes")).toContainText("Ada added a passkey");
+  await ada.go("Audit");
+  await expect(ada.main).toContainText("Ada added a passkey");
+  await ada.go("Home");
   await expect(ada.section("Recommended")).not.toContainText("with a password alone");
 
   await site.restartLater(STALE_MINUTES, { CHARTER_STEP_UP: "all" });

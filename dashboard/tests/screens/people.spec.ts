@@ -29,7 +29,7 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
   await expect(ada.row(/Lobby/)).toContainText(/until Jun 1, 2099.*08:00/);
   await ada.inspect("person");
 
-  await ada.pick("Scope", "Lobby");
+  await ada.pick("Where", "Lobby");
   await expect(ada.row(/Stop a server/, ada.section("Each permission on one scope"))).toContainText(
     "own grant, on Europe / Lobby",
   );

@@ -116,8 +116,10 @@ export class User {
   }
 
   private field(label: string, within: Within) {
+    // The page behind a dialog may have a field of the same name.
+    const reachable = this.page.locator(":is(input, textarea, select):not([inert] *)");
     const name = new RegExp(`^${label.replace(/[.?()]/g, "\\$&")}( \\(optional\\))?$`);
-    return within.getByLabel(name).and(this.page.locator("input, textarea, select"));
+    return within.getByLabel(name).and(reachable);
   }
 
   async type(label: string, text: string, within: Within = this.page) {
@@ -151,6 +153,8 @@ export class User {
 
   /** Searches in a picker, and chooses what has this name. */
   async pick(label: string, name: string, within: Within = this.page) {
+    // Typing at the edge of the window scrolls the page, which closes the list until the next key is pressed.
+    await this.field(label, within).evaluate((field) => field.scrollIntoView({ block: "center" }));
     await this.type(label, name, within);
     const option = this.page.getByRole("listbox").getByRole("option", { name, exact: true }).first();
     if (this.input === "mouse") return option.click();

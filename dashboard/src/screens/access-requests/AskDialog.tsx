@@ -27,6 +27,8 @@ export interface Wanted {
 }
 
 interface Offer extends Described {
+  /** Whether the caller has all of it already. */
+  isHeld?: boolean;
   content: { role: string } | { permissions: string[] };
 }
 
@@ -34,22 +36,29 @@ export function useRequestOptions({ object, permission }: Wanted) {
   return useRead(get("/objects/{type}/{id}/request-options", { path: parseReference(object), query: { permission } }));
 }
 
-function offersOf(options: Options, { permission, role: preferred }: Wanted): Offer[] {
+function offersOf(options: Options, { permission, role: preferred }: Wanted, held: string[]): Offer[] {
   const names = new Map(options.permissions.map((it) => [it.key, it.description]));
   const describe = (keys: string[]) => permissionsText(keys.map((key) => names.get(key) ?? key));
   // A permission is of little use on an object that one can't see.
   const keys = [permission, options.object && permission ? undefined : options.read_permission];
   const permissions = [...new Set(keys)].filter((key): key is string => key !== undefined && names.has(key));
   const least = { id: "least", name: t("Only this"), about: describe(permissions), content: { permissions } };
-  const roles = options.roles.map(({ role, permissions }) => ({
-    id: role.id,
-    name: role.name,
-    about: describe(permissions),
-    content: { role: role.id },
-  }));
+  const roles = options.roles.map(({ role, permissions }) => {
+    const isHeld = role.id !== preferred && permissions.every((key) => held.includes(key));
+    return {
+      id: role.id,
+      name: role.name,
+      about: isHeld ? t("You have this already.") : describe(permissions),
+      permissions: permissions.map((key) => names.get(key) ?? key),
+      content: { role: role.id },
+      isHeld,
+    };
+  });
   const addsSomething = permissions.length > 0 && (permission !== undefined || !options.object);
   const offers: Offer[] = addsSomething ? [least, ...roles] : roles;
-  return offers.toSorted((a, b) => Number(b.id === preferred) - Number(a.id === preferred));
+  return offers.toSorted(
+    (a, b) => Number(b.id === preferred) - Number(a.id === preferred) || Number(!!a.isHeld) - Number(!!b.isHeld),
+  );
 }
 
 function aboutOf({ object, owner }: Options): string {
@@ -62,11 +71,12 @@ function aboutOf({ object, owner }: Options): string {
     : t("Those who can grant access get your request.");
 }
 
-function AskDialog(wanted: Wanted) {
+export function AskDialog(wanted: Wanted) {
   const goTo = useGoTo();
   const now = useNow();
   const { data: options, error } = useRequestOptions(wanted);
-  const offers = options?.enabled ? offersOf(options, wanted) : [];
+  const object = useRead(options?.object && get("/objects/{type}/{id}", { path: parseReference(wanted.object) }));
+  const offers = options?.enabled && !object.isLoading ? offersOf(options, wanted, object.data?.permissions ?? []) : [];
   const place = options?.object ? objectName(options.object) : wanted.object;
   const missing = options?.enabled
     ? t("No role fits this kind of object. Ask for a single permission on its page.")
@@ -84,7 +94,8 @@ function AskDialog(wanted: Wanted) {
       fields={(values) => (
         <>
           {!options && (error ? <Failure error={error} /> : <Loading />)}
-          {options && offers.length === 0 && <Note icon="warn">{missing}</Note>}
+          {object.isLoading && <Loading />}
+          {options && !object.isLoading && offers.length === 0 && <Note icon="warn">{missing}</Note>}
           {options?.more && <p className="small">{t("More roles fit than are listed.")}</p>}
           {offers.length > 0 && <ChoiceField name="role" label={t("Ask for")} choices={offers} />}
           <LengthFields values={values} start={now} startsLater />

@@ -2,6 +2,7 @@
 
 import { useRead } from "../../api/queries";
 import { post } from "../../api/requests";
+import { dialog } from "../../changes/feedback";
 import { useObjects } from "../../components/choices";
 import { Heading } from "../../components/layout";
 import { objectName, objectPage } from "../../components/names";
@@ -10,7 +11,7 @@ import { Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { Link, useAddress } from "../../shell/address";
 import { CanAskFor } from "../requests/CanAskFor";
-import { AskForAccess, useRequestOptions, type Wanted } from "./AskDialog";
+import { AskDialog, AskForAccess, useRequestOptions, type Wanted } from "./AskDialog";
 
 function Refused(wanted: Wanted) {
   const { object, permission } = wanted;
@@ -47,7 +48,7 @@ function Refused(wanted: Wanted) {
 }
 
 export function AskPage() {
-  const [{ object, permission }, setAddress] = useAddress();
+  const [{ object, permission }] = useAddress();
   return (
     <>
       <Heading title={t("Ask for access")} />
@@ -58,7 +59,7 @@ export function AskPage() {
             placeholder={t("Type a name.")}
             useChoices={useObjects}
             value={undefined}
-            onChange={(choice) => choice && setAddress({ object: choice.id })}
+            onChange={(choice) => choice && dialog.set(<AskDialog object={choice.id} />)}
           />
         </div>
       )}

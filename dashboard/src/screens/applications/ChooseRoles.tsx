@@ -5,6 +5,7 @@ import type { Schema } from "../../api/types";
 import { capitalized, usePermissions } from "../../components/catalog";
 import { type Column, Heading, Table } from "../../components/layout";
 import { t } from "../../i18n/texts";
+import { shownName } from "./connection";
 
 type Draft = Schema<"ApplicationDraft">;
 type Role = Draft["roles"][number];
@@ -41,7 +42,7 @@ export function ChooseRoles({ draft, onChange, onNext, onBack }: Props) {
   });
   return (
     <>
-      <Heading title={t("{name} gets three roles", { name: capitalized(draft.name) })} />
+      <Heading title={t("{name} gets three roles", { name: shownName(draft.name) })} />
       <p className="intro">
         {t("You share a folder or a single thing by giving someone one of these roles. Change them now, or later.")}
       </p>

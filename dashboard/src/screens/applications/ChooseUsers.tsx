@@ -6,12 +6,11 @@ import { read, send, sendAs } from "../../api/client";
 import { cache, queryOf, refresh } from "../../api/queries";
 import { get, post } from "../../api/requests";
 import type { Schema } from "../../api/types";
-import { capitalized } from "../../components/catalog";
 import { Heading, Section } from "../../components/layout";
 import { errorMessage, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useGoTo } from "../../shell/address";
-import { applicationPage, newToken } from "./connection";
+import { applicationPage, newToken, shownName } from "./connection";
 
 type Draft = Schema<"ApplicationDraft">;
 
@@ -50,7 +49,7 @@ export function ChooseUsers({ draft, onBack }: { draft: Draft; onBack: () => voi
       goTo(applicationPage(draft.name));
     },
   });
-  const name = capitalized(draft.name);
+  const name = shownName(draft.name);
   return (
     <>
       <Heading title={t("Who uses {name}?", { name })} />

@@ -2,14 +2,13 @@
 
 import { useEffect, useState } from "react";
 import type { Schema } from "../../api/types";
-import { capitalized } from "../../components/catalog";
 import { Copy } from "../../components/Copy";
 import { Heading, Resource, Section } from "../../components/layout";
 import { Note } from "../../components/states";
 import { rich, t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { Answered, Listening, Refused } from "./arrivals";
-import { newToken, quotedServerUrl, useConnection } from "./connection";
+import { newToken, quotedServerUrl, shownName, useConnection } from "./connection";
 import { Steps } from "./Steps";
 
 const POLL_MILLISECONDS = 1_000;
@@ -59,7 +58,7 @@ export function Connect({ application }: { application: Schema<"Integration"> })
   const [token] = useState(newToken.get);
   useEffect(() => newToken.set(undefined), []);
   const [isNew] = useState(token !== undefined || application.usage.objects === 0);
-  const name = capitalized(application.name);
+  const name = shownName(application.name);
   return (
     <Resource title={name} query={useConnection(application.name, POLL_MILLISECONDS)}>
       {(connection) => (

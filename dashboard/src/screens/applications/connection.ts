@@ -3,6 +3,7 @@
 import { urlOf } from "../../api/client";
 import { useRead } from "../../api/queries";
 import { get } from "../../api/requests";
+import { capitalized } from "../../components/catalog";
 import { useCaller } from "../../shell/caller";
 import { store } from "../../shell/store";
 
@@ -24,3 +25,6 @@ export function useMayWatch(): boolean {
 export function useConnection(name: string, everyMilliseconds: number) {
   return useRead(get("/integrations/{name}/connection", { path: { name } }), { every: everyMilliseconds });
 }
+
+/** Turns `recipe-box` into `Recipe box`, as the names of its roles have it. */
+export const shownName = (name: string) => capitalized(name.replace(/[-_]/g, " "));

@@ -37,6 +37,7 @@ function WaitingItem({
           </>
         ) : due ? (
           <>
+            <small>{t("Answer by")}</small>
             {clockTime(due)}
             <small>{Date.parse(due) < now + WEEK_DAYS * DAY_MILLISECONDS ? weekday(due) : shortDate(due)}</small>
           </>

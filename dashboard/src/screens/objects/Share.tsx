@@ -40,10 +40,16 @@ function useOffers(object: CharterObject) {
     .toSorted((a, b) => a.gives.length - b.gives.length || a.role.name.localeCompare(b.role.name));
   const offers: Offer[] = roles.map(({ role, gives }) => {
     const includesSeeing = gives.some((it) => it.key === read);
+    const names = gives.map((it) => it.description);
+    const named = permissionsText(names);
     return {
       id: role.id,
       name: role.name,
-      about: permissionsText([...gives, ...(includesSeeing ? [] : seeing)].map((it) => it.description)),
+      about:
+        includesSeeing || seeing.length === 0
+          ? named
+          : t("{permissions}. A second grant lets them see it.", { permissions: named }),
+      permissions: names,
       contents: [{ role: role.id }, ...(includesSeeing ? [] : toSee)],
     };
   });

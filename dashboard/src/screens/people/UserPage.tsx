@@ -189,7 +189,7 @@ function Permissions({ user }: { user: User }) {
         actions={
           <ScopeFilter
             inline
-            label={t("Scope")}
+            label={t("Where")}
             placeholder={t("a scope")}
             value={scope}
             onChange={(object) => setAddress({ object })}

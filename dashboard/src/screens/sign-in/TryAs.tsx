@@ -11,8 +11,8 @@ import { Entry } from "./Entry";
 export function TryAs({ onPassword }: { onPassword: () => void }) {
   const people = {
     ada: t("Ada, the administrator"),
-    "mia.novak": t("Mia, who owns a folder"),
-    "lena.fischer": t("Lena, who approves requests"),
+    "mia.novak": t("Mia, who owns Europe / Staging"),
+    "lena.fischer": t("Lena, who approves roles in production"),
     "sam.okafor": t("Sam, an ordinary user"),
     "aisha.khan": t("Aisha, the auditor"),
   };
