@@ -46,13 +46,20 @@ function Answer({ request }: { request: AccessRequest }) {
       ? undefined
       : post("/access-requests/{id}/grant", { path, body: { seconds: length.result, reason } });
   const previewed = usePreview(approval(), !save.isPending && !save.isSuccess);
+  const { result } = previewed;
+  // The top of the page names the deny already.
+  const withoutDeny = result?.summary && {
+    ...result,
+    summary: { ...result.summary, overruled: undefined },
+    warnings: result.warnings?.slice(result.summary.overruled ? 1 : 0),
+  };
   const overruling = useOverruling(request.overrules_deny ? SOME_DENY : previewed.result?.summary?.overruled);
   return (
     <div className="cols approval">
       <div>
         {!request.above_ceiling && (
           <Section title={t("If you approve")}>
-            <Consequences {...previewed} />
+            <Consequences {...previewed} result={request.overrules_deny ? withoutDeny : result} />
           </Section>
         )}
         <Permissions request={request} />
@@ -103,12 +110,11 @@ export function AccessRequestDetails({ request }: { request: AccessRequest }) {
       <Heading title={headlineOf(request)} />
       {request.overrules_deny && <OverruledByYes request={request} />}
       <CappedRequest request={request} />
-      <p className="because">
-        <strong className={request.can_answer ? "marked" : undefined}>
-          {request.can_answer ? t("It waits for your answer.") : `${statusOf(request)}.`}
-        </strong>{" "}
-        {lapseOf(request)}
-      </p>
+      {!request.can_answer && (
+        <p className="because">
+          <strong>{`${statusOf(request)}.`}</strong> {lapseOf(request)}
+        </p>
+      )}
       {isPending && request.hidden && <Note icon="lock">{hiddenText}</Note>}
       {request.reason && <blockquote className="quote">{request.reason}</blockquote>}
       {request.can_answer && <Answer key={request.id} request={request} />}

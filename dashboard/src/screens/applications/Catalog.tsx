@@ -1,7 +1,8 @@
 // All permissions by namespace, and catalog files for programs that have no module.
 
 import { useState } from "react";
-import { put, remove } from "../../api/requests";
+import { useRead } from "../../api/queries";
+import { get, put, remove } from "../../api/requests";
 import { Change } from "../../changes/Change";
 import { useCatalog } from "../../components/catalog";
 import { Section, Table } from "../../components/layout";
@@ -37,8 +38,11 @@ export function Catalog() {
   const { query, tree } = useCatalog();
   const [showsCore, setShowsCore] = useState(false);
   const modules = useModules().data?.items;
+  const applications = useRead(caller.can("core.module.read") && get("/integrations")).data?.items;
   const isRemovable = (namespace: string) =>
-    caller.can("core.module.uninstall") && namespace !== "core" && !modules?.some((it) => it.name === namespace);
+    caller.can("core.module.uninstall") &&
+    namespace !== "core" &&
+    ![...(modules ?? []), ...(applications ?? [])].some((it) => it.name === namespace);
   return (
     <>
       <Section title={t("Permissions")} actions={caller.can("core.module.install") && <ApplyFile />}>

@@ -23,9 +23,15 @@ export function ChooseRoles({ draft, onChange, onNext, onBack }: Props) {
   const [keys] = useState(() => [...new Set(draft.roles.toReversed().flatMap((role) => role.permissions ?? []))]);
   const describe = (key: string) =>
     draft.catalog.permissions?.find((it) => it.key === key)?.description ?? known.describe(key);
-  const set = (role: Role, key: string, isGiven: boolean) => {
-    const permissions = keys.filter((it) => (it === key ? isGiven : role.permissions?.includes(it)));
-    onChange({ ...draft, roles: draft.roles.map((it) => (it === role ? { ...it, permissions } : it)) });
+  // Each role includes the roles before it.
+  const set = (chosen: Role, key: string, isGiven: boolean) => {
+    const rank = draft.roles.indexOf(chosen);
+    const changed = (role: Role) => ({
+      ...role,
+      permissions: keys.filter((it) => (it === key ? isGiven : role.permissions?.includes(it))),
+    });
+    const follows = (index: number) => (isGiven ? index >= rank : index <= rank);
+    onChange({ ...draft, roles: draft.roles.map((role, index) => (follows(index) ? changed(role) : role)) });
   };
   const column = (role: Role): Column<string> => ({
     head: capitalized(role.slug),

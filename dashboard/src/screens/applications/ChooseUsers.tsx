@@ -91,7 +91,7 @@ export function ChooseUsers({ draft, onBack }: { draft: Draft; onBack: () => voi
             <ul className="lines advice">
               <li>{t("Its permissions, and the roles Viewer, Editor and Admin.")}</li>
               <li>
-                {t("The folder “{name}” for all its objects. If that folder exists, the application takes it over.", {
+                {t("The folder “{name}” for all its objects. It reaches nothing outside.", {
                   name: draft.name,
                 })}
               </li>

@@ -74,7 +74,7 @@ export function Connect({ application }: { application: Schema<"Integration"> })
               <Section title={t("1. Put its token in your terminal")}>
                 <Copy
                   label={t("Variables")}
-                  text={`export CHARTER_URL=${quotedServerUrl()} APPLICATION_TOKEN=${token ?? ""}`}
+                  text={`export CHARTER_URL=${quotedServerUrl()}\nexport APPLICATION_TOKEN=${token ?? ""}`}
                 />
                 <p className="hint">
                   {token

@@ -85,7 +85,7 @@ function CatalogFile({ draft }: { draft: Draft }) {
         </button>
       </p>
       <p className="hint">
-        {t("This is the catalog file. To add a kind or an action later, you change it and apply it.")}
+        {t("Keep this catalog file with your code. To add a kind or an action later, you change it and apply it.")}
       </p>
     </Section>
   );

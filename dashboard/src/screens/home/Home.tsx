@@ -37,8 +37,7 @@ function WaitingItem({
           </>
         ) : due ? (
           <>
-            <small>{t("Answer by")}</small>
-            {clockTime(due)}
+            {t("by {time}", { time: clockTime(due) })}
             <small>{Date.parse(due) < now + WEEK_DAYS * DAY_MILLISECONDS ? weekday(due) : shortDate(due)}</small>
           </>
         ) : (
@@ -108,8 +107,8 @@ export function Home() {
         </div>
         <div>
           {caller.can("core.audit.read") && !isEmpty && <Recent />}
-          <LastChecks />
-          {caller.can("core.projection.read") && <Health />}
+          {!isEmpty && <LastChecks />}
+          {caller.can("core.projection.read") && !isEmpty && <Health />}
           {caller.administrator && <Protection />}
           <OwnRequests />
           {!!own?.groups.length && <Groups groups={own.groups} />}
