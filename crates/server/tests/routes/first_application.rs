@@ -78,3 +78,14 @@ async fn service_without_the_permission_to_check_is_told_so_whether_or_not_the_o
         assert!(refused.text.contains("takes core.decision.read"), "{}", refused.text);
     }
 }
+
+#[tokio::test]
+async fn guided_steps_take_over_no_catalog_and_no_folder() {
+    let api = Api::populated().await;
+    api.admin("POST", "/objects", json!({"type": "folder", "external_id": "wiki", "name": "Wiki"}))
+        .await
+        .ok(201);
+    for name in ["Minecraft", "Wiki", "core"] {
+        draft(&api, name, json!([{"name": "page"}])).await.refused(409, "name_taken");
+    }
+}

@@ -32,7 +32,25 @@ pub(crate) async fn propose(
     body: Body<dto::ApplicationDescription>,
 ) -> ApiResult<dto::ApplicationDraft> {
     request.require("core.module.install", Scope::Global)?;
-    Ok(ApiResponse::ok(request.policy.version(), draft(body.value)?))
+    let draft = draft(body.value)?;
+    require_unused(&request, &draft.name)?;
+    Ok(ApiResponse::ok(request.policy.version(), draft))
+}
+
+/// A new integration takes over the namespace and the folder of its name. The guided steps have no preview, so they
+/// would replace a catalog, or give the folder's owner all of the application, unnoticed.
+fn require_unused(request: &AuthenticatedRequest, name: &str) -> Result<(), Problem> {
+    let policy = &request.policy;
+    let has_namespace = policy.permissions().any(|known| known.key.as_str().split('.').next() == Some(name));
+    let has_folder = request.resolve_object_of("folder", name).is_some();
+    let is_resumed = policy.integration(name).is_some();
+    if is_resumed || !(has_namespace || has_folder) {
+        return Ok(());
+    }
+    let what = if has_namespace { "catalog" } else { "folder" };
+    let detail =
+        format!("a {what} `{name}` exists: choose another name, or adopt it by `charter application create`");
+    Err(Problem::new(Code::NameTaken, detail).with_field("name"))
 }
 
 fn draft(description: dto::ApplicationDescription) -> Result<dto::ApplicationDraft, Problem> {
