@@ -1,6 +1,6 @@
 //! The metrics of a real server, in the format that the client asks for.
 
-use charter_tests::{DatabaseKind, Installation, Server};
+use charter_tests::{ADMIN, DatabaseKind, Installation, PASSWORD, Server};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn metrics_are_openmetrics_if_the_client_accepts_it() {
@@ -32,4 +32,19 @@ async fn metrics_are_openmetrics_if_the_client_accepts_it() {
         plain.contains("# TYPE charter_http_requests_total counter") && !plain.contains("# EOF"),
         "{plain}"
     );
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn server_reports_its_version_and_readiness_after_a_start_without_events() {
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+    let server = Server::start(&installation).await.unwrap();
+    server.set_up().await.unwrap();
+    server.kill().unwrap();
+    let server = Server::start(&installation).await.unwrap();
+    let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
+
+    let metrics = admin.get_text("/metrics").await.unwrap();
+
+    assert!(metrics.contains("\ncharter_policy_version "), "{metrics}");
+    assert!(metrics.contains("\ncharter_ready{code=\"ready\"} 1\n"), "{metrics}");
 }

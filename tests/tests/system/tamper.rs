@@ -241,6 +241,8 @@ async fn server_with_changed_log_serves_no_proof(installation: Installation) {
     }
     let refused = admin.post("/api/v1/groups", &json!({"slug": "two"})).await.unwrap();
     assert_eq!(refused.status, 503, "{refused:?}");
+    let metrics = admin.get_text("/metrics").await.unwrap();
+    assert!(metrics.contains("\ncharter_ready{code=\"log_damaged\"} 0\n"), "{metrics}");
     server.kill().unwrap();
     // The proof that was downloaded before is still valid, without the log.
     let output =

@@ -14,6 +14,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No server is scraped, so no other alert of Charter can fire"
+      # A server may take an hour to stop, if its operator has chosen so long a delay.
+      - alert: CharterNotReady
+        expr: charter_ready{code!="stopping"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready: {{ $labels.code }}"
       - alert: CharterStoreUnavailable
         expr: charter_store_unavailable_seconds > 0
         for: 1m

@@ -79,6 +79,8 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
     // The alert, its series, and the values of a healthy and of a faulty server.
     let cases = [
         ("CharterServerDown", UP, "1x70", "1x9 0x60"),
+        ("CharterNotReady", r#"charter_ready{code="log_damaged"}"#, "_x70", "0x70"),
+        ("CharterNotReady", r#"charter_ready{code="store_unavailable"}"#, "_x70 0", "0x70"),
         ("CharterStoreUnavailable", "charter_store_unavailable_seconds", "0x70", "0+60x70"),
         ("CharterClockFault", "charter_clock_fault", "0x70", "1x70"),
         ("CharterErasuresOverdue", "charter_erasures_overdue", "0x60 1x10", "1x70"),
@@ -100,6 +102,7 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
     ];
     let always = [(VERSION, "1x70"), ("charter_agents_enrolled", "2x70"), (r#"up{job="other"}"#, "0x70")];
     let mut healthy = always.to_vec();
+    healthy.push((r#"charter_ready{code="stopping"}"#, "0x70"));
     let mut groups = vec![firing(&[(UP, "1x70")], 70, &["CharterNotScraped"])];
     let mut tested = BTreeSet::from(["CharterNotScraped".to_owned()]);
     for (alert, series, good, bad) in cases {

@@ -6,6 +6,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use charter_api_types as dto;
+use charter_control::NotReady;
 use charter_events::Scope;
 use charter_http_core::{
     describe, feature,
@@ -46,7 +47,11 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
         (String = "text/plain"), (String = "application/openmetrics-text")))))]
 pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, Problem> {
     request.require("core.projection.read", Scope::Global)?;
-    let mut text = request.app.config.metrics.as_ref().map(|metrics| metrics.render()).unwrap_or_default();
+    let readiness = request.app.control.readiness();
+    // The writer sets this gauge only at an event, and a server may run for days without one.
+    metrics::gauge!("charter_policy_version").set(readiness.version.get() as f64);
+    let recorded = request.app.config.metrics.as_ref().map(|metrics| metrics.render());
+    let mut text = recorded.map(|text| text + &readiness_metric(readiness.not_ready)).unwrap_or_default();
     for render in feature::installed(&request.app).iter().filter_map(|feature| feature.metrics) {
         text += &render(&request).await?;
     }
@@ -56,6 +61,17 @@ pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, P
         ("text/plain; version=0.0.4", text)
     };
     Ok(([(header::CONTENT_TYPE, form), (header::VARY, "accept")], text).into_response())
+}
+
+/// The recorder would keep the series of a reason that has passed, so this metric is written at each scrape.
+fn readiness_metric(reason: Option<NotReady>) -> String {
+    let code = reason.map_or("ready", |reason| reason.code());
+    let value = u8::from(reason.is_none());
+    format!(
+        "# HELP charter_ready 1 if this server is ready, and otherwise 0 with the code of /readyz\n\
+         # TYPE charter_ready gauge\n\
+         charter_ready{{code=\"{code}\"}} {value}\n"
+    )
 }
 
 /// Lists the running servers of the installation.
