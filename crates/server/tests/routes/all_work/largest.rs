@@ -67,6 +67,10 @@ impl Resources {
             (_, "acts_for") | ("/invitations", "groups") => {
                 list(GROUPS, |number| json!(format!("many-{number}")))
             }
+            ("/application-draft", "types") => {
+                let actions = list(20, |number| json!(format!("action{number}")));
+                list(20, |number| json!({"name": format!("type{number}"), "actions": actions}))
+            }
             (_, "binds") => repeated(100),
             (_, "excepts") => list(GROUPS.min(100), |number| json!(format!("many-{number}"))),
             (_, "reviewers") => json!(maze::guests()[..20]),
