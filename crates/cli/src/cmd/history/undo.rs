@@ -37,7 +37,7 @@ fn offset(text: &str) -> Result<Undone, String> {
     offset.map(Undone::At).ok_or_else(|| "use a whole number, such as 17, or `last`".to_owned())
 }
 
-/// Signing out and stepping up are events too, but nobody means them.
+/// Signing out and stepping up are events too, but a user who undoes their last change does not mean those events.
 async fn last_change(client: &Client) -> Outcome<Offset> {
     for row in client.list("/audit", &[("actor", user_name(client, "me").await?)], RECENT_EVENTS).await?.rows
     {
