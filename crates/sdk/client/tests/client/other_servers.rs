@@ -75,8 +75,11 @@ async fn only_the_given_authority_is_trusted() {
     let distrusting = Client::builder(&url).authorities(new_certificate().cert.pem()).build().unwrap();
 
     let key = PrivateKeyDer::try_from(own.signing_key.serialize_der()).unwrap();
-    let config =
-        ServerConfig::builder().with_no_client_auth().with_single_cert(vec![own.cert.der().clone()], key);
+    let config = ServerConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into())
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth()
+        .with_single_cert(vec![own.cert.der().clone()], key);
     let acceptor = TlsAcceptor::from(Arc::new(config.unwrap()));
     tokio::spawn(async move {
         loop {

@@ -177,8 +177,10 @@ async fn stalled_handshakes_keep_no_agent_out_and_are_cut() {
     let mut connected = Enrolled::new(&fixture, "earlier").await.client(address).await.unwrap();
     let alone = timed(tokens[0]).await;
     let mut stalled = Vec::new();
-    rustls::crypto::aws_lc_rs::default_provider().install_default().ok();
-    let config = rustls::ClientConfig::builder()
+    let provider = rustls::crypto::aws_lc_rs::default_provider();
+    let config = rustls::ClientConfig::builder_with_provider(provider.into())
+        .with_safe_default_protocol_versions()
+        .unwrap()
         .with_root_certificates(rustls::RootCertStore::empty())
         .with_no_client_auth();
     let mut hello = Vec::new();
