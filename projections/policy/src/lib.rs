@@ -76,6 +76,7 @@ pub use views::{
 use charter_events::{DisplayName, Offset, Slug, Timestamp};
 use features::Features;
 use state::{
+    backups::Backups,
     catalog::Catalog,
     ceilings::Ceilings,
     credentials::Credentials,
@@ -113,6 +114,7 @@ pub struct Policy {
     /// Events that an operator let a projection skip.
     skipped: Arc<BTreeSet<(Slug, Offset)>>,
     clock_corrections: Arc<Vec<ClockCorrection>>,
+    backups: Arc<Backups>,
 }
 
 impl Policy {

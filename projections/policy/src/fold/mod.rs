@@ -106,16 +106,26 @@ impl Fold<'_> {
             Area::Credential(CredentialEvent::SessionsEnded(e)) => self.sessions_ended(e),
             Area::Operations(OperationsEvent::ProjectionSkipped(e)) => self.projection_skipped(e),
             Area::Operations(OperationsEvent::ClockCorrected(e)) => self.clock_corrected(e),
+            Area::Operations(OperationsEvent::BackupTaken(_)) => self.backup_taken(),
+            Area::Operations(OperationsEvent::BackupRestored(_)) => self.backup_restored(),
             Area::Ceiling(CeilingEvent::Set(e)) => self.ceiling_set(e),
             Area::Ceiling(CeilingEvent::Removed(e)) => self.ceiling_removed(e),
             Area::Feature(event) => self.feature_event(event),
             Area::Escalation(event) => self.escalation_event(event),
             Area::History(_)
             | Area::Operations(OperationsEvent::ProjectionRebuilt(_))
-            | Area::Operations(OperationsEvent::KeyRotated(_))
-            | Area::Operations(OperationsEvent::BackupTaken(_))
-            | Area::Operations(OperationsEvent::BackupRestored(_)) => Ok(()),
+            | Area::Operations(OperationsEvent::KeyRotated(_)) => Ok(()),
         }
+    }
+
+    fn backup_taken(&mut self) -> FoldResult {
+        Arc::make_mut(&mut self.policy.backups).last_taken_at = Some(self.meta.recorded_at);
+        Ok(())
+    }
+
+    fn backup_restored(&mut self) -> FoldResult {
+        Arc::make_mut(&mut self.policy.backups).restores.push(self.meta.offset);
+        Ok(())
     }
 
     fn feature_event(&mut self, event: FeatureEvent<'_>) -> FoldResult {

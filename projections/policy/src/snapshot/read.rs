@@ -34,6 +34,7 @@ impl Head {
             escalations: self.escalations,
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),
             clock_corrections: std::sync::Arc::new(self.clock_corrections),
+            backups: std::sync::Arc::new(self.backups),
             ..Policy::default()
         };
         keys(&mut policy, self.keys)?;

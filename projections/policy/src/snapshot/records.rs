@@ -31,6 +31,7 @@ pub(super) struct Head {
     pub(super) ended_sessions: Vec<(u128, UserIx, Timestamp)>,
     pub(super) skipped: Vec<(Slug, Offset)>,
     pub(super) clock_corrections: Vec<crate::ClockCorrection>,
+    pub(super) backups: crate::state::backups::Backups,
     pub(super) escalations: crate::state::escalations::Escalations,
     pub(super) features: crate::features::Features,
     pub(super) ceilings: crate::state::ceilings::Ceilings,

@@ -1,9 +1,11 @@
 //! Converts a policy to the records.
 
-use super::grant_record::GrantRecord;
-use super::records::{
-    ActorRecord, DefinitionRecord, GroupRecord, Head, KeyRecord, ObjectRecord, ProfileRecord, RoleRecord,
-    TokenRecord, TypeRecord, UserRecord,
+use super::{
+    grant_record::GrantRecord,
+    records::{
+        ActorRecord, DefinitionRecord, GroupRecord, Head, KeyRecord, ObjectRecord, ProfileRecord, RoleRecord,
+        TokenRecord, TypeRecord, UserRecord,
+    },
 };
 use crate::{
     Policy,
@@ -29,6 +31,7 @@ impl Head {
             version: policy.version,
             skipped: policy.skipped.iter().cloned().collect(),
             clock_corrections: policy.clock_corrections.to_vec(),
+            backups: (*policy.backups).clone(),
             recorded_at: policy.recorded_at,
             installation: policy.installation.clone(),
             features: policy.features.clone(),

@@ -2,6 +2,7 @@
 //! area owns its indexes, and the fold keeps them consistent. Must not know events.
 
 pub(crate) mod ancestry;
+pub(crate) mod backups;
 pub(crate) mod catalog;
 pub(crate) mod ceilings;
 pub(crate) mod clock_corrections;
