@@ -54,7 +54,9 @@ async fn foreign_message_is_a_fork_until_the_stream_is_deleted() {
     let is_forked = async || {
         let Some(publisher) = fleet.publisher().await else { return false };
         let Ok(admin) = fleet.admin(publisher) else { return false };
-        admin.get("/readyz").await.is_ok_and(|ready| (ready.status, ready.code()) == (503, "stream_forked"))
+        admin.get("/readyz").await.is_ok_and(|ready| {
+            ready.status == 200 && ready.body["degraded"].to_string().contains("stream_forked")
+        })
     };
     eventually("the fork is reported", WAIT_SECONDS_MAX, is_forked).await.unwrap();
     stream.delete().await.unwrap();

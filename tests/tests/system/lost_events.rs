@@ -33,7 +33,12 @@ async fn wait_until_followed(admin: &Caller) {
 
 async fn wait_for_reason(server: &Server, code: &str) {
     let anonymous = Caller::new(&server.url, None);
-    let is_reported = async || anonymous.get("/readyz").await.is_ok_and(|ready| ready.code() == code);
+    let is_reported = async || {
+        anonymous
+            .get("/readyz")
+            .await
+            .is_ok_and(|ready| ready.code() == code || ready.body["degraded"].to_string().contains(code))
+    };
     let waited = eventually(code, WAIT_SECONDS_MAX, is_reported).await;
     assert!(waited.is_ok(), "no {code}: {}", server.output());
 }

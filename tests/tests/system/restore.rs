@@ -83,11 +83,13 @@ async fn restored_log_is_reported_as_fork_of_the_stream(first: Installation) {
     let again = second.run(&["restore", text(&file)]).unwrap();
     assert_eq!(again.status.code(), Some(5), "{again:?}");
     let server = Server::start_unready(&second).await.unwrap();
-    server.wait_for_readiness(false, WAIT_SECONDS_MAX).await.unwrap();
 
     let anonymous = Caller::new(&server.url, None);
     eventually("the fork is reported", WAIT_SECONDS_MAX, async || {
-        anonymous.get("/readyz").await.is_ok_and(|response| response.code() == "stream_forked")
+        anonymous
+            .get("/readyz")
+            .await
+            .is_ok_and(|response| response.body["degraded"].to_string().contains("stream_forked"))
     })
     .await
     .unwrap();

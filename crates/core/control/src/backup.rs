@@ -200,9 +200,6 @@ impl ControlPlane {
         if let Err(error) = self.submit(request).await {
             return Err(BackupFailed::NotRecorded { files: result.to_string(), error });
         }
-        #[expect(clippy::cast_precision_loss, reason = "a gauge takes floats; seconds fit")]
-        let seconds = (self.time().as_micros() / 1_000_000) as f64;
-        metrics::gauge!("charter_last_backup_timestamp_seconds").set(seconds);
         Ok(result)
     }
 

@@ -36,6 +36,8 @@ error_codes! {
 
     /// The server can't reach its database.
     STORE_UNAVAILABLE 503 "store_unavailable";
+    /// The server can read its database, but the database takes no writes.
+    STORE_UNWRITABLE 503 "store_unwritable";
     /// The log is damaged, or was changed.
     LOG_DAMAGED 503 "log_damaged";
     /// An event contradicts the events before it.

@@ -109,7 +109,7 @@ impl Engine {
     }
 
     /// Reports that the published stream differs from the log, or (`None`) that it no longer does. A server with such a
-    /// stream is not ready (`stream_forked`), but still answers questions and accepts commands.
+    /// stream reports `stream_forked`, but still answers questions and accepts commands.
     pub fn report_stream_fault(&self, fault: Option<StreamFault>) {
         self.inner.health.set_stream_fault(fault);
     }
@@ -120,7 +120,12 @@ impl Engine {
 
     /// Returns whether this server is ready, and if not, why.
     pub fn readiness(&self) -> Readiness {
-        Readiness { version: self.inner.published.version(), not_ready: self.inner.not_ready() }
+        let inner = &self.inner;
+        let not_ready = inner.not_ready();
+        let is_current =
+            || inner.connectivity.unavailable_for().is_none() && !inner.health.is_out_of_service();
+        let is_in_service = not_ready.is_none_or(|reason| reason.spares_checks() && is_current());
+        Readiness { version: inner.published.version(), not_ready, is_in_service }
     }
 
     /// Returns events after an offset, in ascending order, up to the published version. At most `READ_EVENTS_MAX` of

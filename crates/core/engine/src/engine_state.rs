@@ -68,6 +68,9 @@ impl EngineState {
             None | Some(NotReady::StreamForked { .. }) if self.clock.has_store_jumped_ahead() => {
                 Some(NotReady::ClockDiffers)
             }
+            Some(NotReady::StoreUnavailable) if self.connectivity.unavailable_for().is_none() => {
+                Some(NotReady::StoreUnwritable)
+            }
             reason => reason,
         }
     }

@@ -3,7 +3,10 @@
 
 use crate::codes::{self, ErrorCode};
 use charter_events::Offset;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{
+    Mutex, PoisonError,
+    atomic::{AtomicBool, Ordering},
+};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NotReady {
@@ -29,6 +32,9 @@ pub enum NotReady {
     Inconsistent { offset: Offset },
     #[error("the database can't be reached")]
     StoreUnavailable,
+    /// The store answers reads, and has not taken a write since the last write failed.
+    #[error("the database takes no writes: it may be read-only, or its disk may be full")]
+    StoreUnwritable,
     /// The writer's task has panicked.
     #[error("the writer has failed: restart the server")]
     WriterEnded,
@@ -64,6 +70,7 @@ impl NotReady {
             Self::UnknownEvent { .. } => codes::EVENT_UNKNOWN,
             Self::Inconsistent { .. } => codes::LOG_INCONSISTENT,
             Self::StoreUnavailable => codes::STORE_UNAVAILABLE,
+            Self::StoreUnwritable => codes::STORE_UNWRITABLE,
             Self::WriterEnded => codes::WRITER_ENDED,
             Self::FollowerEnded => codes::FOLLOWER_ENDED,
             Self::ClockDiffers => codes::CLOCK_DIFFERS,
@@ -80,6 +87,7 @@ impl NotReady {
             Self::UnknownEvent { .. } => "the log has an event that this version of Charter does not know",
             Self::Inconsistent { .. } => "the log contradicts itself",
             Self::StoreUnavailable => "the database can't be reached",
+            Self::StoreUnwritable => "the database takes no writes",
             Self::WriterEnded => "the writer has failed: restart the server",
             Self::FollowerEnded => "the log follower has failed: restart the server",
             Self::ClockDiffers => "the clocks of the database and this server differ",
@@ -88,11 +96,19 @@ impl NotReady {
         }
     }
 
+    /// Whether a server with this fault still follows an intact log, and so answers checks correctly.
+    pub(crate) const fn spares_checks(&self) -> bool {
+        matches!(
+            self,
+            Self::StoreUnwritable | Self::StreamForked { .. } | Self::ClockDiffers | Self::WriterEnded
+        )
+    }
+
     /// A more severe reason replaces a less severe one.
     const fn severity(&self) -> u8 {
         match self {
             Self::StreamForked { .. } | Self::ClockDiffers => 0,
-            Self::StoreUnavailable => 1,
+            Self::StoreUnavailable | Self::StoreUnwritable => 1,
             Self::Stopping => 2,
             Self::UnknownEvent { .. }
             | Self::Inconsistent { .. }
@@ -111,6 +127,9 @@ pub struct Readiness {
     pub version: Offset,
     /// Why it is not ready. None if it is.
     pub not_ready: Option<NotReady>,
+    /// Whether a load balancer should send it requests. A fault that spares checks often hits all servers together,
+    /// and taking them all out would stop the checks too.
+    pub is_in_service: bool,
 }
 
 impl Readiness {
@@ -131,6 +150,8 @@ pub struct StreamFault {
 pub(crate) struct Health {
     log: Mutex<Option<NotReady>>,
     stream: Mutex<Option<StreamFault>>,
+    /// Whether any lasting reason takes the server out of service, even if `log` names an earlier reason.
+    is_out_of_service: AtomicBool,
 }
 
 impl Health {
@@ -158,13 +179,23 @@ impl Health {
         self.log_reason() == Some(NotReady::StoreUnavailable)
     }
 
+    pub(crate) fn is_out_of_service(&self) -> bool {
+        self.is_out_of_service.load(Ordering::Relaxed)
+    }
+
     /// Records a reason. Returns whether it is new.
     pub(crate) fn fail(&self, reason: NotReady) -> bool {
+        if !reason.spares_checks() && reason != NotReady::StoreUnavailable {
+            self.is_out_of_service.store(true, Ordering::Relaxed);
+        }
         let mut current = self.log.lock().unwrap_or_else(PoisonError::into_inner);
         let is_new = current.is_none_or(|known| known.severity() < reason.severity());
         if is_new {
             match reason {
                 NotReady::Stopping => tracing::info!("shutting down"),
+                NotReady::StoreUnavailable => {
+                    tracing::error!(code = reason.code(), "not ready: the database has failed")
+                }
                 _ => tracing::error!(code = reason.code(), %reason, "not ready"),
             }
             *current = Some(reason);

@@ -72,7 +72,8 @@ async fn forked_stream_is_reported_only_by_readiness() {
     let api = Api::new().await;
     let fault = charter_control::StreamFault { offset: api.head() };
     api.control.report_stream_fault(Some(fault));
-    api.call("GET", "/readyz").send().await.refused(503, "stream_forked");
+    let ready = api.call("GET", "/readyz").send().await.ok(200);
+    assert!(ready.body["degraded"][0].as_str().unwrap().starts_with("stream_forked: "));
     api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
     api.control.report_stream_fault(None);
     api.call("GET", "/readyz").send().await.ok(200);

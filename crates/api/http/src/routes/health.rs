@@ -6,7 +6,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use charter_api_types as dto;
-use charter_control::NotReady;
+use charter_control::Readiness;
 use charter_events::Scope;
 use charter_http_core::{
     describe, feature,
@@ -24,19 +24,19 @@ pub(crate) async fn healthz(request: PublicRequest) -> ApiResponse<dto::Health> 
 
 /// Returns whether the server can answer requests.
 ///
-/// Its log must be complete, and it must reach its store.
+/// Its log must be complete, and it must reach its store. `degraded` lists the faults that leave checks correct.
 #[describe(operation_id = "readiness", tag = "operations",
     responses((status = 200, description = "The server is ready", body = dto::Health)))]
 pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
     let readiness = request.app.control.readiness();
-    match readiness.not_ready {
-        None => {
-            let mut degraded = request.app.control.projector().degraded();
-            degraded.extend(request.app.control.clock_warnings());
-            Ok(ApiResponse::ok(readiness.version, dto::Health { status: "ready".to_owned(), degraded }))
-        }
-        Some(reason) => Err(Problem::new(reason.error_code(), reason.to_string())),
+    if let Some(reason) = readiness.not_ready.filter(|_| !readiness.is_in_service) {
+        return Err(Problem::new(reason.error_code(), reason.to_string()));
     }
+    let mut degraded =
+        Vec::from_iter(readiness.not_ready.map(|reason| format!("{}: {reason}", reason.code())));
+    degraded.extend(request.app.control.projector().degraded());
+    degraded.extend(request.app.control.clock_warnings());
+    Ok(ApiResponse::ok(readiness.version, dto::Health { status: "ready".to_owned(), degraded }))
 }
 
 /// Returns the metrics of the server.
@@ -50,8 +50,10 @@ pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, P
     let readiness = request.app.control.readiness();
     // The writer sets this gauge only at an event, and a server may run for days without one.
     metrics::gauge!("charter_policy_version").set(readiness.version.get() as f64);
+    let last_backup_micros = request.policy.last_backup_at().map_or(0, |time| time.as_micros());
+    metrics::gauge!("charter_last_backup_timestamp_seconds").set((last_backup_micros / 1_000_000) as f64);
     let recorded = request.app.config.metrics.as_ref().map(|metrics| metrics.render());
-    let mut text = recorded.map(|text| text + &readiness_metric(readiness.not_ready)).unwrap_or_default();
+    let mut text = recorded.map(|text| text + &readiness_metric(readiness)).unwrap_or_default();
     for render in feature::installed(&request.app).iter().filter_map(|feature| feature.metrics) {
         text += &render(&request).await?;
     }
@@ -64,11 +66,11 @@ pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, P
 }
 
 /// The recorder would keep the series of a reason that has passed, so this metric is written at each scrape.
-fn readiness_metric(reason: Option<NotReady>) -> String {
-    let code = reason.map_or("ready", |reason| reason.code());
-    let value = u8::from(reason.is_none());
+fn readiness_metric(readiness: Readiness) -> String {
+    let code = readiness.not_ready.map_or("ready", |reason| reason.code());
+    let value = u8::from(readiness.is_in_service);
     format!(
-        "# HELP charter_ready 1 if this server is ready, and otherwise 0 with the code of /readyz\n\
+        "# HELP charter_ready 1 if this server is in service. The code names its fault, or is ready\n\
          # TYPE charter_ready gauge\n\
          charter_ready{{code=\"{code}\"}} {value}\n"
     )

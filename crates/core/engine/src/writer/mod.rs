@@ -77,7 +77,10 @@ fn require_acceptable(inner: &EngineState, meta: &RequestMeta) -> Result<(), Com
         return Err(CommandError::Unavailable { reason: "the server is shutting down" });
     }
     match inner.write_blocker() {
-        Some(reason) => Err(CommandError::Unavailable { reason: reason.reason() }),
+        Some(reason) => {
+            metrics::counter!("charter_commands_total", "outcome" => "unavailable").increment(1);
+            Err(CommandError::Unavailable { reason: reason.reason() })
+        }
         None => Ok(()),
     }
 }
