@@ -55,6 +55,15 @@ impl Default for Config {
 }
 
 impl Config {
+    /// Returns the configuration of a command on the host, which does one thing and answers no requests.
+    pub fn for_host_command() -> Self {
+        Self::default().with(|config| {
+            config.create_setup_code = false;
+            config.engine.verify_every = None;
+            config.engine.answers_checks = false;
+        })
+    }
+
     /// Returns the configuration with some settings changed.
     #[must_use]
     pub fn with(mut self, change: impl FnOnce(&mut Self)) -> Self {

@@ -105,7 +105,9 @@ impl DecisionLog {
         recording.advance(now);
         let open = &mut recording.open.period;
         open.until = now;
-        for lease in servers.iter().filter(|lease| lease.server != self.engine.server_id()) {
+        for lease in
+            servers.iter().filter(|lease| lease.answers_checks() && lease.server != self.engine.server_id())
+        {
             open.peers.insert(lease.server, Sighting { started_at: lease.started_at, seen_at: now });
         }
         let totals = std::mem::take(&mut recording.unreported);

@@ -96,7 +96,8 @@ impl DecisionLog {
     }
 
     fn present(&self) -> Present {
-        let leases = self.engine.servers().into_iter().map(|lease| (lease.server, lease.started_at));
+        let servers = self.engine.servers().into_iter().filter(|lease| lease.answers_checks());
+        let leases = servers.map(|lease| (lease.server, lease.started_at));
         Present {
             now: self.engine.now(),
             servers: leases.chain([(self.engine.server_id(), self.started_at)]).collect(),

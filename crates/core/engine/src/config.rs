@@ -61,6 +61,8 @@ pub struct EngineConfig {
     pub stale_decisions: Duration,
     /// What this server publishes about itself to the other servers.
     pub server: ServerInfo,
+    /// False for a command on the host. Its lease then causes no gap in the decision log.
+    pub answers_checks: bool,
     /// A server that has not renewed its lease for this time counts as stopped.
     pub lease_duration: Duration,
     /// How often a server renews its lease.
@@ -99,6 +101,7 @@ impl Default for EngineConfig {
             lock_wait: Duration::from_secs(10),
             stale_decisions: Duration::from_secs(10),
             server: ServerInfo::default(),
+            answers_checks: true,
             lease_duration: Duration::from_secs(10),
             lease_renew_every: Duration::from_secs(3),
             verify_every: Some(Duration::from_secs(24 * 3_600)),

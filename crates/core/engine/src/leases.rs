@@ -91,12 +91,16 @@ impl Servers {
         now: Timestamp,
         version: Offset,
     ) -> Result<(), StoreError> {
+        let mut event_types = self.knows.clone();
+        if !config.answers_checks {
+            event_types.push(Lease::ANSWERS_NO_CHECKS.to_owned());
+        }
         let lease = Lease {
             server: self.id,
             build: self.build.clone(),
             started_at: self.started_at,
             version,
-            event_types: self.knows.clone(),
+            event_types,
             expires_at: now,
         };
         let renewed = store.renew_lease(&lease, now, config.lease_duration);

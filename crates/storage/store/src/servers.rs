@@ -36,6 +36,14 @@ pub struct Lease {
 }
 
 impl Lease {
+    /// A command on the host, such as a backup, lists this among its event types. Earlier builds ignore it there.
+    pub const ANSWERS_NO_CHECKS: &'static str = "answers_no_checks";
+
+    /// Whether the lease belongs to a server, and not to a command that has opened the store for itself.
+    pub fn answers_checks(&self) -> bool {
+        !self.event_types.iter().any(|name| name == Self::ANSWERS_NO_CHECKS)
+    }
+
     /// Checks the limits of a lease.
     ///
     /// # Errors

@@ -147,13 +147,8 @@ fn print_backup(app: &App, result: &Value, file: Option<&Value>) -> Outcome<()> 
     app.out.value(result, || file.unwrap_or_else(|| text(result, "detail")).to_owned())
 }
 
-async fn take_backup(app: &App, opened: &OpenStore, backups: FolderBackups) -> Outcome<BackupResult> {
-    // Only take the backup: create no setup code and verify nothing in the background.
-    let config = Config::default().with(|config| {
-        config.create_setup_code = false;
-        config.engine.verify_every = None;
-    });
-    let control = ControlPlane::start(opened.store.clone(), config).await?.control;
+async fn take_backup(app: &App, opened: &OpenStore, backups: BackupPlace) -> Outcome<BackupResult> {
+    let control = ControlPlane::start(opened.store.clone(), Config::for_host_command()).await?.control;
     let meta = RequestMeta { reason: app.reason(), ..RequestMeta::new(Via::Cli) };
     let watch = Arc::new(BackupWatch::default());
     let taking = control.take_backup(&backups, None, meta, Arc::clone(&watch));

@@ -77,12 +77,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         opened.close().await;
         return Err(failure.into());
     }
-    // Only run this command: create no setup code and verify nothing in the background.
-    let config = Config::default().with(|config| {
-        config.create_setup_code = false;
-        config.engine.verify_every = None;
-        config.wrapping_keys = wrapping_keys;
-    });
+    let config = Config { wrapping_keys, ..Config::for_host_command() };
     let control = ControlPlane::start(opened.store.clone(), config).await?.control;
     let password = password.map(|p| SecretText::new(p.into_inner()));
     let recovered = recover(app, &control, &args, password).await;
