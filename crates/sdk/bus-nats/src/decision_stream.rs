@@ -60,6 +60,12 @@ impl DecisionStream {
         Ok(())
     }
 
+    /// False also if the user may not ask: earlier releases did not need that right.
+    async fn exists(&self) -> bool {
+        let answer = self.bus.api_request::<IgnoredAny>(&format!("STREAM.INFO.{}", self.name), &()).await;
+        matches!(answer, Ok(Response::Ok(_)))
+    }
+
     async fn create(&self) -> Result<(), BusError> {
         let config = Config {
             name: self.name.clone(),
@@ -75,6 +81,8 @@ impl DecisionStream {
         match self.bus.api_request::<IgnoredAny>(&format!("STREAM.CREATE.{}", self.name), &config).await? {
             Response::Ok(_) => Ok(()),
             Response::Err { error } if error.error_code() == ErrorCode::STREAM_NAME_EXIST => Ok(()),
+            // JetStream reserves the storage of a new stream before it sees that the name exists.
+            Response::Err { .. } if self.exists().await => Ok(()),
             Response::Err { error } => {
                 Err(self.bus.refused(format!("to make the stream {}", self.name), &error))
             }

@@ -102,3 +102,13 @@ async fn renewed_credentials_are_read_without_a_restart() {
 
     until("it is connected", || async { bus.is_connected() }).await;
 }
+
+#[tokio::test]
+async fn decisions_reach_a_stream_that_has_reserved_most_of_the_storage() {
+    let config = Some("jetstream { max_file_store: 100MB }".to_owned());
+    let nats = Nats::start_with(NatsSettings { config, ..NatsSettings::default() }).unwrap();
+    for _start in 0..2 {
+        let stream = charter_bus_nats::DecisionStream::new(bus(&nats.url()).await, LOG, 80 << 20);
+        stream.publish(b"[]".to_vec()).await.unwrap();
+    }
+}
