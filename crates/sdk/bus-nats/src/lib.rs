@@ -22,7 +22,7 @@
 //! | name | what it is |
 //! |---|---|
 //! | `charter_publisher_leads` | 1 while this server publishes |
-//! | `charter_publish_lag_events` | events of the log that are not in the stream; 0 where another server publishes |
+//! | `charter_publish_lag_events` | events of the log that are not in the stream; NaN while that is not known |
 //! | `charter_publish_lag_seconds` | the age of the oldest of them |
 //! | `charter_published_events_total` | events stored in the stream by this server |
 //! | `charter_stream_forked` | 1 while the stream holds another history than the log |
@@ -38,6 +38,7 @@ mod consumer;
 mod credentials_file;
 mod decision_stream;
 mod error;
+mod evidence;
 mod message;
 mod publisher;
 mod state;

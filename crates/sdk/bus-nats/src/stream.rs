@@ -1,9 +1,9 @@
 //! The JetStream stream of a log: its required configuration, creating it, and reading a message by its sequence. Must
 //! not know when it is checked.
 //!
-//! The stream keeps all events forever, in files and in the order of the log. A changed setting is reset with a warning
-//! if the server allows it. A setting that can't be reset and would lose or alter messages is an error. Storage in
-//! memory only causes a warning, because a lost stream is published again.
+//! The stream keeps all events until it is trimmed, in files and in the order of the log. A changed setting is reset
+//! with a warning if the server allows it. A setting that can't be reset and would lose or alter messages is an error.
+//! Storage in memory only causes a warning, because a lost stream is published again.
 
 use crate::{
     bus::Bus,
@@ -17,8 +17,16 @@ use async_nats::jetstream::{
     stream::{Config, DiscardPolicy, Info, RawMessage, RetentionPolicy, StorageType},
 };
 use charter_events::LogId;
-use serde::Deserialize;
+use serde::{Deserialize, de::IgnoredAny};
 use std::{num::NonZeroU64, time::Duration};
+
+/// The entry in the stream's metadata that says how many of its first messages were deleted on purpose.
+const TRIMMED_ENTRY: &str = "charter_trimmed";
+
+/// Returns how many of the stream's first messages were deleted on purpose.
+pub(crate) fn trimmed_messages(info: &Info) -> u64 {
+    info.config.metadata.get(TRIMMED_ENTRY).and_then(|count| count.parse().ok()).unwrap_or(0)
+}
 
 /// The stream of one log.
 #[derive(Debug, Clone)]
@@ -88,21 +96,61 @@ impl LogStream {
         Ok(())
     }
 
-    /// Returns the message at a sequence, or `None` if there is none.
+    /// Deletes the messages up to a sequence, except the last message. No message may be in flight.
+    ///
+    /// The stream forbids purges, and NATS never lifts that. So the number of its messages is limited for a moment. If
+    /// this is interrupted, [`Self::ensure`] removes the limit.
+    pub(crate) async fn trim(&self, info: &Info, up_to: u64) -> Result<(), BusError> {
+        let up_to = up_to.min(info.state.last_sequence.saturating_sub(1));
+        if up_to <= trimmed_messages(info) {
+            return Ok(());
+        }
+        let mut unlimited =
+            Config { num_replicas: info.config.num_replicas.max(self.bus.replicas()), ..info.config.clone() };
+        unlimited.metadata.insert(TRIMMED_ENTRY.to_owned(), up_to.to_string());
+        let max_messages = i64::try_from(info.state.last_sequence - up_to).unwrap_or(i64::MAX);
+        let limited = Config { max_messages, discard: DiscardPolicy::New, ..unlimited.clone() };
+        for config in [limited, unlimited] {
+            let answer =
+                self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{}", self.name), &config).await?;
+            if let Response::Err { error } = answer {
+                return Err(self.refused("to trim", &error));
+            }
+        }
+        tracing::info!(stream = self.name, up_to, "the stream was trimmed");
+        Ok(())
+    }
+
+    pub(crate) async fn delete(&self) -> Result<(), BusError> {
+        match self
+            .bus
+            .api_request::<IgnoredAny>(&format!("STREAM.DELETE.{}", self.name), &serde_json::json!({}))
+            .await?
+        {
+            Response::Ok(_) => Ok(()),
+            Response::Err { error } if error.error_code() == ErrorCode::STREAM_NOT_FOUND => Ok(()),
+            Response::Err { error } => Err(self.refused("to delete", &error)),
+        }
+    }
+
+    /// Returns the id and the hash of the message at a sequence, or `None` if there is no message.
     pub(crate) async fn stored_message(&self, sequence: u64) -> Result<Option<StoredMessage>, BusError> {
+        let Some(raw) = self.raw_message(sequence).await? else { return Ok(None) };
+        Ok(Some(match StreamMessage::try_from(raw) {
+            Ok(message) => StoredMessage::from_headers(&message.headers),
+            // Charter writes no headers that can't be parsed.
+            Err(_) => StoredMessage { id: None, hash: None },
+        }))
+    }
+
+    pub(crate) async fn raw_message(&self, sequence: u64) -> Result<Option<RawMessage>, BusError> {
         let request = serde_json::json!({ "seq": sequence });
         let answer = self
             .bus
             .api_request::<MessageResponse>(&format!("STREAM.MSG.GET.{}", self.name), &request)
             .await?;
         match answer {
-            Response::Ok(found) => {
-                let message = StreamMessage::try_from(found.message);
-                // Charter writes no headers that can't be parsed.
-                Ok(Some(message.map_or(StoredMessage { id: None, hash: None }, |m| {
-                    StoredMessage::from_headers(&m.headers)
-                })))
-            }
+            Response::Ok(found) => Ok(Some(found.message)),
             Response::Err { error } if error.error_code() == ErrorCode::NO_MESSAGE_FOUND => Ok(None),
             Response::Err { error } if error.error_code() == ErrorCode::STREAM_NOT_FOUND => Ok(None),
             Response::Err { error } => Err(self.refused("to read a message of", &error)),

@@ -1,10 +1,10 @@
 //! Records how far the stream lags behind the log, as metrics. Must not know why it lags.
 //!
-//! While the stream's position is unknown, the lag counts from where this server became the leader: those events are
-//! certainly not published. A server that does not lead asks the stream, because the leader may be too stuck to report.
+//! While the stream's position is unknown, the lag is NaN. A server that does not lead asks the stream, because the
+//! leader may be too stuck to report.
 
-use crate::stream::LogStream;
-use async_nats::jetstream::stream::State;
+use crate::stream::{LogStream, trimmed_messages};
+use async_nats::jetstream::stream::Info;
 use charter_events::Offset;
 use charter_store::Store;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -19,12 +19,13 @@ pub(super) async fn record(
     versions: watch::Receiver<Offset>,
     mut position: watch::Receiver<Option<Offset>>,
 ) {
-    let led_since = *versions.borrow();
     loop {
         let known = *position.borrow_and_update();
         let version = *versions.borrow();
-        let published = known.unwrap_or(led_since);
-        record_lag(store, version, published).await;
+        match known {
+            Some(published) => record_lag(store, version, published).await,
+            None => record_unknown(),
+        }
         let position_known = async {
             // It only fails when the publisher stops.
             let _ = position.wait_for(|now| now.is_some() && known.is_none()).await;
@@ -38,9 +39,9 @@ pub(super) async fn record(
 /// within `limit`, the lag is not known.
 pub(super) async fn observe(store: &dyn Store, stream: &LogStream, version: Offset, limit: Duration) {
     let observing = async {
-        let state = stream.info().await.ok()?.map(|info| info.state);
-        let last = state.as_ref().map_or(0, |state| state.last_sequence);
-        record_missing(state.as_ref().map_or(0, missing_messages));
+        let info = stream.info().await.ok()?;
+        let last = info.as_ref().map_or(0, |info| info.state.last_sequence);
+        record_missing(info.as_ref().map_or(0, missing_messages));
         record_lag(store, version, Offset::new(last).unwrap_or(Offset::MAX)).await;
         Some(())
     };
@@ -55,8 +56,8 @@ pub(super) fn record_unknown() {
 }
 
 /// Returns how many messages the stream has lost before its last one.
-pub(super) const fn missing_messages(state: &State) -> u64 {
-    state.last_sequence.saturating_sub(state.messages)
+pub(super) fn missing_messages(info: &Info) -> u64 {
+    info.state.last_sequence.saturating_sub(info.state.messages).saturating_sub(trimmed_messages(info))
 }
 
 pub(super) fn record_missing(messages: u64) {
@@ -65,7 +66,7 @@ pub(super) fn record_missing(messages: u64) {
 
 async fn record_lag(store: &dyn Store, version: Offset, published: Offset) {
     let events = version.get().saturating_sub(published.get());
-    let seconds = if events == 0 { 0.0 } else { age_seconds(store, published).await.unwrap_or(0.0) };
+    let seconds = if events == 0 { 0.0 } else { age_seconds(store, published).await.unwrap_or(f64::NAN) };
     metrics::gauge!("charter_publish_lag_events").set(events as f64);
     metrics::gauge!("charter_publish_lag_seconds").set(seconds);
 }

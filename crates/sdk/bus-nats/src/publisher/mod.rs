@@ -61,6 +61,7 @@ pub struct Publisher {
     versions: watch::Receiver<Offset>,
     options: PublisherOptions,
     stream_bytes_max: Option<NonZeroU64>,
+    trimmed_up_to: Option<watch::Receiver<Offset>>,
 }
 
 impl std::fmt::Debug for Publisher {
@@ -72,13 +73,27 @@ impl std::fmt::Debug for Publisher {
 impl Publisher {
     /// Creates a publisher for the log in `store`. `versions` reports the log's head.
     pub fn new(bus: Bus, store: Arc<dyn Store>, log_id: LogId, versions: watch::Receiver<Offset>) -> Self {
-        Self { bus, store, log_id, versions, options: PublisherOptions::default(), stream_bytes_max: None }
+        Self {
+            bus,
+            store,
+            log_id,
+            versions,
+            options: PublisherOptions::default(),
+            stream_bytes_max: None,
+            trimmed_up_to: None,
+        }
     }
 
     /// Limits the size of the stream, which some accounts require. A full stream refuses messages and deletes none.
     #[must_use]
     pub fn with_stream_bytes_max(self, stream_bytes_max: Option<NonZeroU64>) -> Self {
         Self { stream_bytes_max, ..self }
+    }
+
+    /// Deletes the messages up to an offset from the stream, whenever the offset rises. The last message always stays.
+    #[must_use]
+    pub fn with_trimming(self, up_to: watch::Receiver<Offset>) -> Self {
+        Self { trimmed_up_to: Some(up_to), ..self }
     }
 
     /// Replaces the options.

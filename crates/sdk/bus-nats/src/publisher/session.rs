@@ -73,6 +73,7 @@ pub(super) struct Session<'a> {
     versions: watch::Receiver<Offset>,
     options: PublisherOptions,
     stream: LogStream,
+    trimmed_up_to: Option<watch::Receiver<Offset>>,
     /// The last event known to be stored in the stream; `None` before the first check.
     position: &'a watch::Sender<Option<Offset>>,
     /// Verifies the events that are sent.
@@ -100,6 +101,7 @@ impl<'a> Session<'a> {
             log_id,
             versions: publisher.versions.clone(),
             options,
+            trimmed_up_to: publisher.trimmed_up_to.clone(),
             position,
             verifier: Verifier::from_start(log_id),
             checked: false,
@@ -129,7 +131,7 @@ impl<'a> Session<'a> {
             self.position.send_replace(Some(same));
             return Err(BusError::Fork(fork).into());
         }
-        let lacking = lag::missing_messages(&info.state);
+        let lacking = lag::missing_messages(&info);
         lag::record_missing(lacking);
         if lacking > self.lacking {
             tracing::warn!(
@@ -140,6 +142,11 @@ impl<'a> Session<'a> {
         }
         self.lacking = lacking;
         self.unconfirmed = false;
+        if let Some(up_to) = self.trimmed_up_to.as_ref().map(|offset| offset.borrow().get())
+            && let Err(error) = self.stream.trim(&info, up_to).await
+        {
+            tracing::warn!(%error, "the stream can't be trimmed");
+        }
         self.move_to(last).await
     }
 

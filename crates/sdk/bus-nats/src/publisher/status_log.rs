@@ -12,7 +12,7 @@ pub(super) struct StatusLog<'a> {
 impl<'a> StatusLog<'a> {
     pub(super) fn new(alarm: &'a (dyn Fn(Option<Fork>) + Send + Sync)) -> Self {
         metrics::gauge!("charter_stream_forked").set(0.0);
-        metrics::gauge!("charter_stream_missing_events").set(0.0);
+        metrics::gauge!("charter_stream_missing_events").set(f64::NAN);
         metrics::counter!("charter_published_events_total").increment(0);
         let log = Self { alarm, forked: None, last_error: None };
         log.clear_gauges();
@@ -66,8 +66,7 @@ impl<'a> StatusLog<'a> {
 
     fn clear_gauges(&self) {
         metrics::gauge!("charter_publisher_leads").set(0.0);
-        metrics::gauge!("charter_publish_lag_events").set(0.0);
-        metrics::gauge!("charter_publish_lag_seconds").set(0.0);
+        super::lag::record_unknown();
     }
 
     /// Clears the alarm if the stream holds the log's history again.

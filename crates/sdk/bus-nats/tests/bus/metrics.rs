@@ -45,7 +45,7 @@ async fn publish_lag_grows_while_nats_is_down() {
 }
 
 #[tokio::test]
-async fn lag_before_the_first_connection_counts_new_events_only() {
+async fn lag_before_the_first_connection_is_unknown() {
     let recorder = PrometheusBuilder::new().build_recorder();
     let handle = recorder.handle();
     let _local = metrics::set_default_local_recorder(&recorder);
@@ -59,10 +59,9 @@ async fn lag_before_the_first_connection_counts_new_events_only() {
             .await;
 
     until_value(&handle, "charter_publisher_leads", 1.0).await;
-    until_value(&handle, "charter_publish_lag_events", 0.0).await;
-    assert_eq!(value(&handle, "charter_publish_lag_seconds"), Some(0.0));
     running.append(&store, 7).await;
-    until_value(&handle, "charter_publish_lag_events", 7.0).await;
+    assert!(value(&handle, "charter_publish_lag_events").unwrap().is_nan());
+    assert!(value(&handle, "charter_publish_lag_seconds").unwrap().is_nan());
 
     nats.restart().unwrap();
     until_last(&url, 507).await;
