@@ -1,7 +1,7 @@
 //! Makes what a leaked backup holds worthless.
 
 use crate::{control::ControlPlane, keys::Overlap};
-use charter_commands::{ChangePassword, Command, FactorChoice, RemoveFactors};
+use charter_commands::{ChangePassword, Command, EndSessions, FactorChoice, RemoveFactors};
 use charter_engine::{CommandError, Request, RequestMeta};
 use charter_events::{FactorKind, KeyPurpose, UserId};
 use charter_policy::Caller;
@@ -19,7 +19,8 @@ pub struct EndedAfterLeak {
 
 impl ControlPlane {
     /// Replaces all keys without an overlap, which revokes all nodes. Removes every password but that of `recovered`,
-    /// an administrator who has just got a new one, and all second factors whose secret Charter stores.
+    /// an administrator who has just got a new one, and all second factors whose secret Charter stores. All sessions,
+    /// reset links and invitation links end.
     ///
     /// No server may run meanwhile: an intruder could set a password that was just removed. After a failure it can be
     /// repeated.
@@ -41,6 +42,11 @@ impl ControlPlane {
         for user in others.map(|user| user.id).collect::<Vec<_>>() {
             submit(ChangePassword { user, has_password: false }.into()).await?;
             ended.passwords = ended.passwords.saturating_add(1);
+        }
+        // A link ends with its user's sessions, and an account without a password may have a link too.
+        let without_password = policy.users().filter(|user| !user.has_password && user.profile.is_some());
+        for user in without_password.map(|user| user.id).collect::<Vec<_>>() {
+            submit(EndSessions { user }.into()).await?;
         }
         let has_codes =
             |user: &UserId| policy.factors_of(*user).iter().any(|it| it.kind != FactorKind::Passkey);
