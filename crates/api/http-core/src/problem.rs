@@ -395,7 +395,9 @@ impl From<Refusal> for Problem {
                 let field = refusal.field.as_deref().unwrap_or_default();
                 let mut problem = Self::not_found().with_field(field);
                 if !field.is_empty() {
-                    problem.0.detail = Some(format!("no such {field}, or you can't see it"));
+                    // The members of a review's answer are named after what happens to their items.
+                    let missing = if matches!(field, "keep" | "revoke") { "item" } else { field };
+                    problem.0.detail = Some(format!("no such {missing}, or you can't see it"));
                 }
                 return problem;
             }
