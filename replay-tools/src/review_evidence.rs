@@ -3,7 +3,9 @@
 //! The proofs show that each event is in the signed log. They number themselves from the start to the close, which
 //! shows that none was left out. The result is then computed from the events, so the file states nothing unproven.
 
-use charter_events::{AccessReviewEvent, Area, EventJson, FeatureEvent, Hash, LogId, StoredEvent};
+use charter_events::{
+    AccessReviewEvent, Area, Event, EventJson, FeatureEvent, Hash, LogId, StoredEvent, Timestamp,
+};
 use charter_policy::{AccessReview, ReviewFault};
 use charter_store::chain;
 use charter_transparency::{Checkpoint, NoteError, SignedNote, VerifierKey, check_inclusion, origin};
@@ -22,6 +24,8 @@ pub struct EvidenceStep<'a> {
 pub struct VerifiedReview {
     pub checkpoint: Checkpoint,
     pub review: AccessReview,
+    /// When backups were restored during the review. These events are not numbered, so a file could leave them out.
+    pub restores: Vec<Timestamp>,
 }
 
 /// Why evidence is not valid.
@@ -72,12 +76,18 @@ pub fn verify_evidence<'a>(
     let log = key.name().rsplit('/').next().and_then(|id| id.parse::<LogId>().ok());
     let log = log.filter(|log| origin(*log) == checkpoint.origin).ok_or(EvidenceError::OtherLog)?;
     let mut review = None;
+    let mut restores = Vec::new();
     for (entry, step) in (1..).zip(steps) {
-        let next = proven_event(step, log, &checkpoint).and_then(|event| with_event(review, &event));
-        review = Some(next.map_err(|fault| EvidenceError::Step { entry, fault })?);
+        let at_entry = |fault| EvidenceError::Step { entry, fault };
+        let event = proven_event(step, log, &checkpoint).map_err(at_entry)?;
+        if matches!(event.decode(), Ok(Event::BackupRestored(_))) {
+            restores.push(event.recorded_at);
+        } else {
+            review = Some(with_event(review, &event).map_err(at_entry)?);
+        }
     }
     let review = review.filter(|review| review.closed.is_some()).ok_or(EvidenceError::NotClosed)?;
-    Ok(VerifiedReview { checkpoint, review })
+    Ok(VerifiedReview { checkpoint, review, restores })
 }
 
 fn proven_event(

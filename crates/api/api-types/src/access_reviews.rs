@@ -389,7 +389,7 @@ pub struct ReviewEvidence {
     pub key: String,
     /// The signed checkpoint.
     pub checkpoint: String,
-    /// All events of the review, in their order.
+    /// All events of the review in their order, and that of each restore between them.
     pub steps: Vec<ReviewEvidenceStep>,
 }
 

@@ -17,7 +17,11 @@ pub(crate) async fn evidence(
     review: &AccessReview,
 ) -> Result<dto::ReviewEvidence, Problem> {
     let log = request.app.control.transparency_log();
-    let offsets: Vec<Offset> = review.offsets().collect();
+    let mut offsets: Vec<Offset> = review.offsets().collect();
+    // A restore may have undone an earlier close, whose evidence still verifies.
+    let span = review.offsets().min()..review.offsets().max();
+    offsets.extend(request.policy.restores().iter().filter(|restore| span.contains(&Some(**restore))));
+    offsets.sort_unstable();
     let ProvenEvents { signed, events } = prove_when_signed(log, &offsets).await?;
     let key = log.verifier_key();
     // Right after a rotation, the newest checkpoint is still of the key before.

@@ -65,6 +65,7 @@ pub(super) fn run(app: &App, args: &Args) -> Outcome<()> {
         "started": review.started,
         "started_at": review.started_at,
         "closed": review.closed,
+        "restores": verified.restores,
         "outcomes": outcomes,
         "terms": review.terms,
         "ceilings": review.ceilings(),
@@ -107,6 +108,9 @@ fn summary(verified: &VerifiedReview, key: &VerifierKey, outcomes: &BTreeMap<&st
     lines.extend(review.closed.map(|closed| match closed.by {
         Some(by) => format!("Closed: {} by user:{by}, before its date", closed.at),
         None => format!("Closed: {}, after its date had come", closed.at),
+    }));
+    lines.extend(verified.restores.iter().map(|time| {
+        format!("Restored from a backup: {time}. Answers may have been lost, and other evidence may exist.")
     }));
     if review.first_due_at != started.due_at {
         lines.push(format!("Extended: from {} to {}", review.first_due_at, started.due_at));
