@@ -90,6 +90,7 @@ const ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/projections/{name}/rebuild", Key("core.projection.rebuild"), [], projections::rebuild;
     read   POST   "/api/v1/projections/{name}/switch", Key("core.projection.rebuild"), [], projections::switch;
     read   POST   "/api/v1/projections/{name}/rollback", Key("core.projection.rebuild"), [], projections::rollback;
+    read   POST   "/api/v1/projections/{name}/prune", Key("core.projection.rebuild"), [], projections::prune;
     write  POST   "/api/v1/projections/{name}/skip", Key("core.projection.rebuild"), [], projections::skip;
     read   POST   "/api/v1/backups", Key("core.backup.create"), [], backups::create;
     read   GET    "/api/v1/operations", SignedIn, [], operations::list;

@@ -43,6 +43,9 @@ pub enum ProjectionError {
     /// No earlier generation of this version is stored (409).
     #[error("there is no earlier generation of this version")]
     NothingToRollBackTo,
+    /// The store refuses to drop the tables, for example because a view depends on them (409).
+    #[error("the kept tables can't be dropped: {0}")]
+    TablesInUse(String),
     /// The log has no such event (422).
     #[error("the log has no event at offset {offset}: it ends at {head}")]
     UnknownOffset {
@@ -81,6 +84,7 @@ impl ProjectionError {
             Self::Running { .. } => codes::REBUILD_RUNNING,
             Self::NothingToSwitchTo => codes::NOTHING_TO_SWITCH_TO,
             Self::NothingToRollBackTo => codes::NOTHING_TO_ROLL_BACK_TO,
+            Self::TablesInUse(_) => Code::InUse.error_code(),
             Self::UnknownOffset { .. } => codes::UNKNOWN_OFFSET,
             Self::NotStoppedThere { .. } => codes::NOT_STOPPED_THERE,
             Self::ReasonRequired => codes::REASON_REQUIRED,
@@ -193,6 +197,27 @@ impl Projector {
             .map(|one| one.number)
             .ok_or(ProjectionError::NothingToRollBackTo)?;
         self.begin_operation_on(spec.name, ROLLBACK, number, user_of(caller)).await.map_err(as_running_error)
+    }
+
+    /// Drops the tables that were in use before the last rebuild, if they are still kept. No rollback is possible then.
+    ///
+    /// # Errors
+    /// [`ProjectionError::TablesInUse`], and those of [`Projector::rebuild`].
+    pub async fn drop_kept(&self, name: &str, caller: &Caller) -> Result<(), ProjectionError> {
+        let spec = self.require_rebuild(name, caller)?.spec();
+        let (generations, operations) = self.generations_and_operations().await?;
+        if let Some(last) = newest_operation(&operations, spec.name)
+            && last.state == OperationState::Running
+        {
+            return Err(ProjectionError::Running { id: last.id });
+        }
+        let Some(kept) = previously_active(&generations, &operations, spec.name) else { return Ok(()) };
+        match self.store.drop_generation(spec.name, kept.number).await {
+            Err(StoreError::Refused(why)) => return Err(ProjectionError::TablesInUse(why)),
+            dropped => dropped?,
+        }
+        self.operations.changed.notify_one();
+        Ok(())
     }
 
     /// Skips the event that a projection stopped at. The reason is recorded.

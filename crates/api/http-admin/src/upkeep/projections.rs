@@ -88,6 +88,20 @@ pub(crate) async fn rollback(request: AuthenticatedRequest, _body: NoBody) -> Ap
     )
 }
 
+/// Drops the tables that a projection has kept since its last rebuild.
+///
+/// This frees their space, and makes a rollback impossible.
+#[describe(operation_id = "prune_projection", tag = "operations",
+    params(("name" = String, Path, description = "The name of the projection")),
+    responses((status = 200, description = "The projection", body = dto::Projection)))]
+pub(crate) async fn prune(request: AuthenticatedRequest, _body: NoBody) -> ApiResult<dto::Projection> {
+    require_rebuild_permission(&request).await?;
+    let projector = request.app.control.projector();
+    let name = request.path_param("name");
+    projector.drop_kept(name, &request.caller).await?;
+    Ok(ApiResponse::ok(request.policy.version(), views::projection(projector.projection(name).await?)))
+}
+
 /// Skips the event at which a projection stopped.
 ///
 /// `X-Reason` is required and recorded. The event still counts for decisions.

@@ -30,6 +30,7 @@ impl From<ProjectionError> for Problem {
             ProjectionError::Running { .. }
             | ProjectionError::NothingToSwitchTo
             | ProjectionError::NothingToRollBackTo
+            | ProjectionError::TablesInUse(_)
             | ProjectionError::NotStoppedThere { .. } => Self::new(code, detail),
             ProjectionError::UnknownOffset { .. } => invalid("offset"),
             ProjectionError::ReasonRequired => invalid("X-Reason"),

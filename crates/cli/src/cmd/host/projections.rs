@@ -131,6 +131,11 @@ pub(crate) enum Verb {
         #[command(flatten)]
         wait: WaitArgs,
     },
+    /// Drop the generation that is kept for `rollback`, to free its space
+    Prune {
+        /// Name of the projection
+        name: String,
+    },
     /// Skip the event that a projection stopped at. Needs `--reason`, which is recorded
     #[command(after_help = example(&["charter system projections skip directory 4711 --reason 'row too large' --yes"]))]
     Skip {
@@ -155,6 +160,10 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         }
         Verb::Switch { name, wait } => return start_operation(app, &client, &name, "switch", wait).await,
         Verb::Rollback { name, wait } => return start_operation(app, &client, &name, "rollback", wait).await,
+        Verb::Prune { name } => {
+            let pruned = client.send(Method::POST, &route(&["projections", &name, "prune"])?).await?;
+            app.report_change("Projection", "keeps no earlier generation", &PROJECTION, &pruned.body)?;
+        }
         Verb::Cancel { name } => {
             let id = running_operation(&client, &name).await?;
             client.send(Method::POST, &route(&["operations", &id, "cancel"])?).await?;
