@@ -1,6 +1,7 @@
 //! A bucket with conditional writes: a folder, or S3 and compatible servers.
 
 mod folder;
+mod large_objects;
 mod probe;
 mod s3;
 mod transport;
