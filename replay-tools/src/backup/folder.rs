@@ -3,21 +3,20 @@
 
 use super::{
     BackupError, ProgressCallback, check,
-    format::Header,
+    format::{BACKUP, Header, LineReader},
+    kept::{HASH_DIGITS, KeptBackup},
     keys::{KeysWritten, read_first, read_keys, write_keys},
-    write::{Written, write},
+    write::{Written, write_with},
 };
 use charter_events::{Hash, Head, LogId, Offset, Timestamp, UserId};
 use charter_replace_file::{Access, Replacement};
-use charter_store::{EXPORT_ROWS_MAX, Store, snapshot_files::make_dir};
+use charter_store::{EXPORT_ROWS_MAX, RecordKind, Store, snapshot_files::make_dir};
 use std::{
     fs::{self, File, OpenOptions, TryLockError},
     io::{self, BufReader, BufWriter, Write},
     path::{Path, PathBuf},
 };
 
-/// How many hexadecimal digits of the last event's hash are in a backup's name.
-const HASH_DIGITS: usize = 12;
 /// How many backups of the same head may exist.
 const SAME_HEAD_MAX: u32 = 1_000;
 
@@ -26,6 +25,14 @@ const SAME_HEAD_MAX: u32 = 1_000;
 pub struct BackupFolder {
     dir: PathBuf,
     keys: Option<PathBuf>,
+    further_records: Vec<RecordKind>,
+}
+
+/// A verified backup, for which no key file was written.
+#[derive(Debug)]
+pub struct WrittenBackup {
+    pub file: PathBuf,
+    pub written: Written,
 }
 
 /// A backup that was written and verified.
@@ -49,7 +56,35 @@ impl BackupFolder {
     /// Uses this folder, which is created when it is needed. `keys` is the path of the key file; by default it is in
     /// the folder.
     pub const fn new(dir: PathBuf, keys: Option<PathBuf>) -> Self {
-        Self { dir, keys }
+        Self { dir, keys, further_records: Vec::new() }
+    }
+
+    /// Adds kinds of records to each backup, which are read in this order.
+    #[must_use]
+    pub fn with_records(self, further_records: Vec<RecordKind>) -> Self {
+        Self { further_records, ..self }
+    }
+
+    /// Lists the backups of all logs, in no order. Blocks on the file system.
+    ///
+    /// # Errors
+    /// If the folder or a backup in it can't be opened.
+    pub fn list(&self) -> Result<Vec<KeptBackup>, BackupError> {
+        let entries = match fs::read_dir(&self.dir) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+            entries => entries?,
+        };
+        let mut backups = Vec::new();
+        for entry in entries {
+            let entry = entry?;
+            let name = entry.file_name();
+            let Some(backup) = KeptBackup::named(&name.to_string_lossy(), None) else { continue };
+            let Some(mut input) = open_if_exists(&entry.path())? else { continue };
+            // The time of the file itself changes when it is copied.
+            let made_at = LineReader::new(&mut input).first(BACKUP).ok().map(|header| header.made_at);
+            backups.push(KeptBackup { made_at, ..backup });
+        }
+        Ok(backups)
     }
 
     /// Returns the folder.
@@ -80,19 +115,33 @@ impl BackupFolder {
         now: Timestamp,
         progress: ProgressCallback<'_>,
     ) -> Result<TakenBackup, BackupError> {
+        let WrittenBackup { file, written } = self.take_without_keys(store, now, progress).await?;
+        let Written { head, digest, bytes } = written;
+        let KeysWritten { keys, .. } = self.replace_keys(store, head.log_id, now).await?;
+        Ok(TakenBackup { head, digest, bytes, file, keys_file: self.keys_file(head.log_id), keys })
+    }
+
+    /// Like [`Self::take`], but leaves the key file alone.
+    ///
+    /// # Errors
+    /// [`BackupError`]. There is no new backup then.
+    pub async fn take_without_keys(
+        &self,
+        store: &dyn Store,
+        now: Timestamp,
+        progress: ProgressCallback<'_>,
+    ) -> Result<WrittenBackup, BackupError> {
         make_dir(&self.dir).map_err(|source| at(&self.dir, source))?;
         let log_id = store.head().await?.log_id;
         let _lock = self.lock(log_id)?;
         let unfinished = self.dir.join(format!("charter-{log_id}.backup.new"));
         let mut out = begin_file(&unfinished)?;
-        let written = write(store, now, &mut out, progress).await?;
+        let written = write_with(store, now, &self.further_records, &mut out, progress).await?;
         out.flush().map_err(|source| at(&unfinished, source))?;
         require_intact(&unfinished, &written, progress)?;
-        let Written { head, digest, bytes } = written;
-        let file = self.free_name(&head)?;
+        let file = self.free_name(&written.head)?;
         finish_file(out, &file)?;
-        let KeysWritten { keys, .. } = self.replace_keys(store, log_id, now).await?;
-        Ok(TakenBackup { head, digest, bytes, file, keys_file: self.keys_file(log_id), keys })
+        Ok(WrittenBackup { file, written })
     }
 
     /// Replaces an existing key file by one with the keys of the current users. To be called after a key was destroyed.
@@ -177,7 +226,11 @@ impl BackupFolder {
         ))
     }
 
-    async fn replace_keys(
+    /// Writes the key file. Blocks on the file system.
+    ///
+    /// # Errors
+    /// As [`Self::refresh_keys`].
+    pub async fn replace_keys(
         &self,
         store: &dyn Store,
         log_id: LogId,

@@ -43,7 +43,7 @@ pub(super) enum Row {
     },
     /// A user's password hash.
     Password { user: UserId, hash: String },
-    /// A record of a second factor, of a proof that was used, or of a key.
+    /// A record of a second factor, of a proof that was used, of a key, of a sign-in or of decisions.
     Record(RecordRow),
     /// A user's key; only in key files.
     UserKey { user: UserId, key: Hex },

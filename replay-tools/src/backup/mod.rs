@@ -3,19 +3,20 @@
 //!
 //! **A backup contains no user keys.** A user's key decrypts every name that the user ever had in the log, so an erased
 //! user would reappear with each old backup. The keys are in one file beside the backups, which every backup replaces.
-//! Sessions, tokens, setup codes, challenges, sign-ins and idempotency records are in neither file, so they are not
-//! restored.
+//! Sessions, tokens, setup codes, challenges and idempotency records are in neither file, so they are not restored.
 //!
 //! Must not know when backups are taken, nor how results are shown.
 
 mod folder;
 mod format;
+mod kept;
 mod keys;
 mod read;
 mod restore;
 mod write;
 
-pub use folder::{BackupFolder, TakenBackup};
+pub use folder::{BackupFolder, TakenBackup, WrittenBackup};
+pub use kept::{KeptBackup, outdated_backups};
 pub use keys::{KeysWritten, UserKeys, read_keys, write_keys};
 pub use read::{Contents, Verified, check, verify};
 pub use restore::{Options, Restored, require_empty, restore};

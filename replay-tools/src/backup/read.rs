@@ -13,7 +13,7 @@ use crate::{
 use charter_events::{Hash, Head, StoredEvent, Timestamp, UserId};
 use charter_policy::Policy;
 use charter_store::{PasswordHash, Record, RecordKind, chain, chain::Verifier};
-use std::io::BufRead;
+use std::{collections::BTreeSet, io::BufRead};
 
 /// The contents of a backup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,13 +31,15 @@ pub struct Contents {
 }
 
 /// A backup that can be restored.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Verified {
     pub contents: Contents,
     /// The policy that results from its events.
     pub policy: Policy,
     /// The records of the keys that have replaced the installation's first ones.
     pub key_records: Vec<Record>,
+    /// The kinds of which it has at least one record.
+    pub record_kinds: BTreeSet<RecordKind>,
 }
 
 /// Checks that a backup is complete, unchanged, and one chain of events.
@@ -67,19 +69,20 @@ pub fn verify(
     let mut file = BackupReader::begin(input)?;
     let mut policy = Policy::new();
     let mut key_records = Vec::new();
+    let mut record_kinds = BTreeSet::new();
     while let Some(entry) = file.next()? {
         if let Entry::Event(stored) = &entry {
             replay::apply(&mut policy, stored)
                 .map_err(|NotApplied { offset, why }| BackupError::Replay { offset, why })?;
         }
         file.report_progress(&entry, progress)?;
-        if let Entry::Record(record) = entry
-            && record.kind == RecordKind::Key
-        {
+        let Entry::Record(record) = entry else { continue };
+        record_kinds.insert(record.kind);
+        if record.kind == RecordKind::Key {
             key_records.push(record);
         }
     }
-    Ok(Verified { contents: file.contents()?, policy, key_records })
+    Ok(Verified { contents: file.contents()?, policy, key_records, record_kinds })
 }
 
 /// How many events are read between two reports of the progress.

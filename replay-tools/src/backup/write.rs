@@ -13,7 +13,8 @@ use charter_store::{
 use std::io::Write;
 
 const WARNING: &str = "keys of the installation and password hashes: keep secret";
-/// Challenges last only minutes. Sign-ins are left out, because a backup would keep them beyond their stated time.
+/// Challenges last only minutes. Sign-ins and decisions are left out unless the operator asks for them, because a
+/// backup keeps them beyond their stated time.
 const RECORDS_BACKED_UP: [RecordKind; 3] = [RecordKind::Factor, RecordKind::Spent, RecordKind::Key];
 
 /// A backup that was written.
@@ -38,6 +39,16 @@ pub async fn write(
     out: &mut (dyn Write + Send),
     progress: ProgressCallback<'_>,
 ) -> Result<Written, BackupError> {
+    write_with(store, made_at, &[], out, progress).await
+}
+
+pub(super) async fn write_with(
+    store: &dyn Store,
+    made_at: Timestamp,
+    further_records: &[RecordKind],
+    out: &mut (dyn Write + Send),
+    progress: ProgressCallback<'_>,
+) -> Result<Written, BackupError> {
     let head = store.head().await?;
     let mut lines = LineWriter::new(out);
     lines.line(&Header {
@@ -53,7 +64,7 @@ pub async fn write(
     let signing_key = keys.signing_key.as_ref().map(|key| Hex::new(key.expose()));
     lines.row(&Row::Installation { tag_key: Hex::new(keys.tag_key.expose()), signing_key })?;
     passwords(store, &mut lines).await?;
-    for kind in RECORDS_BACKED_UP {
+    for &kind in RECORDS_BACKED_UP.iter().chain(further_records) {
         records(store, kind, &mut lines).await?;
     }
     let file_digest = lines.end()?;

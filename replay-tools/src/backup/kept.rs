@@ -1,0 +1,67 @@
+//! What the name of a backup says, and the rule by which old backups are deleted. Pure.
+
+use charter_events::{Hash, LogId, Offset, Timestamp};
+use std::collections::BTreeSet;
+
+/// How many hexadecimal digits of the last event's hash are in a backup's name.
+pub(super) const HASH_DIGITS: usize = 12;
+const LOG_ID_CHARS: usize = 36;
+/// These many backups stay whatever their age, so that a wrong clock can't delete them all.
+const NEWEST_KEPT: usize = 3;
+const DAY_MICROS: i64 = 86_400_000_000;
+const WEEK_MICROS: i64 = 7 * DAY_MICROS;
+
+/// A backup in a folder or a bucket.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct KeptBackup {
+    pub name: String,
+    pub log_id: LogId,
+    /// Its last event.
+    pub offset: Offset,
+    /// `None` if the beginning of the file is damaged.
+    pub made_at: Option<Timestamp>,
+    pub(super) hash_digits: String,
+}
+
+impl KeptBackup {
+    /// Returns `None` for a name that Charter does not give to backups.
+    pub fn named(name: &str, made_at: Option<Timestamp>) -> Option<Self> {
+        let stem = name.strip_prefix("charter-")?.strip_suffix(".backup")?;
+        let (log_id, rest) = stem.split_at_checked(LOG_ID_CHARS)?;
+        let mut parts = rest.strip_prefix('-')?.split('-');
+        let offset = Offset::new(parts.next()?.parse().ok()?)?;
+        let hash_digits = parts.next().filter(|digits| digits.len() == HASH_DIGITS)?.to_owned();
+        let is_renamed = parts.any(|number| number.parse::<u32>().is_err());
+        let log_id = log_id.parse().ok()?;
+        (!is_renamed).then(|| Self { name: name.to_owned(), log_id, offset, made_at, hash_digits })
+    }
+
+    /// Whether its last event has this hash.
+    pub fn ends_with(&self, hash: Hash) -> bool {
+        hash.to_string().starts_with(&self.hash_digits)
+    }
+}
+
+/// Returns the backups of one history that may be deleted. These stay: the three newest, the first of each day for a
+/// week, and the first of each week. Only the three newest may be more than `days` older than the newest backup.
+pub fn outdated_backups(backups: &[KeptBackup], days: u32) -> Vec<&KeptBackup> {
+    let micros = |backup: &KeptBackup| backup.made_at.unwrap_or_default().as_micros();
+    let mut candidates: Vec<&KeptBackup> = backups.iter().filter(|backup| backup.made_at.is_some()).collect();
+    candidates.sort_by_key(|backup| backup.offset);
+    let newest = candidates.last().map_or(0, |backup| micros(backup));
+    candidates.truncate(candidates.len().saturating_sub(NEWEST_KEPT));
+
+    let mut covered_days = BTreeSet::new();
+    let mut covered_weeks = BTreeSet::new();
+    candidates.retain(|backup| {
+        let time = micros(backup);
+        let age = newest - time;
+        if age > i64::from(days).saturating_mul(DAY_MICROS) {
+            return true;
+        }
+        let is_daily = age <= WEEK_MICROS && covered_days.insert(time / DAY_MICROS);
+        let is_weekly = covered_weeks.insert(time / WEEK_MICROS);
+        !is_daily && !is_weekly
+    });
+    candidates
+}
