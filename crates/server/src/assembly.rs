@@ -2,7 +2,6 @@
 
 use crate::{
     accounts,
-    backup::FolderBackups,
     banner::Banner,
     error::{Result, ResultExt, ServerError, error_chain},
     features::{Features, Listeners},
@@ -14,10 +13,10 @@ use crate::{
     shutdown::{Shutdown, StopRequest},
     store::{OpenStore, store_failure},
     stream::{BusConnection, RunningPublisher},
-    telemetry::{metrics::Metrics, traces},
+    telemetry::{metrics::Metrics, traces, upkeep::UpkeepGauges},
     wrapping,
 };
-use charter_control::{Backups, Clock, Config, ControlPlane, StartError, Started, SystemClock};
+use charter_control::{Backups, Clock, Config, ControlPlane, PeriodicWork, StartError, Started, SystemClock};
 use charter_http::HttpConfig;
 use std::{sync::Arc, time::Duration};
 
@@ -112,7 +111,11 @@ impl Parts {
         let started = ControlPlane::start(opened.store.clone(), config).await;
         let Started { control, setup_code, .. } = started.map_err(|error| not_started(&error))?;
         control.spawn(keep_head_file(control.clone(), location.data_folder().to_owned()));
-        options.backups.warn_about_old_keys_file(location, control.log_id());
+        let gauges = UpkeepGauges { control: control.clone(), location: location.clone() };
+        control.spawn(gauges.repeat_until(control.stop_signal().clone()));
+        if let Some(place) = &setup.backups {
+            place.warn_about_old_key_file(control.log_id());
+        }
         let (publisher, features) = match start_publisher_and_features(&setup, &control, bus).await {
             Ok(started) => started,
             Err(error) => {
@@ -161,8 +164,9 @@ async fn start_publisher_and_features(
     bus: Option<BusConnection>,
 ) -> Result<(Option<RunningPublisher>, Features)> {
     setup.options.decision_log.start(control, bus.as_ref().map(BusConnection::bus)).await;
+    let trimmable = setup.options.schedule.start(control, setup.backups.clone());
     let publisher = match bus {
-        Some(bus) => Some(bus.publish(control, setup.options.nats_max_bytes).await?),
+        Some(bus) => Some(bus.publish(control, setup.options.nats_max_bytes, trimmable).await?),
         None => None,
     };
     Ok((publisher, Features::start(&setup.options.features, control, &setup.location).await?))
@@ -179,7 +183,7 @@ async fn stop(control: ControlPlane, features: Features, publisher: Option<Runni
 }
 
 fn control_config(
-    Setup { options, location, demo_clock, .. }: &Setup,
+    Setup { options, location, backups, demo_clock, .. }: &Setup,
     reporter: &Arc<dyn Reporter>,
 ) -> Result<Config> {
     let reporter = Arc::clone(reporter);
@@ -195,8 +199,7 @@ fn control_config(
     config.engine.progress = Some(Arc::new(move |progress| reporter.progress(progress)));
     config.engine.follow_every = location.is_shared().then_some(FOLLOW_EVERY);
     config.engine.stale_decisions = Duration::from_secs(options.stale_decisions);
-    config.backups =
-        options.backups.folder(location).map(|folder| Arc::new(FolderBackups(folder)) as Arc<dyn Backups>);
+    config.backups = backups.clone().map(|place| Arc::new(place) as Arc<dyn Backups>);
     config.decision_log = options.decision_log.config();
     config.wrapping_keys = options.wrapping.keys()?;
     config.accounts.mailer = options.mail.mailer()?;

@@ -2,7 +2,7 @@
 
 use crate::{
     accounts::{AccountArgs, oidc::OidcArgs, smtp_mailer::MailArgs},
-    backup::FolderArgs,
+    backup::{BackupPlace, PlaceArgs, ScheduleArgs},
     decision_log::DecisionLogArgs,
     demo_clock::DemoClock,
     error::{Result, ServerError},
@@ -37,7 +37,9 @@ pub struct Options {
     #[arg(long, env = "CHARTER_NATS_MAX_BYTES", value_name = "BYTES")]
     pub(crate) nats_max_bytes: Option<NonZeroU64>,
     #[command(flatten)]
-    pub(crate) backups: FolderArgs,
+    pub(crate) backups: PlaceArgs,
+    #[command(flatten)]
+    pub(crate) schedule: ScheduleArgs,
     #[command(flatten)]
     pub(crate) wrapping: WrappingArgs,
     #[command(flatten)]
@@ -85,6 +87,7 @@ pub(crate) struct Setup {
     pub(crate) options: Options,
     pub(crate) location: StoreLocation,
     pub(crate) nats: Option<NatsConfig>,
+    pub(crate) backups: Option<BackupPlace>,
     pub(crate) tls: Option<Tls>,
     pub(crate) provider: Option<IdentityProvider>,
     pub(crate) gateway_routes: Option<Routes>,
@@ -121,7 +124,8 @@ impl Options {
         let location = self.store.location()?;
         let nats = self.nats.config("charter server")?;
         self.decision_log.check(nats.is_some())?;
-        Ok(Setup { options: self, location, nats, tls, provider, gateway_routes, demo_clock: None })
+        let backups = self.backup_place()?;
+        Ok(Setup { options: self, location, nats, backups, tls, provider, gateway_routes, demo_clock: None })
     }
 
     /// Returns the settings that can't be used, by key. Opens nothing and sends no request.
@@ -134,6 +138,7 @@ impl Options {
                 "decisions_to_nats",
                 self.decision_log.check(!matches!(self.nats.config("charter server"), Ok(None))),
             ),
+            ("backups", self.backup_place().map(drop)),
             ("listen", self.listening.refuse_plaintext()),
             ("tls_certificate", self.listening.tls().map(drop)),
             ("trusted_proxy", self.listening.refuse_trust_in_all()),
@@ -148,6 +153,14 @@ impl Options {
             ("log", logs::filter(&self.log).map(drop)),
         ];
         checks.into_iter().filter_map(|(key, checked)| Some((key, checked.err()?))).collect()
+    }
+
+    fn backup_place(&self) -> Result<Option<BackupPlace>> {
+        // A wrong store is reported by its own check.
+        let Ok(location) = self.store.location() else { return Ok(None) };
+        let place = self.backups.place(&location)?;
+        self.schedule.check(place.as_ref())?;
+        Ok(place)
     }
 
     fn gateway_routes(&self) -> Result<Option<Routes>> {

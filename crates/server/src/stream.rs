@@ -14,7 +14,7 @@ use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
-use tokio::task::JoinHandle;
+use tokio::{sync::watch, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 
 /// How long publishing the remaining events may take at the end.
@@ -66,11 +66,13 @@ impl BusConnection {
         self,
         control: &ControlPlane,
         bytes_max: Option<NonZeroU64>,
+        trimmable: watch::Receiver<Offset>,
     ) -> Result<RunningPublisher> {
         let bus = self.bus;
         let log_id = control.log_id();
         let publisher = Publisher::new(bus.clone(), control.store(), log_id, control.versions())
-            .with_stream_bytes_max(bytes_max);
+            .with_stream_bytes_max(bytes_max)
+            .with_trimming(trimmable);
         let error = match self.error {
             Some(error) => Some(error),
             None => publisher.prepare().await.err(),

@@ -41,6 +41,11 @@ impl ControlPlane {
         self.inner.leader_work.lock().await.push(work);
     }
 
+    /// Whether this server did the last round of housekeeping for all servers.
+    pub async fn leads_housekeeping(&self) -> bool {
+        self.inner.housekeeping_lead.lock().await.is_some()
+    }
+
     /// Runs one round of housekeeping. The background task does this regularly.
     pub async fn housekeeping(&self, delete_old_rows: bool) {
         let inner = &self.inner;

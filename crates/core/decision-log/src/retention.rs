@@ -40,6 +40,9 @@ impl DecisionLog {
                 stored::write(&self.engine, &[stored::put_horizon(horizon)]).await?;
                 self.delete(period.id).await?;
                 bytes -= period.bytes;
+                if has_no_room && !self.is_too_old(&period, now) {
+                    metrics::counter!("charter_decision_log_cuts_total").increment(1);
+                }
             } else if period.erasures < erased.count() {
                 self.remove_erased(period, &erased).await?;
             }

@@ -1,7 +1,10 @@
 //! Where backups go. The file of user keys is only replaced by the installation it belongs to, whatever a server is
 //! started with.
 
-use super::{BackupProgress, FolderArgs, FolderBackups};
+use super::{
+    PlaceArgs,
+    place::{BackupPlace, BackupProgress},
+};
 use crate::store::StoreLocation;
 use charter_control::{BackupWatch, Config, ControlPlane, RecoveryTarget, RequestMeta};
 use charter_events::{Offset, Profile, Timestamp, Via};
@@ -20,10 +23,11 @@ use std::{
 
 /// Starts a control plane that uses this file of keys. Housekeeping only runs when a test calls it.
 async fn server(store: &MemoryStore, dir: &Path) -> ControlPlane {
-    let args = FolderArgs { backups: Some(dir.to_owned()), backup_keys: Some(dir.join("users.keys")) };
-    let folder = args.folder(&StoreLocation::Folder(dir.to_owned())).unwrap();
     let config = Config::default().with(|config| {
-        config.backups = Some(Arc::new(FolderBackups(folder)));
+        config.backups = Some(Arc::new(BackupPlace::Folder(BackupFolder::new(
+            dir.to_owned(),
+            Some(dir.join("users.keys")),
+        ))));
         config.housekeeping_every = Duration::from_secs(1_000_000);
         config.engine.verify_every = None;
         config.projector.projections = Vec::new();
@@ -73,8 +77,7 @@ fn backup_in(dir: &Path) -> Vec<u8> {
 async fn backup_error(store: &MemoryStore, dir: &Path) -> String {
     let control = server(store, dir).await;
     control.housekeeping(true).await;
-    let args = FolderArgs { backups: Some(dir.to_owned()), backup_keys: Some(dir.join("users.keys")) };
-    let backups = FolderBackups(args.folder(&StoreLocation::Folder(dir.to_owned())).unwrap());
+    let backups = BackupPlace::Folder(BackupFolder::new(dir.to_owned(), Some(dir.join("users.keys"))));
     let result = control.take_backup(&backups, None, RequestMeta::new(Via::Cli), Arc::default()).await;
     control.shutdown().await;
     result.unwrap_err().to_string()
@@ -127,8 +130,8 @@ async fn keys_file_is_updated_after_restart() {
     assert_eq!(read_keys(&mut keys.as_slice()).unwrap().keys.len(), 2);
 }
 
-fn args(backups: Option<&str>) -> FolderArgs {
-    FolderArgs { backups: backups.map(PathBuf::from), backup_keys: None }
+fn args(backups: Option<&str>) -> PlaceArgs {
+    PlaceArgs { backups: backups.map(PathBuf::from), backup_keys: None, backup_include: Vec::new() }
 }
 
 #[test]
@@ -137,14 +140,14 @@ fn backup_folder_has_default_for_data_folder_only() {
     let url = "postgres://ann@db.example/charter".parse().unwrap();
     let database = StoreLocation::Database { url: Box::new(url), data: "data".into() };
     let dir =
-        |given, location: &StoreLocation| args(given).folder(location).map(|folder| folder.dir().to_owned());
+        |given, location: &StoreLocation| args(given).place(location).unwrap().map(|place| place.to_string());
     assert_eq!(dir(None, &folder), Some("data/backups".into()));
     assert_eq!(dir(Some(""), &folder), Some("data/backups".into()));
     assert_eq!(dir(Some("there"), &folder), Some("there".into()));
     assert_eq!(dir(Some("none"), &folder), None);
     assert_eq!(dir(None, &database), None);
     assert_eq!(dir(Some("there"), &database), Some("there".into()));
-    assert!(args(None).required_folder(&database).is_err());
+    assert!(args(None).required_place(&database).is_err());
 }
 
 #[test]

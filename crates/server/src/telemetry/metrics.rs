@@ -51,6 +51,11 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ),
     ("charter_commands_total", Counter, "Commands by outcome: accepted, repeated, refused or unavailable"),
     ("charter_decision_log_bytes", Gauge, "Size of the decision log, on the server that does housekeeping"),
+    (
+        "charter_decision_log_cuts_total",
+        Counter,
+        "Periods of decisions that were deleted early for lack of room",
+    ),
     ("charter_decision_log_failures_total", Counter, "Times that the decision log could not be written"),
     ("charter_decisions_dropped_total", Counter, "Requests for which the decision log had no room"),
     ("charter_decisions_recorded_total", Counter, "Decisions that were recorded"),
@@ -68,7 +73,12 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_http_event_streams", Gauge, "Open event streams"),
     ("charter_http_request_seconds", Seconds, "Duration of requests"),
     ("charter_http_requests_total", Counter, "Requests"),
-    ("charter_last_backup_timestamp_seconds", Gauge, "Time of this server's last backup"),
+    ("charter_key_age_seconds", Gauge, "Age of each current key of the installation"),
+    (
+        "charter_last_backup_timestamp_seconds",
+        Gauge,
+        "Time of the last backup in the log, or 0 if it has none",
+    ),
     ("charter_lease_age_seconds", Gauge, "Seconds since this server last renewed its lease"),
     ("charter_letters_total", Counter, "E-mails by outcome: sent, tried or given_up"),
     ("charter_lock_timeouts_total", Counter, "Transactions that waited too long for the lock on the log"),
@@ -102,10 +112,12 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_servers", Gauge, "Running servers"),
     ("charter_sign_ins_dropped_total", Counter, "Sign-ins and failures that were too many to be recorded"),
     ("charter_sign_ins_total", Counter, "Sign-ins by method and outcome"),
+    ("charter_store_bytes", Gauge, "Size of the log and the tables on their disk"),
     ("charter_store_unavailable_seconds", Gauge, "Seconds since the database became unreachable"),
     ("charter_stream_forked", Gauge, "1 if the stream has another history than the log"),
     ("charter_stream_missing_events", Gauge, "Events before the last one on the stream that it has lost"),
     ("charter_tables_leads", Gauge, "1 if this server updates the projections"),
+    ("charter_tokens_ending", Gauge, "Long-lived tokens that end within 14 days"),
     ("charter_trace_spans_total", Counter, "Spans of traces by outcome: sent, failed or dropped"),
     ("charter_writer_batch_commands", Commands, "Commands in one transaction"),
     ("charter_writer_queue_depth", Gauge, "Commands that are waiting"),
@@ -115,6 +127,28 @@ const METRICS: &[(&str, Kind, &str)] = &[
         "Events for the webhook by outcome: sent, set_aside or dropped",
     ),
     ("charter_webhook_failing", Gauge, "1 while an event waits whose last request to the webhook failed"),
+];
+
+/// The gauges that are measured only after a while, or only on one server. They are NaN until then.
+const UNKNOWN_AT_START: [&str; 12] = [
+    "charter_clock_fault",
+    "charter_decision_log_bytes",
+    "charter_erasures_overdue",
+    "charter_erasures_waiting",
+    "charter_follow_lag_events",
+    "charter_lease_age_seconds",
+    "charter_log_head",
+    "charter_store_bytes",
+    "charter_store_unavailable_seconds",
+    "charter_tokens_ending",
+    "charter_clock_skew_seconds",
+    "charter_clock_behind_log_seconds",
+];
+const ZERO_AT_START: [&str; 4] = [
+    "charter_housekeeping_leads",
+    "charter_past_policies",
+    "charter_tables_leads",
+    "charter_writer_queue_depth",
 ];
 
 /// Returns the name and the Prometheus type of every metric.
@@ -169,8 +203,25 @@ fn install_recorder() -> Result<PrometheusHandle> {
             Seconds | Commands => metrics::describe_histogram!(*name, *about),
         }
     }
-    metrics::counter!("charter_log_lines_dropped_total").increment(0);
+    set_initial_values();
     Ok(handle)
+}
+
+/// A rule can't see the first rise of a series that begins with that rise.
+fn set_initial_values() {
+    for name in UNKNOWN_AT_START {
+        metrics::gauge!(name).set(f64::NAN);
+    }
+    for name in ZERO_AT_START {
+        metrics::gauge!(name).set(0.0);
+    }
+    for outcome in ["done", "failed"] {
+        metrics::counter!("charter_backups_total", "outcome" => outcome).increment(0);
+    }
+    metrics::counter!("charter_decision_log_cuts_total").increment(0);
+    metrics::counter!("charter_decision_log_failures_total").increment(0);
+    metrics::counter!("charter_decisions_unpublished_total").increment(0);
+    metrics::counter!("charter_log_lines_dropped_total").increment(0);
 }
 
 async fn merge_regularly(recorder: PrometheusHandle) {

@@ -73,6 +73,16 @@ impl LogStore for PostgresStore {
         Ok(usize::try_from(deleted).unwrap_or(usize::MAX))
     }
 
+    async fn database_bytes(&self) -> Result<Option<u64>, StoreError> {
+        const MEASURING: &str = "measuring the database";
+        let statement = Statement::new("SELECT pg_database_size(current_database())");
+        let Some(row) = self.readers.row(MEASURING, statement, pool::READ_MAX).await? else {
+            return Ok(None);
+        };
+        let bytes: i64 = row.try_get(0).map_err(|error| StoreError::unavailable(MEASURING, error))?;
+        Ok(u64::try_from(bytes).ok())
+    }
+
     async fn adopt_log_id(&self, log_id: LogId) -> Result<(), StoreError> {
         const SQL: &str = "UPDATE log.log_head SET log_id = $1 WHERE one AND head = 0";
         match self.writer()?.once(vec![Statement::new(SQL).with(log_id.as_uuid())?]).await? {

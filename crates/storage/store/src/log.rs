@@ -76,6 +76,14 @@ pub trait LogStore: Send + Sync {
     async fn adopt_log_id(&self, _log_id: LogId) -> Result<(), StoreError> {
         Err(refused("the id of this log can't be changed"))
     }
+
+    /// Returns the bytes that a database server uses for this store. A store in local files returns `None`.
+    ///
+    /// # Errors
+    /// [`StoreError::Unavailable`].
+    async fn database_bytes(&self) -> Result<Option<u64>, StoreError> {
+        Ok(None)
+    }
 }
 
 /// Collects the hashes of rows that should have the consecutive offsets after `after`. A row that is missing or

@@ -14,7 +14,7 @@ use charter_replay_tools::{
 };
 use charter_server::{
     ErrorKind,
-    backup::{FolderArgs, FolderBackups},
+    backup::{BackupPlace, PlaceArgs},
     store::{Access, OpenStore, StoreArgs},
 };
 use serde_json::{Value, json};
@@ -58,7 +58,7 @@ struct Take {
     #[command(flatten)]
     store: StoreArgs,
     #[command(flatten)]
-    folder: FolderArgs,
+    place: PlaceArgs,
 }
 
 #[derive(Debug, clap::Args)]
@@ -122,7 +122,7 @@ fn text<'a>(value: &'a Value, member: &str) -> &'a str {
 
 async fn take_offline(app: &App, args: &Take) -> Outcome {
     let location = args.store.location()?;
-    let folder = args.folder.required_folder(&location)?;
+    let place = args.place.required_place(&location)?;
     // Opening a store for writing would create a missing one, and there would be nothing to back up.
     location.open(Access::ReadOnly).await?.close().await;
     charter_server::loss::require_no_loss(&location).await?;
@@ -133,7 +133,7 @@ async fn take_offline(app: &App, args: &Take) -> Outcome {
             failure
         }
     })?;
-    let done = take_backup(app, &opened, FolderBackups(folder)).await;
+    let done = take_backup(app, &opened, place).await;
     opened.close().await;
     let result = done?;
     let output = json!({"detail": result.to_string(), "result": result});
@@ -222,21 +222,30 @@ fn verify_file(app: &App, args: &Verify) -> Outcome {
 /// Verifies a backup, and returns it with its open file.
 pub(crate) fn open_verified(app: &App, path: &Path) -> Outcome<(File, Verified)> {
     let mut file = File::open(path).context(format_args!("read `{}`", path.display()))?;
+    let verified = verify_open(app, &mut file, path)?;
+    Ok((file, verified))
+}
+
+pub(crate) fn verify_open(app: &App, file: &mut File, path: &Path) -> Outcome<Verified> {
     let mut bar = None;
     let mut report_progress = |Progress { at, end }| {
         bar.get_or_insert_with(|| app.out.progress("verifying", Some(end.get()))).set_position(at.get());
         true
     };
-    let verified = verify(&mut BufReader::new(&mut file), &mut report_progress);
+    let verified = verify(&mut BufReader::new(file), &mut report_progress);
     if let Some(bar) = bar {
         bar.finish();
     }
-    Ok((file, verified.map_err(|error| not_a_backup(path, &error))?))
+    verified.map_err(|error| not_a_backup(path, &error))
 }
 
 /// Reads a file of user keys.
 pub(crate) fn read_keys_file(path: &Path) -> Outcome<UserKeys> {
     let file = File::open(path).context(format_args!("read `{}`", path.display()))?;
+    read_open_keys(file, path)
+}
+
+pub(crate) fn read_open_keys(file: File, path: &Path) -> Outcome<UserKeys> {
     read_keys(&mut BufReader::new(file)).map_err(|error| {
         Failure::error(format!(
             "`{}` is not an unchanged file of user keys: {}",

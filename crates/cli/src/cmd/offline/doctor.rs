@@ -101,6 +101,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         findings.push("stream", stream::examine(&nats, opened.store.as_ref(), &head).await);
     }
     if let Some(policy) = &policy {
+        findings.push_protection("backups", protection::examine_backups(policy));
         findings.push_protection("second factors", args.protection.examine_factors(policy));
         for protection in keepers::examine(policy) {
             findings.push_protection("keepers", protection);
