@@ -13,6 +13,7 @@ mod export_cloudevents;
 pub mod export_ocsf;
 pub mod import;
 pub mod inventory;
+pub mod later_events;
 mod line_format;
 pub mod ndjson;
 pub mod prove;

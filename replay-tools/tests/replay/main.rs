@@ -4,6 +4,10 @@ mod as_of;
 mod backup;
 mod derived_data;
 mod export_import;
+#[cfg(test)]
+mod kept_backups;
+#[cfg(test)]
+mod later_events;
 mod secrets;
 mod simulation;
 mod tamper;
