@@ -171,7 +171,7 @@ pub(crate) enum Verb {
     Backup(cmd::host::backup::Args),
 
     /// Restore a backup into an empty store
-    Restore(cmd::offline::restore::Args),
+    Restore(Box<cmd::offline::restore::Args>),
     /// Show lost events, or agree to go on without them
     AcceptLoss(cmd::offline::accept_loss::Args),
     /// Update the schema of a store

@@ -6,12 +6,16 @@ use crate::{
     exit::{Failure, Outcome},
     help, variables,
 };
-use charter_server::settings::{ReadError, SettingsFile};
+use charter_server::{
+    input::SecretArg,
+    settings::{ReadError, SettingsFile},
+};
 use clap::{ArgMatches, Command, FromArgMatches, parser::ValueSource};
 use std::path::{Path, PathBuf};
 
 /// The verbs on the host that read the file, because they share options with the server.
-const VERBS: [&str; 7] = ["serve", "migrate", "doctor", "recover-admin", "backup", "restore", "accept-loss"];
+const VERBS: [&str; 9] =
+    ["serve", "migrate", "doctor", "recover-admin", "backup", "restore", "accept-loss", "replay", "verify"];
 
 /// Parses the command line. The file's values apply where neither a flag nor a variable is set. An invalid command line
 /// ends the program with a message; an invalid file is returned as a failure.
@@ -27,17 +31,50 @@ pub(crate) fn parse_command_line() -> Outcome<Cli> {
     } else if let Some((verb, verb_matches)) = matches.subcommand()
         && VERBS.contains(&verb)
     {
-        variables::refuse_mistyped()?;
-        if let Some(path) = config_file(verb_matches) {
+        // These two verbs also run far from any server, where such variables may mean anything.
+        if !matches!(verb, "replay" | "verify") {
+            variables::refuse_mistyped()?;
+        }
+        if let Some(path) = config_file(verb_matches).filter(|_| !is_about_own_source(verb, verb_matches)) {
             let file = read(&path)?;
             matches = help::parse(file.set_defaults(help::command(), verb));
         }
+    }
+    if let Some(restore) = matches.subcommand_matches("restore") {
+        refuse_folder_beside_database(restore)?;
     }
     if matches.subcommand_name() == Some("deploy") {
         // Its `--config` names the values of a class, and would take the server's file from the variable.
         matches = help::parse(help::command().mut_arg("config", |arg| arg.env(None::<&str>)));
     }
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| Failure::usage(error.to_string()))
+}
+
+fn is_typed(matches: &ArgMatches, id: &str) -> bool {
+    matches.try_contains_id(id).is_ok() && matches.value_source(id) == Some(ValueSource::CommandLine)
+}
+
+/// Whether a tool for logs was told which folder or file to use. The server's database must not replace that.
+fn is_about_own_source(verb: &str, matches: &ArgMatches) -> bool {
+    match (verb, matches.subcommand()) {
+        ("replay", Some(("import", import))) => is_typed(import, "data"),
+        ("replay", Some((_, tool))) => is_typed(tool, "data") || is_typed(tool, "file"),
+        ("verify", _) => is_typed(matches, "data") || is_typed(matches, "file"),
+        _ => false,
+    }
+}
+
+/// A user who types only a folder expects the restore there, and not in the database of the configuration.
+fn refuse_folder_beside_database(restore: &ArgMatches) -> Outcome<()> {
+    let has_database = restore.get_one::<SecretArg>("database_url").is_some_and(|url| url.given().is_some());
+    if has_database && is_typed(restore, "data") && !is_typed(restore, "database_url") {
+        return Err(Failure::usage(
+            "`--data` names a folder, but this would restore into the configured database",
+        )
+        .hint("to try the backup in a folder, use `--trial FOLDER`")
+        .hint("to restore into the database, name the data folder with `CHARTER_DATA` instead"));
+    }
+    Ok(())
 }
 
 /// The variables of a developer's shell may name a real database, stream or mail server, and the usual port be taken.

@@ -11,7 +11,7 @@ use crate::{
 use clap::CommandFactory;
 
 impl Verb {
-    /// Whether all changes of this verb are requests to the server, so that they can be previewed.
+    /// Whether all changes of this verb are requests to the server, or it has a preview of its own.
     const fn can_be_previewed(&self) -> bool {
         matches!(
             self,
@@ -39,6 +39,7 @@ impl Verb {
                 | Self::Password(_)
                 | Self::Import(_)
                 | Self::Invitation(_)
+                | Self::Restore(_)
         )
     }
 }
@@ -119,7 +120,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Log(verb) => history::log::run(app, verb).await,
         Verb::Follow(args) => history::follow::run(app, args).await,
         Verb::Backup(args) => host::backup::run(app, args).await,
-        Verb::Restore(args) => offline::restore::run(app, args).await,
+        Verb::Restore(args) => offline::restore::run(app, *args).await,
         Verb::AcceptLoss(args) => offline::accept_loss::run(app, args).await,
         Verb::Test(args) => offline::test::run(app, args),
         Verb::Demo(args) => set_up::demo::run(app, args).await,

@@ -15,7 +15,10 @@ use charter_events::{
 };
 use charter_policy::{Caller, Policy, UserView};
 use charter_store::{Append, Batch, Chain, Key32, Record, SecretWrite, Store};
-use std::io::{BufRead, BufReader, Read, Seek, SeekFrom};
+use std::{
+    collections::BTreeSet,
+    io::{BufRead, BufReader, Read, Seek, SeekFrom},
+};
 use uuid::Uuid;
 
 /// How many events are written to the store at once.
@@ -32,6 +35,8 @@ pub struct Options {
     pub keys: Option<UserKeys>,
     /// Whether users whose key is available keep their passwords.
     pub keep_passwords: bool,
+    /// The users who are known to have changed or lost their password after the backup. They don't keep it.
+    pub outdated_passwords: BTreeSet<UserId>,
     /// The reason for the restore, which is recorded in the log.
     pub reason: Option<String>,
 }
@@ -174,6 +179,10 @@ impl RestoreWriter<'_> {
                 Entry::Password { user, hash } if self.keeps_password(user) => {
                     self.passwords.push(SecretWrite::PutPassword { user, hash });
                 }
+                // The blocks of decisions may not fit into memory, and need not wait for the key of a user.
+                Entry::Record(record) if record.user.is_none() => {
+                    self.secrets(vec![SecretWrite::PutRecord(record)]).await?;
+                }
                 Entry::Record(record) if self.keeps_record(&record) => {
                     records.push(SecretWrite::PutRecord(record))
                 }
@@ -248,7 +257,10 @@ impl RestoreWriter<'_> {
     /// allowed.
     fn keeps_password(&self, user: UserId) -> bool {
         let options = self.data.options;
-        options.keep_passwords && self.has_key(user) && self.named(user).is_some_and(|user| user.has_password)
+        options.keep_passwords
+            && !options.outdated_passwords.contains(&user)
+            && self.has_key(user)
+            && self.named(user).is_some_and(|user| user.has_password)
     }
 
     /// Returns whether a record is restored. That of a user is removed with their key, so it needs one.

@@ -197,7 +197,7 @@ async fn user_erased_after_the_backup_is_not_restored() {
     append(&store, vec![UserErased { user: bob() }.into()], erased).await;
     let copy = empty();
 
-    let options = Options { keys: keys_of(&store).await, keep_passwords: true, reason: None };
+    let options = Options { keys: keys_of(&store).await, keep_passwords: true, ..Options::default() };
     let done = restored(&copy, &file, &options).await.unwrap();
 
     assert_eq!(

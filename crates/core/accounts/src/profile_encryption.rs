@@ -85,7 +85,7 @@ impl ProfileCipher {
         let mut plain = Zeroizing::new(serde_json::to_vec(profile).map_err(|_| EncryptError)?);
         let padded = plain.len().next_multiple_of(PADDING_BYTES);
         plain.resize(padded, b' ');
-        let bytes = seal(key, &self.associated_data(user), &plain)?;
+        let bytes = seal(key, &associated_data(self.log_id, user), &plain)?;
         Ok(SealedProfile {
             sealed: Sealed::new(&bytes),
             username: self.tag(profile.username.as_str()),
@@ -97,16 +97,21 @@ impl ProfileCipher {
 
     /// Decrypts a profile. None when it was not encrypted for this user of this log with this key.
     pub(crate) fn decrypt(&self, user: UserId, key: &UserKey, encrypted: &Sealed) -> Option<Profile> {
-        serde_json::from_slice(&open(key, &self.associated_data(user), encrypted.as_bytes())?).ok()
+        decrypt_profile(self.log_id, user, key, encrypted)
     }
+}
 
-    fn associated_data(&self, user: UserId) -> [u8; 32] {
-        let mut bytes = [0; 32];
-        let (log, rest) = bytes.split_at_mut(16);
-        log.copy_from_slice(self.log_id.as_uuid().as_bytes());
-        rest.copy_from_slice(user.as_uuid().as_bytes());
-        bytes
-    }
+/// Decrypts a profile without a store, as a restore does with the key file of a backup.
+pub fn decrypt_profile(log_id: LogId, user: UserId, key: &UserKey, encrypted: &Sealed) -> Option<Profile> {
+    serde_json::from_slice(&open(key, &associated_data(log_id, user), encrypted.as_bytes())?).ok()
+}
+
+fn associated_data(log_id: LogId, user: UserId) -> [u8; 32] {
+    let mut bytes = [0; 32];
+    let (log, rest) = bytes.split_at_mut(16);
+    log.copy_from_slice(log_id.as_uuid().as_bytes());
+    rest.copy_from_slice(user.as_uuid().as_bytes());
+    bytes
 }
 
 /// Encrypts data of a user, so that it can be read only with the same associated data.

@@ -34,21 +34,18 @@ pub use backup::{BackupError, BackupFailed};
 pub use backup_port::{BackupWatch, Backups, CompletedBackup, KeyFileStatus};
 pub use backup_result::{BACKUP_OPERATION, BackupResult};
 pub use charter_accounts::{
-    AccountChange, Accounts, AccountsConfig, AuthError, Authenticated, ChangedPassword, EMAIL_BYTES_MAX,
-    Email, EmailStatus, GroupChange, INVITATION_PREFIX, IdentityError, InvitationAcceptance,
-    IssuedInvitation, IssuedResetLink, IssuedToken, LOGIN_NAME_CHARS_MAX, MailError, Mailer, MemberChange,
-    NAMED_USERS_MAX, NameSearchError, NewAccount, NewGroup, NewIntegration, NewToken, NewUser, Notice,
-    OneTimeLink, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN, PasswordUsers, PendingLink, ProfilePatch,
-    QueueShare, RECENT_SIGN_IN, RESET_PREFIX, RecoveredAdministrator, RecoveryTarget, SESSION_PREFIX,
-    SecretText, SessionInfo, SignInError, SignInLimits, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder,
-    UserQuery, WantedUser, WaysIn, is_id, is_in_directory, is_invitation_secret, name_tag,
+    AccountChange, Accounts, AccountsConfig, AddedFactor, AuthError, Authenticated, ChangedPassword,
+    CodeEnrolment, EMAIL_BYTES_MAX, Email, EmailStatus, Enrolment, EnrolmentAnswer, EnrolmentOptions,
+    FactorInfo, FactorProof, FactorRequirement, GroupChange, INVITATION_PREFIX, IdentityError,
+    InvitationAcceptance, IssuedInvitation, IssuedResetLink, IssuedToken, LOGIN_NAME_CHARS_MAX, MailError,
+    Mailer, MemberChange, NAMED_USERS_MAX, NameSearchError, NewAccount, NewGroup, NewIntegration, NewPasskey,
+    NewToken, NewUser, Notice, OneTimeLink, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN, PasskeyChallenge,
+    PasskeyEnrolment, PasskeyProof, PasswordUsers, PendingLink, ProfilePatch, Proof, ProofOptions,
+    QueueShare, RECENT_SIGN_IN, RESET_PREFIX, RecoveredAdministrator, RecoveryTarget, ReplacedCodes,
+    SESSION_PREFIX, SecretText, SessionInfo, SignInEntry, SignInError, SignInLimits, SignInOutcome,
+    SignInPage, SignInProof, SignInQuery, SignedIn, TOKEN_PREFIX, TokenInfo, UserOrder, UserQuery,
+    WantedUser, WaysIn, decrypt_profile, is_id, is_in_directory, is_invitation_secret, name_tag,
 };
-pub use charter_accounts::{
-    AddedFactor, CodeEnrolment, Enrolment, EnrolmentAnswer, EnrolmentOptions, FactorInfo, FactorProof,
-    FactorRequirement, NewPasskey, PasskeyChallenge, PasskeyEnrolment, PasskeyProof, Proof, ProofOptions,
-    ReplacedCodes,
-};
-pub use charter_accounts::{SignInEntry, SignInOutcome, SignInPage, SignInProof, SignInQuery};
 pub use charter_commands::{CLOCK_TOLERANCE_MICROS, ProofDemand};
 pub use charter_decision_log as decision_log;
 #[cfg(any(test, feature = "failpoints"))]

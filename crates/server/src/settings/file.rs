@@ -117,17 +117,20 @@ impl SettingsFile {
 
     /// Makes the file's values the defaults of a verb, so that flags and variables override them.
     pub fn set_defaults(&self, command: Command, verb: &str) -> Command {
-        command.mut_subcommand(verb, |mut verb| {
-            for entry in &self.entries {
-                if verb.get_arguments().any(|arg| arg.get_id().as_str() == entry.key) {
-                    // They are needed until the program ends, like the command line.
-                    let values: Vec<&'static str> =
-                        entry.values.iter().map(|text| &*text.clone().leak()).collect();
-                    verb = verb.mut_arg(&entry.key, |arg| arg.default_values(values));
-                }
+        command.mut_subcommand(verb, |verb| self.with_defaults(verb))
+    }
+
+    fn with_defaults(&self, mut verb: Command) -> Command {
+        for entry in &self.entries {
+            // An argument of the same name that has no variable means something else.
+            if verb.get_arguments().any(|arg| arg.get_id().as_str() == entry.key && arg.get_env().is_some()) {
+                // They are needed until the program ends, like the command line.
+                let values: Vec<&'static str> =
+                    entry.values.iter().map(|text| &*text.clone().leak()).collect();
+                verb = verb.mut_arg(&entry.key, |arg| arg.default_values(values));
             }
-            verb
-        })
+        }
+        verb.mut_subcommands(|below| self.with_defaults(below))
     }
 
     /// Refuses a file with secrets that other users of this machine may read or change.

@@ -101,21 +101,42 @@ async fn recover(
     args: &Args,
     password: Option<SecretText>,
 ) -> Outcome<&'static str> {
-    let existing = control.accounts().user_by_username(&control.policy(), args.username.as_str());
+    let made = make_administrator(app, control, &args.username, args.name.clone(), password).await?;
+    if args.after_leak {
+        let meta = RequestMeta { reason: app.reason(), ..RequestMeta::new(Via::Cli) };
+        end_leaked_secrets(app, control, made.user, &meta).await?;
+    }
+    Ok(made.outcome)
+}
+
+pub(super) struct Administrator {
+    user: UserId,
+    /// What became of the user, as the end of a sentence.
+    pub(super) outcome: &'static str,
+}
+
+pub(super) async fn make_administrator(
+    app: &App,
+    control: &ControlPlane,
+    username: &Slug,
+    display_name: Option<DisplayName>,
+    password: Option<SecretText>,
+) -> Outcome<Administrator> {
+    let existing = control.accounts().user_by_username(&control.policy(), username.as_str());
     let was_one = existing.is_some_and(|user| control.policy().is_administrator(user, now()));
     let had_factor = existing.is_some_and(|user| control.policy().has_factor(user));
     if let Some(user) = existing {
-        app.out.note(&format!("Found the user {} ({user}).", args.username));
+        app.out.note(&format!("Found the user {} ({user}).", username));
     }
     let target = match existing {
         Some(user) => RecoveryTarget::Existing(user),
         None if password.is_none() => {
-            return Err(Failure::error(format!("there is no user `{}`", args.username))
+            return Err(Failure::error(format!("there is no user `{}`", username))
                 .hint("a new account needs a password: leave out `--keep-password`"));
         }
         None => RecoveryTarget::New(Profile {
-            username: args.username.clone(),
-            display_name: args.name.clone(),
+            username: username.clone(),
+            display_name,
             email: None,
             login_name: None,
             external_id: None,
@@ -125,23 +146,21 @@ async fn recover(
     let meta = RequestMeta { reason: app.reason(), ..RequestMeta::new(Via::Cli) };
     let recovered = control
         .accounts()
-        .recover_administrator(target, password, meta.clone())
+        .recover_administrator(target, password, meta)
         .await
         .map_err(|error| refused(&error))?;
     if had_factor {
         app.out.warn(&format!(
             "The second factors of {} were removed. `charter account factor add` adds a new one.",
-            args.username
+            username
         ));
     }
-    if args.after_leak {
-        end_leaked_secrets(app, control, recovered.user, &meta).await?;
-    }
-    Ok(match existing {
+    let outcome = match existing {
         Some(_) if was_one => "was already an administrator",
         Some(_) => "is an administrator again",
         None => "was created as an administrator",
-    })
+    };
+    Ok(Administrator { user: recovered.user, outcome })
 }
 
 async fn end_leaked_secrets(

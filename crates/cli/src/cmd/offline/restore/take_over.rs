@@ -1,0 +1,110 @@
+//! The steps by which a restored installation replaces the lost installation: its administrator, its key file and its
+//! stream.
+
+use super::{
+    args::Args,
+    later_events::{LaterEvents, OutdatedStream},
+};
+use crate::{
+    app::App,
+    cmd::{offline::recover::make_administrator, shared::times::now},
+    exit::{Exit, Failure, Outcome, error_chain},
+};
+use charter_control::{Backups, Config, ControlPlane, KeyFileStatus, PASSWORD_CHARS_MIN, SecretText};
+use charter_events::LogId;
+use charter_server::{
+    backup::BackupPlace,
+    store::{Access, StoreLocation},
+};
+use charter_store::{BoxError, Store};
+use std::sync::Arc;
+
+pub(super) struct TakeOver {
+    password: Option<SecretText>,
+    place: Option<BackupPlace>,
+}
+
+impl TakeOver {
+    /// Asks for all that the steps need, before anything is changed. Returns `None` without `--take-over`.
+    pub(super) fn prepare(app: &App, args: &Args, later: &LaterEvents) -> Outcome<Option<Self>> {
+        if !args.take_over {
+            return Ok(None);
+        }
+        if let Some(why) = &later.stream_failure {
+            return Err(Failure::error(format!(
+                "nothing was changed, because the stream can't be read: {why}"
+            ))
+            .hint("it may have later revocations; if it is lost too, add `--nats-url none`"));
+        }
+        let password = args.admin.as_ref().map(|_| app.password(false, true)).transpose()?;
+        if password.as_ref().is_some_and(|password| password.expose().chars().count() < PASSWORD_CHARS_MIN) {
+            return Err(Failure::usage(format!("a password needs at least {PASSWORD_CHARS_MIN} characters")));
+        }
+        let password = password.map(|password| SecretText::new(password.into_inner()));
+        Ok(Some(Self { password, place: args.place.place(&args.store.location()?)? }))
+    }
+
+    pub(super) async fn run(
+        self,
+        app: &App,
+        args: &Args,
+        location: &StoreLocation,
+        later: &LaterEvents,
+    ) -> Outcome<()> {
+        let opened = location.open(Access::Server).await?;
+        let done = self.run_on(app, args, &opened.store, later).await;
+        opened.close().await;
+        done
+    }
+
+    async fn run_on(
+        self,
+        app: &App,
+        args: &Args,
+        store: &Arc<dyn Store>,
+        later: &LaterEvents,
+    ) -> Outcome<()> {
+        if let Some(username) = &args.admin {
+            let config = Config { wrapping_keys: args.wrapping.keys()?, ..Config::for_host_command() };
+            let control = ControlPlane::start(Arc::clone(store), config).await?.control;
+            let made = make_administrator(app, &control, username, None, self.password).await;
+            control.shutdown().await;
+            app.out.note(&format!("{username} {}, and has the new password.", made?.outcome));
+        }
+        if let Some(stream) = &later.outdated_stream {
+            delete_stream(stream, store.head().await?.log_id).await?;
+            app.out.note("The old stream is deleted. The first server publishes the restored log. Restart the followers then.");
+        }
+        if let Some(place) = &self.place {
+            let replaced = replace_key_file(app, place, store).await;
+            replaced.map_err(|error| {
+                Failure::error(format!("can't replace the key file: {}", error_chain(error.as_ref())))
+            })?;
+        }
+        Ok(())
+    }
+}
+
+async fn delete_stream(stream: &OutdatedStream, log_id: LogId) -> Outcome<()> {
+    if stream.bus.stream_state(log_id).await?.is_some_and(|state| state.last != stream.state.last) {
+        return Err(Failure::new(
+            Exit::Conflict,
+            "the stream has grown since it was read, so it was not deleted",
+        )
+        .hint("stop all servers of the old installation"));
+    }
+    Ok(stream.bus.delete_stream(log_id).await?)
+}
+
+/// A server takes no backup while the key file is of another history, or has keys that its store lacks.
+async fn replace_key_file(app: &App, place: &BackupPlace, store: &Arc<dyn Store>) -> Result<(), BoxError> {
+    if place.key_file_status(Arc::clone(store)).await?
+        != (KeyFileStatus::ThisInstallation { missing: Vec::new() })
+    {
+        let old_file = place.set_key_file_aside(store.as_ref(), now()).await?;
+        app.out.warn(&format!(
+            "The old key file is now `{old_file}`. No erasure reaches it, so delete it once the restore is right."
+        ));
+    }
+    Ok(())
+}
