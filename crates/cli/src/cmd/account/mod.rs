@@ -6,3 +6,4 @@ pub(crate) mod login;
 pub(crate) mod password_reset;
 pub(crate) mod session;
 pub(crate) mod token;
+mod tokens_in_bulk;

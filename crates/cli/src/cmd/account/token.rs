@@ -1,5 +1,6 @@
 //! `charter account token`: manages API tokens of the caller and of services.
 
+use super::tokens_in_bulk::{self, ReplaceArgs};
 use crate::{
     app::App,
     client::{ApiResponse, route},
@@ -20,7 +21,12 @@ pub(crate) enum Verb {
     Ls {
         #[command(flatten)]
         owner: TokenOwnerArgs,
+        /// List the tokens of all users
+        #[arg(long, conflicts_with = "user")]
+        everyone: bool,
     },
+    /// Revoke the tokens that a restore has ended, and give each service a new token with the same limits
+    Replace(ReplaceArgs),
     /// Create a token and print its secret, which is shown only once
     #[command(after_help = example(&[
         "charter account token create nightly --user backup-bot --until 30d --only 'minecraft.world.*'",
@@ -72,7 +78,9 @@ impl TokenOwnerArgs {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { owner } => {
+        Verb::Ls { everyone: true, .. } => return tokens_in_bulk::list(app, &client).await,
+        Verb::Replace(args) => return tokens_in_bulk::replace(app, &client, &args).await,
+        Verb::Ls { owner, .. } => {
             let tokens = client.list_unpaged(&owner.route(None)?).await?;
             app.out.rows(&TOKEN, &tokens)?;
             if tokens.iter().any(|token| is_true(token, "secret_lost")) {

@@ -22,6 +22,7 @@ pub(crate) mod object;
 mod offboard;
 pub(crate) mod permission;
 pub(crate) mod request;
+mod reset_links_in_bulk;
 pub(crate) mod review;
 pub(crate) mod role;
 mod sharing;

@@ -5,6 +5,7 @@ use super::{
     identity,
     invitation::{Invite, invite, reset_link},
     offboard::{CopyAccess, Offboard, copy_access, offboard},
+    reset_links_in_bulk,
     sharing::SharingArgs,
 };
 use crate::{
@@ -102,7 +103,13 @@ pub(crate) enum Verb {
     /// Not for privileged accounts
     ResetLink {
         /// Username, external id or id
-        user: String,
+        #[arg(required_unless_present = "everyone")]
+        user: Option<String>,
+        /// Do it for all other people who sign in with a password, after a restore or a leak. `--preview` lists them
+        #[arg(long, conflicts_with = "user")]
+        everyone: bool,
+        #[command(flatten)]
+        confirm: ConfirmArgs,
     },
     /// Take an account from all who have opened it, so that it can become privileged. Its credentials end
     HandOver(HandOver),
@@ -214,7 +221,8 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::CopyAccess(args) => copy_access(app, &client, args).await?,
         Verb::Offboard(args) => offboard(app, &client, args).await?,
         Verb::Identity { verb } => identity::run(app, &client, verb).await?,
-        Verb::ResetLink { user } => reset_link(app, &client, &user).await?,
+        Verb::ResetLink { user: Some(user), .. } => reset_link(app, &client, &user).await?,
+        Verb::ResetLink { confirm, .. } => return reset_links_in_bulk::run(app, &client, confirm).await,
         Verb::Rm { user, at, confirm } => {
             app.confirm(confirm.yes, &format!("suspend {user} and delete the account later"), &user)?;
             let path = route(&["users", &user_name(&client, &user).await?, "schedule-deletion"])?;
