@@ -3,7 +3,7 @@
 
 mod access_requests;
 mod alarms;
-mod alert_rules;
+pub(crate) mod alert_rules;
 mod denies;
 mod receiver;
 

@@ -2,12 +2,15 @@
 groups:
   - name: charter-servers
     rules:
+      # The alert names itself, so that it goes on firing after the server's last metrics have become too old.
       - alert: CharterServerDown
-        expr: up == 0 and on (job, instance) last_over_time(charter_policy_version[1d])
+        expr: >-
+          up == 0 and on (job, instance)
+          (last_over_time(charter_policy_version[1d]) or ALERTS{alertname="CharterServerDown"})
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} can't be scraped"
+          summary: "{{ $labels.instance }} can't be scraped: it is down, has lost events, or refuses the token"
       - alert: CharterNotScraped
         expr: absent(charter_policy_version)
         for: 5m
@@ -21,6 +24,32 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is not ready: {{ $labels.code }}"
+      - alert: CharterDegraded
+        expr: charter_ready{code!="ready"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} still answers checks, but has a fault: {{ $labels.code }}"
+      - alert: CharterStopHangs
+        expr: charter_ready{code="stopping"} == 0
+        for: 65m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has been stopping for more than an hour"
+      # A full disk takes a small write now and then, so the readiness of its server comes and goes.
+      - alert: CharterCommandsFail
+        expr: increase(charter_commands_total{outcome="unavailable"}[3m]) > 0
+        for: 4m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} keeps failing to record changes"
+      # This notices a database that takes no writes before any user tries a change.
+      - alert: CharterLeaseOld
+        expr: charter_lease_age_seconds > 60
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} can't write to the database"
       - alert: CharterStoreUnavailable
         expr: charter_store_unavailable_seconds > 0
         for: 1m
@@ -32,7 +61,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not trust its clock: see `charter clock`"
+          summary: "{{ $labels.instance }} does not trust its clock: see `charter system clock`"
       - alert: CharterErasuresOverdue
         expr: max(charter_erasures_overdue) > 0
         for: 1h
@@ -59,6 +88,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Events do not reach the stream"
+      # Only NaN differs from itself.
+      - alert: CharterPublishingUnknown
+        expr: charter_publish_lag_events != charter_publish_lag_events
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gets no answer from the stream"
       - alert: CharterStreamForked
         expr: max(charter_stream_forked) > 0
         labels: {severity: critical}
@@ -80,7 +116,12 @@ groups:
           or increase(charter_decision_log_failures_total[15m]) > 2
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} can't store all of its decisions: see the gaps in `charter decisions`"
+          summary: "{{ $labels.instance }} can't store all decisions: see the gaps in `charter audit decisions`"
+      - alert: CharterDecisionLogCut
+        expr: increase(charter_decision_log_cuts_total[1d]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Decisions are deleted before their time: raise `decision_max_mib`"
       - alert: CharterDecisionsUnpublished
         expr: increase(charter_decisions_unpublished_total[15m]) > 0
         labels: {severity: warning}
@@ -97,12 +138,39 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The follower {{ $labels.instance }} has stopped, and needs a restart"
-      # A server forgets its last backup when it restarts.
-      - alert: CharterBackupOld
-        expr: time() - max(max_over_time(charter_last_backup_timestamp_seconds[14d])) > 2 * 86400
+      - alert: CharterBackupMissing
+        expr: max(charter_last_backup_timestamp_seconds) == 0
+        for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "No server has taken a backup for two days"
+          summary: "No backup was ever taken: set `backup_every`"
+      - alert: CharterBackupOld
+        expr: time() - max(charter_last_backup_timestamp_seconds != 0) > 2 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup was taken for two days"
+      - alert: CharterBackupFailed
+        expr: increase(charter_backups_total{outcome="failed"}[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A backup has failed on {{ $labels.instance }}: its log says why"
+      # Charter can't see the size of a database's disk. Set this to half of that size, since a rebuild needs room.
+      - alert: CharterStoreLarge
+        expr: max(charter_store_bytes) > 20e9
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The store has grown to {{ $value | humanize }}B"
+      - alert: CharterKeyOld
+        expr: max by (key) (charter_key_age_seconds) > 365 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The key {{ $labels.key }} is more than a year old: see `charter system keys rotate`"
+      - alert: CharterTokensEnding
+        expr: max(charter_tokens_ending) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Tokens end within 14 days: see `charter account token ls --everyone`"
       - alert: CharterModuleRestarts
         expr: increase(charter_module_starts_total[15m]) > 3
         labels: {severity: warning}

@@ -10,7 +10,7 @@ const VERSION: &str = r#"charter_policy_version{job="any",instance="a"}"#;
 const UP: &str = r#"up{job="any",instance="a"}"#;
 
 /// Runs promtool on groups of tests for one file of rules.
-pub(super) fn assert_rules_pass(rules: &str, evaluation_interval: &str, groups: &[Value]) {
+pub(crate) fn assert_rules_pass(rules: &str, evaluation_interval: &str, groups: &[Value]) {
     let rule_files = [format!("{MONITORING}/{rules}")];
     let suite =
         json!({"rule_files": rule_files, "evaluation_interval": evaluation_interval, "tests": groups});
@@ -95,14 +95,24 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
         ("CharterDecisionsUnpublished", "charter_decisions_unpublished_total", "5x70", "0+1x70"),
         ("CharterFollowerStale", "charter_follower_stale_seconds", "1x70", "0+60x70"),
         ("CharterFollowerStopped", "charter_follower_stopped", "0x70", "1x70"),
-        ("CharterBackupOld", "charter_last_backup_timestamp_seconds", "0x70", "-200000+0x9"),
+        ("CharterBackupOld", "charter_last_backup_timestamp_seconds", "1x70", "-200000+0x70"),
+        ("CharterBackupMissing", r#"charter_last_backup_timestamp_seconds{instance="b"}"#, "0x70", "0x70"),
+        ("CharterBackupFailed", r#"charter_backups_total{outcome="failed"}"#, "1x70", "0x60 1x10"),
+        ("CharterDegraded", r#"charter_ready{code="store_unwritable"}"#, "_x70 1", "1x70"),
+        ("CharterStopHangs", r#"charter_ready{code="stopping"}"#, "_x10 0x60", "0x70"),
+        ("CharterCommandsFail", r#"charter_commands_total{outcome="unavailable"}"#, "0x68 9 9", "0+1x70"),
+        ("CharterLeaseOld", "charter_lease_age_seconds", "0x70", "0+60x70"),
+        ("CharterPublishingUnknown", "charter_publish_lag_events", "0x70", "NaN+0x70"),
+        ("CharterDecisionLogCut", "charter_decision_log_cuts_total", "0x70", "0x60 1x10"),
+        ("CharterStoreLarge", "charter_store_bytes", "1000000x70", "30000000000x70"),
+        ("CharterKeyOld", "charter_key_age_seconds", "0+60x70", "40000000x70"),
+        ("CharterTokensEnding", "charter_tokens_ending", "0x70", "1x70"),
         ("CharterModuleRestarts", "charter_module_starts_total", "1x65 2x5", "0+1x70"),
         ("CharterAgentDisconnected", "charter_agents_connected", "2x70", "1x70"),
         ("CharterAgentAlarm", "charter_agents_alarmed", "0x70", "1x70"),
     ];
     let always = [(VERSION, "1x70"), ("charter_agents_enrolled", "2x70"), (r#"up{job="other"}"#, "0x70")];
     let mut healthy = always.to_vec();
-    healthy.push((r#"charter_ready{code="stopping"}"#, "0x70"));
     let mut groups = vec![firing(&[(UP, "1x70")], 70, &["CharterNotScraped"])];
     let mut tested = BTreeSet::from(["CharterNotScraped".to_owned()]);
     for (alert, series, good, bad) in cases {
@@ -111,6 +121,8 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
         tested.insert(alert.to_owned());
     }
     groups.push(firing(&healthy, 70, &[]));
+    let down_for_a_day = [(VERSION, "1x9"), (UP, "1x9 0x1500")];
+    groups.push(firing(&down_for_a_day, 1_500, &["CharterNotScraped", "CharterServerDown"]));
 
     assert_eq!(tested, alert_names("server-alerts.yaml"));
     assert_rules_pass("server-alerts.yaml", "1m", &groups);

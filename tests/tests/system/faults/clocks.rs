@@ -1,6 +1,7 @@
 //! Jumps of wall clocks. The load compares the time of each decision with the true time.
 
 use super::{
+    alerts,
     api::{PERMISSION, patiently, true_time},
     fixture::{DAY_SECONDS, Fixture, TIMED_USER},
     invariant::Invariant,
@@ -37,6 +38,7 @@ pub(super) async fn jump_on_database(fixture: &mut Fixture, seconds: i64) -> any
     for server in 0..fixture.count() {
         wait_for_gauge(fixture, server, FAULT, |fault| fault == 1.0).await?;
     }
+    alerts::check_paged(fixture).await;
     check_ended(fixture, end).await?;
     fixture.machines.database_clock.set_offset(0)?;
     sleep(SETTING_TAKES).await;

@@ -1,6 +1,7 @@
 //! Faults of PostgreSQL, and of the links between it and the servers.
 
 use super::{
+    alerts,
     api::{TIMEOUT, patiently},
     fixture::Fixture,
     load::{STALE_DECISIONS, USERS},
@@ -37,6 +38,7 @@ pub(super) async fn silence_link_of_leader(fixture: &mut Fixture, rng: &mut Rng)
     let overdue_at = Instant::now() + STALE_DECISIONS + Duration::from_secs(1);
     check_others_take_over(fixture, leader).await?;
     sleep_until(overdue_at).await;
+    alerts::check_paged(fixture).await;
     fixture.machines.links[leader].set(ProxyMode::Pass);
     Ok(())
 }
@@ -58,7 +60,27 @@ pub(super) async fn end_sessions(fixture: &mut Fixture, sessions: &str) -> anyho
 pub(super) async fn restart(fixture: &mut Fixture, how: StopMode) -> anyhow::Result<()> {
     fixture.machines.postgres().stop(how)?;
     fixture.refusal().await?;
+    alerts::check_paged(fixture).await;
     fixture.machines.postgres().restart()
+}
+
+/// Providers do this to a database whose disk is full. The servers stay in service, because their checks are current.
+pub(super) async fn make_read_only(fixture: &mut Fixture) -> anyhow::Result<()> {
+    fixture.machines.postgres().sql(&format!(
+        "ALTER ROLE charter_server SET default_transaction_read_only = on; \
+         SELECT pg_terminate_backend(pid) FROM {ALL_SESSIONS}"
+    ))?;
+    fixture.refusal().await?;
+    for admin in &fixture.api.admins {
+        patiently("the server names its fault, and is in service", async || {
+            let ready = admin.get("/readyz").await?.expect(200)?;
+            ensure!(ready.body["degraded"].to_string().contains("store_unwritable"), "{ready:?}");
+            Ok(())
+        })
+        .await?;
+    }
+    alerts::check_paged(fixture).await;
+    fixture.machines.postgres().sql("ALTER ROLE charter_server RESET default_transaction_read_only").map(drop)
 }
 
 /// A client gives up on a slow server, adds a member at another one, and removes them. Then the first attempt arrives.

@@ -1,6 +1,6 @@
 //! Faults of the disk that has the log: that of the server on SQLite, and that of the database on PostgreSQL.
 
-use super::{api::TIMEOUT, fixture::Fixture};
+use super::{alerts, fixture::Fixture};
 use anyhow::Context;
 use charter_test_services::StopMode;
 use charter_testkit::Rng;
@@ -23,8 +23,7 @@ pub(super) async fn kill_within_commit(fixture: &mut Fixture) -> anyhow::Result<
 /// Every sync fails for a while. Sometimes the servers are killed before the disk works again.
 pub(super) async fn fail(fixture: &mut Fixture, rng: &mut Rng) -> anyhow::Result<()> {
     fixture.machines.shim.fail();
-    fixture.refusal().await?;
-    fixture.server(0).wait_for_readiness(false, TIMEOUT.as_secs()).await?;
+    alerts::check_paged_by_refusals(fixture).await?;
     if rng.percent(50) {
         fixture.kill_all()?;
     }
@@ -35,7 +34,7 @@ pub(super) async fn fail(fixture: &mut Fixture, rng: &mut Rng) -> anyhow::Result
 
 pub(super) async fn fill(fixture: &mut Fixture) -> anyhow::Result<()> {
     let ballast = fixture.machines.small_disk.as_ref().context("the disk is not small")?.fill();
-    fixture.refusal().await?;
+    alerts::check_paged_by_refusals(fixture).await?;
     std::fs::remove_file(ballast)?;
     restart_database_if_down(fixture)
 }

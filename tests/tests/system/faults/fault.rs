@@ -1,7 +1,8 @@
 //! The kinds of fault. Each happens while the load runs, and is repaired as the manual says.
 
 use super::{
-    clocks, database, disks, fixture::Fixture, judge::Seen, losses, machines::Machines, processes, stream,
+    alerts, clocks, database, disks, fixture::Fixture, judge::Seen, losses, machines::Machines, processes,
+    stream,
 };
 use anyhow::ensure;
 use charter_test_services::{CommitFault, StopMode};
@@ -13,6 +14,7 @@ pub(super) enum Fault {
     Kill,
     KillWithinCommit,
     Terminate,
+    QuietRestart,
     Hangup,
     Pause,
     StalledLogReader,
@@ -35,16 +37,18 @@ pub(super) enum Fault {
     LeadershipsEnded,
     DatabaseCrash,
     DatabaseRestart,
+    DatabaseReadOnly,
     DatabaseClockAhead,
     DatabaseClockBehind,
     Failover,
     FailoverWhileCommitWaits,
 }
 
-const ON_BOTH_STORES: [Fault; 16] = [
+const ON_BOTH_STORES: [Fault; 17] = [
     Fault::Kill,
     Fault::KillWithinCommit,
     Fault::Terminate,
+    Fault::QuietRestart,
     Fault::Hangup,
     Fault::Pause,
     Fault::StalledLogReader,
@@ -60,7 +64,7 @@ const ON_BOTH_STORES: [Fault; 16] = [
     Fault::LostEnd,
 ];
 
-const ON_POSTGRES: [Fault; 13] = [
+const ON_POSTGRES: [Fault; 14] = [
     Fault::KillWithinAppend,
     Fault::PausedLeader,
     Fault::SilentLink,
@@ -70,6 +74,7 @@ const ON_POSTGRES: [Fault; 13] = [
     Fault::LeadershipsEnded,
     Fault::DatabaseCrash,
     Fault::DatabaseRestart,
+    Fault::DatabaseReadOnly,
     Fault::DatabaseClockAhead,
     Fault::DatabaseClockBehind,
     Fault::Failover,
@@ -106,6 +111,7 @@ impl Fault {
             Self::Kill => processes::kill(fixture, rng).await,
             Self::KillWithinCommit => disks::kill_within_commit(fixture).await,
             Self::Terminate => processes::terminate(fixture, server).await,
+            Self::QuietRestart => alerts::restart_quietly(fixture, server).await,
             Self::Hangup => processes::hang_up(fixture, server).await,
             Self::Pause => processes::pause(fixture, server, rng).await,
             Self::StalledLogReader => processes::stall_log_reader(fixture, server).await,
@@ -128,6 +134,7 @@ impl Fault {
             Self::LeadershipsEnded => database::end_sessions(fixture, database::LEADING_SESSIONS).await,
             Self::DatabaseCrash => database::restart(fixture, StopMode::Immediate).await,
             Self::DatabaseRestart => database::restart(fixture, StopMode::Fast).await,
+            Self::DatabaseReadOnly => database::make_read_only(fixture).await,
             Self::DatabaseClockAhead => clocks::jump_on_database(fixture, clocks::AHEAD).await,
             Self::DatabaseClockBehind => clocks::jump_on_database(fixture, clocks::BEHIND).await,
             Self::Failover => losses::fail_over(fixture).await,

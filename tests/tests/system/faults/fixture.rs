@@ -13,7 +13,7 @@ use charter_tests::{Caller, Metrics, Server, Stream};
 use futures_util::future::try_join_all;
 use reqwest::Method;
 use serde_json::json;
-use std::{process::Output, sync::Arc};
+use std::{collections::BTreeMap, process::Output, sync::Arc};
 
 /// A user who is to be erased in 30 days.
 pub(super) const LEAVING_USER: &str = "leaving";
@@ -31,6 +31,8 @@ pub(super) struct Fixture {
     pub(super) load: Load,
     pub(super) api: Arc<Api>,
     pub(super) log_id: LogId,
+    /// The metrics before the fault of this round.
+    pub(super) healthy_scrape: BTreeMap<String, String>,
     servers: Vec<Option<Server>>,
     ports: Vec<u16>,
     pub(super) nats: Nats,
@@ -57,8 +59,16 @@ impl Fixture {
         let api = Arc::new(Api::new(admins.collect()));
         let mut servers = vec![Some(first)];
         servers.resize_with(ports.len(), || None);
-        let mut fixture =
-            Self { load: Load::new(Arc::clone(&api)), api, log_id, servers, ports, nats, machines };
+        let mut fixture = Self {
+            load: Load::new(Arc::clone(&api)),
+            api,
+            log_id,
+            healthy_scrape: BTreeMap::new(),
+            servers,
+            ports,
+            nats,
+            machines,
+        };
         fixture.create_policy().await?;
         if seeded_bug.is_some() {
             fixture.kill(0)?;

@@ -1,6 +1,7 @@
 //! Faults in which a log can lose its end: failovers, and an old copy of a file.
 
 use super::{
+    alerts,
     api::patiently,
     fixture::Fixture,
     invariant::Invariant,
@@ -111,6 +112,7 @@ async fn fail_over_to_asynchronous_standby(fixture: &mut Fixture, seen: &mut See
         });
         noticed.await.context(Invariant::LossIsReported)?;
     }
+    alerts::check_paged(fixture).await;
     fixture.kill_all()
 }
 
@@ -126,6 +128,7 @@ pub(super) async fn check_servers_refuse_to_start(fixture: &mut Fixture) -> anyh
             );
         }
     }
+    alerts::check_paged(fixture).await;
     fixture.kill_all()
 }
 

@@ -4,6 +4,7 @@
 //! told. The rounds go through all kinds of fault in a random order, and then again. `make faults` chooses their number
 //! and the seed. A seed repeats the faults, and not the moments at which they hit.
 
+mod alerts;
 mod api;
 mod clocks;
 mod database;
@@ -82,6 +83,7 @@ async fn run_rounds(fixture: &mut Fixture, kinds: &[Fault], rounds: usize, seed:
         let fault = remaining.swap_remove(rng.below(remaining.len()));
         println!("{:>5} s, seed {seed}, round {round}: {fault:?}", started_at.elapsed().as_secs());
         fixture.commands(COMMANDS_AROUND_A_FAULT).await?;
+        fixture.healthy_scrape = alerts::scrape(fixture).await;
         fault.happen(fixture, &mut seen, &mut Rng::part(seed, 2, round as u64)).await?;
         fixture.commands(COMMANDS_AROUND_A_FAULT).await?;
         match remaining.is_empty() || round == rounds {
