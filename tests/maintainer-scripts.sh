@@ -13,6 +13,7 @@ chmod +x "$work/bin/systemctl"
 # tests/package.sh covers the user and the folders.
 ln -s /bin/true "$work/bin/systemd-sysusers"
 ln -s /bin/true "$work/bin/systemd-tmpfiles"
+ln -s /bin/true "$work/bin/systemd-run"
 
 build_package() { # folder with the unit and the scripts, name
   local tree=$work/$2
@@ -44,6 +45,14 @@ for unit in crates/cli/deploy/charter.service crates/modules/agent/deploy/charte
   [ ! -L "$enabled" ]
   ln -s "/usr/lib/systemd/system/$name.service" "$enabled"
   [ "$(calls_of --install "$work/$name.deb")" = "daemon-reload,try-restart $name.service" ]
+
+  if [ "$name" = charter ]; then
+    echo "$name: an upgrade that needs a migration prints its steps, and restarts nothing"
+    ln -sf /bin/false "$work/bin/systemd-run"
+    [ "$(calls_of --install "$work/$name.deb")" = daemon-reload ]
+    grep -q 'charter system migrate' "$work/dpkg.out"
+    ln -sf /bin/true "$work/bin/systemd-run"
+  fi
 
   echo "$name: removing stops the service, which is still enabled when it is installed again"
   [ "$(calls_of --remove "$name")" = "stop $name.service,daemon-reload" ]
