@@ -173,10 +173,11 @@ install_firefox() {
 }
 
 tool promtool 'install Prometheus'
-works_promtool() { promtool --version; }
+works_promtool() { promtool --version && prometheus --version; }
 install_promtool() {
   from_debian prometheus
   expose usr/bin/promtool
+  expose usr/bin/prometheus
 }
 
 tool go "use Debian, which packages the libraries of go-plugin"

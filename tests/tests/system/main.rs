@@ -36,6 +36,8 @@ mod oidc;
 mod one_server;
 mod openapi_fuzz;
 mod openmetrics;
+#[cfg(test)]
+mod operations;
 mod projections;
 mod protocols_across_servers;
 mod race;
