@@ -26,6 +26,8 @@ pub(crate) const RECORD: &str = "charter/record";
 /// Only the connector may write annotations with this prefix.
 pub(crate) const ANNOUNCED: &str = "connector.charter/announced";
 pub(crate) const ENDED_AT: &str = "connector.charter/ended-at";
+/// A connector has found the binding after its end.
+pub(crate) const OUTLASTED: &str = "connector.charter/outlasted";
 const CLAMPED: &str = "charter/clamped";
 /// The name of a service account has at most 253 characters.
 const FACT_BYTES_MAX: usize = 100;
@@ -130,6 +132,7 @@ pub(crate) struct StoredRecord {
     pub(crate) record: Record,
     pub(crate) is_clamped: bool,
     pub(crate) is_announced: bool,
+    pub(crate) has_outlasted: bool,
     pub(crate) ended_at: Option<Timestamp>,
 }
 
@@ -143,6 +146,7 @@ impl StoredRecord {
             place: Place { namespace: record.namespace().map(str::to_owned), name },
             is_clamped: record != requested || annotation(metadata, CLAMPED).unwrap_or(false),
             is_announced: annotation(metadata, ANNOUNCED).unwrap_or(false),
+            has_outlasted: annotation(metadata, OUTLASTED).unwrap_or(false),
             ended_at: annotation(metadata, ENDED_AT),
             record,
         }

@@ -11,6 +11,7 @@ use super::{
 use crate::{
     charter::Charter,
     cluster::{Cluster, list_managed},
+    direct::{OUTLASTED, records},
     names::MANAGED,
     objects::{Binding, later},
     program::describe,
@@ -20,7 +21,7 @@ use futures_util::StreamExt;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::{
     Api,
-    api::{DynamicObject, WatchParams},
+    api::{DynamicObject, Patch, PatchParams, WatchParams},
 };
 use std::{collections::BTreeMap, pin::pin};
 use tokio::{sync::Notify, time::Instant};
@@ -83,12 +84,28 @@ impl Expiry<'_> {
     }
 
     async fn end(&self, settings: &Settings, binding: &Binding) -> anyhow::Result<()> {
+        if binding.is_direct && binding.place.namespace.is_some() {
+            self.mark_as_outlasted(binding).await;
+        }
         // The leader reports the others, from their Job or their record.
         if self.cluster.delete_binding(binding).await? && binding.owners.is_empty() && !binding.is_direct {
             let reporter = Reporter { cluster: self.cluster, charter: self.charter, place: &binding.place };
             reporter.end(&binding.effective_record(settings), End::Expired).await?;
         }
         Ok(())
+    }
+
+    /// Without this mark, the history would say that a Job has ended the binding on time. The end does not wait long.
+    async fn mark_as_outlasted(&self, binding: &Binding) {
+        let patch = Patch::Merge(serde_json::json!({"metadata": {"annotations": {OUTLASTED: "true"}}}));
+        let marking =
+            async { records(self.cluster).patch(&binding.place.name, &PatchParams::default(), &patch).await };
+        if !matches!(tokio::time::timeout(RETRY_AFTER, marking).await, Ok(Ok(_))) {
+            tracing::warn!(
+                binding = binding.place.name,
+                "a direct escalation ends late, and its record can't say so"
+            );
+        }
     }
 
     /// Returns after the next change. Manifests of an earlier release allow no watch: then the bindings are polled.

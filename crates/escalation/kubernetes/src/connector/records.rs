@@ -23,6 +23,8 @@ use std::{
 const BINDING_SECONDS_MAX: i64 = 10;
 const KEPT_SECONDS: i64 = 30 * 86_400;
 const PRUNE_EVERY: Duration = Duration::from_secs(3_600);
+/// Closed records must not hold up the escalations that begin meanwhile.
+const CLOSED_REPORTS_IN_A_ROUND: usize = 20;
 const REASON_CHARS_MAX: usize = 1_000;
 
 #[derive(Default)]
@@ -30,6 +32,8 @@ pub(super) struct Records {
     pruned_at: Option<Instant>,
     /// The uids of the live ones that Charter has.
     reported: BTreeSet<String>,
+    /// The closed records that are still to be reported again. `None` until Charter answers, and after each outage.
+    closed_to_report: Option<Vec<StoredRecord>>,
 }
 
 impl Records {
@@ -58,8 +62,36 @@ impl Records {
                 outcome.come_back_in(RETRY_AFTER);
             }
         }
-        metrics::set_unreported(if round.settings.standalone { 0 } else { open.len() - self.reported.len() });
-        self.prune(round).await
+        let closed = self.report_closed(round, can_report, outcome).await?;
+        let is_standalone = round.settings.standalone;
+        metrics::set_unreported(if is_standalone { 0 } else { open.len() - self.reported.len() + closed });
+        if is_standalone || (can_report && closed == 0) {
+            self.prune(round).await?;
+        }
+        Ok(())
+    }
+
+    /// Charter lacks a closed record after a restore, and after a time as `standalone`. It ignores a report that it
+    /// already has. Returns how many records are left.
+    async fn report_closed(
+        &mut self,
+        round: &Round<'_>,
+        can_report: bool,
+        outcome: &mut Outcome,
+    ) -> kube::Result<usize> {
+        let mut waiting = match self.closed_to_report.take() {
+            _ if !can_report => return Ok(0),
+            Some(waiting) => waiting,
+            None => list(round, "closed").await?,
+        };
+        for stored in waiting.split_off(waiting.len().saturating_sub(CLOSED_REPORTS_IN_A_ROUND)) {
+            if let Err(error) = report(round, &stored).await {
+                let problem = format!("{} is not reported: {}", stored.place.name, describe(&error));
+                outcome.note_problem(&stored.place.name, problem);
+                waiting.insert(0, stored);
+            }
+        }
+        Ok(self.closed_to_report.insert(waiting).len())
     }
 
     async fn follow_one(
@@ -144,10 +176,13 @@ async fn note_progress(
         round.reporter(&stored.place).start(&stored.record, stored.is_clamped);
     }
     if stored.is_announced && !has_binding && stored.ended_at.is_none() && is_gone(round, stored).await? {
+        // A Job has ended the binding on time, also while no connector ran.
+        let was_timed = stored.place.namespace.is_some() && !stored.has_outlasted;
+        let ended_at = if was_timed { round.now.min(stored.record.expires_at) } else { round.now };
         // Without its subjects, the record admits no further binding.
-        let annotations = json!({ENDED_AT: round.now.to_string()});
+        let annotations = json!({ENDED_AT: ended_at.to_string()});
         change(round, stored, json!({"metadata": {"annotations": annotations}, "subjects": null})).await?;
-        stored.ended_at = Some(round.now);
+        stored.ended_at = Some(ended_at);
         let end = End::by_time(round.now, stored.record.expires_at);
         round.reporter(&stored.place).end(&stored.record, end).await?;
         delete_job(round, stored).await;
