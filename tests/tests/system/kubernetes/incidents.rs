@@ -212,3 +212,18 @@ async fn second_connector_takes_over() {
     fixture.events("EscalationRevoked", 3).await;
     fixture.wait_for_end("revocation, with the status frozen", fixture.revoke(&ids[1..]).await).await;
 }
+
+#[tokio::test]
+async fn escalation_right_after_a_dead_webhook_gets_its_job() {
+    let mut fixture = Fixture::start_with(SETTINGS).await;
+    let (ids, _) = fixture.escalate(600).await;
+    fixture.break_admission(free_port().unwrap()).await;
+    fixture.wait_for_end("revocation, with a Job that can't be deleted", fixture.revoke(&ids).await).await;
+    fixture.ok("admin", "kubectl delete validatingwebhookconfiguration dead");
+    fixture.prints("admin", "kubectl create job probe --image none --dry-run=server", "created").await;
+
+    fixture.ok("alice", ESCALATE);
+
+    fixture.connector = None;
+    assert_eq!(fixture.managed("rolebindings")[0]["metadata"]["ownerReferences"][0]["kind"], "Job");
+}

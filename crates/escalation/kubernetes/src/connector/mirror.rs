@@ -28,10 +28,15 @@ pub(super) struct Mirror {
     untimed: Vec<Binding>,
     /// The uids of the bindings of kube-escalate that this process has reported.
     taken_over: BTreeSet<String>,
-    /// When the cluster last refused to write a Job.
-    refusals: BTreeMap<Place, Instant>,
+    refusals: BTreeMap<Place, Refusal>,
     /// The uids of the Jobs whose end is reported, and that the cluster refuses to let go.
     stuck_timers: BTreeSet<String>,
+}
+
+/// The last time that the cluster refused to write a Job.
+struct Refusal {
+    at: Instant,
+    escalation: Option<uuid::Uuid>,
 }
 
 impl Mirror {
@@ -103,9 +108,15 @@ impl Mirror {
         let jobs = match self.refusals.get(&work.place) {
             _ if work.place.namespace.is_none() => Jobs::Refused,
             None => Jobs::Accepted,
+            // The cause may have passed, so a new escalation goes without a Job only after a refusal of its own.
+            Some(refusal)
+                if binding.is_none() && !is_over(work) && refusal.escalation != escalation_of(work) =>
+            {
+                Jobs::Accepted
+            }
             // A Job whose end is to be reported is deleted in the same round, so that it is reported once.
             Some(_) if is_over(work) && timer.is_some_and(|timer| !timer.is_reported) => Jobs::WorthRetrying,
-            Some(refused) if refused.elapsed() < RETRY_JOB_AFTER => Jobs::Refused,
+            Some(refusal) if refusal.at.elapsed() < RETRY_JOB_AFTER => Jobs::Refused,
             Some(_) => Jobs::WorthRetrying,
         };
         plan::until_end(jobs, verdict, timer, binding)
@@ -129,7 +140,10 @@ impl Mirror {
     fn remember_refusal(&mut self, work: &Work, failure: Option<&Failure>) {
         match failure {
             Some(failure) if failure.step.writes_job() && !failure.is_conflict => {
-                self.refusals.insert(work.place.clone(), Instant::now());
+                self.refusals.insert(
+                    work.place.clone(),
+                    Refusal { at: Instant::now(), escalation: escalation_of(work) },
+                );
                 let stuck = work.timer.as_ref().filter(|_| failure.step == Step::DeleteTimer);
                 self.stuck_timers.extend(stuck.map(|timer| timer.uid.clone()));
             }
@@ -158,6 +172,10 @@ impl Mirror {
             self.taken_over.insert(binding.uid.clone());
         }
     }
+}
+
+fn escalation_of(work: &Work) -> Option<uuid::Uuid> {
+    work.desired.as_ref()?.record.escalation
 }
 
 fn is_over(work: &Work) -> bool {
