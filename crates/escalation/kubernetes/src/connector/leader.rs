@@ -13,7 +13,10 @@ use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::MicroTime,
     jiff::Timestamp,
 };
-use kube::{Api, api::PostParams};
+use kube::{
+    Api,
+    api::{ObjectMeta, PostParams},
+};
 use std::{
     cell::Cell,
     net::SocketAddr,
@@ -67,7 +70,7 @@ impl Election {
     /// While the cluster does not answer, `is_leader` stays as it is.
     async fn stand(&mut self, is_leader: &mut bool, reaches_charter: Option<bool>) -> kube::Result<()> {
         // Manifests of an earlier release have no Lease, and one connector.
-        let lease = self.leases.get(CONNECTOR).await;
+        let lease = self.read_or_create().await;
         let mut lease =
             lease.inspect_err(|error| *is_leader |= has_code(error, 403) || has_code(error, 404))?;
         if lease.metadata.resource_version != self.seen_version {
@@ -95,6 +98,15 @@ impl Election {
             }
             written => written.map(drop),
         }
+    }
+
+    /// Argo CD applies no Leases by default.
+    async fn read_or_create(&self) -> kube::Result<Lease> {
+        if let Some(lease) = self.leases.get_opt(CONNECTOR).await? {
+            return Ok(lease);
+        }
+        let metadata = ObjectMeta { name: Some(CONNECTOR.to_owned()), ..ObjectMeta::default() };
+        self.leases.create(&PostParams::default(), &Lease { metadata, spec: None }).await
     }
 
     /// Lets the next connector lead at once.

@@ -17,6 +17,7 @@ use charter_api_types::{Eligibility, List, UserRef, UserStatus};
 use k8s_openapi::api::{
     admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding},
     batch::v1::Job,
+    coordination::v1::Lease,
 };
 use kube::{
     Api, Config,
@@ -66,6 +67,16 @@ pub(crate) async fn check(config: Config) -> anyhow::Result<()> {
 }
 
 async fn connector(cluster: &Cluster, settings: &Settings) -> anyhow::Result<String> {
+    let state = wait_for_report(cluster, settings).await?;
+    let lease = Api::<Lease>::namespaced(cluster.0.clone(), NAMESPACE).get_opt(CONNECTOR).await?;
+    ensure!(
+        lease.is_some(),
+        "it has no Lease, so every connector leads: apply the current manifests or chart"
+    );
+    Ok(state)
+}
+
+async fn wait_for_report(cluster: &Cluster, settings: &Settings) -> anyhow::Result<String> {
     let first = cluster.status().await?.report;
     let deadline = tokio::time::Instant::now() + ROUND_EVERY * 3;
     while tokio::time::Instant::now() < deadline {

@@ -26,6 +26,7 @@ rules:
 rules:
   - {apiGroups: [""], resources: [configmaps], verbs: [patch], resourceNames: [charter-kubernetes-status]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, update], resourceNames: [charter-kubernetes]}
+  - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 {{- range $namespace, $roles := $rolesByNamespace }}
 ---
 {{ include "connector.role" (dict "namespace" $namespace) }}

@@ -76,7 +76,9 @@ pub(super) fn of_connector(settings: &Settings) -> Vec<Value> {
     let mut all = bound_role(None, CONNECTOR, &connector, cluster_wide).to_vec();
     let status = rule_for("", "configmaps", &["patch"], [STATUS_MAP]);
     let lease = rule_for("coordination.k8s.io", "leases", &["get", "update"], [CONNECTOR]);
-    all.extend(bound_role(Some(NAMESPACE), CONNECTOR, &connector, [status, lease]));
+    // RBAC can't limit `create` to one name.
+    let new_lease = Some(rule("coordination.k8s.io", &["leases"], &["create"]));
+    all.extend(bound_role(Some(NAMESPACE), CONNECTOR, &connector, [status, lease, new_lease]));
     for (namespace, roles) in roles {
         all.extend(bound_role(namespace, CONNECTOR, &connector, may_bind_with_job(&roles)));
     }
