@@ -141,3 +141,55 @@ async fn charter_ends_and_reviews_it_and_grants_nothing() {
     );
     fixture.prints("admin", "charter escalate status", "no account").await;
 }
+
+#[tokio::test]
+async fn controller_with_wildcards_is_no_direct_user() {
+    let fixture = Fixture::start_with(SETTINGS).await;
+    let rule = json!({"apiGroups": ["*"], "resources": ["roles", "rolebindings"], "verbs": ["*"]});
+    let role = json!({
+        "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": "operator"},
+        "rules": [rule],
+    });
+    fixture.ok("admin", &create(&role));
+    fixture.ok(
+        "admin",
+        "kubectl create clusterrolebinding operator --clusterrole operator --user bob --user alice",
+    );
+    let permanent = "kubectl create rolebinding x --clusterrole cluster-admin --user alice --dry-run=server";
+    fixture.prints("alice", permanent, "only for your own").await;
+    fixture.ok("bob", "kubectl create role binds --verb bind --resource roles");
+    fixture.ok("bob", "kubectl create rolebinding binds --role binds --user bob");
+
+    // A role of release 0.3.0 has only the first mark, and its users stay under the policy.
+    fixture.ok("admin", "kubectl delete clusterrolebinding operator");
+    let without_mark = json!([{"op": "remove", "path": "/rules/0/resources/2"}]);
+    fixture.ok(
+        "admin",
+        &format!("kubectl patch clusterrole charter-kubernetes-direct --type json -p '{without_mark}'"),
+    );
+    fixture.refused("alice", &permanent.replace("rolebinding", "clusterrolebinding"), "only for your own");
+
+    fixture.ok("admin", "kubectl delete lease charter-kubernetes -n kube-escalate");
+    fixture.prints("admin", "kubectl get leases -n kube-escalate -o yaml", "holderIdentity").await;
+}
+
+#[tokio::test]
+async fn closed_record_that_charter_lacks_is_reported_with_its_true_end() {
+    let mut fixture = Fixture::start_with(SETTINGS).await;
+    fixture.prints("admin", "charter-kubernetes check", "Users can escalate").await;
+    fixture.connector = None;
+    fixture.ok("alice", &directly("--to edit -n payments", 5));
+    fixture.wait_for_end("a direct one, by its Job", Instant::now()).await;
+    // A connector without Charter closes the record. A restore leaves Charter without it in the same way.
+    fixture.apply("cluster: prod\nduring_outages: keep_access\nstandalone: true\ndirect: {users: [alice], namespaces: {payments: [edit]}}");
+    fixture.start_connector(&[]);
+    fixture.prints("admin", &format!("kubectl get {RECORDS}=closed -o name"), "kube-escalate-direct").await;
+    let unreviewed = "charter escalate status --state unreviewed -o json";
+    assert_eq!(fixture.ok("admin", unreviewed).trim(), "[]");
+
+    fixture.apply(SETTINGS);
+
+    let reported: Value =
+        serde_json::from_str(&fixture.prints("admin", unreviewed, "ended_at").await).unwrap();
+    assert_eq!(reported[0]["direct"]["ended_at"], reported[0]["direct"]["expires_at"]);
+}

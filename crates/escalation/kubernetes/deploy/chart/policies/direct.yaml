@@ -22,6 +22,14 @@ spec:
         request.?namespace.orValue('') != 'kube-escalate-records' &&
         authorizer.group('kube-escalate').resource(request.resource.resource)
           .namespace(request.?namespace.orValue('')).check('escalate-directly').allowed()
+    # A controller with `*` for groups and verbs has that mark too, but not the mark on an invented resource. The roles
+    # of release 0.3.0 lack the second mark, so their users are recognised by having no wildcard.
+    - name: no-wildcard
+      expression: >-
+        authorizer.group('kube-escalate').resource('direct-escalations')
+          .namespace(request.?namespace.orValue('')).check('escalate-directly').allowed() ||
+        !authorizer.group('kube-escalate').resource(request.resource.resource)
+          .namespace(request.?namespace.orValue('')).check('any-verb').allowed()
   variables:
     - {name: new, expression: dyn(object)}
     - {name: old, expression: dyn(oldObject)}
@@ -148,6 +156,12 @@ spec:
       expression: >-
         authorizer.group('kube-escalate').resource('rolebindings')
           .namespace(request.?namespace.orValue('')).check('escalate-directly').allowed()
+    - name: no-wildcard
+      expression: >-
+        authorizer.group('kube-escalate').resource('direct-escalations')
+          .namespace(request.?namespace.orValue('')).check('escalate-directly').allowed() ||
+        !authorizer.group('kube-escalate').resource('rolebindings')
+          .namespace(request.?namespace.orValue('')).check('any-verb').allowed()
   validations:
     - message: the rights of direct escalation can't be passed on
       reason: Forbidden

@@ -29,6 +29,12 @@ spec:
         @HAS_DIRECT@ && request.operation == 'CREATE' &&
         authorizer.group('kube-escalate').resource(request.resource.resource)
           .namespace(request.?namespace.orValue('')).check('escalate-directly').allowed()
+    - name: isNoWildcard
+      expression: >-
+        authorizer.group('kube-escalate').resource('direct-escalations')
+          .namespace(request.?namespace.orValue('')).check('escalate-directly').allowed() ||
+        !authorizer.group('kube-escalate').resource(request.resource.resource)
+          .namespace(request.?namespace.orValue('')).check('any-verb').allowed()
   validations:
     # A Job would adopt such a pod, and not end until the pod has. Controllers create pods for users, so none is exempt.
     - message: no pod may have the label kube-escalate/managed
@@ -43,7 +49,7 @@ spec:
           'system:serviceaccount:kube-system:job-controller',
           'system:serviceaccount:kube-system:ttl-after-finished-controller',
           'system:serviceaccount:kube-system:generic-garbage-collector',
-          'system:serviceaccount:kube-system:namespace-controller'] || variables.isDirect
+          'system:serviceaccount:kube-system:namespace-controller'] || (variables.isDirect && variables.isNoWildcard)
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

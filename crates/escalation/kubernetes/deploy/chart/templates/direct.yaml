@@ -34,11 +34,13 @@ rules:
 {{ include "connector.role" (dict "namespace" $namespace "name" "charter-kubernetes-direct") }}
 rules:
   {{- if $namespace }}
-  - {apiGroups: [kube-escalate], resources: [rolebindings, jobs], verbs: [escalate-directly]}
+  - {apiGroups: [kube-escalate], resources: [rolebindings, jobs, direct-escalations], verbs: [escalate-directly]}
   - {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], verbs: [create, list, delete]}
   - {apiGroups: [batch], resources: [jobs], verbs: [create]}
   {{- else }}
-  - {apiGroups: [kube-escalate], resources: [rolebindings, clusterrolebindings], verbs: [escalate-directly]}
+  - apiGroups: [kube-escalate]
+    resources: [rolebindings, clusterrolebindings, direct-escalations]
+    verbs: [escalate-directly]
   - {apiGroups: [rbac.authorization.k8s.io], resources: [clusterrolebindings], verbs: [create, list, delete]}
   {{- end }}
   {{- include "connector.mayBind" $roles }}

@@ -102,13 +102,17 @@ pub(super) fn of_direct_users(settings: &Settings) -> Vec<Value> {
     for (namespace, roles) in roles_by_place(&settings.direct_targets()) {
         let own_rules = match namespace {
             Some(_) => vec![
-                rule(MARKS, &["rolebindings", "jobs"], &["escalate-directly"]),
+                rule(MARKS, &["rolebindings", "jobs", "direct-escalations"], &["escalate-directly"]),
                 rule(RBAC, &["rolebindings"], &["create", "list", "delete"]),
                 rule("batch", &["jobs"], &["create"]),
             ],
             // A cluster-wide `bind` also counts in every namespace.
             None => vec![
-                rule(MARKS, &["rolebindings", "clusterrolebindings"], &["escalate-directly"]),
+                rule(
+                    MARKS,
+                    &["rolebindings", "clusterrolebindings", "direct-escalations"],
+                    &["escalate-directly"],
+                ),
                 rule(RBAC, &["clusterrolebindings"], &["create", "list", "delete"]),
             ],
         };
