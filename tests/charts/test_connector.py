@@ -3,14 +3,28 @@
 import json
 import os
 import re
+import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
 from cluster import Cluster
 from installation import Installation
 from kubelet import Node, Pod
-from support import CONNECTOR_CHART, PROGRAMS, CommandFailed, Json, eventually, only, render, run, values_in_manual
+from support import (
+    CONNECTOR_CHART,
+    PROGRAMS,
+    CommandFailed,
+    Json,
+    eventually,
+    objects_in,
+    only,
+    render,
+    run,
+    values_in_manual,
+)
 
 NAMESPACE = "kube-escalate"
 DIRECT = {"users": ["alice"], "cluster_roles": ["view"], "namespaces": {"payments": ["edit"]}}
@@ -32,7 +46,7 @@ def without_earlier_release(cluster: Cluster) -> Iterator[None]:
 
 
 def uninstall(cluster: Cluster) -> None:
-    cluster.helm("uninstall", "charter-kubernetes", "--namespace", NAMESPACE, "--ignore-not-found")
+    cluster.helm("uninstall", "charter-kubernetes", "--namespace", NAMESPACE, "--ignore-not-found", "--no-hooks")
     eventually(lambda: not cluster.get(NAMESPACE, "pods")["items"])
 
 
@@ -108,7 +122,8 @@ def test_connectors_run_without_charter_and_an_upgrade_keeps_their_state(node: N
         return [status.get("data", {}), cluster.get(NAMESPACE, "lease", "charter-kubernetes")["spec"]]
 
     cluster = node.cluster
-    helm(cluster, "install", STANDALONE)
+    assert "can't escalate yet" in helm(cluster, "install", STANDALONE)
+    helm(cluster, "upgrade", STANDALONE)
     connectors = start_connectors(node)
     eventually(lambda: all(state()))
     run(PROGRAMS / "kubectl-escalate", *ESCALATE, variables=cluster.variables_of("alice"))
@@ -136,6 +151,8 @@ def changes_of_direct(cluster: Cluster, resource: str, since: str) -> dict[str, 
 def test_users_get_bind_after_the_policy_and_lose_it_before(cluster: Cluster) -> None:
     since = json.loads(cluster.kubectl("get", "--raw", "/api/v1/namespaces"))["metadata"]["resourceVersion"]
     helm(cluster, "install", STANDALONE)
+    assert not alice_may(cluster, "bind", "clusterroles/edit")
+    helm(cluster, "upgrade", STANDALONE)
     assert alice_may(cluster, "bind", "clusterroles/edit")
     helm(cluster, "upgrade", values_in_manual("connector.yaml"))
     assert not alice_may(cluster, "bind", "clusterroles/edit")
@@ -147,6 +164,66 @@ def test_users_get_bind_after_the_policy_and_lose_it_before(cluster: Cluster) ->
     for place in ("cluster", "namespaces/payments/"):
         role = changes_of_direct(cluster, f"rbac.authorization.k8s.io/v1/{place}roles", since)
         binding = changes_of_direct(cluster, f"rbac.authorization.k8s.io/v1/{place}rolebindings", since)
-        for time in (0, 1):
-            assert binding["ADDED"][time] > max(policy["ADDED"][time], enforcement["ADDED"][time])
-            assert role["DELETED"][time] < min(policy["DELETED"][time], enforcement["DELETED"][time])
+        for nth in (0, 1):
+            assert binding["ADDED"][nth] > max(policy["ADDED"][nth], enforcement["ADDED"][nth])
+            assert role["DELETED"][nth] < min(policy["DELETED"][nth], enforcement["DELETED"][nth])
+
+
+def test_uninstalling_ends_the_bindings_that_no_job_would_end(node: Node) -> None:
+    cluster = node.cluster
+    helm(cluster, "install", STANDALONE)
+    helm(cluster, "upgrade", STANDALONE)
+    alice = cluster.variables_of("alice")
+    eventually(lambda: run(PROGRAMS / "kubectl-escalate", *ESCALATE, variables=alice))
+    run(PROGRAMS / "kubectl-escalate", "--to=view", "--duration=10m", "--reason=a node hangs", variables=alice)
+    assert alice_may(cluster, "list", "pods")
+
+    with ThreadPoolExecutor() as background:
+        uninstalled = background.submit(cluster.helm, "uninstall", "charter-kubernetes", "--namespace", NAMESPACE)
+        [manifest] = cluster.pods(NAMESPACE, "app.kubernetes.io/name=charter-kubernetes-end-all", 1)
+        hook = Pod(node, manifest)
+        assert hook.exit_code() == 0, hook.log()
+        hook.report({"phase": "Succeeded"})
+        uninstalled.result()
+
+    assert not alice_may(cluster, "list", "pods")
+    assert not cluster.get("payments", "jobs")["items"]
+
+
+# The kinds of this chart, as Argo CD sorts them within a wave. It applies no Lease, and unknown kinds come last.
+ARGO_KINDS = ["Namespace", "NetworkPolicy", "PodDisruptionBudget", "ServiceAccount", "ConfigMap", "ClusterRole"]
+ARGO_KINDS += ["ClusterRoleBinding", "Role", "RoleBinding", "Deployment"]
+
+
+def in_order_of(tool: str, objects: list[Json], folder: Path) -> list[Json]:
+    def place_in_argo(item: Json) -> tuple[int, int, str]:
+        wave = int(item["metadata"].get("annotations", {}).get("argocd.argoproj.io/sync-wave", 0))
+        return wave, [*ARGO_KINDS, item["kind"]].index(item["kind"]), item["metadata"]["name"]
+
+    if tool == "argo":
+        return sorted((item for item in objects if item["kind"] != "Lease"), key=place_in_argo)
+    if tool == "kustomize":
+        (folder / "all.yaml").write_text("\n---\n".join(map(json.dumps, objects)))
+        (folder / "kustomization.yaml").write_text("resources: [all.yaml]")
+        return objects_in(run("kubectl", "kustomize", folder))
+    return objects
+
+
+@pytest.mark.parametrize("tool", ["helm", "kustomize", "argo"])
+def test_no_object_in_any_order_lets_a_user_bind_for_good(cluster: Cluster, tool: str, tmp_path: Path) -> None:
+    permanent = ["mine", "--clusterrole=view", "--user=alice", "--namespace=payments", "--dry-run=server"]
+    first_step = in_order_of(tool, render(CONNECTOR_CHART, STANDALONE), tmp_path)
+    second_step = in_order_of(tool, render(CONNECTOR_CHART, STANDALONE | {"policiesApplied": True}), tmp_path)
+    try:
+        for step in (first_step, [item for item in second_step if item not in first_step]):
+            assert not alice_may(cluster, "bind", "clusterroles/view")
+            for item in step:
+                cluster.kubectl("apply", "--validate=false", "--filename=-", stdin=json.dumps(item), user="bob")
+                for kind in ("clusterrolebinding", "rolebinding"):
+                    with pytest.raises(CommandFailed, match="forbidden"):
+                        cluster.kubectl("create", kind, *permanent, user="alice")
+            # The API server takes about a second to enforce a new policy, and an operator longer for the second step.
+            time.sleep(3)
+        assert alice_may(cluster, "bind", "clusterroles/view")
+    finally:
+        cluster.kubectl("delete", "--ignore-not-found", "--filename=-", stdin="\n".join(map(json.dumps, first_step)))

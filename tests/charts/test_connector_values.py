@@ -56,7 +56,7 @@ def printed(settings: Json) -> list[Json]:
 
 def rendered(settings: Json, **values: Json) -> list[Json]:
     charter = {} if settings.get("standalone") else {"server": "https://charter.example.org"}
-    return render(CONNECTOR_CHART, {"settings": settings, "charter": charter} | values)
+    return render(CONNECTOR_CHART, {"settings": settings, "charter": charter, "policiesApplied": True} | values)
 
 
 def comparable(objects: list[Json]) -> Json:

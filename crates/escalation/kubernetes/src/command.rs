@@ -46,6 +46,8 @@ enum Verb {
     Kubeconfig,
     /// Check that users can escalate
     Check,
+    /// End every escalation in the cluster, before the connector is removed. It needs the connector's kubeconfig
+    EndAll,
     /// Run the connector
     Run {
         /// Address and port of /metrics and /healthz
@@ -83,6 +85,7 @@ async fn run(Args { cluster, verb }: Args) -> anyhow::Result<()> {
         }
         Verb::Kubeconfig => print(install::kubeconfig(cluster.config().await?).await?.trim_end()),
         Verb::Check => install::check(cluster.config().await?).await,
+        Verb::EndAll => install::end_all(&cluster.connect().await?).await,
         Verb::Run { metrics_listen } => {
             let _logs = start_logs();
             let stop = stop_signal()?;

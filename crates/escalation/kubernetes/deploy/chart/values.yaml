@@ -5,6 +5,10 @@
 settings:
   during_outages: keep_access
 
+# Only for `helm template`, Kustomize and Argo CD. The users of `settings.direct` get their rights once you set this.
+# Set it after the admission policies are in the cluster. `helm upgrade` finds that out by itself.
+policiesApplied: false
+
 # Not used with `settings.standalone`.
 charter:
   # the URL of Charter, as a pod reaches it
@@ -70,6 +74,10 @@ podSecurityContext:
 
 # as in a pod
 env: []
+volumes: []
+volumeMounts: []
+# A sidecar is an init container with `restartPolicy: Always`.
+initContainers: []
 podAnnotations: {}
 podLabels: {}
 priorityClassName: ""

@@ -7,6 +7,9 @@ metadata:
   namespace: {{ quote . }}
   {{- end }}
   labels: {{ merge (dict "app.kubernetes.io/name" "charter-kubernetes") (.labels | default dict) | toJson }}
+  {{- with .annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 {{- end }}
 
 {{- define "connector.selector" -}}
@@ -69,4 +72,32 @@ roleRef:
   - {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], verbs: [create]}
   - {apiGroups: [batch], resources: [jobs], verbs: [create]}
   {{- include "connector.mayBind" . }}
+{{- end }}
+
+{{/* What the pods of the connectors and of the hook share. */}}
+{{- define "connector.pod" -}}
+serviceAccountName: charter-kubernetes
+enableServiceLinks: false
+securityContext: {{ toJson .Values.podSecurityContext }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- range $key, $value := pick .Values "priorityClassName" "nodeSelector" "tolerations" }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "connector.container" -}}
+{{- with .Values.image -}}
+image: "{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}"
+imagePullPolicy: {{ .pullPolicy }}
+{{- end }}
+terminationMessagePolicy: FallbackToLogsOnError
+resources: {{ toJson .Values.resources }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
 {{- end }}

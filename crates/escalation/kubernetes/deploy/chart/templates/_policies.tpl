@@ -58,3 +58,22 @@
   {{- end }}
 {{- end }}
 {{- end }}
+
+{{/* Not empty under `helm install` and `helm upgrade`. */}}
+{{- define "connector.seesCluster" -}}
+{{- if lookup "v1" "Namespace" "" "kube-system" }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the cluster has every policy already. Without a cluster to ask, the operator has to say so. */}}
+{{- define "connector.hasPolicies" -}}
+{{- $hasAll := .Values.policiesApplied }}
+{{- if include "connector.seesCluster" . }}
+  {{- $hasAll = true }}
+  {{- range include "connector.policies" . | fromYamlArray }}
+    {{- if not (lookup .apiVersion .kind "" .metadata.name) }}
+      {{- $hasAll = false }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if $hasAll }}true{{ end }}
+{{- end }}

@@ -13,13 +13,8 @@ spec:
       labels: {{ merge (dict "app.kubernetes.io/name" "charter-kubernetes") .Values.podLabels | toJson }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
-      serviceAccountName: charter-kubernetes
-      enableServiceLinks: false
-      securityContext: {{ toJson .Values.podSecurityContext }}
-      {{- with .Values.image.pullSecrets }}
-      imagePullSecrets: {{ toJson . }}
-      {{- end }}
-      {{- range $key, $value := pick .Values "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
+      {{- include "connector.pod" . | nindent 6 }}
+      {{- range $key, $value := pick .Values "affinity" "initContainers" }}
       {{- if $value }}
       {{ $key }}: {{ toJson $value }}
       {{- end }}
@@ -31,11 +26,7 @@ spec:
           labelSelector: {{ include "connector.selector" . }}
       containers:
         - name: connector
-          {{- with .Values.image }}
-          {{- $tag := .tag | default $.Chart.AppVersion }}
-          image: "{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ $tag }}{{ end }}"
-          imagePullPolicy: {{ .pullPolicy }}
-          {{- end }}
+          {{- include "connector.container" . | nindent 10 }}
           args: [run, --metrics-listen, "{{ ternary "[::]" "0.0.0.0" .Values.ipv6 }}:8080"]
           ports: [{name: metrics, containerPort: 8080}]
           livenessProbe:
@@ -47,12 +38,6 @@ spec:
             httpGet: {path: /healthz, port: metrics}
             periodSeconds: 5
             timeoutSeconds: 3
-          terminationMessagePolicy: FallbackToLogsOnError
-          resources: {{ toJson .Values.resources }}
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
           env:
             {{- if $charter.server }}
             - {name: CHARTER_SERVER, value: {{ quote $charter.server }}}
@@ -65,19 +50,27 @@ spec:
             {{- range .Values.env }}
             - {{ toJson . }}
             {{- end }}
-      {{- if $charter.server }}
           volumeMounts:
+            {{- range .Values.volumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+            {{- if $charter.server }}
             - {name: token, mountPath: /etc/charter/token, readOnly: true}
             {{- if $charter.authoritiesConfigMap }}
             - {name: authorities, mountPath: /etc/charter/authorities, readOnly: true}
             {{- end }}
+            {{- end }}
       volumes:
+        {{- range .Values.volumes }}
+        - {{ toJson . }}
+        {{- end }}
+        {{- if $charter.server }}
         {{- /* 288 is the mode 0440. */}}
         - {name: token, secret: {secretName: {{ quote $charter.tokenSecret }}, defaultMode: 288}}
         {{- with $charter.authoritiesConfigMap }}
         - {name: authorities, configMap: {name: {{ quote . }}}}
         {{- end }}
-      {{- end }}
+        {{- end }}
 {{- if gt (int .Values.replicas) 1 }}
 ---
 apiVersion: policy/v1

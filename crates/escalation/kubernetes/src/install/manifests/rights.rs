@@ -18,6 +18,17 @@ fn direct_users(settings: &Settings) -> Vec<Value> {
     [subjects("User", &direct.users), subjects("Group", &direct.groups)].concat()
 }
 
+/// Marks the users' binding, so that `kubectl apply` and Argo CD can leave it until the policies are in force.
+fn last_step([role, mut binding]: [Value; 2]) -> [Value; 2] {
+    if let Some(Value::Object(labels)) = binding.pointer_mut("/metadata/labels") {
+        labels.insert("charter/step".to_owned(), json!("users"));
+    }
+    if let Some(Value::Object(metadata)) = binding.get_mut("metadata") {
+        metadata.insert("annotations".to_owned(), json!({"argocd.argoproj.io/sync-wave": "1"}));
+    }
+    [role, binding]
+}
+
 /// The key is the namespace of the bindings.
 fn roles_by_place(targets: &[Target]) -> BTreeMap<Option<&str>, Vec<BoundRole>> {
     let mut roles: BTreeMap<_, Vec<_>> = BTreeMap::new();
@@ -92,7 +103,7 @@ pub(super) fn on_records(settings: &Settings) -> Vec<Value> {
     let create = Some(rule(RBAC, &["rolebindings"], &["create"]));
     let mut all = vec![object("Role", namespace, RECORD_ROLE, json!({"rules": [mark]}))];
     all.extend(bound_role(namespace, CONNECTOR, &[account(NAMESPACE, CONNECTOR)], [bind.clone()]));
-    all.extend(bound_role(namespace, DIRECT_USERS, &direct_users(settings), [create, bind]));
+    all.extend(last_step(bound_role(namespace, DIRECT_USERS, &direct_users(settings), [create, bind])));
     all
 }
 
@@ -117,7 +128,7 @@ pub(super) fn of_direct_users(settings: &Settings) -> Vec<Value> {
             ],
         };
         let rules = own_rules.into_iter().map(Some).chain(may_bind(&roles));
-        all.extend(bound_role(namespace, DIRECT_USERS, &direct_users(settings), rules));
+        all.extend(last_step(bound_role(namespace, DIRECT_USERS, &direct_users(settings), rules)));
     }
     all
 }
