@@ -20,7 +20,8 @@ settings:
   # Services and ingress controllers still send requests for a moment after a pod is told to stop.
   shutdown_delay: 5
 
-# Each of these names a Secret whose key `key` has a URL. Without `postgresql.secret`, the store is SQLite.
+# Each of these names a Secret whose key `key` has a URL. The store is SQLite, unless you set `postgresql.secret`, or
+# CHARTER_DATABASE_URL in `env`.
 postgresql:
   secret: ""
   key: url
@@ -111,7 +112,12 @@ podSecurityContext:
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 
-# as in a pod
+# further annotations of the Job that migrates, such as those of Argo CD
+migrationAnnotations: {}
+
+# As in a pod. The Job that migrates gets them too, except for volumes with a claim.
+# A sidecar is an init container with `restartPolicy: Always`.
+initContainers: []
 env: []
 volumes: []
 volumeMounts: []

@@ -9,6 +9,9 @@ securityContext:
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
+{{- with .Values.initContainers }}
+initContainers: {{ toJson . }}
+{{- end }}
 {{- range $key, $value := pick .Values "serviceAccountName" "priorityClassName" "nodeSelector" "tolerations" }}
 {{- if $value }}
 {{ $key }}: {{ toJson $value }}
@@ -27,6 +30,14 @@ securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* Not empty if the store is PostgreSQL. */}}
+{{- define "charter.hasDatabase" -}}
+{{- .Values.postgresql.secret }}
+{{- range .Values.env }}
+  {{- if and (eq .name "CHARTER_DATABASE_URL") (or .valueFrom (contains "://" (.value | default ""))) }}true{{ end }}
+{{- end }}
 {{- end }}
 
 {{- define "charter.fromSecret" -}}

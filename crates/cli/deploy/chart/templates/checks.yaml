@@ -7,13 +7,13 @@
   {{- fail (printf "`%s` can't name the servers: begin with a letter, use no dot, and at most 52 characters" $name) }}
 {{- end }}
 
-{{- if and $several (not .Values.postgresql.secret) }}
+{{- if and $several (not (include "charter.hasDatabase" .)) }}
   {{- fail "with SQLite each replica would be an installation of its own: set postgresql.secret, or replicas: 1" }}
 {{- end }}
 {{- if and $several .Values.persistence.existingClaim }}
   {{- fail "servers can't share a data folder: leave out persistence.existingClaim, and each gets a volume" }}
 {{- end }}
-{{- if and .Values.postgresql.owner.secret (not .Values.postgresql.secret) }}
+{{- if and .Values.postgresql.owner.secret (not (include "charter.hasDatabase" .)) }}
   {{- fail "postgresql.owner.secret is only for migrations: set postgresql.secret too" }}
 {{- end }}
 

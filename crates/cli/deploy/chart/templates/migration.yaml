@@ -1,15 +1,25 @@
 {{- /* It runs before anything else changes: if it fails, the old servers continue. */}}
-{{- if and .Values.postgresql.secret (not .Values.maintenance) }}
+{{- if and (include "charter.hasDatabase" .) (not .Values.maintenance) }}
+{{- /* A claim may be attached to a server on another node, and the Job would wait for it. */}}
+{{- $volumes := dict }}
+{{- range .Values.volumes }}
+  {{- if not .persistentVolumeClaim }}
+    {{- $volumes = set $volumes .name . }}
+  {{- end }}
+{{- end }}
+{{- /* Without Helm this is a plain Job, which can't be changed. So other values give it another name. */}}
+{{- $revision := list .Values .Chart.Version .Chart.AppVersion | toJson | sha256sum | trunc 8 }}
+{{- $hook := dict "helm.sh/hook" "pre-install,pre-upgrade" }}
+{{- $hook = set $hook "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- $selector := set (include "charter.release" . | fromYaml) "app.kubernetes.io/component" "migration" -}}
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ include "charter.name" . }}-migrate
+  name: {{ include "charter.name" . | trunc 46 }}-migrate-{{ $revision }}
   {{- include "charter.metadata" . | nindent 2 }}
-  annotations:
-    helm.sh/hook: pre-install,pre-upgrade
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  annotations: {{ merge dict .Values.migrationAnnotations $hook | toJson }}
 spec:
+  ttlSecondsAfterFinished: 86400
   backoffLimit: 2
   activeDeadlineSeconds: {{ int .Values.startupSeconds }}
   template:
@@ -28,13 +38,26 @@ spec:
           {{- include "charter.container" . | nindent 10 }}
           args: [migrate]
           env:
+            {{- if .Values.postgresql.secret }}
             - {name: CHARTER_DATABASE_URL, valueFrom: {{ include "charter.fromSecret" .Values.postgresql }}}
+            {{- end }}
             {{- if .Values.postgresql.owner.secret }}
             - {name: CHARTER_MIGRATION_URL, valueFrom: {{ include "charter.fromSecret" .Values.postgresql.owner }}}
             {{- end }}
+            {{- range .Values.env }}
+            - {{ toJson . }}
+            {{- end }}
           volumeMounts:
+            {{- range .Values.volumeMounts }}
+            {{- if hasKey $volumes .name }}
+            - {{ toJson . }}
+            {{- end }}
+            {{- end }}
             {{- include "charter.mounts" . | nindent 12 }}
       volumes:
+        {{- range $volumes }}
+        - {{ toJson . }}
+        {{- end }}
         {{- include "charter.volumes" . | nindent 8 }}
 {{- if and .Values.networkPolicy.enabled .Values.networkPolicy.egress }}
 ---
@@ -44,10 +67,7 @@ kind: NetworkPolicy
 metadata:
   name: {{ include "charter.name" . }}-migrate
   {{- include "charter.metadata" . | nindent 2 }}
-  annotations:
-    helm.sh/hook: pre-install,pre-upgrade
-    helm.sh/hook-weight: "-1"
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+  annotations: {{ merge (dict "helm.sh/hook-weight" "-1") .Values.migrationAnnotations $hook | toJson }}
 spec:
   podSelector:
     matchLabels:

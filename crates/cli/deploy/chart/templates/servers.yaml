@@ -71,6 +71,8 @@ spec:
             - {name: CHARTER_SERVER_CONFIG, value: /etc/charter/config/charter.toml}
             {{- if .Values.postgresql.secret }}
             - {name: CHARTER_DATABASE_URL, valueFrom: {{ include "charter.fromSecret" .Values.postgresql }}}
+            {{- end }}
+            {{- if include "charter.hasDatabase" . }}
             {{- /* The other servers connect to the address that this one listens on. */}}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
             - {name: CHARTER_PEER_LISTEN, value: "{{ ternary "[$(POD_IP)]" "$(POD_IP)" .Values.ipv6 }}:7401"}
