@@ -40,7 +40,7 @@ pub(crate) fn parse_command_line() -> Outcome<Cli> {
             matches = help::parse(file.set_defaults(help::command(), verb));
         }
     }
-    if let Some(restore) = matches.subcommand_matches("restore") {
+    if let Some(("restore", restore)) = matches.subcommand() {
         refuse_folder_beside_database(restore)?;
     }
     if matches.subcommand_name() == Some("deploy") {
