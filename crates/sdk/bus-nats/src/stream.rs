@@ -109,7 +109,8 @@ impl LogStream {
             Config { num_replicas: info.config.num_replicas.max(self.bus.replicas()), ..info.config.clone() };
         unlimited.metadata.insert(TRIMMED_ENTRY.to_owned(), up_to.to_string());
         let max_messages = i64::try_from(info.state.last_sequence - up_to).unwrap_or(i64::MAX);
-        let limited = Config { max_messages, discard: DiscardPolicy::New, ..unlimited.clone() };
+        // With `New`, current releases of NATS keep the messages that are above a lowered limit.
+        let limited = Config { max_messages, discard: DiscardPolicy::Old, ..unlimited.clone() };
         for config in [limited, unlimited] {
             let answer =
                 self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{}", self.name), &config).await?;

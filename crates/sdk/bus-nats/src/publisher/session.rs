@@ -146,6 +146,8 @@ impl<'a> Session<'a> {
             && let Err(error) = self.stream.trim(&info, up_to).await
         {
             tracing::warn!(%error, "the stream can't be trimmed");
+            // With the limit still in place, each new message would push an old message out.
+            self.stream.ensure().await?;
         }
         self.move_to(last).await
     }
