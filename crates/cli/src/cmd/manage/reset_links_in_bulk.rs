@@ -11,7 +11,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
 };
-use charter_api_types::{ResetLink, User, UserStatus};
+use charter_api_types::{CurrentUser, ResetLink, User, UserStatus};
 use charter_events::UserKind;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -23,9 +23,20 @@ const RESULT: TableLayout = TableLayout {
 };
 
 pub(super) async fn run(app: &App, client: &Client, confirm: ConfirmArgs) -> Outcome {
-    let caller: User = client.get("/user/me", &[]).await?.parse()?;
+    let caller: CurrentUser = client.get("/user/me", &[]).await?.parse()?;
     let mut users = all_users(client).await?;
-    users.retain(|user| user.id != caller.id && needs_password(user));
+    users.retain(|user| {
+        user.id != caller.user.id && user.kind == UserKind::Person && user.status == UserStatus::Active
+    });
+    let people = users.len();
+    users.retain(needs_password);
+    if users.len() < people {
+        app.out.warn(&format!(
+            "This leaves out {} without a password, who came from a provider, a directory or an application. \
+             `charter user reset-link USER` makes a link for such a user.",
+            counted(people - users.len(), "user")
+        ));
+    }
     app.confirm(
         confirm.yes,
         &format!("sign out {}, and make a link for each", counted(users.len(), "user")),
@@ -51,9 +62,7 @@ pub(super) async fn run(app: &App, client: &Client, confirm: ConfirmArgs) -> Out
 /// needs none.
 fn needs_password(user: &User) -> bool {
     let is_managed = user.identity.is_some() || user.login_name.is_some() || user.integration.is_some();
-    user.kind == UserKind::Person
-        && user.status == UserStatus::Active
-        && (user.has_password == Some(true) || !is_managed)
+    user.has_password == Some(true) || !is_managed
 }
 
 async fn send(app: &App, client: &Client, user: &User) -> Outcome<Value> {
