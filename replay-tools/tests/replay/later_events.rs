@@ -15,6 +15,21 @@ const FOLDERS: [&str; 3] = ["open", "vault", "inner"];
 
 fn backup() -> Policy {
     let history = History::new()
+        .keys(
+            &[READ, MANAGE, "core.folder.create", "core.object.move", "core.grant.read", "core.grant.manage"],
+            &["folder"],
+        )
+        .keys(
+            &[
+                "core.user.read",
+                "core.user.suspend",
+                "core.group.read",
+                "core.group.manage",
+                "core.role.read",
+                "core.role.manage",
+            ],
+            &[],
+        )
         .user("ada")
         .administrator("ada")
         .user("ann")

@@ -152,7 +152,7 @@ async fn old_store_serves_too_and_credentials_are_replaced_in_bulk(old: Installa
     let replaced = charter(&new, &admin, "token replace --everyone");
     assert_eq!(replaced.as_array().unwrap().len(), 1, "{replaced}");
     let robot = Caller::new(&server.url, replaced[0]["secret"].as_str().map(str::to_owned));
-    assert_eq!(get(&robot, "user/me").await["username"], "robot");
+    assert_eq!(get(&robot, "user/me").await["user"]["username"], "robot");
     assert_eq!(charter(&new, &admin, "token ls --everyone")[0]["token"]["mask"], json!([PERMISSION]));
     assert_eq!(charter(&new, &admin, "token replace --everyone"), json!([]));
     let links = charter(&new, &admin, "user reset-link --everyone");

@@ -44,7 +44,7 @@ impl Machine {
     }
 
     fn folder(&self) -> PathBuf {
-        self.installation.data_folder(0)
+        self.installation.data_folder(0).join("secrets")
     }
 
     /// Returns a file of the example with the addresses and paths of this machine.
@@ -73,7 +73,10 @@ impl Machine {
 
     fn charter(&self, arguments: &str) -> Command {
         let mut command = self.installation.command().unwrap();
-        command.env_remove("CHARTER_DATA").env("SSL_CERT_FILE", self.folder().join("authority.pem"));
+        command
+            .current_dir(self.folder())
+            .env_remove("CHARTER_DATA")
+            .env("SSL_CERT_FILE", self.folder().join("authority.pem"));
         command
             .env("CHARTER_SERVER_CONFIG", self.folder().join("charter.toml"))
             .env("CHARTER_PASSWORD", PASSWORD);

@@ -189,7 +189,7 @@ async fn server_is_ready_after_failed_write_once_head_was_locked() {
     let control = fixture.control.clone();
     let round = tokio::spawn(async move { control.housekeeping(false).await });
     paused.reached().await;
-    assert_eq!(fixture.control.readiness().not_ready, Some(NotReady::StoreUnavailable));
+    assert_eq!(fixture.control.readiness().not_ready, Some(NotReady::StoreUnwritable));
     paused.resume();
     round.await.unwrap();
     assert!(fixture.control.readiness().is_ready());
