@@ -1,0 +1,58 @@
+//! Reads a file up to a limit. Above the limit, the error has the kind [`io::ErrorKind::FileTooLarge`].
+//! Must not know any format.
+
+use std::{
+    fs::File,
+    io::{self, Read},
+    path::Path,
+};
+
+const MEBIBYTE: u64 = 1024 * 1024;
+
+/// Reads a file. A file above the limit is refused before any of it is loaded.
+pub fn read_file(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
+    let file = File::open(path)?;
+    if file.metadata()?.len() > bytes_max {
+        return Err(too_large(bytes_max));
+    }
+    // A pipe has no size, and a file may grow.
+    read_stream(file, bytes_max)
+}
+
+/// Reads settings, a token or certificates: UTF-8 text of at most 1 MiB.
+pub fn read_small_text(path: &Path) -> io::Result<String> {
+    let text = String::from_utf8(read_file(path, MEBIBYTE)?);
+    text.map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "the file is not UTF-8"))
+}
+
+/// Reads input whose size is not known beforehand.
+pub fn read_stream(input: impl Read, bytes_max: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    if input.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes)? as u64 > bytes_max {
+        return Err(too_large(bytes_max));
+    }
+    Ok(bytes)
+}
+
+fn too_large(bytes_max: u64) -> io::Error {
+    let limit = if bytes_max.is_multiple_of(MEBIBYTE) {
+        format!("{} MiB", bytes_max / MEBIBYTE)
+    } else {
+        format!("{bytes_max} bytes")
+    };
+    io::Error::new(io::ErrorKind::FileTooLarge, format!("the file has more than {limit}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn file_at_the_limit_is_read_and_a_larger_file_is_refused() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        file.as_file().set_len(10).unwrap();
+        assert_eq!(read_file(file.path(), 10).unwrap().len(), 10);
+        assert_eq!(read_file(file.path(), 9).unwrap_err().to_string(), "the file has more than 9 bytes");
+        assert_eq!(read_stream(io::repeat(0), 9).unwrap_err().kind(), io::ErrorKind::FileTooLarge);
+    }
+}
