@@ -14,6 +14,7 @@ mod import;
 mod json;
 mod log_file;
 mod manifest;
+mod people_lists;
 mod questions;
 mod review_evidence;
 mod scim;
@@ -40,6 +41,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "gateway", run: gateway::run, seeds: gateway::seeds },
     Target { name: "handshake", run: handshake::run, seeds: handshake::seeds },
     Target { name: "import", run: import::run, seeds: import::seeds },
+    Target { name: "people-lists", run: people_lists::run, seeds: people_lists::seeds },
     Target { name: "json", run: json::run, seeds: json::seeds },
     Target { name: "log-file", run: log_file::run, seeds: log_file::seeds },
     Target { name: "manifest", run: manifest::run, seeds: manifest::seeds },
