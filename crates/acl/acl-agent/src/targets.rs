@@ -5,6 +5,7 @@ use charter_acl::{
     remote::{self, Request},
 };
 use charter_acl_windows::{Credential, Settings, WindowsTarget};
+use charter_invisible_text::with_invisible_character;
 use charter_replace_file::{Access, replace_file};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -86,7 +87,11 @@ impl Targets {
         let mut entries: BTreeMap<String, Entry> = toml::from_str(&text).map_err(|error| {
             // The error's own text quotes the line, which may hold a password that was put there by mistake.
             let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-            failed(&format!("{SETTINGS_FILE}:{}", before.split('\n').count()), error.message())
+            let line = before.split('\n').count();
+            failed(
+                &format!("{SETTINGS_FILE}:{line}"),
+                with_invisible_character(error.message(), &text, Some(line)),
+            )
         })?;
         let entry = Set::parse_name(name).ok().and_then(|name| entries.remove(&name));
         let entry = entry.ok_or_else(|| failed(SETTINGS_FILE, format!("it has no target `{name}`")))?;

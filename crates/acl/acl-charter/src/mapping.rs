@@ -1,6 +1,7 @@
 //! The mapping file: what each right stands for on each type of object.
 
 use charter_acl::Right;
+use charter_invisible_text::with_invisible_character;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -39,7 +40,7 @@ pub enum MappingError {
     #[error("`{file}` is empty")]
     Empty { file: String },
     #[error("`{file}` is not a mapping of rights: {cause}")]
-    Invalid { file: String, cause: serde_norway::Error },
+    Invalid { file: String, cause: String },
 }
 
 fn parse_types(file: &str, text: &str) -> Result<BTreeMap<String, Rights>, MappingError> {
@@ -49,7 +50,10 @@ fn parse_types(file: &str, text: &str) -> Result<BTreeMap<String, Rights>, Mappi
     // A map of the library's own type refuses a key that is used twice.
     let parsed =
         serde_norway::from_str::<serde_norway::Value>(text).and_then(|_| serde_norway::from_str(text));
-    parsed.map_err(|cause| MappingError::Invalid { file: file.to_owned(), cause })
+    parsed.map_err(|error| {
+        let line = error.location().map(|location| location.line());
+        MappingError::Invalid { file: file.to_owned(), cause: with_invisible_character(error, text, line) }
+    })
 }
 
 /// A user's mapping above the default one.

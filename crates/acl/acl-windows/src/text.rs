@@ -5,8 +5,7 @@ use charter_acl::Error;
 use charter_replace_file::{Access, replace_file};
 use charter_security_descriptor::{Descriptor, Sid};
 use std::{
-    fs::File,
-    io::{self, Read},
+    io::{self},
     path::Path,
 };
 
@@ -17,11 +16,7 @@ pub(crate) fn file_error(path: &Path, cause: impl std::fmt::Display) -> Error {
 }
 
 pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    if File::open(path)?.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)? as u64 > FILE_BYTES_MAX {
-        return Err(io::Error::other(format!("the file has more than {} MiB", FILE_BYTES_MAX >> 20)));
-    }
-    Ok(bytes)
+    charter_read_file::read_file(path, FILE_BYTES_MAX)
 }
 
 /// Replaces a file completely or not at all, and keeps its mode. A new file can be read only by its owner.

@@ -40,6 +40,14 @@ fn content(line: &str) -> &str {
     line.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n'])
 }
 
+/// Whether the lines are what `icacls PATH` or `Get-Acl PATH` prints.
+fn is_listing_for_people(lines: &[&str]) -> bool {
+    let first = lines.iter().map(|line| line.trim()).find(|line| !line.is_empty()).unwrap_or_default();
+    let has_path_and_account = first.split_once(":(").is_some_and(|(before, _)| before.contains(' '));
+    (has_path_and_account || first.starts_with("Directory: ") || first.starts_with("Path   : "))
+        && lines.iter().take(2).all(|line| line.trim().is_empty() || parse_descriptor(line.trim()).is_err())
+}
+
 impl DescriptorFile {
     pub(crate) fn open(path: PathBuf) -> Result<Self, Error> {
         let bytes = read_file(&path).map_err(|error| file_error(&path, error))?;
@@ -62,6 +70,12 @@ impl DescriptorFile {
         self.lines = text.split_inclusive('\n').map(str::to_owned).collect();
         let mut lines: Vec<&str> = text.split_inclusive('\n').map(content).collect();
         while lines.pop_if(|line| line.trim().is_empty()).is_some() {}
+        if is_listing_for_people(&lines) {
+            return Err(
+                "this is a listing for people: save the descriptors with `icacls PATH /save FILE /t`"
+                    .to_owned(),
+            );
+        }
         let mut add = |path: &str, text: &str, line: usize| {
             // A name can end with a space. If the descriptor does too, the lines were padded, as a console does.
             let path = if text.ends_with([' ', '\t']) { path.trim_end() } else { path };

@@ -241,7 +241,10 @@ impl Builder<'_> {
                 .find(|(only, dialect)| *only == word && *dialect != self.dialect)
                 .map(|found| found.1)
         };
-        if let Some((_, value)) = words.iter().find(|(word, _)| *word == given) {
+        // YAML also has the spellings `True` and `TRUE`.
+        let is_given =
+            |word: &str| word == given || (matches!(word, "true" | "false") && word == given.to_lowercase());
+        if let Some((_, value)) = words.iter().find(|(word, _)| is_given(word)) {
             let Some(dialect) = other_dialect(&given) else { return Ok(value.clone()) };
             return Err(self.of_other_dialect(node, dialect));
         }

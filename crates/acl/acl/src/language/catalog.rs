@@ -21,10 +21,15 @@ const LOG_PREFIXES: [&str; 5] = ["\u{1b}[", "Debug: ", "Info: ", "Notice: ", "Wa
 /// Each permission keeps the name of its manifest.
 const MANIFEST_NAME_BYTES_MAX: usize = 1_024;
 
+/// The outermost object of a catalog, or of what one of Puppet's programs has wrapped around it.
 #[derive(Deserialize)]
-struct Catalog<'a> {
+struct Top<'a> {
+    acl: Option<IgnoredAny>,
     #[serde(borrow)]
-    resources: Vec<Compiled<'a>>,
+    resources: Option<&'a RawValue>,
+    /// Puppet Server's API has the catalog under `catalog`. Puppet 3 has it under `data`.
+    #[serde(borrow, alias = "data")]
+    catalog: Option<&'a RawValue>,
 }
 
 #[derive(Deserialize)]
@@ -42,19 +47,40 @@ struct Compiled<'a> {
 
 /// Returns whether a text is a compiled catalog of Puppet, or a damaged one.
 pub fn is_catalog(text: &str) -> bool {
-    #[derive(Deserialize)]
-    struct Top {
-        acl: Option<IgnoredAny>,
-        resources: Option<IgnoredAny>,
-    }
     let json = after_log(text);
     if !json.starts_with('{') {
         return false;
     }
-    match serde_json::from_str::<Top>(json) {
-        Ok(top) => top.resources.is_some() && top.acl.is_none(),
-        Err(_) => json.contains("\"catalog_format\""),
+    match list_of_resources(json) {
+        Ok(resources) => resources.is_some(),
+        Err(_) => ["\"catalog_format\"", "\"document_type\""].iter().any(|member| json.contains(member)),
     }
+}
+
+fn list_of_resources(json: &str) -> serde_json::Result<Option<&RawValue>> {
+    let mut top: Top<'_> = serde_json::from_str(json)?;
+    if let (None, None, Some(wrapped)) = (top.acl, top.resources, top.catalog) {
+        top = serde_json::from_str(wrapped.get())?;
+    }
+    match top.resources.filter(|_| top.acl.is_none()) {
+        // PuppetDB wraps the list, as `{"href": …, "data": […]}`.
+        Some(resources) if resources.get().starts_with('{') => {
+            Ok(serde_json::from_str::<Top<'_>>(resources.get())?.catalog.or(Some(resources)))
+        }
+        resources => Ok(resources),
+    }
+}
+
+/// Says what to do with a catalog in a form that is not read.
+pub(super) fn advice_for_other_form(text: &str) -> Option<&'static str> {
+    let text = after_log(text);
+    let has_line = |start: &str| text.lines().any(|line| line.starts_with(start));
+    if has_line("catalog_uuid:") || has_line("--- !ruby/object:Puppet::") {
+        return Some("this is a catalog of Puppet in YAML: compile it with `--render-as json`");
+    }
+    let is_query_result = text.starts_with('[') && text.contains("\"certname\"");
+    is_query_result
+        .then_some("this is a list from PuppetDB: give one catalog, from `/pdb/query/v4/catalogs/NODE`")
 }
 
 fn after_log(text: &str) -> &str {
@@ -70,8 +96,9 @@ pub(super) fn declarations(file: &str, text: &str) -> Result<Vec<Declaration>, E
     if text.len() > CATALOG_BYTES_MAX {
         return Err(refusal(format!("the catalog is larger than {} MiB", CATALOG_BYTES_MAX >> 20)));
     }
-    let catalog = serde_json::from_str(after_log(text));
-    let Catalog { mut resources } = catalog.map_err(|error| refusal(damaged(&error)))?;
+    let list = list_of_resources(after_log(text));
+    let resources = list.and_then(|list| serde_json::from_str(list.map_or("[]", RawValue::get)));
+    let mut resources: Vec<Compiled<'_>> = resources.map_err(|error| refusal(damaged(&error)))?;
     resources.retain(|resource| resource.r#type.eq_ignore_ascii_case("acl"));
     if resources.is_empty() {
         // As a set, it would remove every managed entry.

@@ -16,6 +16,7 @@ use crate::{
     model::{Declaration, Dialect, Location, Set},
     target::Error,
 };
+use charter_invisible_text::with_invisible_character;
 use std::collections::BTreeMap;
 use tree::{Document, Fault, Position};
 
@@ -55,7 +56,14 @@ pub fn parse(file: &str, text: &str) -> Result<Vec<Declaration>, Error> {
         return catalog::declarations(file, text);
     }
     let document = read(file, text)?;
-    build::declarations(file, &document).map_err(|fault| fault.in_file(file))
+    build::declarations(file, &document).map_err(|fault| explained(fault, text).in_file(file))
+}
+
+fn explained(fault: Fault, text: &str) -> Fault {
+    if let Some(advice) = catalog::advice_for_other_form(text) {
+        return Fault::new(fault.at, advice);
+    }
+    Fault::new(fault.at, with_invisible_character(&fault.cause, text, Some(fault.at.line)))
 }
 
 /// Returns the canonical form of a file. It states the same, and keeps the order and the comments.
@@ -66,8 +74,9 @@ pub fn format(file: &str, text: &str) -> Result<String, Error> {
         return parse(file, text).map(|_| text.to_owned());
     }
     let document = read(file, text)?;
-    let dialect = build::dialect(&document).map_err(|fault| fault.in_file(file))?;
-    let declarations = build::declarations(file, &document).map_err(|fault| fault.in_file(file))?;
+    let in_file = |fault| explained(fault, text).in_file(file);
+    let dialect = build::dialect(&document).map_err(in_file)?;
+    let declarations = build::declarations(file, &document).map_err(in_file)?;
     if document.has_puppet_only_parts {
         return Ok(text.to_owned());
     }
@@ -96,15 +105,16 @@ fn read(file: &str, text: &str) -> Result<Document, Error> {
         Notation::Puppet => puppet::read(&text),
         Notation::Yaml => yaml::read(&text),
     };
-    let mut document = document.map_err(|fault| fault.in_file(file))?;
+    let in_file = |fault| explained(fault, &text).in_file(file);
+    let mut document = document.map_err(in_file)?;
     if let Some(comment) = document.comments.iter().find(|comment| comment.text.lines().any(is_about_dialect))
     {
         let cause = "this comment nearly states a dialect: write a first line `# dialect: NAME` \
                      (in YAML without `#`), or reword it";
         return Err(Fault::new(Position { line: comment.line, ..start }, cause).in_file(file));
     }
-    if build::dialect(&document).map_err(|fault| fault.in_file(file))? == Some(Dialect::PuppetlabsAcl) {
-        puppet_forms::reduce(&mut document).map_err(|fault| fault.in_file(file))?;
+    if build::dialect(&document).map_err(in_file)? == Some(Dialect::PuppetlabsAcl) {
+        puppet_forms::reduce(&mut document).map_err(in_file)?;
     }
     Ok(document)
 }

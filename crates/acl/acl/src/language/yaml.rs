@@ -6,17 +6,6 @@ use saphyr_parser::{Event, Marker, Parser, ScalarStyle, StrInput};
 use std::collections::BTreeSet;
 
 pub(super) fn read(text: &str) -> Result<Document, Fault> {
-    document(text).map_err(|mut fault| {
-        // It looks like a space, and is none to YAML. The parser may only notice in the next line.
-        let mut lines = (1..).zip(text.lines()).skip(fault.at.line.saturating_sub(2)).take(2);
-        if let Some((number, _)) = lines.find(|(_, line)| line.contains('\u{a0}')) {
-            fault.cause = format!("{}; line {number} has a no-break space (U+00A0)", fault.cause);
-        }
-        fault
-    })
-}
-
-fn document(text: &str) -> Result<Document, Fault> {
     let start = Position { line: 1, column: 1 };
     let mut reader = Reader { parser: Parser::new_from_str(text), at: start, quotes: BTreeSet::new() };
     let mut root = None;

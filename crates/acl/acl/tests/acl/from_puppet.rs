@@ -49,6 +49,21 @@ fn what_would_mean_something_else_is_refused() {
 }
 
 #[test]
+fn a_catalog_from_any_program_of_puppet_is_read_or_named() {
+    let catalog: serde_json::Value = serde_json::from_str(CATALOG).unwrap();
+    let from_database = format!(r#"{{"certname": "a", "resources": {{"data": {}}}}}"#, catalog["resources"]);
+    for text in [
+        &format!(r#"{{"catalog": {CATALOG}, "logs": []}}"#),
+        &format!(r#"{{"document_type": "Catalog", "data": {CATALOG}}}"#),
+        &from_database,
+    ] {
+        assert_eq!(stated("a.json", text), stated("a.pp", PLAIN));
+    }
+    assert!(refusal("a.json", &format!("[{from_database}]")).contains("give one catalog"));
+    assert!(refusal("a.yaml", "---\ncatalog_uuid: x\nresources: []\n").contains("--render-as json"));
+}
+
+#[test]
 fn a_catalog_states_what_its_manifest_does() {
     for text in [CATALOG.to_owned(), format!("\u{feff}\u{1b}[mNotice: Compiled\r\nInfo: {{}}\n{CATALOG}")] {
         assert_eq!(stated("-", &text), stated("a.pp", PLAIN));
