@@ -23,6 +23,7 @@ mod questions;
 mod references;
 mod report;
 mod run;
+mod time;
 mod types;
 
 pub use build::BuiltScenario;

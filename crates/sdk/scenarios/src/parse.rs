@@ -1,6 +1,7 @@
 //! Parses scenarios from YAML (one or more documents), JSON (one scenario) or JSON Lines (one scenario in each line).
 
 use crate::{error::ScenarioError, file::Scenario, format::Format, locate::Origin};
+use charter_invisible_text::with_invisible_character;
 use serde::Deserialize;
 use std::sync::Arc;
 
@@ -32,11 +33,15 @@ pub fn parse(source_name: &str, bytes: &[u8], format: Format) -> Result<Vec<Scen
     let origin =
         Origin { file: source_name.to_owned(), format, text: Arc::from(""), first_line: 1, number: 1 };
     let scenarios = match format {
-        _ if text.trim().is_empty() => Vec::new(),
-        Format::Yaml => yaml(text, &origin)?,
-        Format::Json => vec![json(text, 1, &origin)?],
-        Format::JsonLines => json_lines(text, &origin)?,
+        _ if text.trim().is_empty() => Ok(Vec::new()),
+        Format::Yaml => yaml(text, &origin),
+        Format::Json => json(text, 1, &origin).map(|scenario| vec![scenario]),
+        Format::JsonLines => json_lines(text, &origin),
     };
+    let scenarios = scenarios.map_err(|error| ScenarioError {
+        reason: with_invisible_character(&error.reason, text, error.line),
+        ..error
+    })?;
     if scenarios.is_empty() {
         return Err(file(None, "the file contains no scenario".to_owned()));
     }
