@@ -33,8 +33,9 @@ impl Permissions {
         // The operator of the server decides for how long checks go on without its database.
         let builder = Client::builder(server.as_str()).timeout(TIMEOUT).allow_stale();
         let Some(path) = &options.server_ca else { return Ok(Self { client: Some(builder.build()?) }) };
-        let pem = std::fs::read(path).with_context(|| format!("`{}` can't be read", path.display()))?;
-        let client = builder.authorities(pem).build().map_err(|error| match error {
+        let pem = charter_read_file::read_small_text(path)
+            .with_context(|| format!("`{}` can't be read", path.display()))?;
+        let client = builder.authorities(pem.into_bytes()).build().map_err(|error| match error {
             BuildError::NoAuthority => anyhow!("`{}` contains no PEM certificate", path.display()),
             other => other.into(),
         })?;

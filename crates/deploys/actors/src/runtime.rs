@@ -1,8 +1,10 @@
 //! The runtime behind an agent. It runs a node for each table of `apps.toml`, and follows changes of that file.
 
 use crate::{node::Node, options::Options};
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
+use charter_invisible_text::with_invisible_character;
 use charter_module_sdk::{Capabilities, Error, Progress, Runtime, Task, log_error, log_info};
+use charter_read_file::read_small_text;
 use clap::Parser;
 use futures_util::future::join_all;
 use std::{collections::BTreeMap, io::ErrorKind, path::PathBuf, time::Duration};
@@ -78,9 +80,9 @@ async fn follow(wanted: Vec<(Vec<String>, Options)>, nodes: &mut BTreeMap<Vec<St
 }
 
 fn read_file() -> Result<Vec<(Vec<String>, Options)>> {
-    match std::fs::read(FILE) {
+    match read_small_text(FILE.as_ref()) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
-        bytes => parse(std::str::from_utf8(&bytes?).context("the file is not UTF-8")?),
+        text => parse(&text?),
     }
 }
 
@@ -88,7 +90,8 @@ fn read_file() -> Result<Vec<(Vec<String>, Options)>> {
 fn parse(text: &str) -> Result<Vec<(Vec<String>, Options)>> {
     let apps: BTreeMap<String, toml::Table> = toml::from_str(text).map_err(|error| {
         let before = error.span().and_then(|span| text.get(..span.start)).unwrap_or_default();
-        anyhow::anyhow!("line {}: {}", before.matches('\n').count() + 1, error.message())
+        let line = before.matches('\n').count() + 1;
+        anyhow::anyhow!("line {line}: {}", with_invisible_character(error.message(), text, Some(line)))
     })?;
     let mut nodes = Vec::new();
     for (app, table) in apps {

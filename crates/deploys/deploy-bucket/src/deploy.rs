@@ -11,7 +11,7 @@ use crate::{
     },
 };
 use bytes::Bytes;
-use std::{collections::BTreeMap, io::Read, path::Path};
+use std::{collections::BTreeMap, path::Path};
 
 pub const COMPONENT_BYTES_MAX: usize = 64 << 20;
 
@@ -46,11 +46,9 @@ pub fn check_component(bytes: &[u8]) -> Result<()> {
 /// # Errors
 /// As [`check_component`], with the file's path.
 pub fn read_component(path: &Path) -> Result<Bytes> {
-    let mut bytes = Vec::new();
-    std::fs::File::open(path)
-        .and_then(|file| file.take(COMPONENT_BYTES_MAX as u64 + 1).read_to_end(&mut bytes))
+    let bytes = charter_read_file::read_file(path, COMPONENT_BYTES_MAX as u64)
         .or_else(|error| invalid(error.to_string()))
-        .and_then(|_| check_component(&bytes))
+        .and_then(|bytes| check_component(&bytes).map(|_| bytes))
         .or_else(|error| invalid(format!("`{}`: {error}", path.display())))?;
     Ok(bytes.into())
 }

@@ -57,7 +57,8 @@ impl Charter {
         let (server, stored) = contexts.sign_in(name, variable("CHARTER_SERVER").as_deref());
         let token = match path_from_variable("CHARTER_TOKEN_FILE") {
             Some(file) => Some(
-                std::fs::read_to_string(&file).with_context(|| format!("can't read `{}`", file.display()))?,
+                charter_read_file::read_small_text(&file)
+                    .with_context(|| format!("can't read `{}`", file.display()))?,
             ),
             None => variable("CHARTER_TOKEN"),
         };

@@ -1,6 +1,8 @@
 //! The operator's settings for the host, and a user's settings for one server.
 
+use charter_invisible_text::with_invisible_character;
 use charter_module_sdk::{Error, Result};
+use charter_read_file::read_small_text;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::{
@@ -73,9 +75,10 @@ fn default_program() -> PathBuf {
 
 impl HostSettings {
     pub(crate) fn read(data_folder: &Path) -> Result<Self> {
-        let text = if_found(std::fs::read_to_string(data_folder.join("host.toml")))?.unwrap_or_default();
+        let text = if_found(read_small_text(&data_folder.join("host.toml")))?.unwrap_or_default();
         toml::from_str(&text).map_err(|error| {
-            Error::refused(500, "invalid_settings", format!("`host.toml` is invalid: {}", error.message()))
+            let cause = with_invisible_character(error.message(), &text, None);
+            Error::refused(500, "invalid_settings", format!("`host.toml` is invalid: {cause}"))
         })
     }
 

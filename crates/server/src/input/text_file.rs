@@ -15,7 +15,17 @@ pub fn decode(path: &Path, bytes: &[u8]) -> Result<String> {
         let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
         text.ok().filter(|_| rest.is_empty()).ok_or_else(|| not_text(String::new()))
     };
+    let packed = |what: &str, hint: &str| {
+        Err(ServerError::usage(format!("`{}` is {what}, and not text", path.display())).hint(hint))
+    };
     let text = match bytes {
+        [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, 0xe0, ..] => {
+            return packed(
+                "a workbook or an archive",
+                "save a workbook as \"CSV UTF-8\", and unpack an archive",
+            );
+        }
+        [0x1f, 0x8b, ..] => return packed("compressed", "unpack it with `gunzip`"),
         [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes)?,
         [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes)?,
         _ => String::from_utf8(bytes.to_vec()).map_err(|error| {

@@ -6,6 +6,7 @@ use crate::{
     error::{Result, ResultExt, ServerError},
     input::exposed_to_others,
 };
+use charter_invisible_text::with_invisible_character;
 use clap::Command;
 use std::{fs::File, io::Read, ops::Range, path::Path};
 use toml::{
@@ -89,7 +90,11 @@ impl SettingsFile {
     pub fn parse(text: &str) -> Result<Self, Vec<Fault>> {
         let table = DeTable::parse(text).map_err(|error| {
             let at = error.span().map_or(0, |span| span.start);
-            vec![Fault { line: line_of(text, at), message: one_line(error.message()) }]
+            let line = line_of(text, at);
+            vec![Fault {
+                line,
+                message: with_invisible_character(one_line(error.message()), text, Some(line)),
+            }]
         })?;
         let known = options();
         let mut entries = Vec::new();

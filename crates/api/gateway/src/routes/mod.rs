@@ -14,6 +14,7 @@ pub use route::Access;
 pub(crate) use route::Challenge;
 
 use charter_http_core::public_url::PublicUrl;
+use charter_invisible_text::with_invisible_character;
 use charter_policy::Policy;
 use member::Member;
 use method::is_method;
@@ -126,8 +127,10 @@ impl Routes {
         if text.len() > ROUTES_BYTES_MAX {
             return Err(InvalidRoutes::TooLarge);
         }
-        let file: File =
-            serde_norway::from_str(text).map_err(|error| InvalidRoutes::Form(error.to_string()))?;
+        let file: File = serde_norway::from_str(text).map_err(|error| {
+            let line = error.location().map(|location| location.line());
+            InvalidRoutes::Form(with_invisible_character(error, text, line))
+        })?;
         if file.routes.len() > ROUTES_MAX {
             return Err(InvalidRoutes::TooLarge);
         }
@@ -143,7 +146,11 @@ impl Routes {
             let number = routes.len() + 1;
             let request = written.request.clone();
             let route = Route::new(written, &extra_methods).and_then(|route| reachable(route, &routes));
-            routes.push(route.map_err(|cause| InvalidRoutes::Route { number, request, cause })?);
+            routes.push(route.map_err(|cause| InvalidRoutes::Route {
+                number,
+                request,
+                cause: with_invisible_character(cause, text, None),
+            })?);
         }
         let asks_for_access =
             file.ask_for_access.value("ask_for_access").map_err(InvalidRoutes::Form)?.unwrap_or_default();
@@ -340,7 +347,7 @@ fn check_separators<'a>(
 }
 
 /// Returns a host as gateways compare it: in lower case, without its port and without a last dot.
-fn host_name(text: &str) -> Option<String> {
+pub(crate) fn host_name(text: &str) -> Option<String> {
     let without_port =
         text.rsplit_once(':').filter(|(_, port)| port.bytes().all(|byte| byte.is_ascii_digit()));
     let name = without_port.map_or(text, |(name, _)| name);

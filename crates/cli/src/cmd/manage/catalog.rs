@@ -11,6 +11,7 @@ use crate::{
 };
 use charter_api_types::{CatalogApplied, CatalogDocument, Permissions};
 use charter_events::{Namespace, PermissionKey};
+use charter_invisible_text::with_invisible_character;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -129,10 +130,20 @@ async fn dropped_permissions(client: &Client, document: &CatalogDocument) -> Vec
 
 /// Parses a document in YAML or JSON.
 pub(crate) fn parse(file: &Path, text: &str) -> Outcome<CatalogDocument> {
+    if charter_acl::is_catalog(text) {
+        return Err(Failure::usage(format!(
+            "`{}` is a catalog of Puppet, and not of permissions",
+            file.display()
+        ))
+        .hint("`charter acl plan` reads the catalogs of Puppet"));
+    }
     // JSON is tried first, because the YAML parser refuses its escapes of emoji.
-    let document: CatalogDocument = serde_json::from_str(text)
-        .or_else(|_| serde_norway::from_str(text))
-        .map_err(|error| Failure::usage(format!("`{}` is not a catalog: {error}", file.display())))?;
+    let document: CatalogDocument =
+        serde_json::from_str(text).or_else(|_| serde_norway::from_str(text)).map_err(|error| {
+            let line = error.location().map(|location| location.line());
+            let cause = with_invisible_character(error, text, line);
+            Failure::usage(format!("`{}` is not a catalog: {cause}", file.display()))
+        })?;
     if document.namespace.is_none() {
         return Err(Failure::usage(format!("`{}` has no `namespace`", file.display())));
     }

@@ -9,6 +9,7 @@ pub(crate) use target::{BoundRole, Target, scope_text};
 
 use crate::names::OWN_NAMESPACES;
 use anyhow::{Context, ensure};
+use charter_invisible_text::with_invisible_character;
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;
 
@@ -158,8 +159,13 @@ impl Settings {
     pub(crate) fn parse(bytes: &[u8]) -> anyhow::Result<Self> {
         ensure!(bytes.len() <= SETTINGS_BYTES_MAX, "the settings have more than 100 KiB");
         let text = str::from_utf8(bytes).ok().context("the settings are not UTF-8: save them as that")?;
-        let settings: Self = serde_norway::from_str(text.trim_start_matches('\u{feff}'))?;
-        settings.validate()?;
+        let settings: Self =
+            serde_norway::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
+                let line = error.location().map(|location| location.line());
+                anyhow::Error::msg(with_invisible_character(error, text, line))
+            })?;
+        let explain = |error| anyhow::Error::msg(with_invisible_character(format!("{error:#}"), text, None));
+        settings.validate().map_err(explain)?;
         Ok(settings)
     }
 
