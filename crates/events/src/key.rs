@@ -30,8 +30,8 @@ pub enum PatternKind<'a> {
     Key(&'a str),
 }
 
-const KEY_RULE: &str =
-    "write `namespace.resource.action`, each of `a-z`, `0-9`, `_` and `-`. Wildcards work in roles only";
+const KEY_RULE: &str = "write `namespace.resource.action`, each part with 1 to 128 of `a-z`, `0-9`, `_` and `-`. \
+    Wildcards work in roles only";
 const PATTERN_RULE: &str =
     "write a key `namespace.resource.action`, or `*`, `namespace.*` or `namespace.resource.*`";
 

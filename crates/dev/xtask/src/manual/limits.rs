@@ -47,7 +47,10 @@ pub(super) fn table() -> String {
         ("grants on one object or folder", object_grants),
         ("API tokens of a user", user_tokens),
         ("permissions and wildcards that a token is limited to", token_permission_items),
-        ("permissions in a namespace", namespace_permissions),
+        (
+            "permissions in a namespace, as far as its catalog fits into one request of 1 MiB",
+            namespace_permissions,
+        ),
         ("object types in a namespace", namespace_object_types),
         ("object types of a permission", permission_object_types),
         ("aliases of an object type", type_aliases),
