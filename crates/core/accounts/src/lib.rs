@@ -74,6 +74,7 @@ pub use integrations::NewIntegration;
 pub use invitations::{InvitationAcceptance, IssuedInvitation};
 pub use mail_port::{Email, MailError, Mailer};
 pub use mail_queue::EmailStatus;
+pub use new_names::is_email_address;
 pub use notices::{Notice, QueueShare};
 pub use one_time_links::{INVITATION_PREFIX, PendingLink, RESET_PREFIX, is_invitation_secret};
 pub use passwords::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN};

@@ -1,14 +1,28 @@
 //! The rules for names that a user is given now. Names that they already have stay valid.
 
-use crate::{accounts::Accounts, codes::Code, error::IdentityError, profile_encryption::check_profile};
+use crate::{
+    accounts::Accounts,
+    codes::{self, Code},
+    error::IdentityError,
+    profile_encryption::{EMAIL_BYTES_MAX, check_profile},
+};
 use charter_events::{
     Profile, UserId,
     reference::parse_id,
     unicode::{composed, decomposed},
 };
+use lettre::message::Mailbox;
 
 /// The name by which commands and routes refer to the caller.
 pub(crate) const CALLER: &str = "me";
+
+/// Whether a text is one address and nothing else. The parser of the mailer decides, so that no address is accepted
+/// which the mailer would refuse.
+pub fn is_email_address(text: &str) -> bool {
+    text.len() <= EMAIL_BYTES_MAX
+        && !text.contains(|letter: char| letter.is_control() || letter.is_whitespace())
+        && text.parse::<Mailbox>().is_ok_and(|mailbox| mailbox.email.to_string() == text)
+}
 
 impl Accounts {
     /// Validates a profile, and returns it with its new names composed (NFC). `before` is the profile so far.
@@ -43,6 +57,11 @@ impl Accounts {
                 profile.display_name.map(|name| composed(name.as_str()).parse().unwrap_or(name));
         }
         check_profile(&profile)?;
+        let is_new_address = before.is_none_or(|before| before.email != profile.email);
+        if is_new_address && profile.email.as_deref().is_some_and(|address| !is_email_address(address)) {
+            let detail = "must be an address such as `name@example.org`, with at most 254 bytes";
+            return Err(IdentityError::Invalid { field: "email", code: codes::INVALID_EMAIL, detail });
+        }
         Ok(profile)
     }
 }

@@ -186,24 +186,7 @@ pub(crate) fn check_profile(profile: &Profile) -> Result<(), IdentityError> {
             );
         }
     }
-    if profile.email.as_deref().is_some_and(|email| !is_email(email)) {
-        return invalid(
-            "email",
-            codes::INVALID_EMAIL,
-            "must be an address such as `name@example.org`, with at most 254 bytes",
-        );
-    }
     Ok(())
-}
-
-/// A simple check on purpose: only a mail server knows which addresses exist.
-fn is_email(text: &str) -> bool {
-    let Some((name, domain)) = text.split_once('@') else { return false };
-    text.len() <= EMAIL_BYTES_MAX
-        && !name.is_empty()
-        && !domain.is_empty()
-        && !domain.contains('@')
-        && !text.chars().any(|c| c.is_control() || c.is_whitespace())
 }
 
 #[cfg(test)]
