@@ -114,6 +114,7 @@ fn scenario_passes_and_fails_as_printed() {
 #[test]
 fn users_are_imported_as_printed() {
     assert!(run_page("administer/importing.md").contains("\nusers: 2 created.\n"));
+    assert!(run_page("administer/directory-exports.md").contains("members: lena.lind"));
 }
 
 #[test]

@@ -140,7 +140,7 @@ fn invalid_import_file_changes_nothing() {
     for (name, text, message) in [
         ("a.csv", "username,password\nbob,secret\n", "no column `password`"),
         ("a.json", "{\"username\":\"bob\"}", "not a list of objects"),
-        ("a.txt", "username\nbob\n", "whether it is CSV or JSON"),
+        ("a.txt", "username\nbob\n", "whether it is CSV, LDIF or JSON"),
     ] {
         let file = ada.file(name, text);
         ada.run(&format!("import users {file}")).fails(2, message);

@@ -165,6 +165,23 @@ fn files_are_read_as_people_save_them() {
 }
 
 #[test]
+fn readers_name_what_is_wrong_with_a_file() {
+    in_company("readers.md");
+}
+
+#[test]
+fn exports_of_directories_are_imported_as_they_come() {
+    let mut terminal = Terminal::new();
+    terminal
+        .variables
+        .push(("SAMPLES", Path::new(env!("CARGO_MANIFEST_DIR")).join("../api/people-lists/samples")));
+    let folder = terminal.folder();
+    terminal
+        .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
+    terminal.check(&Path::new(FOLDER).join("directories.md"), folder);
+}
+
+#[test]
 fn messages_leave_nothing_out() {
     in_company("messages.md");
 }

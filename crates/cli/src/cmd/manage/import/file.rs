@@ -3,12 +3,16 @@
 
 use super::LineKind;
 use crate::{
-    cmd::shared::documents::read_document,
+    cmd::shared::documents::read_text,
     exit::{Failure, Outcome},
 };
 use charter_import_files::{InvalidFile, LINES_MAX, RawLine, read_csv, read_json};
+use charter_invisible_text::with_invisible_character;
 use serde_json::Value;
 use std::{collections::HashMap, path::Path};
+
+/// A directory's export with all attributes has a few kilobytes for each user.
+const FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
 /// How a file is written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -17,6 +21,8 @@ pub(crate) enum FileFormat {
     Csv,
     /// A JSON list of objects
     Json,
+    /// The export of an LDAP directory, for users and groups
+    Ldif,
 }
 
 /// One entry of a file.
@@ -28,25 +34,38 @@ pub(super) struct Line<T> {
     pub(super) read: Result<T, String>,
 }
 
-/// Reads and parses a whole file.
-pub(super) fn read_lines<K: LineKind>(
-    path: &Path,
-    format: Option<FileFormat>,
-) -> Outcome<Vec<Line<K::Line>>> {
-    let format = format.or_else(|| format_by_extension(path)).ok_or_else(|| {
-        Failure::usage(format!("the name of `{}` does not say whether it is CSV or JSON", path.display()))
-            .hint("add `--format csv` or `--format json`")
-    })?;
-    parse_text::<K>(&read_document(path)?, format)
+/// The text of a file to import.
+pub(super) struct ImportFile {
+    pub(super) text: String,
+    pub(super) format: FileFormat,
+}
+
+impl ImportFile {
+    pub(super) fn read(path: &Path, format: Option<FileFormat>) -> Outcome<Self> {
+        let format = format.or_else(|| format_by_extension(path)).ok_or_else(|| {
+            Failure::usage(format!(
+                "the name of `{}` does not say whether it is CSV, LDIF or JSON",
+                path.display()
+            ))
+            .hint("add `--format` with `csv`, `ldif` or `json`; save a workbook as CSV first")
+        })?;
+        Ok(Self { text: read_text(path, FILE_BYTES_MAX)?, format })
+    }
+
+    /// Parses the file as one with Charter's own columns.
+    pub(super) fn lines<K: LineKind>(&self) -> Outcome<Vec<Line<K::Line>>> {
+        parse_text::<K>(&self.text, self.format)
+    }
 }
 
 fn parse_text<K: LineKind>(text: &str, format: FileFormat) -> Outcome<Vec<Line<K::Line>>> {
     let members = match format {
         FileFormat::Csv => read_csv(&K::COLUMNS, text),
         FileFormat::Json => read_json(text),
+        FileFormat::Ldif => return Err(Failure::usage("only users and groups can be imported from LDIF")),
     };
     let members = members.map_err(|InvalidFile { message, hint }| {
-        hint.into_iter().fold(Failure::usage(message), Failure::hint)
+        hint.into_iter().fold(Failure::usage(with_invisible_character(message, text, None)), Failure::hint)
     })?;
     if members.len() > LINES_MAX {
         return Err(Failure::usage(format!("more than {LINES_MAX} lines in one file"))
@@ -60,6 +79,7 @@ fn format_by_extension(path: &Path) -> Option<FileFormat> {
     match end.as_str() {
         "csv" | "tsv" => Some(FileFormat::Csv),
         "json" => Some(FileFormat::Json),
+        "ldif" | "ldf" => Some(FileFormat::Ldif),
         _ => None,
     }
 }

@@ -1,7 +1,7 @@
 //! Imports grants from a file. A grant that exists already is left unchanged. One that differs only in its times is
 //! replaced with `--update`.
 
-use super::{ImportContext, ImportKind, LineKind, listed, report::LineResult};
+use super::{ImportContext, ImportKind, LineKind, ReportedLine, listed, report::LineResult};
 use crate::{
     app::warnings_of,
     client::route,
@@ -94,6 +94,17 @@ impl Line {
     }
 }
 
+impl ReportedLine for Line {
+    const WHAT: &str = Columns::GRANTS.what;
+
+    fn name(&self) -> String {
+        let GrantCreate { subject, role, permissions, scope, .. } = self.request();
+        let keys = permissions.unwrap_or_default().iter().map(ToString::to_string).collect::<Vec<_>>();
+        let what = role.map_or_else(|| keys.join(" "), |role| format!("role {role}"));
+        format!("{subject} {what} on {scope}")
+    }
+}
+
 impl LineKind for Grants {
     type Line = Line;
     const COLUMNS: Columns = Columns::GRANTS;
@@ -102,21 +113,16 @@ impl LineKind for Grants {
         listed::grant(members)
     }
 
-    fn name(line: &Line) -> String {
-        let GrantCreate { subject, role, permissions, scope, .. } = line.request();
-        let keys = permissions.unwrap_or_default().iter().map(ToString::to_string).collect::<Vec<_>>();
-        let what = role.map_or_else(|| keys.join(" "), |role| format!("role {role}"));
-        format!("{subject} {what} on {scope}")
-    }
-
     fn unique(_: &Line) -> Option<String> {
         None
     }
 }
 
 impl ImportKind for Grants {
+    type Line = Line;
+
     fn announce(&mut self, line: &Line) {
-        self.in_file.insert((Self::name(line), (line.not_before, line.expires_at)));
+        self.in_file.insert((line.name(), (line.not_before, line.expires_at)));
     }
 
     async fn import_line(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
@@ -126,7 +132,7 @@ impl ImportKind for Grants {
         }
         let outdated: Vec<_> = overlapping
             .iter()
-            .filter(|grant| !self.in_file.contains(&(Self::name(line), (grant.not_before, grant.expires_at))))
+            .filter(|grant| !self.in_file.contains(&(line.name(), (grant.not_before, grant.expires_at))))
             .collect();
         let times = |grant: &&Grant| {
             let start = grant.not_before.map(|start| format!("from {start} ")).unwrap_or_default();

@@ -1,6 +1,6 @@
 //! Imports groups and their members from a file. Members are only added: those that are missing in the file stay.
 
-use super::{ImportContext, ImportKind, LineKind, listed, report::LineResult};
+use super::{ImportContext, ImportKind, LineKind, ReportedLine, listed, report::LineResult};
 use crate::{
     client::route,
     exit::{Failure, Outcome},
@@ -26,11 +26,19 @@ pub(super) struct Groups {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Line {
-    slug: QualifiedSlug,
+    pub(super) slug: QualifiedSlug,
     #[serde(default)]
-    name: Option<DisplayName>,
+    pub(super) name: Option<DisplayName>,
     #[serde(default)]
-    members: Vec<String>,
+    pub(super) members: Vec<String>,
+}
+
+impl ReportedLine for Line {
+    const WHAT: &str = Columns::GROUPS.what;
+
+    fn name(&self) -> String {
+        self.slug.to_string()
+    }
 }
 
 impl LineKind for Groups {
@@ -41,16 +49,14 @@ impl LineKind for Groups {
         listed::group(members)
     }
 
-    fn name(line: &Line) -> String {
-        line.slug.to_string()
-    }
-
     fn unique(_: &Line) -> Option<String> {
         None
     }
 }
 
 impl ImportKind for Groups {
+    type Line = Line;
+
     async fn import_line(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
         let result = self.group(context, line).await?;
         let mut added = Vec::new();

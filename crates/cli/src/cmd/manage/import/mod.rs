@@ -3,6 +3,7 @@
 //! Without `--update` it only adds, so the same file can be imported again.
 //! Owns which lines are sent in which order; each kind of line is handled in its own file.
 
+mod directory;
 pub(crate) mod export;
 mod file;
 mod grants;
@@ -19,7 +20,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
 };
 use charter_import_files::Columns;
-use file::{FileFormat, Line};
+use file::{FileFormat, ImportFile, Line};
 use report::{Entry, LineResult, Report};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -31,11 +32,13 @@ const BUSY_TRIES_MAX: u32 = 5;
 /// What to import. A file is CSV with a line of headings, or JSON: a list of objects with the same members.
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
-    /// Import users. Columns: `username`, `kind`, `display_name`, `email`, `login_name`, `external_id`, `status`
+    /// Import users, from a directory's export or with the columns `username`, `kind`, `display_name`, `email`,
+    /// `login_name`, `external_id`, `status`
     #[command(after_help = example(&["charter import users users.csv --preview"]))]
-    Users(Args),
-    /// Import groups. Columns: `slug`, `name`, `members` (usernames; in CSV separated by spaces, commas or semicolons)
-    Groups(Args),
+    Users(directory::UserArgs),
+    /// Import groups, from a directory's export or with the columns `slug`, `name`, `members` (usernames; in CSV
+    /// separated by spaces, commas or semicolons)
+    Groups(directory::GroupArgs),
     /// Import objects and folders. Columns: `type`, `external_id`, `name`, `parent`, `owner`, `inherits`
     Objects(Args),
     /// Import grants. Columns: `subject`, `role` or `permissions`, `scope`, `effect`, `not_before`, `expires_at`,
@@ -58,25 +61,39 @@ pub(crate) struct Args {
     update: bool,
 }
 
+impl Args {
+    fn read(&self) -> Outcome<ImportFile> {
+        ImportFile::read(&self.file, self.format)
+    }
+}
+
 /// How lines of one kind are read.
 trait LineKind {
     /// A parsed line.
-    type Line: DeserializeOwned;
+    type Line: DeserializeOwned + ReportedLine;
     /// The columns that a file may have.
     const COLUMNS: Columns;
 
     /// Converts what `ls` prints, and usual spellings, to the members of a line.
     fn normalize(members: &mut Map<String, Value>) -> Result<(), String>;
 
-    /// Returns the name of the line in the report.
-    fn name(line: &Self::Line) -> String;
-
     /// Returns a key that no two lines may share, or none if lines may repeat each other.
     fn unique(line: &Self::Line) -> Option<String>;
 }
 
+/// A line that gets a row in the report.
+trait ReportedLine {
+    /// What the report counts, in the plural.
+    const WHAT: &str;
+
+    /// Returns the name of the line in the report.
+    fn name(&self) -> String;
+}
+
 /// How lines of one kind are imported one by one.
-trait ImportKind: LineKind {
+trait ImportKind {
+    type Line: ReportedLine;
+
     /// Is called with every line before the first one is imported.
     fn announce(&mut self, _line: &Self::Line) {}
 
@@ -108,22 +125,28 @@ impl ImportContext {
 }
 
 pub(crate) async fn run(app: &App, mut verb: Verb) -> Outcome {
-    let (Verb::Users(args) | Verb::Groups(args) | Verb::Objects(args) | Verb::Grants(args)) = &mut verb;
+    let args = match &mut verb {
+        Verb::Users(args) => &mut args.import,
+        Verb::Groups(args) => &mut args.users.import,
+        Verb::Objects(args) | Verb::Grants(args) => args,
+    };
     args.dry_run |= app.is_preview();
     match verb {
-        Verb::Users(args) => import(app, args, users::Users).await,
-        Verb::Groups(args) => import(app, args, groups::Groups::default()).await,
+        Verb::Users(args) => directory::import_users(app, &args).await,
+        Verb::Groups(args) => directory::import_groups(app, &args).await,
         Verb::Objects(args) => import_objects(app, args).await,
-        Verb::Grants(args) => import(app, args, grants::Grants::default()).await,
+        Verb::Grants(args) => {
+            import(app, &args, grants::Grants::default(), args.read()?.lines::<grants::Grants>()?).await
+        }
     }
 }
 
 /// Reports a file with an invalid line, of which nothing is imported.
-fn report_invalid<K: LineKind>(app: &App, args: &Args, lines: Vec<Line<K::Line>>) -> Outcome {
-    let mut report = Report::new(K::COLUMNS.what, args.dry_run);
+fn report_invalid<L: ReportedLine>(app: &App, args: &Args, lines: Vec<Line<L>>) -> Outcome {
+    let mut report = Report::new(L::WHAT, args.dry_run);
     for line in lines {
         let entry = match line.read {
-            Ok(read) => Entry::not_tried(line.number, K::name(&read)),
+            Ok(read) => Entry::not_tried(line.number, read.name()),
             Err(why) => Entry::invalid(line.number, why),
         };
         report.add(entry);
@@ -134,26 +157,25 @@ fn report_invalid<K: LineKind>(app: &App, args: &Args, lines: Vec<Line<K::Line>>
 }
 
 async fn import_objects(app: &App, args: Args) -> Outcome {
-    let lines = file::read_lines::<objects::Objects>(&args.file, args.format)?;
+    let lines = args.read()?.lines::<objects::Objects>()?;
     if lines.iter().any(|line| line.read.is_err()) {
-        return report_invalid::<objects::Objects>(app, &args, lines);
+        return report_invalid(app, &args, lines);
     }
     objects::import(app, &args, lines).await
 }
 
-async fn import<K: ImportKind>(app: &App, args: Args, mut kind: K) -> Outcome {
-    let lines = file::read_lines::<K>(&args.file, args.format)?;
+async fn import<K: ImportKind>(app: &App, args: &Args, mut kind: K, lines: Vec<Line<K::Line>>) -> Outcome {
     if lines.iter().any(|line| line.read.is_err()) {
-        return report_invalid::<K>(app, &args, lines);
+        return report_invalid(app, args, lines);
     }
-    let mut report = Report::new(K::COLUMNS.what, args.dry_run);
+    let mut report = Report::new(K::Line::WHAT, args.dry_run);
     let context = ImportContext { client: app.client()?.with_preview(args.dry_run), update: args.update };
     lines.iter().filter_map(|line| line.read.as_ref().ok()).for_each(|line| kind.announce(line));
     let bar = app.out.progress("importing", Some(lines.len() as u64));
     let mut stopped = None;
     for (done, Line { number, read }) in (1..).zip(lines) {
         let Ok(read) = read else { continue };
-        let name = K::name(&read);
+        let name = read.name();
         let entry = match stopped {
             Some(_) => Entry::not_tried(number, name),
             None => {

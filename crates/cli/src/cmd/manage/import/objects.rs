@@ -2,7 +2,7 @@
 //! not at all. The import stops at the first part that is refused.
 
 use super::{
-    Args, BUSY_TRIES_MAX, LineKind,
+    Args, BUSY_TRIES_MAX, LineKind, ReportedLine,
     file::Line,
     report::{Entry, LineResult, Report},
 };
@@ -28,6 +28,14 @@ const DEPTH_LEVELS_MAX: usize = 256;
 
 pub(super) struct Objects;
 
+impl ReportedLine for ObjectItem {
+    const WHAT: &str = Columns::OBJECTS.what;
+
+    fn name(&self) -> String {
+        format!("{}:{}", self.object_type, self.external_id)
+    }
+}
+
 impl LineKind for Objects {
     type Line = ObjectItem;
     const COLUMNS: Columns = Columns::OBJECTS;
@@ -49,12 +57,8 @@ impl LineKind for Objects {
         Ok(())
     }
 
-    fn name(line: &ObjectItem) -> String {
-        format!("{}:{}", line.object_type, line.external_id)
-    }
-
     fn unique(line: &ObjectItem) -> Option<String> {
-        Some(Self::name(line))
+        Some(line.name())
     }
 }
 
@@ -97,7 +101,7 @@ pub(super) async fn import(app: &App, args: &Args, lines: Vec<Line<ObjectItem>>)
     bar.finish();
     let mut report = Report::new(Objects::COLUMNS.what, args.dry_run);
     for Row { number, object, result, .. } in import.rows {
-        let name = Objects::name(&object);
+        let name = object.name();
         report.add(match result {
             Some(result) => Entry::of(number, name, result),
             None => Entry::not_tried(number, name),
@@ -117,7 +121,7 @@ fn to_rows(lines: Vec<Line<ObjectItem>>) -> Vec<Row> {
         Some(Row { number: line.number, object: line.read.ok()?, parent: None, result: None })
     };
     let mut rows: Vec<Row> = lines.into_iter().filter_map(to_row).collect();
-    let places: HashMap<String, usize> = rows.iter().map(|row| Objects::name(&row.object)).zip(0..).collect();
+    let places: HashMap<String, usize> = rows.iter().map(|row| row.object.name()).zip(0..).collect();
     for row in &mut rows {
         let parent = row.object.parent.as_ref().and_then(Option::as_ref);
         row.parent = parent.and_then(|name| places.get(name)).copied();

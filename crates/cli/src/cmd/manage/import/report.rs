@@ -14,6 +14,7 @@ pub(super) enum LineOutcome {
     Created,
     Changed,
     Unchanged,
+    Skipped,
     Differs,
     Refused,
     Invalid,
@@ -26,6 +27,7 @@ impl LineOutcome {
             Self::Created => "created",
             Self::Changed => "changed",
             Self::Unchanged => "unchanged",
+            Self::Skipped => "skipped",
             Self::Differs => "differs",
             Self::Refused => "refused",
             Self::Invalid => "invalid",
@@ -48,6 +50,11 @@ impl LineResult {
 
     pub(super) const fn unchanged() -> Self {
         Self { outcome: LineOutcome::Unchanged, detail: None }
+    }
+
+    /// The export of a directory has an entry that is not to be imported.
+    pub(super) fn skipped(why: String) -> Self {
+        Self { outcome: LineOutcome::Skipped, detail: Some(why) }
     }
 
     pub(super) fn changed(what: &[String]) -> Self {

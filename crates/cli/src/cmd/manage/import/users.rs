@@ -1,6 +1,6 @@
 //! Imports users from a file. They never get a password here: they are given a way to sign in afterwards.
 
-use super::{ImportContext, ImportKind, LineKind, listed, report::LineResult};
+use super::{ImportContext, ImportKind, LineKind, ReportedLine, listed, report::LineResult};
 use crate::{client::route, exit::Outcome};
 use charter_api_types::{UserCreate, UserPatch, UserStatus};
 use charter_events::{DisplayName, ExternalId, Slug, UserKind, unicode::composed};
@@ -15,19 +15,27 @@ pub(super) struct Users;
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Line {
-    username: Slug,
+    pub(super) username: Slug,
     #[serde(default)]
-    kind: Option<UserKind>,
+    pub(super) kind: Option<UserKind>,
     #[serde(default)]
-    display_name: Option<DisplayName>,
+    pub(super) display_name: Option<DisplayName>,
     #[serde(default)]
-    email: Option<String>,
+    pub(super) email: Option<String>,
     #[serde(default)]
-    login_name: Option<String>,
+    pub(super) login_name: Option<String>,
     #[serde(default)]
-    external_id: Option<ExternalId>,
+    pub(super) external_id: Option<ExternalId>,
     #[serde(default)]
-    status: Option<UserStatus>,
+    pub(super) status: Option<UserStatus>,
+}
+
+impl ReportedLine for Line {
+    const WHAT: &str = Columns::USERS.what;
+
+    fn name(&self) -> String {
+        self.username.to_string()
+    }
 }
 
 impl LineKind for Users {
@@ -38,16 +46,14 @@ impl LineKind for Users {
         listed::user(members)
     }
 
-    fn name(line: &Line) -> String {
-        line.username.to_string()
-    }
-
     fn unique(line: &Line) -> Option<String> {
         Some(line.username.to_string())
     }
 }
 
 impl ImportKind for Users {
+    type Line = Line;
+
     async fn import_line(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
         if matches!(line.status, Some(UserStatus::AwaitingDeletion | UserStatus::Erased)) {
             return Ok(LineResult::unchanged().with(Some("deleted users are not imported".to_owned())));
