@@ -35,6 +35,10 @@ test("an owner shares with a person and a group, and takes it back", async ({ si
 test("a pasted list is invited, and a leaver is offboarded in one step", async ({ site, company: ada }) => {
   await ada.go("People");
   await ada.press("Invite many");
+  await ada.type("People", "Starters\ndisplayName,mail,city,accountEnabled\nOmar Odeh,omar@example.net,Bonn,False");
+  await expect(ada.row("Omar Odeh", ada.dialog)).toContainText("This account is disabled");
+  await expect(ada.dialog).toContainText("Skipped: Line 1, city.");
+  await ada.inspect("invite-export");
   await ada.type("People", 'Jo Doe <jo@example.org>; "Roe, Al" <al@example.org>, Ada <ada@example.org>');
   await ada.pick("Groups (optional)", "Support");
   await ada.press("Invite 3 people");

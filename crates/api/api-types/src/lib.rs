@@ -31,6 +31,7 @@ mod grants;
 mod groups;
 mod homes;
 mod integrations;
+mod invitation_draft;
 mod invitations;
 mod keys;
 mod map;
@@ -122,6 +123,7 @@ pub use integrations::{
     Integration, IntegrationCounts, IntegrationCreate, IntegrationCreated, IntegrationPatch,
     IntegrationQuota, IntegrationRemoval, IntegrationRemove, IntegrationStatus,
 };
+pub use invitation_draft::{InvitationDraft, ListedPerson, ListedPersonFault, PastedList};
 pub use invitations::{
     Delivery, EmailStatus, ForgotPasswordRequest, Invitation, InvitationAccept, InvitationCreate,
     PendingInvitation, ResetLink, ResetRequest,

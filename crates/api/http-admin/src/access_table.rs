@@ -1,7 +1,10 @@
 //! The access table of the routes that are called rarely.
 
 use crate::{
-    accounts::{factors, handover, invitations, offboarding, running_sessions, sign_ins, terminal, visitors},
+    accounts::{
+        factors, handover, invitation_draft, invitations, offboarding, running_sessions, sign_ins, terminal,
+        visitors,
+    },
     first_application::{connection, draft},
     history::{audit, home_history, transparency_log, undo},
     upkeep::{backups, clock, keys, operations, projections},
@@ -23,6 +26,7 @@ const ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/invitations", Key("core.user.read"), [LIMIT, CURSOR], invitations::list;
     write  POST   "/api/v1/invitations", Key("core.user.create"), [], invitations::invite + Restartable;
     read   POST   "/api/v1/invitations/accept", Public, [], invitations::accept;
+    read   POST   "/api/v1/invitation-draft", Key("core.user.create"), [], invitation_draft::read;
     write  POST   "/api/v1/invitations/{id}/resend", Key("core.user.create"), [],
            invitations::resend + Names("invited user");
     write  DELETE "/api/v1/invitations/{id}", Key("core.user.delete"), [],

@@ -24,6 +24,7 @@ fn undocumented_bodies_about_users() -> Vec<(&'static str, &'static str, Value)>
         ("PATCH", "/access-reviews/{id}", json!({})),
         ("POST", "/users/bob/schedule-deletion", json!({})),
         ("POST", "/application-draft", json!({"name": "x"})),
+        ("POST", "/invitation-draft", json!({"text": "x"})),
         ("POST", "/session/terminal/confirm", json!({"challenge": "x", "port": 4000})),
         ("POST", "/session/terminal", json!({"code": "x", "verifier": "x"})),
         ("POST", "/demo/session", json!({"username": "x"})),

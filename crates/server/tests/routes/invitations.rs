@@ -306,3 +306,32 @@ async fn pending_invitations_are_listed_with_email_status() {
         1
     );
 }
+
+#[tokio::test]
+async fn address_that_the_mailer_would_refuse_is_refused_on_every_way_in() {
+    let api = Api::new().await;
+    for address in
+        ["(jo@example.org)", "'jo@example.org'", "jo@example.org.", "<jo@example.org>", "j..o@example.org"]
+    {
+        for path in ["/invitations", "/users"] {
+            let refused = api.admin("POST", path, json!({"username": "jo", "email": address})).await;
+            assert_eq!(refused.body["code"], "invalid_email", "{address}");
+        }
+    }
+    api.admin("POST", "/invitations", json!({"username": "jo", "email": "o'jo+a@bücher.example"}))
+        .await
+        .ok(201);
+}
+
+#[tokio::test]
+async fn pasted_list_marks_who_is_not_to_be_invited() {
+    let api = Api::new().await;
+    let text = "Starters\nname,mail,team,enabled\nJo,jo@example.org,a,True\nJo,jo@example.net,a,True\n\
+        Jo,JO@example.org,a,True\nAl,al@example.org,a,False\nKim,,a,True\nPia,pia at example.org,a,True";
+    let draft = api.admin("POST", "/invitation-draft", json!({"text": text})).await.ok(200).body;
+    let people = draft["people"].as_array().unwrap().iter();
+    let outcomes: Vec<_> = people.map(|person| person.get("fault").unwrap_or(&person["username"])).collect();
+    assert_eq!(outcomes, ["jo", "jo-example.net", "repeated", "disabled", "no_address", "invalid_address"]);
+    assert_eq!(draft["skipped_columns"], json!(["team"]));
+    assert_eq!(draft["title_lines"], json!([1]));
+}

@@ -249,6 +249,7 @@ impl RouteFixture {
         };
         prepared.body = match path {
             "/application-draft" => Some(json!({"name": "Docs", "types": [{"name": "page"}]})),
+            "/invitation-draft" => Some(json!({"text": "Jo Doe <jo@example.org>"})),
             "/demo/session" => Some(json!({"username": "ada"})),
             _ => self.body(row, prepared.n).await,
         };
@@ -432,7 +433,7 @@ impl RouteFixture {
         prepared.set("{name}", "groups");
         let switches = path.ends_with("/rollback");
         match path.rsplit('/').next().unwrap() {
-            "rebuild" => self.wait_until_idle().await,
+            "rebuild" | "prune" => self.wait_until_idle().await,
             "switch" | "rollback" => {
                 self.wait_until_idle().await;
                 let body = json!({"switch": switches});

@@ -2,25 +2,22 @@
 
 import { useEffect, useState } from "react";
 import { problemOf, send } from "../../api/client";
-import { refresh } from "../../api/queries";
+import { refresh, useRead } from "../../api/queries";
 import { post } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { DialogButton } from "../../changes/Change";
 import { closeDialog, Dialog } from "../../changes/Dialog";
 import { Copy } from "../../components/Copy";
-import { Fields, suggestSlug, TextField, useForm } from "../../components/form";
+import { Fields, TextField, useForm } from "../../components/form";
+import { useSettled } from "../../components/hooks";
 import { Table } from "../../components/layout";
-import { errorMessage, Note } from "../../components/states";
+import { current, errorMessage, Failure } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { FirstAccessFields, firstAccessOf } from "./FirstAccess";
 import { linkToPassOn } from "./links";
-import { type PastedPerson, PEOPLE_MAX, readPeople } from "./pastedPeople";
 
-const TEXT_CHARACTERS_MAX = 200_000;
-
-interface Row extends PastedPerson {
+interface Row extends Schema<"ListedPerson"> {
   index: number;
-  username: string;
 }
 
 interface Outcome {
@@ -33,28 +30,33 @@ type Outcomes = Partial<Record<string, Outcome>>;
 /** What was sent for a row stays with it while other lines of the list are corrected. */
 const keyOf = (row: Row) => JSON.stringify([row.username, row.email]);
 
-function rowsOf(text: string): Row[] {
-  const taken = new Set<string>();
-  return readPeople(text).map((person, index) => {
-    const fromAddress = suggestSlug(person.email?.split("@")[0] ?? "");
-    const username = person.username ?? (fromAddress || suggestSlug(person.name ?? ""));
-    const fault = person.fault ?? (username && taken.has(username) ? "twice" : undefined);
-    taken.add(username);
-    return { ...person, index, username, fault };
-  });
-}
+const FAULTS: Record<Schema<"ListedPersonFault">, string> = {
+  unclear_columns: t("The columns are not clear. Add a first line such as: name, email"),
+  unknown_status: t("The status is not clear. Write “active” or “suspended”."),
+  disabled: t("This account is disabled, and is not invited."),
+  not_a_person: t("This is not a person."),
+  invalid_address: t("This is no e-mail address."),
+  no_address: t("This line has no e-mail address."),
+  no_username: t("No username follows from this. Add a column “username”."),
+  repeated: t("The list has this address or username twice."),
+};
 
-function faultOf({ fault, username }: Row): string | undefined {
-  if (fault === "columns") return t("The columns are not clear. Add a first line such as: name, email");
-  if (fault === "address") return t("This is no e-mail address.");
-  if (fault === "twice") return t("The list has this address or username twice.");
-  return username ? undefined : t("No username follows from this. Add a column “username”.");
+function Understood({ draft }: { draft: Schema<"InvitationDraft"> }) {
+  const skipped = [...draft.title_lines.map((number) => t("Line {number}", { number })), ...draft.skipped_columns];
+  return (
+    draft.read_columns.length > 0 && (
+      <p>
+        {t("Columns read: {names}.", { names: draft.read_columns.join(", ") })}{" "}
+        {skipped.length > 0 && t("Skipped: {names}.", { names: skipped.join(", ") })}
+      </p>
+    )
+  );
 }
 
 function statusOf(row: Row, outcome: Outcome | undefined) {
   if (outcome?.invitation)
     return outcome.invitation.secret ? t("Invited. Pass their link on.") : t("Invited by e-mail.");
-  const fault = faultOf(row) ?? (outcome && errorMessage(outcome.error));
+  const fault = row.fault ? FAULTS[row.fault] : outcome && errorMessage(outcome.error);
   return fault ? <strong className="marked">{fault}</strong> : t("Ready");
 }
 
@@ -80,9 +82,15 @@ function InviteManyDialog() {
   const [outcomes, setOutcomes] = useState<Outcomes>({});
   const [isSending, setSending] = useState(false);
   const text = form.typed.list ?? "";
-  const all = text.length > TEXT_CHARACTERS_MAX ? undefined : rowsOf(text);
-  const rows = all && all.length <= PEOPLE_MAX ? all : undefined;
-  const ready = (rows ?? []).filter((row) => !faultOf(row) && !outcomes[keyOf(row)]?.invitation);
+  const settled = useSettled(text, 200);
+  const read = useRead(settled.trim() !== "" && post("/invitation-draft", { body: { text: settled } }), {
+    keepPrevious: true,
+  });
+  const draft = current(read);
+  const rows = draft?.people.map((person, index) => ({ ...person, index })) ?? [];
+  // The rows of an earlier text stay on the screen for a moment, and must not be invited.
+  const isCurrent = settled === text && !read.isPlaceholderData;
+  const ready = rows.filter((row) => isCurrent && !row.fault && !outcomes[keyOf(row)]?.invitation);
   const hasLinks = Object.values(outcomes).some((outcome) => outcome?.invitation?.secret);
   const isLocked = isSending || hasLinks;
   useEffect(() => {
@@ -95,7 +103,8 @@ function InviteManyDialog() {
   const sendAll = async () => {
     setSending(true);
     for (const row of ready) {
-      const body = { username: row.username, display_name: row.name, email: row.email, ...firstAccessOf(form.values) };
+      const { username = "", display_name, email, login_name, external_id } = row;
+      const body = { username, display_name, email, login_name, external_id, ...firstAccessOf(form.values) };
       const outcome: Outcome = await send(post("/invitations", { body })).then(
         ({ response }) => ({ invitation: response }),
         (error: unknown) => ({ error }),
@@ -125,19 +134,19 @@ function InviteManyDialog() {
             hint={t("A name and an address on each line, the recipients of an e-mail, or rows of a spreadsheet.")}
           />
           <FirstAccessFields />
-          {!rows && (
-            <Note icon="warn" alert>
-              {t("The list is too long. Paste at most {count} people at once.", { count: PEOPLE_MAX })}
-            </Note>
-          )}
-          {rows && rows.length > 0 && (
+          {read.error && <Failure error={read.error} />}
+          {draft && <Understood draft={draft} />}
+          {rows.length > 0 && (
             <Table
               label={t("People of the list")}
               rows={rows}
               rowKey={(row) => row.index}
               empty=""
               columns={[
-                { head: t("Name"), cell: (row) => row.name ?? (row.username || row.email) },
+                {
+                  head: t("Name"),
+                  cell: (row) => row.display_name ?? row.username ?? t("Line {number}", { number: row.line }),
+                },
                 { head: t("Username"), cell: (row) => row.username },
                 { head: t("E-mail address"), cell: (row) => row.email },
                 { head: t("Status"), cell: (row) => statusOf(row, outcomes[keyOf(row)]) },

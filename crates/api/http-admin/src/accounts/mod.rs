@@ -2,6 +2,7 @@
 
 pub(crate) mod factors;
 pub(crate) mod handover;
+pub(crate) mod invitation_draft;
 pub(crate) mod invitations;
 pub(crate) mod offboarding;
 pub(crate) mod running_sessions;
