@@ -37,6 +37,13 @@ pub struct Factor {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub codes_left: Option<u32>,
+    /// Whether the server can't read what it stored about the factor. The user has to remove it, and add it again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unreadable: bool,
+    /// For a passkey: when it first counted fewer uses than before, which a copy of the passkey would do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime, nullable = false)]
+    pub counter_went_back_at: Option<Timestamp>,
 }
 
 /// The second factors of a user.

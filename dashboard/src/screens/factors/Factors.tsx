@@ -25,7 +25,9 @@ const KINDS: Record<Schema<"FactorKind">, string> = {
 
 const nameOf = ({ name, kind }: Factor) => name ?? KINDS[kind];
 
-function detailOf({ name, kind, codes_left }: Factor): string | undefined {
+function detailOf({ name, kind, codes_left, is_unreadable, counter_went_back_at }: Factor): string | undefined {
+  if (is_unreadable) return t("Charter can't read this factor. Replace it.");
+  if (counter_went_back_at) return t("This passkey may have been copied. Replace it.");
   if (typeof codes_left === "number") return t("{count} is left|{count} are left", { count: codes_left });
   return name ? KINDS[kind] : undefined;
 }

@@ -39,7 +39,8 @@ export async function createPasskey(enrolment: Schema<"PasskeyEnrolment">): Prom
     user: { id: enrolment.user_handle, name: enrolment.user_name, displayName: enrolment.user_name },
     pubKeyCredParams: enrolment.algorithms.map((alg) => ({ type: "public-key", alg })),
     excludeCredentials: enrolment.excluded_ids.map(descriptor),
-    authenticatorSelection: { residentKey: "preferred", userVerification: "required" },
+    // A passkey follows the password here, so it need not take one of a security key's few slots.
+    authenticatorSelection: { residentKey: "discouraged", userVerification: "required" },
     attestation: "none",
   };
   const { rawId, response } = await askBrowser(enrolment.rp_id, () => startRegistration({ optionsJSON }));

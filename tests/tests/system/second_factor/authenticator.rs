@@ -16,20 +16,28 @@ pub(crate) struct Ceremony<'a> {
     pub(super) origin: &'a str,
     pub(super) rp_id: &'a str,
     pub(super) flags: u8,
+    /// A synchronised passkey always counts 0. So only the challenge can stop a replay.
+    pub(super) counter: u32,
+    pub(super) is_cross_origin: bool,
 }
 
 impl<'a> Ceremony<'a> {
     pub(crate) const fn at(origin: &'a str) -> Self {
-        Self { origin, rp_id: "localhost", flags: USER_PRESENT | USER_VERIFIED }
+        Self {
+            origin,
+            rp_id: "localhost",
+            flags: USER_PRESENT | USER_VERIFIED,
+            counter: 0,
+            is_cross_origin: false,
+        }
     }
 
     fn client_data(self, kind: &str, challenge: &Value) -> String {
-        json!({"type": kind, "challenge": challenge, "origin": self.origin, "crossOrigin": false}).to_string()
+        json!({"type": kind, "challenge": challenge, "origin": self.origin, "crossOrigin": self.is_cross_origin}).to_string()
     }
 
-    /// The counter stays 0, as that of a synchronised passkey. So only the challenge can stop a replay.
     fn authenticator_data(self) -> Vec<u8> {
-        [Sha256::digest(self.rp_id).as_slice(), &[self.flags], &[0; 4]].concat()
+        [Sha256::digest(self.rp_id).as_slice(), &[self.flags], &self.counter.to_be_bytes()].concat()
     }
 }
 

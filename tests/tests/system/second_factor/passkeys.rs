@@ -5,7 +5,7 @@ use super::{
     requests::{Expectations, is_signed_in, post, send},
     site::{Site, factor_kinds},
 };
-use charter_tests::{Caller, Installation, PASSWORD, on_both_databases};
+use charter_tests::{Caller, DatabaseKind, Installation, PASSWORD, on_both_databases};
 use reqwest::Method;
 use serde_json::{Value, json};
 
@@ -13,6 +13,7 @@ const FACTORS: &str = "/user/me/factors";
 const STEP_UP: &str = "/session/step-up";
 
 on_both_databases!(passkey_proves_once_for_its_user_and_origin);
+on_both_databases!(synced_passkey_works_and_copied_passkey_is_reported);
 
 pub(super) struct PasskeyUser {
     session: Caller,
@@ -43,13 +44,14 @@ async fn step_up_options(session: &Caller) -> Value {
     send(session, Method::POST, "/session/step-up/challenge").await.accepted()
 }
 
-fn wrong_ceremonies(site: &Site) -> [Ceremony<'_>; 4] {
+fn wrong_ceremonies(site: &Site) -> [Ceremony<'_>; 5] {
     let right = Ceremony::at(&site.origin);
     [
         Ceremony { origin: "https://charter.invalid", ..right },
         Ceremony { origin: "http://localhost:1", ..right },
         Ceremony { rp_id: "charter.invalid", ..right },
         Ceremony { flags: USER_PRESENT, ..right },
+        Ceremony { is_cross_origin: true, ..right },
     ]
 }
 
@@ -111,4 +113,41 @@ async fn check_step_up(site: &Site, pia: &PasskeyUser) {
     let replaced = site.step_up(&pia.session.with_url(site.url(1)), proof.clone()).await;
     assert!(is_signed_in(&replaced).await && !is_signed_in(&pia.session).await);
     post(&replaced, STEP_UP, proof).await.refused(403, "wrong_proof");
+}
+
+async fn first_factor(user: &PasskeyUser) -> Value {
+    send(&user.session, Method::GET, FACTORS).await.accepted()["items"][0].clone()
+}
+
+async fn synced_passkey_works_and_copied_passkey_is_reported(installation: Installation) {
+    let site = Site::start(installation).await;
+    let pia = PasskeyUser::enrol(&site, &site.user("pia").await).await;
+    let sign_in = async |key: &Authenticator, flags, counter| {
+        let ceremony = Ceremony { flags, counter, ..Ceremony::at(&site.origin) };
+        site.sign_in(0, "pia", Some(key.prove(&sign_in_options(&site, "pia").await, ceremony))).await
+    };
+    let [backed_up, only_on_device] = [0x1d, 0x05];
+    sign_in(&pia.key, backed_up, 0).await.accepted();
+    sign_in(&pia.key, only_on_device, 7).await.accepted();
+
+    let forged = Authenticator { id: pia.key.id, ..Authenticator::new() };
+    sign_in(&forged, only_on_device, 3).await.refused(401, "wrong_proof");
+    assert_eq!(first_factor(&pia).await["counter_went_back_at"], Value::Null);
+    sign_in(&pia.key, only_on_device, 3).await.refused(401, "wrong_proof");
+    sign_in(&pia.key, only_on_device, 8).await.accepted();
+    assert!(first_factor(&pia).await["counter_went_back_at"].is_string());
+    site.stop_and_verify();
+}
+
+#[tokio::test]
+async fn unreadable_factor_leaves_the_others_working_on_postgres() {
+    let site = Site::start(Installation::new(DatabaseKind::Postgres).unwrap()).await;
+    let pia = PasskeyUser::enrol(&site, &site.user("pia").await).await;
+    let id = first_factor(&pia).await["id"].as_str().unwrap().to_owned();
+    let damage = format!("UPDATE log.records SET value = 'damaged' WHERE id = '{id}'");
+    site.installation.database().unwrap().sql(&damage).unwrap();
+    assert_eq!(first_factor(&pia).await["is_unreadable"], true);
+    site.sign_in(0, "pia", None).await.refused(401, "second_factor_required");
+    site.sign_in(0, "pia", Some(json!({"code": pia.recovery_codes[0]}))).await.accepted();
+    site.stop_and_verify();
 }

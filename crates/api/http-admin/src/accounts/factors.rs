@@ -186,6 +186,8 @@ fn factor_view(factor: FactorInfo) -> dto::Factor {
         name: factor.name.map(|name| name.to_string()),
         created_at: factor.added_at,
         codes_left: factor.codes_left,
+        is_unreadable: factor.is_unreadable,
+        counter_went_back_at: factor.counter_went_back_at,
     }
 }
 

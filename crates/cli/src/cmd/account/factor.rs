@@ -104,6 +104,17 @@ async fn list(app: &App, client: &Client, other_user: Option<&str>) -> Outcome<(
     let factors: Factors = response.parse()?;
     let rows = response.body.get("items").and_then(Value::as_array);
     app.out.rows(&FACTOR, rows.map(Vec::as_slice).unwrap_or_default())?;
+    for factor in &factors.items {
+        let id = factor.id;
+        if factor.is_unreadable {
+            app.out.warn(&format!(
+                "The server can't read the factor {id}. Remove the factor, and add it again."
+            ));
+        }
+        if let Some(time) = factor.counter_went_back_at {
+            app.out.warn(&format!("The passkey {id} may have been copied: its counter went back at {time}."));
+        }
+    }
     if factors.required && factors.items.is_empty() {
         app.out
             .warn("This account needs a second factor. Its user adds one with `charter account factor add`.");

@@ -150,7 +150,7 @@ impl Accounts {
         let recovery = is_first.then(|| prepare_codes(&records)).transpose()?;
         let replacement = is_first.then(|| self.proved_session(auth)).transpose()?;
         let mut secrets = vec![
-            records.put_factor(&StoredFactor { id: factor, name: name.clone(), secret })?,
+            records.put_factor(&StoredFactor::new(factor, name.clone(), secret))?,
             SecretWrite::RemoveRecord { kind: RecordKind::Challenge, id: enrolment },
         ];
         secrets.extend(spent);
@@ -170,7 +170,15 @@ impl Accounts {
         let added_at = logged.map_or(records.now, |known| known.added_at);
         Ok(AddedFactor {
             receipt,
-            factor: FactorInfo { id: factor, kind, name, added_at, codes_left: None },
+            factor: FactorInfo {
+                id: factor,
+                kind,
+                name,
+                added_at,
+                codes_left: None,
+                is_unreadable: false,
+                counter_went_back_at: None,
+            },
             recovery_codes: recovery.map(|recovery| recovery.codes),
             session: replacement.map(|replacement| self.begin_replacement(replacement, &receipt)),
         })
@@ -221,7 +229,6 @@ impl Accounts {
 fn prepare_codes(records: &UserRecords<'_>) -> Result<PreparedCodes, IdentityError> {
     let NewRecoveryCodes { codes, hashes } = NewRecoveryCodes::new().ok_or_else(no_randomness)?;
     let id = FactorId::new(Uuid::now_v7());
-    let write =
-        records.put_factor(&StoredFactor { id, name: None, secret: FactorSecret::RecoveryCodes(hashes) })?;
+    let write = records.put_factor(&StoredFactor::new(id, None, FactorSecret::RecoveryCodes(hashes)))?;
     Ok(PreparedCodes { id, codes, write })
 }

@@ -18,6 +18,9 @@ pub struct FactorInfo {
     pub added_at: Timestamp,
     /// For recovery codes: how many are not used yet.
     pub codes_left: Option<u32>,
+    /// Whether its record is missing or damaged, so that it proves nothing.
+    pub is_unreadable: bool,
+    pub counter_went_back_at: Option<Timestamp>,
 }
 
 impl Accounts {
@@ -48,6 +51,8 @@ impl Accounts {
                 name,
                 added_at: factor.added_at,
                 codes_left,
+                is_unreadable: record.is_none(),
+                counter_went_back_at: record.and_then(|record| record.counter_went_back_at),
             });
         }
         Ok(listed)

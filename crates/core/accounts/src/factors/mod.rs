@@ -4,6 +4,7 @@
 //! works once is spent by inserting a record, which only one request of all servers can do.
 
 mod codes;
+mod copied_passkey;
 mod enrolment;
 mod list;
 mod passkeys;

@@ -3,12 +3,17 @@
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use charter_events::UserId;
+use serde::Deserialize;
 use serde_json::json;
 use uuid::Uuid;
 use webauthn_rs::prelude::{
-    AuthenticationResult, Passkey, PasskeyAuthentication, PasskeyRegistration, Url, Webauthn,
-    WebauthnBuilder, WebauthnError,
+    AuthenticationResult, Passkey, PasskeyAuthentication, PasskeyRegistration, PublicKeyCredential, Url,
+    Webauthn, WebauthnBuilder, WebauthnError,
 };
+
+/// Where the authenticator's data has its flags (WebAuthn, 6.1).
+const FLAGS_POSITION: usize = 32;
+const BACKUP_ELIGIBLE: u8 = 0x08;
 
 /// What a browser needs to create a passkey.
 #[derive(Debug, Clone)]
@@ -127,7 +132,43 @@ impl RelyingParty {
             "signature": proof.signature,
             "userHandle": null,
         });
-        self.0.finish_passkey_authentication(&serde_json::from_value(credential(&proof.id, response))?, state)
+        let assertion: PublicKeyCredential = serde_json::from_value(credential(&proof.id, response))?;
+        // The library refuses a frame inside another site only for a new passkey (WebAuthn, 7.2).
+        let client_data: ClientData = serde_json::from_slice(&assertion.response.client_data_json)?;
+        if client_data.cross_origin == Some(true) {
+            return Err(WebauthnError::CredentialCrossOrigin);
+        }
+        let flags = assertion.response.authenticator_data.get(FLAGS_POSITION).copied().unwrap_or_default();
+        let state = with_backup_eligibility(state, flags & BACKUP_ELIGIBLE != 0)?;
+        self.0.finish_passkey_authentication(&assertion, &state)
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct ClientData {
+    cross_origin: Option<bool>,
+}
+
+/// The library refuses a passkey whose backup flags have changed, and has no option for that. Password managers change
+/// the flags when they begin to sync, and no rule of Charter uses them. So the library is told to expect what came.
+fn with_backup_eligibility(
+    state: &PasskeyAuthentication,
+    is_eligible: bool,
+) -> serde_json::Result<PasskeyAuthentication> {
+    let mut state = serde_json::to_value(state)?;
+    let passkeys = state.pointer_mut("/ast/credentials").and_then(serde_json::Value::as_array_mut);
+    for expected in passkeys.into_iter().flatten().filter_map(|passkey| passkey.get_mut("backup_eligible")) {
+        *expected = is_eligible.into();
+    }
+    serde_json::from_value(state)
+}
+
+impl PasskeyProof {
+    pub(super) fn is_by(&self, passkey: &Passkey) -> bool {
+        // The library also accepts the other alphabet of Base64, and padding.
+        self.id.trim_end_matches('=').replace('+', "-").replace('/', "_")
+            == URL_SAFE_NO_PAD.encode(passkey.cred_id())
     }
 }
 

@@ -84,7 +84,12 @@ impl Accounts {
         let Some(Challenge::Signature(state)) = records.challenge(proof.challenge_id).await? else {
             return Ok(false);
         };
-        let Ok(result) = party.verify(proof, &state).inspect_err(log_refusal) else { return Ok(false) };
+        let verified = party.verify(proof, &state).inspect_err(log_refusal);
+        // The library looks at the counter only after it has verified the signature.
+        if matches!(verified, Err(WebauthnError::CredentialPossibleCompromise)) {
+            return self.report_copied_passkey(records, factors, proof).await.map(|()| false);
+        }
+        let Ok(result) = verified else { return Ok(false) };
         // The challenge names the passkeys of its time. One that was removed since is not found here.
         for mut factor in factors {
             let FactorSecret::Passkey(passkey) = &mut factor.secret else { continue };

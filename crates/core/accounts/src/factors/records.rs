@@ -22,6 +22,14 @@ pub(super) struct StoredFactor {
     pub(super) id: FactorId,
     pub(super) name: Option<DisplayName>,
     pub(super) secret: FactorSecret,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) counter_went_back_at: Option<Timestamp>,
+}
+
+impl StoredFactor {
+    pub(super) const fn new(id: FactorId, name: Option<DisplayName>, secret: FactorSecret) -> Self {
+        Self { id, name, secret, counter_went_back_at: None }
+    }
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -100,8 +108,8 @@ impl Accounts {
 }
 
 impl UserRecords<'_> {
-    /// Returns the user's factors. One whose record is missing, as after the import of a log alone, is left out: it is
-    /// still asked for, and proves nothing.
+    /// Returns the user's factors. A factor whose record is missing or unreadable is left out: the user is still asked
+    /// for a second factor, and can use any of their other factors.
     pub(super) async fn factors(&self) -> Result<Vec<StoredFactor>, IdentityError> {
         let policy = self.accounts.engine.policy();
         let mut stored = Vec::new();
@@ -189,9 +197,12 @@ impl UserRecords<'_> {
         let Some(record) = self.accounts.store.record(kind, id).await?.filter(counts) else {
             return Ok(None);
         };
-        let plain =
-            profile_encryption::open(&self.key, id.as_bytes(), record.value.expose()).ok_or(UNREADABLE)?;
-        serde_json::from_slice(&plain).map(Some).map_err(|_| UNREADABLE)
+        let plain = profile_encryption::open(&self.key, id.as_bytes(), record.value.expose());
+        let value = plain.and_then(|plain| serde_json::from_slice(&plain).ok());
+        if value.is_none() {
+            tracing::error!(user = %self.user, record = %id, "the record of a second factor can't be read");
+        }
+        Ok(value)
     }
 }
 
