@@ -58,7 +58,10 @@ pub(crate) async fn identify(
         let now = unix_seconds(app.control.now());
         return match oidc.relying_party.verify_bearer_token(secret, audience, now).await {
             Ok(subject) => to_identity(&subject).map(Proof::Identity),
-            Err(OidcError::Token(_)) => Err(Problem::invalid_token()),
+            Err(OidcError::Token(fault)) => {
+                tracing::info!(%fault, "a token of the identity provider was refused at a gateway");
+                Err(Problem::invalid_token())
+            }
             Err(error) => Err(error.into()),
         };
     }

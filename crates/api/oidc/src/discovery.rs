@@ -1,6 +1,7 @@
 //! The provider's metadata (OpenID Connect Discovery, 4.2 and 4.3).
 
-use crate::{error::ProviderFault, issuer::Issuer};
+use crate::{abilities::Abilities, error::ProviderFault, issuer::Issuer};
+use charter_json_guard::has_reserved_key;
 use reqwest::Url;
 use serde::Deserialize;
 
@@ -25,6 +26,7 @@ pub(crate) struct ProviderMetadata {
     pub(crate) takes_secret_in_form: bool,
     /// Whether every callback names the issuer (RFC 9207).
     pub(crate) sends_issuer: bool,
+    pub(crate) abilities: Abilities,
 }
 
 #[derive(Deserialize)]
@@ -42,6 +44,9 @@ struct Document {
 impl ProviderMetadata {
     /// Parses the metadata. Its issuer must equal `issuer` exactly.
     pub(crate) fn parse(bytes: &[u8], issuer: &Issuer) -> Result<Self, ProviderFault> {
+        if has_reserved_key(bytes) {
+            return Err(ProviderFault::Unreadable("description"));
+        }
         let read: Document =
             serde_json::from_slice(bytes).map_err(|_| ProviderFault::Unreadable("description"))?;
         if read.issuer != issuer.as_str() {
@@ -62,6 +67,7 @@ impl ProviderMetadata {
                 .flatten()
                 .any(|method| method == "client_secret_post"),
             sends_issuer: read.authorization_response_iss_parameter_supported,
+            abilities: serde_json::from_slice(bytes).map_err(|_| ProviderFault::Unreadable("description"))?,
         })
     }
 }

@@ -61,38 +61,42 @@ pub enum TokenFault {
     /// It is malformed, or it repeats a claim.
     #[error("it can't be read")]
     Malformed,
+    #[error("its claim `{0}` is missing")]
+    MissingClaim(&'static str),
+    #[error("its claim `{0}` has the wrong type")]
+    InvalidClaim(&'static str),
     /// It is unsigned, or its algorithm is not allowed.
-    #[error("its signature algorithm is not supported")]
+    #[error("its signature algorithm is not supported (`alg`)")]
     Algorithm,
     /// Its key is unknown or ambiguous.
-    #[error("its key is not one of the provider's")]
+    #[error("its key is not one of the provider's (`kid`)")]
     UnknownKey,
     #[error("its signature is wrong")]
     Signature,
     /// It was issued by another provider.
-    #[error("it is from another issuer")]
+    #[error("it is from another issuer (`iss`)")]
     Issuer,
     /// It was issued to another client.
-    #[error("it is for another client")]
+    #[error("it is for another client (`aud`, `azp`)")]
     Audience,
-    #[error("it has expired")]
+    #[error("it has expired (`exp`)")]
     Expired,
-    #[error("it is from the future")]
+    #[error("it is from the future (`iat`, `nbf`)")]
     NotYet,
     /// It belongs to another sign-in.
-    #[error("it belongs to another sign-in")]
+    #[error("it belongs to another sign-in (`nonce`)")]
     Nonce,
     /// It is a logout token in place of an ID token, or the reverse.
-    #[error("it is another kind of token")]
+    #[error("it is another kind of token (`events`, `nonce`)")]
     Purpose,
     /// It has no valid subject.
-    #[error("it has no subject")]
+    #[error("it has no valid subject (`sub`)")]
     Subject,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum UnmetRequirement {
-    #[error("its `acr` is missing, or none of the required classes")]
+    #[error("neither its `acr` nor its `acrs` has a required class")]
     Class,
     #[error("its `amr` has none of the required methods")]
     Method,

@@ -8,6 +8,7 @@
 //! The result is a [`Subject`] and nothing else. Names and e-mail addresses from the provider are never read, so no
 //! account can be matched by them.
 
+mod abilities;
 mod discovery;
 mod error;
 mod flow;
@@ -21,9 +22,11 @@ mod requirements;
 mod secret;
 mod token;
 
+pub use abilities::Abilities;
 pub use error::{OidcError, ProviderFault, TokenFault, UnmetRequirement};
 pub use flow::Flow;
 pub use issuer::{InvalidIssuer, Issuer};
+pub use provider::discover;
 pub use relying_party::{
     AuthorizationResponse, Client, DeviceAuthorization, DevicePoll, RelyingParty, SignOut, Subject,
 };

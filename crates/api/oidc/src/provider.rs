@@ -3,6 +3,7 @@
 //! there is a pause before the next request. So an unreachable provider delays one caller, not all.
 
 use crate::{
+    abilities::Abilities,
     discovery::ProviderMetadata,
     error::{OidcError, ProviderFault, TokenFault},
     http::HttpClient,
@@ -26,6 +27,16 @@ const UNKNOWN_KEY_SECONDS: i64 = 30;
 /// How long a caller waits for another caller's request. This is short, because callers that wait for a stuck provider
 /// use up the capacity for password sign-ins.
 const REQUEST_WAIT: Duration = Duration::from_secs(2);
+
+/// Reads a provider's metadata as a sign-in would, and returns what the provider says that it can do.
+///
+/// # Errors
+/// [`OidcError::Unavailable`] if no sign-in could work with this metadata.
+pub async fn discover(issuer: Issuer) -> Result<Abilities, OidcError> {
+    // The time only matters to the cache, which is dropped here.
+    let metadata = Provider::new(issuer).metadata(&HttpClient::new()?, 0).await?;
+    Ok(metadata.abilities.clone())
+}
 
 /// The cached state of a provider.
 pub(crate) struct Provider {

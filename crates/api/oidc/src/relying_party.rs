@@ -254,7 +254,8 @@ impl RelyingParty {
         now: i64,
     ) -> Result<String, OidcError> {
         with_timeout(async {
-            let mut url = self.provider.metadata(&self.http, now).await?.authorization.clone();
+            let metadata = self.provider.metadata(&self.http, now).await?;
+            let mut url = metadata.authorization.clone();
             url.query_pairs_mut()
                 .append_pair("response_type", "code")
                 .append_pair("client_id", &self.client.id)
@@ -264,7 +265,7 @@ impl RelyingParty {
                 .append_pair("nonce", flow.nonce.expose())
                 .append_pair("code_challenge", &flow.challenge())
                 .append_pair("code_challenge_method", "S256")
-                .extend_pairs(self.requirements.parameters(age));
+                .extend_pairs(self.requirements.parameters(age, &metadata.abilities));
             Ok(url.into())
         })
         .await
@@ -317,7 +318,7 @@ impl RelyingParty {
         with_timeout(async {
             let metadata = self.provider.metadata(&self.http, now).await?;
             let at = metadata.device.clone().ok_or(OidcError::NoDeviceFlow)?;
-            let required = self.requirements.device_parameters(age);
+            let required = self.requirements.device_parameters(age, &metadata.abilities);
             let mut form = vec![("scope", self.client.scopes.as_str())];
             form.extend(required.iter().map(|(name, value)| (*name, value.as_str())));
             let response = self.send_device_form(&metadata, &at, &form).await?;
@@ -375,8 +376,8 @@ impl RelyingParty {
         self.requirements.check(&claims, now).map_err(OidcError::TooWeak)?;
         Ok(Subject {
             issuer: self.issuer.to_string(),
+            signed_in_at: claims.signed_in_at(),
             subject: claims.sub,
-            signed_in_at: claims.auth_time.as_i64(),
         })
     }
 

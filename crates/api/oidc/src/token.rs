@@ -69,12 +69,22 @@ pub(crate) struct Claims {
     // Providers differ in the types of these. That must not fail a sign-in of which nothing is required.
     #[serde(default)]
     pub(crate) acr: Value,
+    /// Entra lists its classes here.
+    #[serde(default)]
+    pub(crate) acrs: Value,
     #[serde(default)]
     pub(crate) amr: Value,
     #[serde(default)]
-    pub(crate) auth_time: Value,
+    auth_time: Value,
     #[serde(default)]
     events: Value,
+}
+
+impl Claims {
+    /// Returns `auth_time` in whole seconds since 1970.
+    pub(crate) fn signed_in_at(&self) -> Option<i64> {
+        timestamp(&self.auth_time).ok()
+    }
 }
 
 /// Parses the header of a token and checks its algorithm.
@@ -139,8 +149,25 @@ fn verify_signature(token: &str, key: &DecodingKey, algorithm: Algorithm) -> Res
         match error.kind() {
             ErrorKind::InvalidSignature => TokenFault::Signature,
             ErrorKind::InvalidAlgorithm => TokenFault::Algorithm,
-            _ => TokenFault::Malformed,
+            _ => faulty_claim(token).unwrap_or(TokenFault::Malformed),
         }
+    })
+}
+
+/// Finds the claim for which a token could not be read. The parser's own message would repeat the claim's value.
+fn faulty_claim(token: &str) -> Option<TokenFault> {
+    let json = URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?;
+    let claims: serde_json::Map<String, Value> = serde_json::from_slice(&json).ok()?;
+    let required = ["iss", "sub", "aud", "exp", "iat"];
+    let has_its_type = |name, value: &Value| match name {
+        "exp" | "iat" | "nbf" => value.is_number(),
+        "aud" => one_or_several(value).is_ok(),
+        "azp" | "nonce" => value.is_string() || value.is_null(),
+        _ => value.is_string(),
+    };
+    required.into_iter().chain(["nbf", "azp", "nonce"]).find_map(|name| match claims.get(name) {
+        None => required.contains(&name).then_some(TokenFault::MissingClaim(name)),
+        Some(value) => (!has_its_type(name, value)).then_some(TokenFault::InvalidClaim(name)),
     })
 }
 
@@ -323,14 +350,16 @@ mod tests {
             assert_eq!(validate(&token, &pair.keys), Err(fault), "{claims}");
         }
         for name in ["iss", "sub", "aud", "exp", "iat"] {
-            for claims in [without(name), with(name, json!(null)), with(name, json!({"a": 1}))] {
+            let token = pair.sign(Algorithm::ES256, &without(name));
+            assert_eq!(validate(&token, &pair.keys), Err(TokenFault::MissingClaim(name)));
+            for claims in [with(name, json!(null)), with(name, json!({"a": 1}))] {
                 let token = pair.sign(Algorithm::ES256, &claims);
-                assert_eq!(validate(&token, &pair.keys), Err(TokenFault::Malformed), "{claims}");
+                assert_eq!(validate(&token, &pair.keys), Err(TokenFault::InvalidClaim(name)), "{claims}");
             }
         }
         for name in ["exp", "iat", "nbf"] {
             let token = pair.sign(Algorithm::ES256, &with(name, json!("1800000000")));
-            assert_eq!(validate(&token, &pair.keys), Err(TokenFault::Malformed), "{name} as a text");
+            assert_eq!(validate(&token, &pair.keys), Err(TokenFault::InvalidClaim(name)), "{name} as a text");
         }
     }
 
