@@ -1,6 +1,6 @@
 //! `charter doctor`: examines a store without changing it. Checks that it can be opened, that it has the schema this
 //! build needs, that both ends of the log verify, that this build can fold it, which servers run on it, and whether the
-//! stream follows. It also recommends second factors and step-up.
+//! stream follows. It also recommends second factors and step-up, and reads the identity provider's metadata.
 
 use crate::{
     app::App,
@@ -25,6 +25,7 @@ use std::sync::Arc;
 mod clock;
 mod keepers;
 mod protection;
+mod provider;
 mod stream;
 
 /// The number of events before the head that are verified.
@@ -38,6 +39,8 @@ pub(crate) struct Args {
     nats: NatsArgs,
     #[command(flatten)]
     protection: ProtectionArgs,
+    #[command(flatten)]
+    provider: provider::ProviderArgs,
     /// Don't compute the policy from the log, which is faster
     #[arg(long)]
     no_fold: bool,
@@ -108,6 +111,12 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         }
     }
     findings.push_protection("step-up", args.protection.examine_step_up());
+    match args.provider.examine().await {
+        Ok(found) => {
+            found.into_iter().for_each(|protection| findings.push_protection("provider", protection))
+        }
+        Err(cause) => findings.push("provider", Err(cause)),
+    }
     opened.close().await;
     app.out.rows(&SHAPE, &findings.0)?;
     match findings.wrong() {
