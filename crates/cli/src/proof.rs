@@ -53,7 +53,17 @@ pub(crate) async fn step_up(client: &Client, source: AnswerSource, out: Out) -> 
 
 async fn step_up_at_provider(client: &Client, out: Out) -> Outcome<SessionStarted> {
     let anonymous = Client::new(client.server().to_owned(), None, None)?;
-    replace_session_by(client, device::sign_in_again(&anonymous, out), out).await
+    match replace_session_by(client, device::sign_in_again(&anonymous, out), out).await {
+        // Keycloak ignores the request for a new sign-in in this flow, and follows it in a browser.
+        Err(failure)
+            if ["no_proof_from_provider", "sign_in_too_weak", "no_device_flow"]
+                .iter()
+                .any(|code| failure.has_code(code)) =>
+        {
+            Err(failure.hint("you are still signed in. Try `charter account step-up --browser`"))
+        }
+        result => result,
+    }
 }
 
 pub(crate) async fn step_up_in_browser(client: &Client, out: Out) -> Outcome<SessionStarted> {

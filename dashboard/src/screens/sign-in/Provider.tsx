@@ -79,6 +79,10 @@ export function providerFailure(code: string): string {
     return t("No active account is linked to your identity at the provider. Ask an administrator for an invitation.");
   if (code === "sign_in_too_weak")
     return t("This installation requires a stronger or more recent sign-in. Sign out at the provider, and try again.");
+  if (code === "no_proof_from_provider")
+    return t(
+      "Your identity provider did not confirm a new sign-in. Sign out there, and try again. If that fails too, ask the operator to turn on “auth_time” at the provider.",
+    );
   if (code === "oidc_unavailable") return t("The identity provider did not respond. Try again in a moment.");
   return t("The sign-in at the identity provider failed. Try again.");
 }

@@ -20,15 +20,20 @@ async fn only_a_sign_in_with_a_fresh_auth_time_is_a_proof() {
     let mut grace = create_linked_user(&admin, "grace").await;
     assert_eq!(begin_enrolment(&mut grace, &server.url).await, REFUSED);
 
-    for (age, code) in [(None, REFUSED), (Some("0"), "")] {
-        let mut browser = Browser::new("grace").unwrap();
-        let begun = browser.open(&format!("{}/api/v1/session/oidc?fresh=true", server.url)).await.unwrap();
-        let request = begun.location.unwrap();
-        assert_eq!(parameter(&request, "max_age"), "0");
-        let callback = browser.follow(&replace_parameter(&request, "max_age", age), CALLBACK).await.unwrap();
-        assert_eq!(browser.open(&callback.location.unwrap()).await.unwrap().status, 303);
-        assert_eq!(begin_enrolment(&mut browser, &server.url).await, code, "{age:?}");
-    }
+    // Without `max_age`, this provider sends no `auth_time`, like Google and Entra by default.
+    let fresh = format!("{}/api/v1/session/oidc?fresh=true", server.url);
+    let request = grace.open(&fresh).await.unwrap().location.unwrap();
+    assert_eq!(parameter(&request, "max_age"), "0");
+    let ignored = replace_parameter(&replace_parameter(&request, "max_age", None), "claims", None);
+    let callback = grace.follow(&ignored, CALLBACK).await.unwrap();
+    let refusal = grace.open(&callback.location.unwrap()).await.unwrap();
+    assert_eq!(refusal.code(), "no_proof_from_provider");
+    assert!(refusal.text.contains("has no `auth_time`"), "{refusal:?}");
+    assert_eq!(begin_enrolment(&mut grace, &server.url).await, REFUSED, "the earlier session goes on");
+
+    let callback = grace.follow(&fresh, CALLBACK).await.unwrap();
+    assert_eq!(grace.open(&callback.location.unwrap()).await.unwrap().status, 303);
+    assert_eq!(begin_enrolment(&mut grace, &server.url).await, "");
 
     let anonymous = Caller::new(&server.url, None);
     let device =
@@ -40,4 +45,13 @@ async fn only_a_sign_in_with_a_fresh_auth_time_is_a_proof() {
     let grace = Caller::new(&server.url, Some(session.text("secret").unwrap().to_owned()));
     grace.post(ENROLMENTS, &json!({"kind": "code"})).await.unwrap().expect(200).unwrap();
     server.stop().unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn doctor_reads_the_metadata_of_the_provider() {
+    let (installation, _server, provider) = start_on_sqlite().await;
+    let report = || String::from_utf8(installation.run(&["doctor"]).unwrap().stdout).unwrap();
+    assert!(report().contains("has valid metadata"), "{}", report());
+    drop(provider);
+    assert!(report().contains("the identity provider can't be reached"), "{}", report());
 }

@@ -37,6 +37,9 @@ pub struct BrowserFlow {
     expires_at: i64,
     /// The invitation that the user accepts with this sign-in.
     pub invitation: Option<InvitationFlow>,
+    /// Whether the user signs in to give a fresh proof.
+    #[serde(default)]
+    pub is_for_proof: bool,
 }
 
 /// An invitation that is being accepted.
@@ -53,6 +56,9 @@ pub struct DeviceFlow {
     code: String,
     /// The least time between two polls of the provider, in seconds.
     pub interval: u64,
+    /// Whether the user signs in to give a fresh proof.
+    #[serde(default)]
+    pub is_for_proof: bool,
     expires_at: i64,
 }
 
@@ -71,6 +77,7 @@ impl BrowserFlow {
             return_to,
             expires_at: expires_at.as_micros(),
             invitation,
+            is_for_proof: false,
         }
     }
 
@@ -104,7 +111,12 @@ impl InvitationFlow {
 impl DeviceFlow {
     /// Describes a flow for which the provider has issued a device code.
     pub fn new(code: &Secret, interval: u64, expires_at: Timestamp) -> Self {
-        Self { code: code.expose().to_owned(), interval, expires_at: expires_at.as_micros() }
+        Self {
+            code: code.expose().to_owned(),
+            interval,
+            is_for_proof: false,
+            expires_at: expires_at.as_micros(),
+        }
     }
 
     /// Returns the device code, with which the provider is polled.

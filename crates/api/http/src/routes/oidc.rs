@@ -6,6 +6,7 @@ use crate::{
 };
 use axum::http::Method;
 use charter_api_types as dto;
+use charter_commands::FRESH_PROOF_SECONDS;
 use charter_control::{
     IdentityError, RequestMeta, SecretText, SignInMethod, SignInOrigin, SignedIn, is_invitation_secret,
 };
@@ -32,10 +33,14 @@ error_codes! {
 
     /// The path in `return_to` has the wrong form.
     INVALID_PATH 422 "invalid_path";
+    /// A sign-in with `fresh` is [no proof](../administer/providers.md#step-up): its `auth_time` is missing or old.
+    NO_PROOF_FROM_PROVIDER 403 "no_proof_from_provider";
 }
 
 /// The time a user has to complete the sign-in at the identity provider, in seconds.
 const FLOW_SECONDS_MAX: i64 = 600;
+/// A new proof has to stay fresh for this long, and may come from a clock that is this far ahead.
+const PROOF_MARGIN_SECONDS: i64 = 60;
 
 pub(super) const RETURN_TO: Parameter = Parameter::text(
     "return_to",
@@ -124,6 +129,23 @@ fn wanted_age(request: &PublicRequest) -> Result<SignInAge, Problem> {
     Ok(if request.params.get(FRESH)? == Some(true) { SignInAge::Fresh } else { SignInAge::Any })
 }
 
+/// A provider may ignore the request for a new sign-in. The user then learns why, and keeps the session that they have.
+fn require_fresh(subject: &Subject, now: Timestamp) -> Result<(), Problem> {
+    let cause = match subject.signed_in_at.map(|time| unix_seconds(now).saturating_sub(time)) {
+        None => "its ID token has no `auth_time`. An operator has to turn that claim on at the provider"
+            .to_owned(),
+        Some(age) if age < -PROOF_MARGIN_SECONDS => {
+            "its `auth_time` is in the future. An operator has to compare the clocks".to_owned()
+        }
+        Some(age) if age > i64::from(FRESH_PROOF_SECONDS) - PROOF_MARGIN_SECONDS => {
+            format!("its `auth_time` is {} minutes old. Sign out at the provider, and try again", age / 60)
+        }
+        Some(_) => return Ok(()),
+    };
+    tracing::warn!(cause, "a sign-in at the identity provider is no fresh proof");
+    Err(Problem::new(NO_PROOF_FROM_PROVIDER, format!("the identity provider gave no fresh proof: {cause}")))
+}
+
 /// The proof of a session is as old as the sign-in at the provider, whatever was asked for.
 fn origin_of(request: &PublicRequest, method: SignInMethod, subject: &Subject) -> SignInOrigin {
     let micros = subject.signed_in_at.and_then(|seconds| seconds.checked_mul(1_000_000));
@@ -141,7 +163,9 @@ async fn start_flow(
     let flow = Flow::new().ok_or(OidcError::NoRandomness)?;
     let location = oidc.relying_party.authorization_url(&flow, age, unix_seconds(now)).await?;
     let expires_at = now.saturating_add_micros(FLOW_SECONDS_MAX * 1_000_000);
-    let flow_cookie = oidc.cipher.encrypt(&BrowserFlow::new(&flow, return_to, expires_at, invitation));
+    let mut browser_flow = BrowserFlow::new(&flow, return_to, expires_at, invitation);
+    browser_flow.is_for_proof = age == SignInAge::Fresh;
+    let flow_cookie = oidc.cipher.encrypt(&browser_flow);
     Ok((location, flow_cookie.ok_or_else(Problem::internal)?))
 }
 
@@ -185,6 +209,9 @@ async fn handle_callback(request: &PublicRequest, attempt: &mut Attempt<'_>) -> 
     let subject = oidc.relying_party.handle_callback(answer, &flow, unix_seconds(request.now)).await?;
     let identity = to_identity(&subject)?;
     attempt.claim = Claim::Identity(identity.clone());
+    if browser_flow.is_for_proof {
+        require_fresh(&subject, request.now)?;
+    }
     let method =
         if browser_flow.invitation.is_some() { SignInMethod::Link } else { SignInMethod::IdentityProvider };
     if let Some(invited) = browser_flow.invitation {
@@ -216,9 +243,11 @@ pub(crate) async fn begin_device(
     _body: NoBody,
 ) -> ApiResult<dto::DeviceAuthorization> {
     let oidc = request.app.require_oidc()?;
-    let device = oidc.relying_party.begin_device(wanted_age(&request)?, unix_seconds(request.now)).await?;
+    let age = wanted_age(&request)?;
+    let device = oidc.relying_party.begin_device(age, unix_seconds(request.now)).await?;
     let micros = i64::try_from(device.expires_in).unwrap_or(i64::MAX).saturating_mul(1_000_000);
-    let flow = DeviceFlow::new(&device.code, device.interval, request.now.saturating_add_micros(micros));
+    let mut flow = DeviceFlow::new(&device.code, device.interval, request.now.saturating_add_micros(micros));
+    flow.is_for_proof = age == SignInAge::Fresh;
     // Encryption only fails if the device code of the provider is too long for a handle.
     let handle =
         oidc.cipher.encrypt(&flow).ok_or(OidcError::Unavailable(ProviderFault::Unreadable("device code")))?;
@@ -275,7 +304,7 @@ pub(crate) async fn finish_device(
         }
         Ok(DevicePoll::Expired) => return Err(Problem::device_expired()),
         Ok(DevicePoll::Denied) => Err(Problem::declined()),
-        Ok(DevicePoll::Done(subject)) => sign_in_by_code(&request, &subject, &mut attempt).await,
+        Ok(DevicePoll::Done(subject)) => sign_in_by_code(&request, &flow, &subject, &mut attempt).await,
         Err(error) => Err(error.into()),
     };
     let signed_in = attempt.finish(signed_in)?;
@@ -284,11 +313,15 @@ pub(crate) async fn finish_device(
 
 async fn sign_in_by_code(
     request: &PublicRequest,
+    flow: &DeviceFlow,
     subject: &Subject,
     attempt: &mut Attempt<'_>,
 ) -> Result<SignedIn, Problem> {
     let identity = to_identity(subject)?;
     attempt.claim = Claim::Identity(identity.clone());
+    if flow.is_for_proof {
+        require_fresh(subject, request.now)?;
+    }
     let origin = origin_of(request, SignInMethod::DeviceCode, subject);
     let accounts = request.app.control.accounts();
     let signed_in = accounts.sign_in_with_identity_from(Some(origin), &identity).await;
@@ -299,4 +332,19 @@ async fn sign_in_by_code(
 /// clients must not share idempotency records, and a link works only once anyway.
 pub fn link_request_meta(request: &PublicRequest, body: Hash) -> Result<RequestMeta, Problem> {
     Ok(RequestMeta { idempotency: None, ..request.meta(body)? })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn old_or_future_sign_in_is_no_proof() {
+        let now = Timestamp::from_micros(1_000 * 1_000_000).unwrap();
+        for (signed_in_at, is_proof) in [(1_000, true), (760, true), (759, false), (1_061, false)] {
+            let subject =
+                Subject { issuer: String::new(), subject: String::new(), signed_in_at: Some(signed_in_at) };
+            assert_eq!(require_fresh(&subject, now).is_ok(), is_proof, "{signed_in_at}");
+        }
+    }
 }

@@ -141,7 +141,7 @@ pub(crate) async fn step_up(app: &App, args: StepUp) -> Outcome {
         proof::step_up(&app.client()?, AnswerSource::of_flag(args.stdin), app.out).await?
     };
     keep_replaced_session(app, &target, &started)?;
-    app.out.note("Your proof is fresh for 5 minutes.");
+    app.out.note("Your proof is fresh for up to 5 minutes.");
     Ok(Exit::Done)
 }
 
