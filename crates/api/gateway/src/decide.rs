@@ -112,7 +112,7 @@ impl Gateway {
         Ok(Outcome::Allowed(Allowed { username, user_id: user.to_string(), ..anonymous }))
     }
 
-    fn application(&self, request: &OriginalRequest) -> Option<&Application> {
+    pub(crate) fn application(&self, request: &OriginalRequest) -> Option<&Application> {
         self.routes.application(request.host.as_deref()?)
     }
 

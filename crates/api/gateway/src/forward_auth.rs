@@ -2,7 +2,7 @@
 
 use crate::{
     decide::Gateway,
-    request::{Allowed, KEEP_AUTHORIZATION, OriginalRequest, Outcome, USER, USER_ID},
+    request::{Allowed, Answer, KEEP_AUTHORIZATION, OriginalRequest, Outcome, USER, USER_ID},
 };
 use axum::{
     Extension,
@@ -25,7 +25,10 @@ pub(crate) async fn check(
     Extension(peer): Extension<Peer>,
     headers: HeaderMap,
 ) -> Response {
-    let answer = gateway.answer(original_request(&gateway.app.config, peer, headers)).await;
+    to_response(gateway.answer(original_request(&gateway.app.config, peer, headers)).await)
+}
+
+pub(crate) fn to_response(answer: Answer) -> Response {
     let mut response = match answer.result {
         Ok(Outcome::Allowed(allowed)) => allow(allowed),
         Ok(Outcome::Redirect(redirect)) => redirect.into_response(),
@@ -69,10 +72,7 @@ pub(crate) async fn check_for_nginx(
 }
 
 fn original_request(config: &HttpConfig, peer: Peer, headers: HeaderMap) -> Result<OriginalRequest, Problem> {
-    let text = |name| {
-        let value = single_header(&headers, name)?.and_then(|value| str::from_utf8(value.as_bytes()).ok());
-        value.map(str::to_owned).ok_or_else(|| Problem::invalid_header(name, "the gateway has to send it"))
-    };
+    let text = |name| required_header(&headers, name);
     Ok(OriginalRequest {
         method: text("X-Forwarded-Method")?,
         target: text("X-Forwarded-Uri")?,
@@ -80,4 +80,9 @@ fn original_request(config: &HttpConfig, peer: Peer, headers: HeaderMap) -> Resu
         client_ip: Some(client_ip(peer, &headers, &config.trusted_proxies, config.proxy_header.as_ref())),
         headers,
     })
+}
+
+pub(crate) fn required_header(headers: &HeaderMap, name: &'static str) -> Result<String, Problem> {
+    let value = single_header(headers, name)?.and_then(|value| str::from_utf8(value.as_bytes()).ok());
+    value.map(str::to_owned).ok_or_else(|| Problem::invalid_header(name, "the gateway has to send it"))
 }

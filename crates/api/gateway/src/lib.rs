@@ -13,6 +13,7 @@ mod decide;
 mod envoy;
 mod forward_auth;
 mod identify;
+mod ingress_nginx;
 mod permission;
 mod request;
 mod routes;
@@ -43,6 +44,9 @@ pub fn router(control: ControlPlane, config: HttpConfig, routes: Arc<Routes>) ->
     Router::new()
         .route("/auth", any(forward_auth::check))
         .route("/auth/nginx", any(forward_auth::check_for_nginx))
+        .route("/auth/ingress-nginx/{host}", any(ingress_nginx::check))
+        .route("/_charter/sign-in", any(ingress_nginx::begin_sign_in))
+        .route(routes::CALLBACK_PATH, any(ingress_nginx::finish_sign_in))
         .route(envoy::CHECK_PATH, post(envoy::check))
         .with_state(Arc::new(decide::Gateway::new(App::new(control, config, String::new), routes)))
 }

@@ -61,10 +61,26 @@ async fn application() -> String {
     address
 }
 
+fn site_of_ingress(annotations: &str) -> String {
+    let annotation =
+        |name| annotations.lines().find_map(|line| line.split_once(&format!("/{name}: "))).unwrap().1;
+    let copy_header = |name: &str| {
+        let variable = name.to_lowercase().replace('-', "_");
+        format!(
+            "auth_request_set $got_{variable} $upstream_http_{variable}; proxy_set_header {name} $got_{variable};"
+        )
+    };
+    let headers: String = annotation("auth-response-headers").split(',').map(copy_header).collect();
+    include_str!("ingress_nginx.conf")
+        .replace("AUTH_URL", annotation("auth-url"))
+        .replace("AUTH_SIGNIN", annotation("auth-signin"))
+        .replace("RESPONSE_HEADERS", &headers)
+}
+
 impl Front {
     pub(super) async fn proxy(program: &str, charter: &str) -> Self {
         let tool = match program {
-            "nginx" => Tool::NGINX,
+            "nginx" | "ingress-nginx" => Tool::NGINX,
             "caddy" => Tool::CADDY,
             _ => Tool::TRAEFIK,
         };
@@ -79,8 +95,15 @@ impl Front {
         };
         let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
         let arguments = match program {
-            "nginx" => {
-                write("site", &documented("nginx.conf"));
+            "nginx" | "ingress-nginx" => {
+                let site = if program == "nginx" {
+                    documented("nginx.conf")
+                } else {
+                    let site =
+                        site_of_ingress(&documented("ingress.yaml")).replace("PORT", &port.to_string());
+                    site.replace("CHARTER", charter).replace("APPLICATION", &application)
+                };
+                write("site", &site);
                 write("nginx.conf", NGINX);
                 format!("-e stderr -p {0} -c {0}/nginx.conf", folder.path().display())
             }
@@ -96,7 +119,7 @@ impl Front {
                 )
             }
         };
-        let mut command = Command::new(program);
+        let mut command = Command::new(program.trim_start_matches("ingress-"));
         command.args(arguments.split(' ')).current_dir(folder.path()).env_clear();
         let process =
             Background(command.env("PATH", path_with_tools()).env("HOME", folder.path()).spawn().unwrap());

@@ -1,6 +1,7 @@
 //! Real gateways in front of an application, which ask Charter.
 
 mod fronts;
+mod ingress_nginx;
 mod own_ways;
 mod sign_in;
 

@@ -14,15 +14,15 @@ const APP: &str = "app.example.org";
 const WIKI: &str = "wiki.example.org";
 const BOTH: &str = "applications: [https://app.example.org, https://wiki.example.org]";
 const PAGE: &str = "/servers/survival/logs?q=a%20b%26c&page=2";
-const NAVIGATE: (&str, &str) = ("Sec-Fetch-Mode", "navigate");
+pub(super) const NAVIGATE: (&str, &str) = ("Sec-Fetch-Mode", "navigate");
 
-fn location(reply: &Reply) -> &str {
+pub(super) fn location(reply: &Reply) -> &str {
     assert_eq!(reply.status, 303, "{reply:?}");
     reply.to_client["location"].as_str().unwrap()
 }
 
 /// Returns the cookie that a reply sets, as a browser sends it back.
-fn cookie(reply: &Reply) -> String {
+pub(super) fn cookie(reply: &Reply) -> String {
     let line = reply.to_client["set-cookie"].as_str().unwrap();
     assert!(line.starts_with("__Host-") && line.ends_with("; HttpOnly; SameSite=Lax; Secure"), "{line}");
     line.split(';').next().unwrap().to_owned()
@@ -33,7 +33,7 @@ fn sign_in_request(redirect: &Reply) -> &str {
 }
 
 /// Does what the dashboard does with a redirect. Returns the path and the query that the browser opens next.
-async fn callback(user: &Caller, redirect: &Reply) -> String {
+pub(super) async fn callback(user: &Caller, redirect: &Reply) -> String {
     let body = json!({"request": sign_in_request(redirect)});
     let response = user.post("/api/v1/gateway/sign-in", &body).await.unwrap().expect(200).unwrap();
     response.text("location").unwrap().strip_prefix("https://app.example.org").unwrap().to_owned()
