@@ -66,12 +66,16 @@ for file in bin/charter lib/systemd/system/charter.service share/bash-completion
 done
 # Small systems configure dpkg to leave documentation out.
 dpkg-deb --contents "$work"/charter_*-1_*.deb >"$work/contents"
-for file in share/man/man1/charter-grant-allow.1.gz share/doc/charter/{LICENSE,sbom.cdx.json}; do
+for file in share/man/man1/charter-grant-allow.1.gz share/doc/charter/{LICENSE,THIRD-PARTY-NOTICES,sbom.cdx.json}; do
   grep -q "usr/$file" "$work/contents"
   test -s "$work/archive/$file"
 done
 
 [[ $(dpkg-deb --field "$work"/charter_*-1_*.deb Depends) == *'libc6 (>= '*systemd-sysusers* ]]
+[[ $(dpkg-deb --field "$work"/charter_*-1_*.deb Maintainer) == *' <'*@*'>' ]]
+dpkg-deb --fsys-tarfile "$work"/charter_*-1_*.deb | tar -xO ./usr/share/doc/charter/changelog.Debian.gz >"$work/log.gz"
+[ "$(dpkg-parsechangelog --file "$work/log.gz" --show-field Source 2>&1)" = charter ]
+grep -q 'Tokio Contributors' "$root/usr/share/doc/charter/copyright"
 
 echo "pip installs the program from the wheel, and removes it"
 wheel=$(python3 crates/cli/deploy/build_wheel.py "$1" "$work")
@@ -81,6 +85,7 @@ pip=(python3 -m pip --python "$work/venv/bin/python" --quiet --disable-pip-versi
 [ "$("$work/venv/bin/charter" --version)" = "$("$1" --version)" ]
 "$work/venv/bin/charter" test --quiet tests/decisions/precedence.yaml
 grep -q pkg:cargo/charter-cli@ "$work"/venv/lib/*/site-packages/*.dist-info/sboms/sbom.cdx.json
+grep -q 'Tokio Contributors' "$work"/venv/lib/*/site-packages/*.dist-info/licenses/THIRD-PARTY-NOTICES
 "${pip[@]}" uninstall --yes charter-server
 [ ! -e "$work/venv/bin/charter" ]
 

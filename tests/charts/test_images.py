@@ -72,8 +72,22 @@ def test_bill_of_materials_is_valid_and_lists_what_is_shipped(name: str, images:
     assert listed >= {"libc6", "ca-certificates", "rust-std"}
     assert listed.isdisjoint({"proptest", "serde_derive", "windows-sys", "wasmtime", "vite"})
     assert ("react" in listed) == (name == "charter")
+    assert json.loads(text)["serialNumber"].startswith("urn:uuid:")
+    notices = (image.root / f"usr/share/doc/{name}/THIRD-PARTY-NOTICES").read_text()
+    for crate in (component for component in components if "hashes" in component):
+        assert f"\n{crate['name']} {crate['version']} (" in notices
+    assert ("## react - " in notices) == (name == "charter")
 
     # The messages of panics name the folders of the crates that a program really has.
     folder_of_crate = r"/registry/src/[^/]+/\K[\w.+-]+(?=/)"
     linked = run("grep", "-aoP", folder_of_crate, image.root / "usr/bin" / name, variables={"LC_ALL": "C"})
     assert set(linked.split()) <= {f"{component['name']}-{component['version']}" for component in components}
+
+
+def test_trivy_recognises_the_system_and_its_packages(small_images: Path, tmp_path: Path) -> None:
+    # A list of components needs no database of advisories.
+    offline = ["--format=cyclonedx", "--offline-scan", "--skip-version-check", "--disable-telemetry", "--quiet"]
+    archive = small_images / f"charter-{VERSION}.tar"
+    found = json.loads(run("trivy", "image", *offline, f"--cache-dir={tmp_path}", f"--input={archive}"))["components"]
+    assert [item["name"] for item in found if item["type"] == "operating-system"] in (["debian"], ["ubuntu"])
+    assert "libc6" in {item["name"] for item in found}

@@ -256,6 +256,13 @@ install_kubernetes() {
   expose usr/bin/etcd
 }
 
+tool trivy 'install Trivy, or micromamba'
+works_trivy() { trivy --version; }
+install_trivy() {
+  from_conda trivy=0.70
+  expose bin/trivy
+}
+
 tool helm 'install Helm, or micromamba'
 works_helm() { helm version; }
 install_helm() {

@@ -1,15 +1,13 @@
-"""Writes what the programs in a tree are made of to its share/doc/NAME, as CycloneDX.
+"""Finds what programs are made of, and writes that as CycloneDX.
 
 cargo-cyclonedx can't do this. It reads `cargo metadata`, which also names crates that no program contains, such as ring
 and a driver for MySQL. It knows neither the dashboard's libraries nor the packages of an image.
-
-Usage: bill_of_materials.py NAME TREE
 """
 
 import json
 import re
-import sys
 import tomllib
+import uuid
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 from functools import cache
@@ -19,6 +17,7 @@ from urllib.parse import quote
 from checkout import CHECKOUT, VERSION, output_of
 
 FILE_NAME = "sbom.cdx.json"
+DASHBOARD_NOTICES = CHECKOUT / "dashboard/dist/assets/licenses.txt"
 CRATE_WITH_DASHBOARD = "charter-http"
 TREE_LINE = re.compile(r"(?P<depth>\d+)\|(?P<name>\S+) v(?P<version>[^ |]+).*\|(?P<license>.*)\|")
 
@@ -58,7 +57,7 @@ def cargo(*arguments: str) -> str:
 
 def dashboard_libraries() -> set[Component]:
     """The bundler lists what it has put into the dashboard, which is less than the lock file has."""
-    listed = (CHECKOUT / "dashboard/dist/assets/licenses.txt").read_text()
+    listed = DASHBOARD_NOTICES.read_text()
     headings = re.findall(r"^## (\S+) - (\S+) \((.+)\)$", listed, re.MULTILINE)
     return {Component("npm", name, version, license) for name, version, license in headings}
 
@@ -108,7 +107,7 @@ def all_below(root: Component) -> list[Component]:
 
 
 def bill_of_materials(name: str, programs: set[str], system: Iterable[Component] = ()) -> str:
-    """It has no time and no serial number, so that the same programs give the same bytes."""
+    """It has no time, and its serial number follows from its content, so that the same programs give the same bytes."""
     rust = Component("generic", "rust-std", output_of("rustc", "--version").split()[1], "MIT OR Apache-2.0")
     product = Component("generic", name, VERSION, "Apache-2.0", dependencies={rust, *crates_of(programs), *system})
     components = all_below(product)
@@ -123,15 +122,5 @@ def bill_of_materials(name: str, programs: set[str], system: Iterable[Component]
             for component in [product, *components]
         ],
     }
+    document["serialNumber"] = uuid.uuid5(uuid.NAMESPACE_URL, json.dumps(document)).urn
     return json.dumps(document, indent=1) + "\n"
-
-
-def main(name: str, tree: Path) -> None:
-    programs = {path.name for path in [*tree.glob("bin/*"), *tree.glob("libexec/*/*")]}
-    (tree / "share/doc" / name / FILE_NAME).write_text(bill_of_materials(name, programs))
-
-
-if __name__ == "__main__":
-    if len(sys.argv) != 3:
-        sys.exit(__doc__)
-    main(sys.argv[1], Path(sys.argv[2]))

@@ -20,6 +20,7 @@ from pathlib import Path
 from bill_of_materials import FILE_NAME, bill_of_materials
 from checkout import CHECKOUT, VERSION
 from image_root import USER_ID, Root
+from licence_notices import NOTICES_NAME, licence_notices
 
 MEDIA_TYPE = "application/vnd.oci.image"
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
@@ -61,8 +62,10 @@ def fill(root: Root, image: Image, built: Path) -> None:
         root.place(folder).mkdir()
     root.add_authorities()
     root.add_configuration()
-    bill = bill_of_materials(image.name, {image.name, *image.modules}, root.record_packages())
+    programs = {image.name, *image.modules}
+    bill = bill_of_materials(image.name, programs, root.record_packages())
     root.place(f"/usr/share/doc/{image.name}/{FILE_NAME}").write_text(bill)
+    root.place(f"/usr/share/doc/{image.name}/{NOTICES_NAME}").write_text(licence_notices(programs), "utf-8")
     shutil.copyfile(CHECKOUT / "LICENSE", root.place(f"/usr/share/doc/{image.name}/LICENSE"))
 
 

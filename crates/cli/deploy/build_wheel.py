@@ -12,6 +12,7 @@ from pathlib import Path
 
 from bill_of_materials import FILE_NAME, bill_of_materials
 from checkout import CHECKOUT, output_of
+from licence_notices import NOTICES_NAME, licence_notices
 
 NAME = "charter_server"
 # Those that Charter links and that every manylinux system has, besides the loader.
@@ -48,11 +49,12 @@ def main(binary: Path, folder: Path) -> None:
     metadata = (
         f"Metadata-Version: 2.4\nName: {NAME.replace('_', '-')}\nVersion: {version}\n"
         "Summary: The program `charter`: a control plane for permissions\n"
-        "License-Expression: Apache-2.0\nLicense-File: LICENSE\n"
+        f"License-Expression: Apache-2.0\nLicense-File: LICENSE\nLicense-File: {NOTICES_NAME}\n"
     )
     files = {
         program: without_symbols(binary),
         f"{info}/licenses/LICENSE": (CHECKOUT / "LICENSE").read_bytes(),
+        f"{info}/licenses/{NOTICES_NAME}": licence_notices({"charter"}).encode(),
         f"{info}/sboms/{FILE_NAME}": bill_of_materials("charter-server", {"charter"}).encode(),
         f"{info}/METADATA": metadata.encode(),
         f"{info}/WHEEL": f"Wheel-Version: 1.0\nGenerator: charter\nRoot-Is-Purelib: false\nTag: {tag}\n".encode(),

@@ -14,6 +14,8 @@ USER_ID = 65532
 PUBLIC_AUTHORITIES = Path("/usr/share/ca-certificates/mozilla")
 # Before glibc 2.34, these resolve names, and no program links them.
 RESOLVERS = ["libnss_dns.so.2", "libnss_files.so.2", "libresolv.so.2"]
+# Trivy knows Debian and Ubuntu by the last two files, and not by the first.
+RELEASE_FILES = [Path("/etc/os-release"), Path("/etc/debian_version"), Path("/etc/lsb-release")]
 
 
 def package_of(file: Path) -> str:
@@ -85,7 +87,8 @@ class Root:
 
     def record_packages(self) -> list[Component]:
         """Adds the licences of the system's files, and their versions where scanners of images look for them."""
-        shutil.copy("/etc/os-release", self.place("/etc/os-release"))
+        for file in filter(Path.exists, RELEASE_FILES):
+            shutil.copy(file, self.place(file))
         shutil.copytree("/usr/share/common-licenses", self.place("/usr/share/common-licenses"))
         components = []
         for package in set(map(package_of, self.system_files)):

@@ -24,7 +24,7 @@ install -Dm644 -t "$tree/share/doc/charter" LICENSE "$deploy/charter.toml"
 "$binary" completions fish >"$tree/share/fish/vendor_completions.d/charter.fish"
 "$binary" man-pages "$tree/share/man/man1"
 gzip -9n "$tree"/share/man/man1/*
-python3 crates/cli/deploy/bill_of_materials.py charter "$tree"
+python3 crates/cli/deploy/describe_tree.py charter "$tree"
 
 name=charter-$("$binary" --version | cut -d' ' -f2)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" \

@@ -12,7 +12,7 @@ mkdir -p "$out"
 install -D --strip -t "$tree/bin" "$binary-kubernetes" "$(dirname "$binary")/kubectl-escalate"
 install -Dm644 -t "$tree/share/doc/charter-kubernetes" LICENSE docs/kubernetes.md
 install -Dm644 -t "$tree/share/doc/charter-kubernetes/kubernetes" docs/kubernetes/*
-python3 crates/cli/deploy/bill_of_materials.py charter-kubernetes "$tree"
+python3 crates/cli/deploy/describe_tree.py charter-kubernetes "$tree"
 
 name=$("$binary-kubernetes" --version | tr ' ' -)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" bin share

@@ -19,7 +19,7 @@ install -Dm644 -t "$tree/lib/systemd/system" "$deploy/charter-agent.service"
 install -Dm644 "$deploy/charter-agent.sysusers" "$tree/lib/sysusers.d/charter-agent.conf"
 install -Dm644 "$deploy/charter-agent.tmpfiles" "$tree/lib/tmpfiles.d/charter-agent.conf"
 install -Dm644 -t "$tree/share/doc/charter-agent" LICENSE docs/modules/agents.md docs/deploys/actor-nodes.md
-python3 crates/cli/deploy/bill_of_materials.py charter-agent "$tree"
+python3 crates/cli/deploy/describe_tree.py charter-agent "$tree"
 
 name=$("$binary-agent" --version | tr ' ' -)-linux-$(uname -m)
 tar -C "$tree" --sort=name --owner=0 --group=0 --transform "s,^,$name/," -czf "$out/$name.tar.gz" bin lib libexec share
