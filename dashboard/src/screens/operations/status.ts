@@ -45,6 +45,7 @@ export function useStream(): { isSetUp: boolean; isHealthy: boolean; text: strin
     return { isSetUp: true, isHealthy: false, text: t("It has another history than the log") };
   if (Number.isNaN(leads)) return { isSetUp: false, isHealthy: true, text: t("Not set up") };
   if (leads === 0) return { isSetUp: true, isHealthy: true, text: t("This server does not publish") };
+  if (Number.isNaN(count)) return { isSetUp: true, isHealthy: false, text: t("The stream does not answer") };
   return count > 0
     ? { isSetUp: true, isHealthy: !(seconds > 30), text: t("{count} event waits|{count} events wait", { count }) }
     : { isSetUp: true, isHealthy: true, text: t("All events are published") };
