@@ -121,7 +121,7 @@ async fn command_goes_on_after_a_proof_at_a_terminal_and_says_what_to_do_elsewhe
     cli.run_with_input(login, &[PASSWORD]).await.with(4, "a passkey, which the command line can't use");
     cli.run_with_input(login, &[PASSWORD, &text(&pia.recovery_codes[0])]).await.with(0, "Signed in as pia");
     cli.run_with_input("login ada --password-stdin", &[PASSWORD]).await.with(0, "");
-    cli.run_with_input("step-up --stdin", &[PASSWORD]).await.with(0, "fresh for 5 minutes");
+    cli.run_with_input("step-up --stdin", &[PASSWORD]).await.with(0, "fresh for up to 5 minutes");
     assert_eq!(cli.protections().await, ["advice", "ok"]);
     let mut ada = AppUser::enrol(&site, &site.caller(&site.sign_in(0, ADMIN, None).await.accepted())).await;
     let code = ada.recovery_codes.pop().unwrap();
@@ -174,7 +174,7 @@ async fn user_of_a_provider_steps_up_there_and_stays_the_same_user() {
     };
     at_provider("login --oidc", "grace").await.with(0, "Signed in as grace");
     at_provider("step-up", "other").await.with(3, "as another user");
-    at_provider("step-up", "grace").await.with(0, "fresh for 5 minutes");
+    at_provider("step-up", "grace").await.with(0, "fresh for up to 5 minutes");
     assert_eq!(cli.json("whoami").await["user"]["username"], "grace");
     assert_eq!(cli.json("session ls").await.as_array().unwrap().len(), 1);
     cli.run("factor add").await.with(1, "cancelled: no factor was added");
