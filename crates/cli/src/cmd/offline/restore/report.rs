@@ -94,7 +94,7 @@ impl Report<'_> {
             }
             None if app.is_preview() => {
                 format!(
-                    "Nothing was changed. `{}` is intact, and gives {} the {what}.",
+                    "Nothing was changed. `{}` is intact. A restore into `{}` would give the {what}.",
                     self.backup.name, self.location
                 )
             }
