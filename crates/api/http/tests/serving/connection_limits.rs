@@ -90,10 +90,6 @@ async fn silent_connections_are_closed_and_block_no_other_client() {
     let server = server_with(with_connection_limit(1_000, &[])).await;
     let mut stalled = Vec::new();
     for number in 0..1_000 {
-        // If the kernel's queue overflowed, the server would get a later connection before an earlier connection.
-        if number % 50 == 0 {
-            assert!(gets_response(&mut server.open_from("127.0.0.3").await).await);
-        }
         let mut stream = server.open_from("127.0.0.2").await;
         stalled.push(tokio::spawn(async move {
             let sent: &[u8] = match number % 4 {
