@@ -21,7 +21,10 @@ build_package() { # folder with the unit and the scripts, name
   install -D -t "$tree/DEBIAN" "$1"/debian/*
   # The scripts leave systemd alone in another root, and where it does not run.
   sed -i 's,\[ -z ".{DPKG_ROOT:-}" \] && \[ -d /run/systemd/system \],true,' "$tree"/DEBIAN/*
-  { grep -v '^Depends:' "$1/control"; printf 'Maintainer: Tests <tests@charter.invalid>\nVersion: 1\nArchitecture: all\n'; } >"$tree/DEBIAN/control"
+  {
+    grep -v '^Depends:' "$1/control"
+    printf 'Maintainer: Tests <tests@charter.invalid>\nVersion: 1\nArchitecture: all\n'
+  } >"$tree/DEBIAN/control"
   dpkg-deb --root-owner-group --build "$tree" "$work/$2.deb" >/dev/null
 }
 

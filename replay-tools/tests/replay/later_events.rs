@@ -26,7 +26,7 @@ fn backup() -> Policy {
                 "core.group.read",
                 "core.group.manage",
                 "core.role.read",
-                "core.role.manage",
+                "core.role.edit",
             ],
             &[],
         )

@@ -18,7 +18,7 @@ use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&[
-    "charter system restore --trial /tmp/trial",
+    "charter system restore --trial trial",
     "charter system restore --preview",
     "charter system restore --take-over --admin ada",
 ]))]
