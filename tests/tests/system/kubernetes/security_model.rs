@@ -179,10 +179,10 @@ fn no_crd(fixture: &Fixture) {
     );
     fixture.ok("admin", "kubectl label namespace kube-escalate pod-security.kubernetes.io/warn=restricted");
     let applied = fixture.ok("admin", "charter-kubernetes manifests prod.yaml | kubectl apply -f -");
-    assert!(
-        applied.contains("deployment.apps/charter-kubernetes created") && !applied.contains("Warning"),
-        "{applied}"
-    );
+    assert!(applied.contains("deployment.apps/charter-kubernetes created"), "{applied}");
+    // kubectl warns when it takes over a Lease that the connector has created again.
+    let mut warnings = applied.lines().filter(|line| line.contains("Warning"));
+    assert!(warnings.all(|warning| warning.contains("resource leases/")), "{applied}");
 }
 
 /// "All state lives in Kubernetes etcd"
