@@ -80,6 +80,10 @@ fn user_has_rbac(site: &Site) {
 
 /// "without this a grantee could create an unmanaged (non-expiring) binding or one naming a different subject"
 async fn admission_policy_is_deployed(site: &Site) {
+    // The chart gives users their rights only in a second step.
+    site.refused("alice", PERMANENT, "cannot create resource");
+    let upgrade = format!("helm upgrade charter-kubernetes {CHART} -n kube-escalate -f values.json");
+    site.ok("admin", &format!("{upgrade} --set policiesApplied=true"));
     site.prints("alice", PERMANENT, ONLY_OWN).await;
     site.refused("alice", &endless_binding("bob", json!({"kube-escalate/managed": "true"})), "your own name");
 }
