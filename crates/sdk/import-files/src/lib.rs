@@ -1,4 +1,4 @@
-//! Reads every table that Charter is given into members with their line numbers: CSV as spreadsheets save it, and JSON.
+//! Reads tables with Charter's own columns into members with their line numbers: CSV as spreadsheets save it, and JSON.
 //! Must not know what a member means, or where a file comes from.
 
 #![warn(missing_docs)]
