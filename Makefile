@@ -97,6 +97,7 @@ BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
   sdk-versions sdk-compat snippets lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
+  bench-writes \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   lint-python generated-clients fuzz fmt schemas dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
@@ -166,12 +167,17 @@ package-sdks: ## build the packages of the SDKs, in target/packages
 
 bench: need-cargo need-cc ## measure against the goals and the peers; writes target/bench/report.md
 	@$(MAKE) --no-print-directory --silent $(CERBOS) || echo "NOT MEASURED: Cerbos, which needs npm and Linux on x86-64"
-	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-bench
+	$(CARGO) build $(FLAGS) --profile dist --package charter-cli --package charter-bench --features charter-bench/peers
 	@$(if $(BENCH),$(if $(findstring earlier,$(BENCH)),,true ||)) $(MAKE) --no-print-directory $(EARLIER)/charter \
 	  || echo "NOT MEASURED: 7371cec, which is built from the history of the clone"
 	$(BUILT)/dist/charter-bench --sizes $(SIZES) $$([ ! -x $(CERBOS) ] || echo --cerbos $(CERBOS)) \
 	  $$([ ! -x $(EARLIER)/charter ] || echo --earlier $(EARLIER)) $(BENCH)
 	$(if $(BENCH),,$(MAKE) --no-print-directory bench-actors && cat target/bench/actors.md >> target/bench/report.md)
+
+bench-writes: PARTS := commands,servers,replay,http,decision-log
+bench-writes: need-cargo need-cc ## measure commands, replay and checks at size M, with a build that is soon ready again
+	$(CARGO) build $(FLAGS) --profile measure --package charter-cli --package charter-bench
+	$(BUILT)/measure/charter-bench --sizes M $(or $(BENCH),--repeats 3 --only $(PARTS))
 
 bench-actors: need-cargo need-cc ## only the part of `bench` for the actor node; writes target/bench/actors.md
 	@$(SETUP) seaweedfs || echo "NOT MEASURED: writes to SeaweedFS"
@@ -354,7 +360,7 @@ lint-rust:
 # The benchmark's peers change the features of other packages, so clippy checks most crates again. This time the guards
 # can't be taken out, as in the product.
 lint-bench:
-	$(CARGO) clippy --quiet $(FLAGS) --package charter-bench --all-targets -- -D warnings
+	$(CARGO) clippy --quiet $(FLAGS) --package charter-bench --all-features --all-targets -- -D warnings
 
 # The server is built from the committed files, so they have to be what the sources give.
 lint-dashboard:

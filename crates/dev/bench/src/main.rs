@@ -9,14 +9,16 @@
     clippy::print_stdout,
     reason = "a wrong index should stop the benchmark, which prints its results"
 )]
+#![cfg_attr(not(feature = "peers"), allow(dead_code, reason = "the measurements beside the peers use it"))]
 
-mod agreement;
 mod appends;
 mod baseline;
 mod charter;
 mod child;
 mod earlier;
 mod facts;
+#[cfg(feature = "peers")]
+mod in_process;
 mod logs;
 mod measure;
 mod peers;
@@ -24,18 +26,12 @@ mod questions;
 mod replay;
 mod report;
 mod served;
-mod size;
 mod stream;
 mod tables;
 mod world;
 
-use agreement::{Counts, Engines};
-use baseline::Baseline;
 use charter_testkit::workload::Size;
 use clap::{Parser, Subcommand, ValueEnum};
-use facts::Facts;
-use peers::{Index, casbin::Casbin, cedar::Cedar};
-use questions::Workload;
 use report::Report;
 use std::{path::PathBuf, time::Instant};
 use world::{Options, World};
@@ -43,9 +39,6 @@ use world::{Options, World};
 /// The allocator of the program `charter`.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
-/// The number of questions for workload X.
-const CONFLICT_QUESTIONS: usize = 20_000;
 
 /// Measure Charter against its goals and its peers.
 #[derive(Parser)]
@@ -72,10 +65,14 @@ enum Part {
     Http,
     /// Checks over HTTP that are recorded, beside those that are not
     DecisionLog,
+    /// Recorded checks while the decision log is full, and while its database is locked
+    FullDecisionLog,
     /// Commands over HTTP on SQLite, beside bare axum that commits a row
     Commands,
-    /// The same on PostgreSQL, with one server and with three
+    /// The same on PostgreSQL: with one server, with three, and with a server in another region
     Servers,
+    /// What bounds commands: the writer alone, and the tables alone
+    Writer,
     /// How soon a revocation reaches other servers and followers under load; at the first size only
     Revocations,
     /// Adding a member to a group with many grants; at the first size only
@@ -152,9 +149,6 @@ enum Child {
     /// Do the same in PostgreSQL
     #[command(hide = true)]
     BarePostgres { port: u16, url: String },
-    /// Do the same while the head of a log is locked
-    #[command(hide = true)]
-    BareLocking { port: u16, url: String },
 }
 
 impl Cli {
@@ -181,7 +175,6 @@ fn main() -> anyhow::Result<()> {
         Some(Child::Bare { port, snapshot }) => served::bare_decisions::serve(*port, snapshot)?,
         Some(Child::BareCommands { port, file }) => served::bare_commands::serve(*port, file)?,
         Some(Child::BarePostgres { port, url }) => served::bare_commands::serve_on_postgres(*port, url)?,
-        Some(Child::BareLocking { port, url }) => served::bare_commands::serve_with_locked_head(*port, url)?,
         None => bench(&cli)?,
     }
     Ok(())
@@ -193,11 +186,13 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
         cli.sizes.iter().map(|name| World::new(name, options)).collect::<anyhow::Result<_>>()?;
     let started = Instant::now();
     let mut report = Report::default();
+    #[cfg(feature = "peers")]
     if cli.only.is_empty() && !cli.logs_alone {
         println!("X: do all engines agree?");
-        conflict(&mut report, options)?;
+        in_process::conflict(&mut report, options)?;
     }
     let path = options.folder.join("report.md");
+    #[cfg(feature = "peers")]
     let mut commands = Vec::new();
     for (index, world) in worlds.iter().enumerate() {
         let is_first = index == 0;
@@ -212,6 +207,8 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::DecisionLog => served::decision_log::run(&mut report, world)?,
                 Part::Commands => served::commands::run(&mut report, world)?,
                 Part::Servers => served::commands::run_on_postgres(&mut report, world)?,
+                Part::Writer => served::writer_alone::run(&mut report, world)?,
+                Part::FullDecisionLog => served::decision_log::run_when_full(&mut report, world)?,
                 Part::Revocations => served::revocations::run(&mut report, world)?,
                 Part::Customers => served::customers::run(&mut report, world)?,
                 Part::Members => served::members::run(&mut report, world)?,
@@ -229,14 +226,21 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Appends => appends::run(&mut report, world)?,
                 Part::Stream => stream::run(&mut report, options)?,
                 Part::Earlier => earlier::run(&mut report, world)?,
+                #[cfg(not(feature = "peers"))]
+                Part::Process => report.paragraph("Calls in one process need the feature `peers`."),
+                #[cfg(feature = "peers")]
                 Part::Process => {
                     let folder = &world.folder;
                     let name = &world.name;
-                    commands.push((name, size::run(&mut report, folder, name, world.size, options.seed)?));
+                    commands.push((
+                        name,
+                        in_process::size::run(&mut report, folder, name, world.size, options.seed)?,
+                    ));
                 }
             }
             // A part that fails must not cost the figures of those before it.
             report.write(&path)?;
+            report.print_new_sections();
         }
         world.clear()?;
     }
@@ -246,44 +250,11 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
     if let Some(world) = worlds.iter().find(|world| cli.parts(world.size).contains(&Part::Map)) {
         served::map::run_on_company(&mut report, world)?;
     }
-    growth(&mut report, &commands);
+    #[cfg(feature = "peers")]
+    in_process::growth(&mut report, &commands);
     report.write(&path)?;
-    println!("\n{}", report.text());
+    report.print_new_sections();
+    println!("{}", report.goals());
     println!("Measured in {:.0} s, and written to {}.", started.elapsed().as_secs_f64(), path.display());
     Ok(())
-}
-
-/// Compares the commands at the last size with those at the first.
-fn growth(report: &mut Report, commands: &[(&String, size::Commands)]) {
-    let [(first, base), .., (last, grown)] = commands else { return };
-    report.section("Commands as the policy grows");
-    report.head(&["one command, in process", first, last, "ratio"]);
-    for ((kind, small), (_, large)) in base.iter().zip(grown) {
-        let ratio = measure::ratio(large / small);
-        report.row(&[format!("{kind:?}"), measure::time(*small), measure::time(*large), ratio]);
-    }
-}
-
-fn conflict(report: &mut Report, options: &Options) -> anyhow::Result<()> {
-    let seed = options.seed;
-    report.section("X: agreement where it is hard");
-    report.paragraph(
-        "100 users, 1,000 objects, folders carry grants, a third deny; grants begin and end, reach down so far or so \
-         far, objects are sealed, users suspended. Nothing is timed here.",
-    );
-    let workload = Workload::conflict(seed);
-    let facts = Facts::of(workload.events())?;
-    let policy = charter::replay(&workload)?.policy;
-    let events: Vec<_> = workload.events().map(|(_, event)| event).collect();
-    let model = charter_testkit::model::World::of(&events);
-    let questions = workload.questions(&facts, seed, CONFLICT_QUESTIONS)?;
-    let baseline = Baseline::new(&facts);
-    let index = Index::new(&facts, workload.now());
-    let cedar = Cedar::new(&index)?;
-    let casbin = Casbin::new(&index)?;
-    let engines =
-        Engines { policy: &policy, baseline: &baseline, cedar: &cedar, casbin: &casbin, index: &index };
-    let counts = Counts { all: CONFLICT_QUESTIONS, cedar: 5_000, casbin: 2_000 };
-    agreement::show(report, &workload, &engines, &questions, &counts, Some(&model))?;
-    served::cerbos::agree_on_conflicts(report, options, &engines, &questions, workload.now())
 }

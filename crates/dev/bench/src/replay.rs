@@ -13,8 +13,6 @@ use futures_util::TryStreamExt;
 use sqlx::{Connection, PgConnection, Row};
 use std::{hint::black_box, path::Path};
 
-const EVENTS_PER_SECOND_GOAL: f64 = 300_000.0;
-
 // The positions of columns in the table of events, which are the same in both databases.
 const TYPE: usize = 5;
 const SCHEMA: usize = 6;
@@ -46,9 +44,7 @@ async fn measure(report: &mut Report, world: &World<'_>, log: &Log) -> anyhow::R
     report.row(&["replay ÷ bare loop".to_owned(), share.text(ratio)]);
     report.paragraph("");
     if world.size == Size::M {
-        let measured = replayed.text(count);
-        let met = replayed.median >= EVENTS_PER_SECOND_GOAL;
-        report.goal(&format!("replay from {}", log.name()), "≥ 300,000 events/s", &measured, met);
+        report.at_least(&format!("replay from {}", log.name()), 0.6, "the bare loop", share);
     }
     Ok(())
 }

@@ -16,6 +16,8 @@ pub(crate) struct Goal {
 #[derive(Debug, Default)]
 pub(crate) struct Report {
     sections: String,
+    /// How many bytes of the sections were printed.
+    printed_bytes: usize,
     goals: Vec<Goal>,
 }
 
@@ -60,9 +62,16 @@ impl Report {
         self.goal(what, &format!("≤ {max} × {limit}"), &share.text(ratio), share.median <= max);
     }
 
-    /// Returns the whole report. The goals come last, where a terminal shows them.
-    pub(crate) fn text(&self) -> String {
-        let mut text = format!("# Benchmark\n\n{}{}\n## Goals\n\n", machine(), self.sections);
+    /// Prints what was added since the last call, so that a long run shows each part when it ends.
+    pub(crate) fn print_new_sections(&mut self) {
+        let (_, new) = self.sections.split_at(self.printed_bytes);
+        print!("{new}");
+        self.printed_bytes = self.sections.len();
+    }
+
+    /// Returns the table of goals.
+    pub(crate) fn goals(&self) -> String {
+        let mut text = "\n## Goals\n\n".to_owned();
         text.push_str("| what | goal | measured | |\n|---|---|---|---|\n");
         for Goal { what, goal, measured, met } in &self.goals {
             let met = if *met { "met" } else { "**not met**" };
@@ -76,7 +85,7 @@ impl Report {
         if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder)?;
         }
-        Ok(std::fs::write(path, self.text())?)
+        Ok(std::fs::write(path, format!("# Benchmark\n\n{}{}{}", machine(), self.sections, self.goals()))?)
     }
 }
 

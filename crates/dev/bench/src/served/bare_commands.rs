@@ -70,29 +70,6 @@ pub(crate) fn serve_on_postgres(port: u16, url: &str) -> anyhow::Result<()> {
     })
 }
 
-/// Does the same with the requests that one of several servers needs for a commit.
-pub(crate) fn serve_with_locked_head(port: u16, url: &str) -> anyhow::Result<()> {
-    const CREATE: &str = "CREATE TABLE locked_events (position bigserial PRIMARY KEY, payload text NOT NULL);
-                          CREATE TABLE locked_head WITH (fillfactor = 10) AS SELECT 0::bigint AS head";
-    const INSERT: &str = "INSERT INTO locked_events (payload) SELECT unnest($1::text[])";
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let mut database = runtime.block_on(PgConnection::connect(url))?;
-    runtime.block_on(sqlx::raw_sql(CREATE).execute(&mut database))?;
-    let payload = "x".repeat(ROW_BYTES);
-    serve_with(port, |rows| {
-        runtime.block_on(async {
-            sqlx::query("SELECT head FROM locked_head").execute(&mut database).await?;
-            sqlx::raw_sql("BEGIN; SELECT head FROM locked_head FOR NO KEY UPDATE")
-                .execute(&mut database)
-                .await?;
-            sqlx::query(INSERT).bind(vec![payload.as_str(); rows]).execute(&mut database).await?;
-            sqlx::query("UPDATE locked_head SET head = head + 1").execute(&mut database).await?;
-            sqlx::raw_sql("COMMIT").execute(&mut database).await?;
-            Ok(())
-        })
-    })
-}
-
 fn serve_with(port: u16, mut commit: impl FnMut(usize) -> anyhow::Result<()>) -> anyhow::Result<()> {
     let (queue, waiting): (Queue, _) = mpsc::channel();
     let runtime = tokio::runtime::Runtime::new()?;

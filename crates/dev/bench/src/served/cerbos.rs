@@ -9,7 +9,6 @@ use super::{
     process::Process,
 };
 use crate::{
-    agreement::Engines,
     facts::{Grant, Grantee},
     peers::{Index, name},
     questions::Question,
@@ -18,6 +17,7 @@ use crate::{
 };
 use anyhow::{Context, ensure};
 use charter_events::Timestamp;
+use charter_policy::Policy;
 use serde_json::{Value, json};
 use std::{path::Path, process::Command};
 use tempfile::TempDir;
@@ -137,15 +137,15 @@ impl Cerbos {
 pub(crate) fn agree_on_conflicts(
     report: &mut Report,
     options: &Options,
-    engines: &Engines<'_>,
+    policy: &Policy,
+    index: &Index<'_>,
     questions: &[Question],
     now: Timestamp,
 ) -> anyhow::Result<()> {
     let Some(program) = &options.cerbos else { return Ok(()) };
     let asked = questions.iter().take(CONFLICT_QUESTIONS).map(|question| &question.request);
-    let expected: Vec<_> =
-        asked.map(|q| engines.policy.check(q.user, &q.key, q.scope, now).allowed()).collect();
-    report.paragraph(&Cerbos::start(program, engines.index)?.agree(engines.index, questions, &expected)?);
+    let expected: Vec<_> = asked.map(|q| policy.check(q.user, &q.key, q.scope, now).allowed()).collect();
+    report.paragraph(&Cerbos::start(program, index)?.agree(index, questions, &expected)?);
     Ok(())
 }
 

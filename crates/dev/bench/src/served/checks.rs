@@ -211,7 +211,7 @@ fn goals(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured])
     let mut beside = |ours: &Contender, limit: &Contender, goal: f64| {
         report.at_least(ours.name, goal, limit.name, Spread::of_ratios(&ours.rates(), &limit.rates()));
     };
-    beside(checks, bare, 0.75);
+    beside(checks, bare, 0.8);
     beside(batches, bare_batches, 0.8);
     if let Some(better) = cerbos.iter().max_by(|a, b| a.rate().median.total_cmp(&b.rate().median)) {
         beside(checks, better, 10.0);

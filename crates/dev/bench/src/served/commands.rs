@@ -2,12 +2,12 @@
 
 use super::{
     client::request,
+    distant,
     fleet::Fleet,
-    grants::{grants, with_idempotency_key},
+    grants::{Keys, grants},
     load::{Measured, Requests},
     process::Process,
-    server::{RAISED_RATE_LIMITS, Server, installation, wait_for_tables},
-    writer_alone::{BareWriters, Log},
+    server::{RAISED_RATE_LIMITS, Server, wait_for_tables},
 };
 use crate::{
     measure::{Spread, count, once, ratio, shown},
@@ -18,54 +18,26 @@ use charter_testkit::workload::Size;
 use serde_json::json;
 use std::{ffi::OsStr, process::Command};
 
-/// On SQLite, the tables wait for most of so short a load.
-const SECONDS: f64 = 4.0;
-/// Several times the longest pause of the tables, so that their work counts.
-const SUSTAINED_SECONDS: f64 = 15.0;
-const BARE_SECONDS: f64 = 1.0;
+pub(super) const BARE_SECONDS: f64 = 1.0;
 /// More than a server accepts.
-const COMMANDS_PER_SECOND_MAX: f64 = 25_000.0;
-const P99_PER_MEDIAN_MAX: f64 = 4.0;
-const THREE_SERVERS_SHARE_MIN: f64 = 0.7;
+pub(super) const COMMANDS_PER_SECOND_MAX: f64 = 25_000.0;
 
+#[derive(Clone, Copy)]
 struct Case {
     what: &'static str,
     callers: usize,
     seconds: f64,
-    has_keys: bool,
-    share_min: Option<f64>,
+    keys: Keys,
 }
 
-const CASES: [Case; 3] = [
-    Case {
-        what: "commands of one caller",
-        callers: 1,
-        seconds: SECONDS,
-        has_keys: false,
-        share_min: Some(0.55),
-    },
-    Case {
-        what: "commands of 64 callers",
-        callers: 64,
-        seconds: SECONDS,
-        has_keys: false,
-        share_min: Some(0.3),
-    },
-    Case {
-        what: "the same with idempotency keys",
-        callers: 64,
-        seconds: SECONDS,
-        has_keys: true,
-        share_min: None,
-    },
-];
-const SUSTAINED: Case = Case {
-    what: "64 callers for 15 seconds",
-    callers: 64,
-    seconds: SUSTAINED_SECONDS,
-    has_keys: false,
-    share_min: None,
-};
+/// On SQLite, the tables wait for most of so short a load.
+const MANY_CALLERS: Case = Case { what: "64 callers", callers: 64, seconds: 4.0, keys: Keys::None };
+const ONE_CALLER: Case = Case { what: "one caller", callers: 1, ..MANY_CALLERS };
+const ORDERED_KEYS: Case =
+    Case { what: "64 callers with the idempotency keys of the SDKs", keys: Keys::Ordered, ..MANY_CALLERS };
+const RANDOM_KEYS: Case = Case { what: "64 callers with random keys", keys: Keys::Random, ..MANY_CALLERS };
+/// It lasts several times as long as the longest pause of the tables, so that their work counts.
+const SUSTAINED: Case = Case { what: "64 callers for 15 seconds", seconds: 15.0, ..MANY_CALLERS };
 
 /// Measures one server on SQLite.
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
@@ -73,20 +45,21 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let server = Server::start(world, &RAISED_RATE_LIMITS)?;
     let folder = world.private_folder()?;
     let bare = start_bare("bare-commands", folder.path().join("bare.db").as_os_str())?;
-    let token = server.administrator_token.clone();
-    let mut comparison = Comparison::begin(report, world, server.port(), &token, bare)?;
+    let mut comparison = Comparison::begin(report, world, server.port(), &server.administrator_token, bare)?;
     server.wait_until_idle()?;
-    for case in CASES.iter().chain([&SUSTAINED]) {
-        comparison.measure(report, case, "SQLite", &[server.port()])?;
-    }
-    drop(server);
-    let mut writers = begin_bare_writers(report, world);
-    comparison.measure_bare_writers(report, &mut writers, "SQLite", &Log::Sqlite(&installation(world)?))?;
+    let ports = [server.port()];
+    let [one] = comparison.measure(report, [ONE_CALLER], "SQLite", &ports)?;
+    comparison.measure_many_callers(report, "SQLite", &ports)?;
+    let [sustained] = comparison.measure(report, [SUSTAINED], "SQLite", &ports)?;
     report.paragraph("");
+    if world.size == Size::M {
+        report.at_least(&one.what, 0.55, "bare axum", one.share());
+        report.at_least(&sustained.what, 0.22, "bare axum", sustained.share());
+    }
     Ok(())
 }
 
-/// Measures one server on PostgreSQL, and then three, among which the callers are divided.
+/// Measures one server on PostgreSQL, then three, among which the callers are divided, and then a distant server.
 pub(crate) fn run_on_postgres(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
     report.section(&format!("Commands on PostgreSQL at {}", world.name));
     let Some(mut fleet) = Fleet::install(report, world)? else { return Ok(()) };
@@ -94,41 +67,21 @@ pub(crate) fn run_on_postgres(report: &mut Report, world: &World<'_>) -> anyhow:
     let token = fleet.administrator_token.clone();
     fleet.grow_to(world, 1, &[])?;
     let mut comparison = Comparison::begin(report, world, fleet.ports()[0], &token, bare)?;
-    let mut of_one = Vec::new();
-    for case in &CASES {
-        of_one.push(comparison.measure(report, case, "PostgreSQL, one server", &fleet.ports())?);
-    }
+    let [one] = comparison.measure(report, [ONE_CALLER], "PostgreSQL", &fleet.ports())?;
+    let many = comparison.measure_many_callers(report, "PostgreSQL", &fleet.ports())?;
     fleet.grow_to(world, 3, &[])?;
-    for (case, of_one) in CASES.iter().zip(of_one) {
-        let of_three = comparison.measure(report, case, "PostgreSQL, three servers", &fleet.ports())?;
-        if world.size == Size::M && case.share_min.is_some() {
-            let what = format!("{}, three servers", case.what);
-            report.at_least(
-                &what,
-                THREE_SERVERS_SHARE_MIN,
-                "one server",
-                of_three.times(1.0 / of_one.median),
-            );
-        }
+    let [of_three] = comparison.measure(report, [MANY_CALLERS], "three servers", &fleet.ports())?;
+    report.paragraph("");
+    if world.size == Size::M {
+        report.at_least(&one.what, 0.5, "bare axum", one.share());
+        report.at_least(&many.what, 0.25, "bare axum", many.share());
+        report.at_most("their p99", 4.0, "their median", tail(&many.loads));
+        report.at_least(&of_three.what, 0.65, "one server", of_three.share_of(&many));
     }
-    wait_for_tables(fleet.ports()[0], &token)?;
-    let mut writers = begin_bare_writers(report, world);
-    comparison.measure_bare_writers(report, &mut writers, "one writer", &fleet.stop(1))?;
-    comparison.measure_bare_writers(report, &mut writers, "three writers", &fleet.stop(3))?;
-    let locking = start_bare("bare-locking", fleet.postgres.admin_url().as_ref())?;
-    comparison.measure_bound(report, &locking)
+    distant::run(report, world, &mut fleet, &mut comparison.grants)
 }
 
-fn begin_bare_writers<'a>(report: &mut Report, world: &'a World<'a>) -> BareWriters<'a> {
-    report.paragraph(
-        "\nBare axum in front of the real writer, and afterwards the tables alone. A lasting load needs both, on the \
-         same cores.",
-    );
-    report.head(&["what", "the writer, per second", "ratio to bare axum", "the tables, per second", "ratio"]);
-    BareWriters::new(world)
-}
-
-fn start_bare(verb: &str, database: &OsStr) -> anyhow::Result<Process> {
+pub(super) fn start_bare(verb: &str, database: &OsStr) -> anyhow::Result<Process> {
     let port = charter_test_services::free_port()?;
     let mut command = Command::new(std::env::current_exe()?);
     command.args([verb, &port.to_string()]).arg(database);
@@ -169,107 +122,88 @@ impl<'a> Comparison<'a> {
         Ok(Self { world, token, grants: Box::new(grants(world, port, token)?), bare })
     }
 
-    fn measure_bare_writers(
+    /// Measures 64 callers with and without idempotency keys, and returns the row without keys.
+    fn measure_many_callers(
         &mut self,
         report: &mut Report,
-        writers: &mut BareWriters<'_>,
-        place: &str,
-        log: &Log<'_>,
-    ) -> anyhow::Result<()> {
-        let requests = Requests::repeatable(&self.world.folder, &Vec::from_iter(self.grants.next()))?;
-        for case in CASES.iter().filter(|case| !case.has_keys) {
-            let mut of_writer = Vec::new();
-            let mut of_tables = Vec::new();
-            let mut limits = Vec::new();
-            for _ in 0..self.world.options.repeats {
-                limits.push(requests.load(self.bare.port, case.callers, BARE_SECONDS)?.per_second);
-                let rates = writers.measure(log, &requests, case.callers)?;
-                of_writer.push(rates.writer);
-                of_tables.push(rates.tables);
-            }
-            let mut cells = vec![format!("{}, {place}", case.what)];
-            for rates in [of_writer, of_tables] {
-                let share = Spread::of_ratios(&rates, &limits);
-                cells.extend([Spread::of(rates).text(count), share.text(ratio)]);
-            }
-            report.row(&cells);
-        }
-        Ok(())
-    }
-
-    /// Measures bare axum that asks the database as often as a server has to.
-    fn measure_bound(&mut self, report: &mut Report, locking: &Process) -> anyhow::Result<()> {
-        report.paragraph(
-            "\nServers that share a log ask the database five times for a commit: they read the head, lock it, \
-             insert, move it, and commit. This is bare axum with those five requests in place of its one.",
-        );
-        report.head(&["what", "per second", "ratio to bare axum"]);
-        let requests = Requests::repeatable(&self.world.folder, &Vec::from_iter(self.grants.next()))?;
-        for case in CASES.iter().filter(|case| !case.has_keys) {
-            let mut rates = Vec::new();
-            let mut limits = Vec::new();
-            for _ in 0..self.world.options.repeats {
-                limits.push(requests.load(self.bare.port, case.callers, BARE_SECONDS)?.per_second);
-                rates.push(requests.load(locking.port, case.callers, BARE_SECONDS)?.per_second);
-            }
-            let share = Spread::of_ratios(&rates, &limits);
-            report.row(&[case.what.to_owned(), Spread::of(rates).text(count), share.text(ratio)]);
-        }
-        report.paragraph("");
-        Ok(())
-    }
-
-    /// Measures a case in turns with its limit, and returns its commands a second.
-    fn measure(
-        &mut self,
-        report: &mut Report,
-        case: &Case,
         place: &str,
         ports: &[u16],
-    ) -> anyhow::Result<Spread> {
-        let mut loads = Vec::new();
-        let mut limits = Vec::new();
-        let mut catching_up = Vec::new();
-        wait_for_tables(ports[0], self.token)?;
-        for _ in 0..self.world.options.repeats {
-            let as_sent =
-                |request: Vec<u8>| if case.has_keys { with_idempotency_key(&request) } else { request };
-            let requests: Vec<_> = self
-                .grants
-                .by_ref()
-                .take((COMMANDS_PER_SECOND_MAX * case.seconds) as usize)
-                .map(as_sent)
-                .collect();
-            let requests = Requests::single_use(&self.world.folder, &requests)?;
-            limits.push(requests.load(self.bare.port, case.callers, BARE_SECONDS)?);
-            loads.push(requests.load_all(ports, case.callers, case.seconds)?);
-            let (caught_up, nanos) = once(|| wait_for_tables(ports[0], self.token));
-            caught_up?;
-            catching_up.push(nanos);
-        }
-        let rates = |loads: &[Measured]| loads.iter().map(|load| load.per_second).collect::<Vec<_>>();
-        let tail = |loads: &[Measured]| Spread::of(loads.iter().map(|load| load.p99 / load.median).collect());
-        let share = Spread::of_ratios(&rates(&loads), &rates(&limits));
-        let rate = Spread::of(rates(&loads));
-        let what = format!("{}, {place}", case.what);
-        report.row(&[
-            what.clone(),
-            rate.text(count),
-            shown(Spread::of(loads.iter().map(|load| load.median).collect())),
-            shown(Spread::of(loads.iter().map(|load| load.p99).collect())),
-            shown(Spread::of(catching_up)),
-            Spread::of(rates(&limits)).text(count),
-            tail(&limits).text(ratio),
-            share.text(ratio),
-        ]);
-        if self.world.size == Size::M
-            && let Some(share_min) = case.share_min
-        {
-            report.at_least(&what, share_min, "bare axum", share);
-            if case.callers > 1 {
-                report.at_most("their p99", P99_PER_MEDIAN_MAX, "their median", tail(&loads));
+    ) -> anyhow::Result<Row> {
+        let [plain, ordered, random] =
+            self.measure(report, [MANY_CALLERS, ORDERED_KEYS, RANDOM_KEYS], place, ports)?;
+        if self.world.size == Size::M {
+            for keyed in [ordered, random] {
+                report.at_least(&keyed.what, 0.85, "without keys", keyed.share_of(&plain));
             }
         }
-        Ok(rate)
+        Ok(plain)
     }
+
+    /// Measures cases in turns with each other and with their limit, and reports a row for each case.
+    fn measure<const N: usize>(
+        &mut self,
+        report: &mut Report,
+        cases: [Case; N],
+        place: &str,
+        ports: &[u16],
+    ) -> anyhow::Result<[Row; N]> {
+        let mut rows = cases.map(|case| Row { what: format!("{}, {place}", case.what), ..Row::default() });
+        wait_for_tables(ports[0], self.token)?;
+        for _ in 0..self.world.options.repeats {
+            for (case, row) in cases.iter().zip(&mut rows) {
+                let grants = self.grants.by_ref().take((COMMANDS_PER_SECOND_MAX * case.seconds) as usize);
+                let requests: Vec<_> = grants.map(|request| case.keys.add_to(request)).collect();
+                let requests = Requests::single_use(&self.world.folder, &requests)?;
+                row.limits.push(requests.load(self.bare.port, case.callers, BARE_SECONDS)?);
+                row.loads.push(requests.load_all(ports, case.callers, case.seconds)?);
+                let (caught_up, nanos) = once(|| wait_for_tables(ports[0], self.token));
+                caught_up?;
+                row.catch_up_nanos.push(nanos);
+            }
+        }
+        for row in &rows {
+            report.row(&row.cells());
+        }
+        Ok(rows)
+    }
+}
+
+/// The repeats of one case.
+#[derive(Default)]
+struct Row {
+    what: String,
+    loads: Vec<Measured>,
+    limits: Vec<Measured>,
+    catch_up_nanos: Vec<f64>,
+}
+
+impl Row {
+    fn share(&self) -> Spread {
+        Spread::of_ratios(&rates(&self.loads), &rates(&self.limits))
+    }
+
+    fn share_of(&self, other: &Self) -> Spread {
+        Spread::of_ratios(&rates(&self.loads), &rates(&other.loads))
+    }
+
+    fn cells(&self) -> [String; 8] {
+        [
+            self.what.clone(),
+            Spread::of(rates(&self.loads)).text(count),
+            shown(Spread::of(self.loads.iter().map(|load| load.median).collect())),
+            shown(Spread::of(self.loads.iter().map(|load| load.p99).collect())),
+            shown(Spread::of(self.catch_up_nanos.clone())),
+            Spread::of(rates(&self.limits)).text(count),
+            tail(&self.limits).text(ratio),
+            self.share().text(ratio),
+        ]
+    }
+}
+
+pub(super) fn rates(loads: &[Measured]) -> Vec<f64> {
+    loads.iter().map(|load| load.per_second).collect()
+}
+
+fn tail(loads: &[Measured]) -> Spread {
+    Spread::of(loads.iter().map(|load| load.p99 / load.median).collect())
 }

@@ -17,62 +17,72 @@ use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
 const SECONDS: f64 = 3.0;
-const SHARE_MIN: f64 = 0.9;
 /// A list makes the server write what it has recorded.
 const LIST: &str = "/api/v1/decisions?limit=1";
 
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
     report.section(&format!("The decision log at {}", world.name));
-    let workload = world.workload();
-    let questions = workload.questions(&Facts::of(workload.events())?, world.options.seed, QUESTIONS)?;
-    let rbac = RbacW::new(world.size, world.options.seed);
-    let plain = Server::start(world, &[])?;
-    let token = &plain.service_token;
-    let singles: Vec<_> = questions.iter().map(|question| single(&rbac, token, question)).collect();
-    let batches =
-        questions.chunks(BATCH_CHECKS).map(|batch| batch_request(&rbac, token, &batch_of_one_user(batch)));
-    let singles = Requests::repeatable(&world.folder, &singles)?;
-    let batches = Requests::repeatable(&world.folder, &batches.collect::<Vec<_>>())?;
     report.paragraph(&format!(
         "A service repeats {QUESTIONS} different questions. The server is made to write in each load of {SECONDS} s, \
          which is ten times as often as by itself."
     ));
-    report.head(&["what", "not recorded, requests/s", "recorded", "ratio"]);
-    let turns = Turns { plain: &plain, repeats: world.options.repeats };
-
+    let turns = Turns::begin(report, world)?;
     let recording = Server::start(world, &["--decision-days", "90"])?;
     recording.wait_until_idle()?;
-    let share = turns.compare(report, "`POST /check`", &singles, || rate_with_write(&recording, &singles))?;
-    turns
-        .compare(report, "`POST /check/batch` of 100", &batches, || rate_with_write(&recording, &batches))?;
+    let mut measure = |what: &str, requests: &Requests, share_min: f64| {
+        let share = turns.compare(report, what, requests, || rate_with_write(&recording, requests))?;
+        report.at_least(&format!("{what}, recorded"), share_min, "not recorded", share);
+        anyhow::Ok(())
+    };
+    measure("`POST /check`", &turns.singles, 0.9)?;
+    measure("`POST /check/batch` of 100", &turns.batches, 0.85)?;
     ensure!(recording.ask(LIST, None)?["coverage"]["gap_count"] == 0, "decisions were dropped");
-    let times = time_reports(&recording)?;
-    drop(recording);
-
-    // Its periods are so small that every question is a new row, and that they fill up while the store is locked.
-    let small = Server::start(world, &["--decision-days", "90", "--decision-max-mib", "16"])?;
-    small.wait_until_idle()?;
-    turns.compare(report, "`POST /check`, each a new row, in 16 MiB", &singles, || rate(&small, &singles))?;
-    let other_writer = rusqlite::Connection::open(small.data_folder().join("charter.db"))?;
-    other_writer.execute_batch("BEGIN IMMEDIATE")?;
-    turns.compare(report, "`POST /check`, while the database is locked", &singles, || {
-        rate(&small, &singles)
-    })?;
-    drop(other_writer);
-
     report.paragraph("");
-    report.paragraph(&times);
-    let goal = format!("≥ {SHARE_MIN} × not recorded");
-    report.goal("`POST /check`, recorded", &goal, &share.text(ratio), share.median >= SHARE_MIN);
+    report.paragraph(&time_reports(&recording)?);
     Ok(())
 }
 
-struct Turns<'a> {
-    plain: &'a Server,
+pub(crate) fn run_when_full(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
+    report.section(&format!("A full decision log at {}", world.name));
+    let turns = Turns::begin(report, world)?;
+    let singles = &turns.singles;
+    // Its periods are so small that every question is a new row, and that they fill up while the store is locked.
+    let small = Server::start(world, &["--decision-days", "90", "--decision-max-mib", "16"])?;
+    small.wait_until_idle()?;
+    turns.compare(report, "`POST /check`, each a new row, in 16 MiB", singles, || rate(&small, singles))?;
+    let other_writer = rusqlite::Connection::open(small.data_folder().join("charter.db"))?;
+    other_writer.execute_batch("BEGIN IMMEDIATE")?;
+    turns
+        .compare(report, "`POST /check`, while the database is locked", singles, || rate(&small, singles))?;
+    report.paragraph("");
+    Ok(())
+}
+
+/// The server that does not record, and the requests for both servers.
+struct Turns {
+    plain: Server,
+    singles: Requests,
+    batches: Requests,
     repeats: u8,
 }
 
-impl Turns<'_> {
+impl Turns {
+    fn begin(report: &mut Report, world: &World<'_>) -> anyhow::Result<Self> {
+        let workload = world.workload();
+        let questions = workload.questions(&Facts::of(workload.events())?, world.options.seed, QUESTIONS)?;
+        let rbac = RbacW::new(world.size, world.options.seed);
+        let plain = Server::start(world, &[])?;
+        let token = &plain.service_token;
+        let singles: Vec<_> = questions.iter().map(|question| single(&rbac, token, question)).collect();
+        let batches = questions
+            .chunks(BATCH_CHECKS)
+            .map(|batch| batch_request(&rbac, token, &batch_of_one_user(batch)));
+        let singles = Requests::repeatable(&world.folder, &singles)?;
+        let batches = Requests::repeatable(&world.folder, &batches.collect::<Vec<_>>())?;
+        report.head(&["what", "not recorded, requests/s", "recorded", "ratio"]);
+        Ok(Self { plain, singles, batches, repeats: world.options.repeats })
+    }
+
     /// Prints a row, and returns its ratio.
     fn compare(
         &self,
@@ -84,7 +94,7 @@ impl Turns<'_> {
         let mut plain = Vec::new();
         let mut recorded = Vec::new();
         for _ in 0..self.repeats {
-            plain.push(rate(self.plain, requests)?);
+            plain.push(rate(&self.plain, requests)?);
             recorded.push(recorded_rate()?);
         }
         let share = Spread::of_ratios(&recorded, &plain);

@@ -2,7 +2,10 @@
 
 use super::{
     process::Process,
-    server::{ADMINISTRATOR_TOKEN, DECIDING_SERVICE, RAISED_RATE_LIMITS, install_on, serve, wait_for_tables},
+    server::{
+        ADMINISTRATOR_TOKEN, DECIDING_SERVICE, RAISED_RATE_LIMITS, SERVICE_TOKEN, install_on, serve,
+        wait_for_tables,
+    },
     writer_alone::Log,
 };
 use crate::{logs, report::Report, world::World};
@@ -14,7 +17,8 @@ use tempfile::TempDir;
 pub(super) struct Fleet {
     servers: Vec<Process>,
     folders: Vec<TempDir>,
-    url: String,
+    pub(super) url: String,
+    pub(super) service_token: String,
     pub(super) administrator_token: String,
     pub(super) postgres: Postgres,
 }
@@ -39,9 +43,17 @@ impl Fleet {
         })?;
         install_on(folder.path(), &["--database-url", &url], &DECIDING_SERVICE)?;
         let administrator_token = std::fs::read_to_string(folder.path().join(ADMINISTRATOR_TOKEN))?;
+        let service_token = std::fs::read_to_string(folder.path().join(SERVICE_TOKEN))?;
         // Otherwise the database writes all this to disk during the first measurement.
         postgres.sql("CHECKPOINT")?;
-        Ok(Some(Self { servers: Vec::new(), folders: Vec::new(), url, administrator_token, postgres }))
+        Ok(Some(Self {
+            servers: Vec::new(),
+            folders: Vec::new(),
+            url,
+            service_token,
+            administrator_token,
+            postgres,
+        }))
     }
 
     /// Starts servers with further options, until so many run.
@@ -59,6 +71,16 @@ impl Fleet {
         }
         wait_for_tables(self.servers[0].port, &self.administrator_token)?;
         self.servers.iter().try_for_each(Process::wait_until_idle)
+    }
+
+    /// Keeps the first server, and starts the second server again with another address of the database.
+    pub(super) fn move_second_server(&mut self, url: &str) -> anyhow::Result<()> {
+        self.servers.truncate(2);
+        // The server leaves a snapshot, so its next start does not read the whole log.
+        self.servers.remove(1).stop()?;
+        let options = [&["--database-url", url], RAISED_RATE_LIMITS.as_slice()].concat();
+        self.servers.push(serve(self.folders[1].path(), &options)?);
+        Ok(())
     }
 
     /// Ends all servers, and returns their log with the data folders of so many.

@@ -46,8 +46,23 @@ pub(super) fn grants<'a>(
     }))
 }
 
-/// Adds a new idempotency key to a request, as the SDKs do.
-pub(super) fn with_idempotency_key(request: &[u8]) -> Vec<u8> {
-    let header = format!("\r\nidempotency-key: {}\r\n", uuid::Uuid::new_v4());
-    String::from_utf8_lossy(request).replacen("\r\n", &header, 1).into_bytes()
+/// The idempotency keys of a load.
+#[derive(Clone, Copy)]
+pub(super) enum Keys {
+    None,
+    /// Each key begins with its time, like the keys of the SDKs.
+    Ordered,
+    Random,
+}
+
+impl Keys {
+    pub(super) fn add_to(self, request: Vec<u8>) -> Vec<u8> {
+        let key = match self {
+            Self::None => return request,
+            Self::Ordered => uuid::Uuid::now_v7(),
+            Self::Random => uuid::Uuid::new_v4(),
+        };
+        let header = format!("\r\nidempotency-key: {key}\r\n");
+        String::from_utf8_lossy(&request).replacen("\r\n", &header, 1).into_bytes()
+    }
 }

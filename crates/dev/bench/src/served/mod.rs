@@ -19,13 +19,14 @@ pub(crate) mod revocations;
 pub(crate) mod search;
 pub(crate) mod start;
 pub(crate) mod summaries;
+pub(crate) mod writer_alone;
 
 mod application;
 mod bare;
 mod client;
+mod distant;
 mod fleet;
 mod grants;
 mod pairs;
 mod process;
 mod server;
-mod writer_alone;

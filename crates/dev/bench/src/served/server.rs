@@ -22,7 +22,7 @@ const TABLES_TIMEOUT: Duration = Duration::from_secs(600);
 const TABLES_POLL: Duration = Duration::from_millis(50);
 /// The files of an installation's folder that hold the two tokens.
 pub(super) const ADMINISTRATOR_TOKEN: &str = "administrator.token";
-const SERVICE_TOKEN: &str = "service.token";
+pub(super) const SERVICE_TOKEN: &str = "service.token";
 /// The commands that create a service that may check every user's access.
 pub(super) const DECIDING_SERVICE: [&str; 3] = [
     "user create application --kind service",

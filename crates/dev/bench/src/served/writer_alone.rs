@@ -1,8 +1,21 @@
 //! What bounds commands: bare axum in front of the real writer, without authentication, names to resolve, real
 //! responses, the access log or the Merkle tree. The tables follow afterwards, with both cores to themselves.
 
-use super::{bare_commands::Grant, load::Requests};
-use crate::{logs::timed, world::World};
+use super::{
+    bare_commands::Grant,
+    client::request,
+    commands::{BARE_SECONDS, start_bare},
+    fleet::Fleet,
+    load::Requests,
+    process::Process,
+    server::installation,
+};
+use crate::{
+    logs::timed,
+    measure::{Spread, count, ratio},
+    report::Report,
+    world::World,
+};
 use anyhow::Context;
 use axum::{Json, Router, http::StatusCode, routing::post, serve::ListenerExt};
 use charter_commands::IssueGrant;
@@ -32,6 +45,26 @@ const FOLLOW_EVERY: Duration = Duration::from_millis(25);
 const TABLES_POLL: Duration = Duration::from_millis(20);
 const TABLES_TIMEOUT: Duration = Duration::from_secs(300);
 
+pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
+    report.section(&format!("What bounds commands at {}", world.name));
+    report.paragraph(
+        "Bare axum in front of the real writer, and afterwards the tables alone. A lasting load needs both, on the \
+         same cores.",
+    );
+    report.head(&["what", "the writer, per second", "ratio to bare axum", "the tables, per second", "ratio"]);
+    let mut writers = BareWriters::new(world);
+    let folder = world.private_folder()?;
+    let bare = start_bare("bare-commands", folder.path().join("bare.db").as_os_str())?;
+    writers.compare(report, "SQLite", &Log::Sqlite(&installation(world)?), &bare)?;
+    let Some(mut fleet) = Fleet::install(report, world)? else { return Ok(()) };
+    fleet.grow_to(world, 3, &[])?;
+    let bare = start_bare("bare-postgres", fleet.postgres.admin_url().as_ref())?;
+    writers.compare(report, "one writer on PostgreSQL", &fleet.stop(1), &bare)?;
+    writers.compare(report, "three writers on PostgreSQL", &fleet.stop(3), &bare)?;
+    report.paragraph("");
+    Ok(())
+}
+
 /// Where the writers append.
 pub(super) enum Log<'a> {
     /// To a copy of this installation.
@@ -41,32 +74,57 @@ pub(super) enum Log<'a> {
 }
 
 /// Commands a second.
-pub(super) struct Rates {
-    pub(super) writer: f64,
+struct Rates {
+    writer: f64,
     /// It includes loading the snapshot at which the tables are.
-    pub(super) tables: f64,
+    tables: f64,
 }
 
 type Grants = Arc<Mutex<Vec<IssueGrant>>>;
 
 /// Issues a new grant for each request, whatever that names.
-pub(super) struct BareWriters<'a> {
+struct BareWriters<'a> {
     world: &'a World<'a>,
     new_grants: Box<dyn Iterator<Item = IssueGrant> + 'a>,
     unused: Grants,
 }
 
 impl<'a> BareWriters<'a> {
-    pub(super) fn new(world: &'a World<'a>) -> Self {
+    fn new(world: &'a World<'a>) -> Self {
         Self { world, new_grants: Box::new(new_grants(world)), unused: Grants::default() }
     }
 
-    pub(super) fn measure(
+    fn compare(
         &mut self,
+        report: &mut Report,
+        place: &str,
         log: &Log<'_>,
-        requests: &Requests,
-        callers: usize,
-    ) -> anyhow::Result<Rates> {
+        bare: &Process,
+    ) -> anyhow::Result<()> {
+        let grant = serde_json::json!({"subject": "", "role": "", "scope": ""});
+        let requests =
+            Requests::repeatable(&self.world.folder, &[request("/api/v1/grants", "", Some(&grant))])?;
+        for callers in [1, 64] {
+            let mut of_writer = Vec::new();
+            let mut of_tables = Vec::new();
+            let mut limits = Vec::new();
+            for _ in 0..self.world.options.repeats {
+                limits.push(requests.load(bare.port, callers, BARE_SECONDS)?.per_second);
+                let rates = self.measure(log, &requests, callers)?;
+                of_writer.push(rates.writer);
+                of_tables.push(rates.tables);
+            }
+            let mut cells = vec![format!("{place}, {callers} at a time")];
+            for rates in [of_writer, of_tables] {
+                let share = Spread::of_ratios(&rates, &limits);
+                cells.extend([Spread::of(rates).text(count), share.text(ratio)]);
+            }
+            report.row(&cells);
+        }
+        Ok(())
+    }
+
+    fn measure(&mut self, log: &Log<'_>, requests: &Requests, callers: usize) -> anyhow::Result<Rates> {
         self.refill()?;
         let copy;
         let runtime = Runtime::new()?;

@@ -1,9 +1,10 @@
 //! Compares the decisions of all engines before anything is measured.
 
+use super::{casbin::Casbin, cedar::Cedar};
 use crate::{
     baseline::{Baseline, object_index},
     facts::Facts,
-    peers::{Index, casbin::Casbin, cedar::Cedar},
+    peers::Index,
     questions::{Question, Workload},
     report::Report,
 };

@@ -4,8 +4,11 @@
 //! Modelled exactly: nearest scope, own entries before groups', deny before allow, the end of a chain, administrators,
 //! inactive users. Resolved beforehand: time and reach (Cedar's sets can't be filtered), and which keys a role holds.
 
-use super::{Index, Level, Slice, name};
-use crate::{facts::Grantee, questions::Question};
+use crate::{
+    facts::Grantee,
+    peers::{Index, Level, Slice, name},
+    questions::Question,
+};
 use anyhow::Context as _;
 use cedar_policy::{
     Authorizer, Context, Decision, Entities, Entity, EntityUid, PolicySet, Request, RestrictedExpression,

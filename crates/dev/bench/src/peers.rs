@@ -1,7 +1,4 @@
-//! Other engines with the same questions. Each module says what it models exactly.
-
-pub(crate) mod casbin;
-pub(crate) mod cedar;
+//! The data that other engines get for each question.
 
 use crate::{
     facts::{Facts, Grant, Grantee},

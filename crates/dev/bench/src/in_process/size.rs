@@ -1,13 +1,17 @@
 //! Measures one size of RBAC-W, after all engines have given the same decisions.
 
-use crate::{
+use super::{
     agreement::{self, Counts, Engines},
+    casbin::Casbin,
+    cedar::Cedar,
+};
+use crate::{
     baseline::{Baseline, Numbers, object_index},
     charter::{self, Kind, Writer},
     child,
     facts::Facts,
     measure::{self, REPEATS, Spread, shown, time},
-    peers::{Index, casbin::Casbin, cedar::Cedar},
+    peers::Index,
     questions::{Question, Workload},
     report::Report,
 };

@@ -3,9 +3,9 @@
 //! Modelled exactly: nearest scope, own entries before groups', deny before allow, administrators. Resolved beforehand:
 //! the chain, time, reach, inactive users, and which keys a role holds.
 
-use super::{Index, Slice, name};
 use crate::{
     facts::{Grant, Grantee},
+    peers::{Index, Slice, name},
     questions::Question,
 };
 use anyhow::{anyhow, ensure};
