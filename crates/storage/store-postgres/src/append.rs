@@ -2,9 +2,12 @@
 //! reads on the writer's connection: if it waited for another one while it holds the head's lock, one slow reader would
 //! block every writer.
 
-use crate::{idempotency, insert, read, rows, statement::Statement, writer::Session};
+use crate::{
+    distant::Prefetched, idempotency, insert, read, rows, statement::Statement, whole_batch,
+    write_connection::LastWrite, writer::Session,
+};
 use async_trait::async_trait;
-use charter_events::{Head, Offset, StoredEvent};
+use charter_events::{Head, Offset, StoredEvent, Timestamp};
 use charter_store::{Append, Batch, IdempotencyKey, IdempotencyRecord, Staging, StoreError};
 use std::collections::BTreeMap;
 
@@ -17,12 +20,54 @@ pub(crate) struct PostgresAppend {
     initial_head: Head,
     /// The records that keys had when this append began, as far as they are known. A key that it wrote had none.
     initial_records: BTreeMap<IdempotencyKey, Option<IdempotencyRecord>>,
+    prefetched_events: Vec<StoredEvent>,
+    is_distant: bool,
+    /// Whether the caller writes at most one batch, which can then wait for the commit.
+    has_one_batch: bool,
+    deferred: Option<LastWrite>,
 }
 
 impl PostgresAppend {
-    pub(crate) fn new(session: Session) -> Self {
-        let initial_head = session.head;
-        Self { session, staging: Staging::new(initial_head), initial_head, initial_records: BTreeMap::new() }
+    pub(crate) fn new(mut session: Session) -> Self {
+        let is_distant = session.prefetched.is_some();
+        let Prefetched { events, records } = session.prefetched.take().unwrap_or_default();
+        Self {
+            staging: Staging::new(session.head),
+            initial_head: session.head,
+            session,
+            initial_records: records,
+            prefetched_events: events,
+            is_distant,
+            has_one_batch: false,
+            deferred: None,
+        }
+    }
+
+    pub(crate) fn for_one_batch(session: Session) -> Self {
+        Self { has_one_batch: true, ..Self::new(session) }
+    }
+
+    /// The statement needs no deadline, because the database ends a transaction that is idle for too long.
+    fn as_last_write(&self, batch: &Batch) -> Result<LastWrite, StoreError> {
+        let from = self.initial_head;
+        let to = self.staging.head();
+        if self.is_distant {
+            whole_batch::statement(from, to, batch, Timestamp::MAX).map(LastWrite::InlinedBatch)
+        } else {
+            whole_batch::statement(from, to, batch, Timestamp::MAX).map(LastWrite::Batch)
+        }
+    }
+
+    async fn write_in_steps(&self, batch: &Batch) -> Result<(), StoreError> {
+        let mut statements = insert::events(&batch.events).chain(insert::records_and_secrets(batch));
+        loop {
+            let step: Vec<Statement> =
+                statements.by_ref().take(STATEMENTS_A_STEP_MAX).collect::<Result<_, _>>()?;
+            if step.is_empty() {
+                return Ok(());
+            }
+            self.session.run(step).await?;
+        }
     }
 
     /// Returns `None` if a row is unreadable, large, or written by this append.
@@ -44,10 +89,19 @@ impl Append for PostgresAppend {
         self.staging.head()
     }
 
+    fn is_distant(&self) -> bool {
+        self.is_distant
+    }
+
     async fn read_since(&mut self, after: Offset, limit: usize) -> Result<Vec<StoredEvent>, StoreError> {
         let Some(statement) = read::page(after, self.initial_head.offset, limit)? else {
             return Ok(Vec::new());
         };
+        let prefetched = &mut self.prefetched_events;
+        if let Some(first) = prefetched.iter().position(|event| Some(event.offset) == after.plus(1)) {
+            let end = prefetched.len().min(first.saturating_add(limit));
+            return Ok(prefetched.drain(..end).skip(first).collect());
+        }
         if let Some(events) = self.small_events(after, limit).await? {
             return Ok(events);
         }
@@ -80,14 +134,13 @@ impl Append for PostgresAppend {
 
     async fn write(&mut self, batch: &Batch) -> Result<(), StoreError> {
         self.staging.accept(batch)?;
-        let mut statements = insert::events(&batch.events).chain(insert::records_and_secrets(batch));
-        loop {
-            let step: Vec<Statement> =
-                statements.by_ref().take(STATEMENTS_A_STEP_MAX).collect::<Result<_, _>>()?;
-            if step.is_empty() {
-                break;
-            }
-            self.session.run(step).await?;
+        if self.has_one_batch && self.staging.wrote() {
+            return Err(StoreError::Refused("this append takes only one batch".into()));
+        }
+        if self.has_one_batch && whole_batch::fits(batch) {
+            self.deferred = Some(self.as_last_write(batch)?);
+        } else {
+            self.write_in_steps(batch).await?;
         }
         self.initial_records
             .extend(batch.idempotency_records.iter().map(|record| (record.key.clone(), None)));
@@ -100,8 +153,9 @@ impl Append for PostgresAppend {
         let head = self.staging.head();
         // Locking the head's row is a write, so even an empty append waits for the disk and for synchronous standbys.
         // They store in order, and so have all earlier commits then.
-        let new_head = (head != self.initial_head).then_some(head);
-        self.session.commit(new_head).await?;
+        let move_head =
+            if head == self.initial_head { LastWrite::Nothing } else { LastWrite::MoveHead(head) };
+        self.session.commit(self.deferred.unwrap_or(move_head)).await?;
         Ok(head)
     }
 

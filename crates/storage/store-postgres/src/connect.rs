@@ -157,7 +157,9 @@ fn settings(purpose: ConnectionPurpose, access: Access) -> Vec<(&'static str, St
         (Access::ReadOnly, _) => settings.push(("default_transaction_read_only", "on".to_owned())),
         // Only a warning tells that a commit has stopped waiting for a standby.
         (Access::Server, ConnectionPurpose::Append) => {
-            settings.push(("client_min_messages", "warning".to_owned()))
+            settings.push(("client_min_messages", "warning".to_owned()));
+            // Otherwise each read of a few new events is planned again, while the head is locked.
+            settings.push(("plan_cache_mode", "force_generic_plan".to_owned()));
         }
         (Access::Server, ConnectionPurpose::Migration) => {}
         // Leases, notifications and derived data need not survive a crash, so these statements don't wait for the disk.

@@ -85,6 +85,11 @@ pub(crate) fn breaks_connection(error: &sqlx::Error) -> bool {
     fatal || code.starts_with("57P") || code == READ_ONLY || STALE_STATEMENTS.contains(&code)
 }
 
+/// Whether the database has said that it rolled the statement back. The end of a session may also follow a commit.
+pub(crate) fn is_rollback(error: &sqlx::Error) -> bool {
+    postgres(error).is_some_and(|error| error.severity() == PgSeverity::Error)
+}
+
 fn postgres(error: &sqlx::Error) -> Option<&PgDatabaseError> {
     error.as_database_error()?.try_downcast_ref()
 }

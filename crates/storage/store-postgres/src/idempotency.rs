@@ -2,6 +2,7 @@
 
 use crate::{
     error,
+    literals::Parameters,
     statement::{Statement, integer},
 };
 use charter_events::{CommandId, Hash, Offset, Timestamp};
@@ -23,13 +24,13 @@ pub(crate) fn find(key: &IdempotencyKey) -> Result<Statement, StoreError> {
 
 /// Returns the statement that finds the records of several keys. The limit keeps the planner from joining with the
 /// whole table: that plan would stay prepared while the table grows.
-pub(crate) fn find_all(keys: &[&IdempotencyKey]) -> Result<Statement, StoreError> {
+pub(crate) fn find_all<P: Parameters>(keys: &[&IdempotencyKey]) -> Result<P, StoreError> {
     const SQL: &str = "SELECT found.* FROM unnest($1::bytea[], $2::bytea[]) AS wanted (caller, key), LATERAL \
                        (SELECT caller, key, request_hash, command_id, first, last, created, secret, at \
                        FROM log.answers WHERE caller = wanted.caller AND key = wanted.key LIMIT 1) AS found";
     let callers: Vec<_> = keys.iter().map(|key| key.caller.as_bytes()).collect();
     let texts: Vec<_> = keys.iter().map(|key| key.key.as_bytes()).collect();
-    Statement::new(SQL).with(callers)?.with(texts)
+    P::of(SQL).bind(callers)?.bind(texts)
 }
 
 /// Returns the statement for a page of records after a key, ordered by key.
@@ -56,22 +57,30 @@ fn chunk(records: &[IdempotencyRecord]) -> Result<Statement, StoreError> {
         (caller, key, request_hash, command_id, first, last, created, secret, at) \
         SELECT * FROM unnest($1::bytea[], $2::bytea[], $3::bytea[], $4::uuid[], $5::bigint[], $6::bigint[], \
         $7::uuid[], $8::boolean[], $9::bigint[])";
+    bind_records(Statement::new(SQL), records)
+}
+
+/// Binds an array for each column of the records.
+pub(crate) fn bind_records<P: Parameters>(
+    statement: P,
+    records: &[IdempotencyRecord],
+) -> Result<P, StoreError> {
     fn column<'a, T>(records: &'a [IdempotencyRecord], of: impl Fn(&'a IdempotencyRecord) -> T) -> Vec<T> {
         records.iter().map(of).collect()
     }
     let offsets = |of: fn(&IdempotencyRecord) -> Offset| {
         records.iter().map(|a| integer(of(a).get())).collect::<Result<Vec<_>, _>>()
     };
-    Statement::new(SQL)
-        .with(column(records, |a| a.key.caller.as_bytes()))?
-        .with(column(records, |a| a.key.key.as_bytes()))?
-        .with(column(records, |a| a.request_hash.as_bytes().as_slice()))?
-        .with(column(records, |a| a.command_id.as_uuid()))?
-        .with(offsets(|a| a.first)?)?
-        .with(offsets(|a| a.last)?)?
-        .with(column(records, |a| a.created_id))?
-        .with(column(records, |a| a.has_secret))?
-        .with(column(records, |a| a.at.as_micros()))
+    statement
+        .bind(column(records, |a| a.key.caller.as_bytes()))?
+        .bind(column(records, |a| a.key.key.as_bytes()))?
+        .bind(column(records, |a| a.request_hash.as_bytes().as_slice()))?
+        .bind(column(records, |a| a.command_id.as_uuid()))?
+        .bind(offsets(|a| a.first)?)?
+        .bind(offsets(|a| a.last)?)?
+        .bind(column(records, |a| a.created_id))?
+        .bind(column(records, |a| a.has_secret))?
+        .bind(column(records, |a| a.at.as_micros()))
 }
 
 /// Decodes one row.
@@ -81,7 +90,7 @@ pub(crate) fn decode(row: &PgRow) -> Result<IdempotencyRecord, StoreError> {
     let read = || {
         Some(IdempotencyRecord {
             key: IdempotencyKey { caller: text(0)?, key: text(1)? },
-            request_hash: Hash::new(row.try_get::<&[u8], _>(2).ok()?.try_into().ok()?),
+            request_hash: Hash::new(row.try_get::<Vec<u8>, _>(2).ok()?.try_into().ok()?),
             command_id: CommandId::new(row.try_get(3).ok()?),
             first: offset(4)?,
             last: offset(5)?,

@@ -7,12 +7,13 @@ use crate::{
     read::{self, READING_EVENTS, READING_HEAD},
     rows,
     statement::{self, Statement, integer},
+    whole_batch,
 };
 use async_trait::async_trait;
 use charter_events::{Hash, Head, LogId, Offset, StoredEvent, Timestamp};
 use charter_store::{
-    Append, DELETE_ROWS_MAX, Fault, FaultKind, IdempotencyKey, IdempotencyRecord, LogStore, READ_HASHES_MAX,
-    StoreError, consecutive_hashes,
+    Append, Batch, ConditionalAppend, DELETE_ROWS_MAX, Fault, FaultKind, IdempotencyKey, IdempotencyRecord,
+    LogStore, READ_HASHES_MAX, ReadAhead, Staging, StoreError, consecutive_hashes,
 };
 use sqlx::{Row, postgres::PgRow};
 use std::sync::Arc;
@@ -53,7 +54,32 @@ impl LogStore for PostgresStore {
     }
 
     async fn append(&self) -> Result<Box<dyn Append>, StoreError> {
-        Ok(Box::new(PostgresAppend::new(self.writer()?.append().await?)))
+        Ok(Box::new(PostgresAppend::new(self.writer()?.append(None).await?)))
+    }
+
+    async fn append_one_batch(&self, reads: &ReadAhead) -> Result<Box<dyn Append>, StoreError> {
+        Ok(Box::new(PostgresAppend::for_one_batch(self.writer()?.append(Some(reads.clone())).await?)))
+    }
+
+    fn appends_conditionally(&self) -> bool {
+        self.writer.is_some()
+    }
+
+    async fn append_if_head(
+        &self,
+        expected: Head,
+        batch: &Batch,
+        deadline: Timestamp,
+    ) -> Result<ConditionalAppend, StoreError> {
+        if !whole_batch::fits(batch) {
+            return Ok(ConditionalAppend::Declined);
+        }
+        let mut staging = Staging::new(expected);
+        staging.accept(batch)?;
+        staging.mark_written();
+        staging.check_committable()?;
+        let statement = whole_batch::statement(expected, staging.head(), batch, deadline)?;
+        self.writer()?.commit_conditionally(statement).await
     }
 
     async fn idempotency_record(

@@ -2,7 +2,9 @@
 //! statement, and so from one state. The caller chooses the connection.
 
 use crate::{
-    error, rows,
+    error,
+    literals::Parameters,
+    rows,
     statement::{self, Statement, integer},
 };
 use charter_events::{Hash, Head, LogId, Offset, StoredEvent, Timestamp};
@@ -41,12 +43,12 @@ pub(crate) fn page(after: Offset, up_to: Offset, limit: usize) -> Result<Option<
 
 /// Returns the statement for a page without the running total of its bytes, which is about a quarter of the database's
 /// work. A row is unreadable if its payload is so large that a page of such payloads would exceed the limit.
-pub(crate) fn page_of_small_events(after: Offset, limit: usize) -> Result<Statement, StoreError> {
+pub(crate) fn page_of_small_events<P: Parameters>(after: Offset, limit: usize) -> Result<P, StoreError> {
     let limit = limit.min(READ_EVENTS_MAX);
-    Statement::new(rows::SELECT_SMALL_EVENTS)
-        .with(integer(after.get())?)?
-        .with(statement::limit(limit))?
-        .with(statement::limit(READ_PAYLOAD_BYTES_MAX / limit.max(1)))
+    P::of(rows::SELECT_SMALL_EVENTS)
+        .bind(integer(after.get())?)?
+        .bind(statement::limit(limit))?
+        .bind(statement::limit(READ_PAYLOAD_BYTES_MAX / limit.max(1)))
 }
 
 /// Decodes the events of a page. An unreadable row ends the page, or is the error if it is the first.

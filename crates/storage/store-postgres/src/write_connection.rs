@@ -3,15 +3,17 @@
 
 use crate::{
     connect::{self, Route},
+    distant::{self, Prefetched},
     error::{self, breaks_connection, map, within},
+    literals::Inlined,
     read,
     server_warnings::ServerWarnings,
     statement::{Statement, integer},
 };
 use charter_events::Head;
-use charter_store::StoreError;
-use sqlx::{PgConnection, Row, postgres::PgRow, raw_sql};
-use std::time::Duration;
+use charter_store::{ConditionalAppend, ReadAhead, StoreError};
+use sqlx::{AssertSqlSafe, PgConnection, Row, postgres::PgRow, raw_sql};
+use std::time::{Duration, Instant};
 
 /// Takes the head's lock, or fails after the time limit for locks. The head it returns is the committed one, however
 /// long it waited. This takes one round trip. Unlike an update, it leaves no dead version of the row: during a dump
@@ -37,6 +39,25 @@ pub(crate) struct WriteConnection {
     connection: Option<PgConnection>,
     state: State,
     warnings: ServerWarnings,
+    /// The shortest time in which the database has answered on this connection.
+    round_trip: Duration,
+}
+
+/// A transaction that has just locked the head.
+pub(crate) struct Locked {
+    pub(crate) head: Head,
+    /// Present if the database is far away.
+    pub(crate) prefetched: Option<Prefetched>,
+}
+
+/// What a transaction writes last.
+pub(crate) enum LastWrite {
+    Nothing,
+    MoveHead(Head),
+    /// A statement of [`crate::whole_batch`].
+    Batch(Statement),
+    /// The same, in one round trip with the commit.
+    InlinedBatch(Inlined),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,20 +72,26 @@ enum State {
 impl WriteConnection {
     /// The connection is opened by the first [`Self::begin`].
     pub(crate) fn new(route: Route) -> Self {
-        Self { route, connection: None, state: State::Idle, warnings: ServerWarnings::new() }
+        Self {
+            route,
+            connection: None,
+            state: State::Idle,
+            warnings: ServerWarnings::new(),
+            round_trip: Duration::ZERO,
+        }
     }
 
     /// Begins a transaction that holds the head's lock, and returns the head.
-    pub(crate) async fn begin(&mut self) -> Result<Head, StoreError> {
+    pub(crate) async fn begin(&mut self, reads: Option<&ReadAhead>) -> Result<Locked, StoreError> {
         if self.state != State::Idle {
             self.rollback().await;
         }
         let was_connected = self.connection.is_some();
-        let mut begun = self.try_begin().await;
+        let mut begun = self.try_begin(reads).await;
         if was_connected && self.connection.is_none() && begun.is_err() {
             // The connection was idle when it broke, for instance because the server was restarted. Nothing was lost
             // with it.
-            begun = self.try_begin().await;
+            begun = self.try_begin(reads).await;
         }
         if begun.is_err() {
             self.rollback().await;
@@ -72,21 +99,34 @@ impl WriteConnection {
         begun
     }
 
-    async fn try_begin(&mut self) -> Result<Head, StoreError> {
+    async fn try_begin(&mut self, reads: Option<&ReadAhead>) -> Result<Locked, StoreError> {
         if self.connection.is_none() {
             self.connection = Some(self.connect().await.map_err(|e| map("connecting", e))?);
         }
+        let reads = reads.filter(|_| self.round_trip >= distant::ROUND_TRIP_MIN);
+        let statements = match reads {
+            Some(reads) => {
+                raw_sql(AssertSqlSafe(format!("{BEGIN}; {}", distant::reading_statements(reads)?)))
+            }
+            None => raw_sql(BEGIN),
+        };
         self.state = State::Open;
+        let sent_at = Instant::now();
         let connection = self.connection.as_mut().ok_or(StoreError::Closed)?;
-        let rows = within(BEGIN_MAX, raw_sql(BEGIN).fetch_all(connection)).await;
+        let rows = within(BEGIN_MAX, statements.fetch_all(connection)).await;
         let rows = rows.map_err(|error| self.failed("locking the head of the log", error))?;
-        read::head(rows.last())
+        self.round_trip = self.round_trip.min(sent_at.elapsed());
+        let head = read::head(rows.first())?;
+        let found = rows.get(1..).unwrap_or_default();
+        Ok(Locked { head, prefetched: reads.map(|reads| Prefetched::decode(reads, found)).transpose()? })
     }
 
-    async fn connect(&self) -> Result<PgConnection, sqlx::Error> {
+    async fn connect(&mut self) -> Result<PgConnection, sqlx::Error> {
         let mut connection = self.route.connect().await?;
+        let sent_at = Instant::now();
         let query = raw_sql(DURABLE).fetch_one(&mut connection);
         let row = within(Duration::from_secs(connect::CONNECT_SECONDS_MAX), query).await?;
+        self.round_trip = sent_at.elapsed();
         match row.try_get::<&str, _>(0)? {
             "off" => Err(sqlx::Error::Configuration("`synchronous_commit` can't be turned on".into())),
             _ => Ok(connection),
@@ -124,48 +164,77 @@ impl WriteConnection {
 
     /// Moves the head and commits. After an error it is unknown whether the commit succeeded, except after
     /// [`StoreError::HeadMoved`]. The next transaction waits for the end of this one, because it holds the lock.
-    pub(crate) async fn commit(&mut self, from: Head, to: Option<Head>) -> Result<(), StoreError> {
-        let result = self.try_commit(from, to).await;
+    pub(crate) async fn commit(&mut self, from: Head, last: LastWrite) -> Result<(), StoreError> {
+        let result = self.try_commit(from, last).await;
         if result.is_err() {
             self.rollback().await;
         }
         result
     }
 
-    async fn try_commit(&mut self, from: Head, to: Option<Head>) -> Result<(), StoreError> {
-        if let Some(to) = to {
-            let statement = Statement::new(MOVE_HEAD)
-                .with(integer(to.offset.get())?)?
-                .with(to.hash.as_bytes().as_slice())?
-                .with(to.recorded_at.as_micros())?
-                .with(integer(from.offset.get())?)?
-                .with(from.hash.as_bytes().as_slice())?;
-            if self.execute(vec![statement]).await? != 1 {
-                let rows = self.rows(read::READING_HEAD, Statement::new(READ_HEAD)).await?;
-                let head = read::head(rows.first())?.offset;
-                return Err(StoreError::HeadMoved { head, continues: from.offset });
+    async fn try_commit(&mut self, from: Head, last: LastWrite) -> Result<(), StoreError> {
+        match last {
+            LastWrite::Nothing => {}
+            LastWrite::MoveHead(to) => self.move_head(from, head_statement(from, to)?).await?,
+            LastWrite::Batch(statement) => self.move_head(from, statement).await?,
+            LastWrite::InlinedBatch(batch) => {
+                return match self.send_commit(format!("{}; COMMIT", batch.text())).await? {
+                    0 => Err(StoreError::Refused("the head has moved although it was locked".into())),
+                    _ => Ok(()),
+                };
             }
         }
+        self.send_commit("COMMIT".to_owned()).await.map(drop)
+    }
+
+    async fn move_head(&mut self, from: Head, statement: Statement) -> Result<(), StoreError> {
+        if self.execute(vec![statement]).await? > 0 {
+            return Ok(());
+        }
+        let rows = self.rows(read::READING_HEAD, Statement::new(READ_HEAD)).await?;
+        Err(StoreError::HeadMoved { head: read::head(rows.first())?.offset, continues: from.offset })
+    }
+
+    /// Sends statements that end with the commit, and returns how many rows they changed.
+    async fn send_commit(&mut self, statements: String) -> Result<u64, StoreError> {
         let warnings = self.warnings.clone();
-        let commit = raw_sql("COMMIT").execute(self.usable_connection()?);
+        let commit = raw_sql(AssertSqlSafe(statements)).execute(self.usable_connection()?);
         match within(STEP_MAX, warnings.without_warning(commit)).await {
-            Ok(Some(_)) => {
+            Ok(done) => {
                 self.state = State::Idle;
-                Ok(())
-            }
-            // If its wait for a standby is cancelled (`pg_cancel_backend`), a commit succeeds with a warning.
-            Ok(None) => {
-                self.state = State::Idle;
-                Err(StoreError::unavailable(
-                    "committing",
-                    "the database warned: a standby may lack the commit",
-                ))
+                done.map(|done| done.rows_affected()).ok_or_else(standby_may_lack_commit)
             }
             Err(error) => {
                 self.discard();
                 Err(map("committing", error))
             }
         }
+    }
+
+    /// Runs a statement of [`crate::whole_batch`] as a transaction of its own. It opens no connection, because the
+    /// caller would take a failure of that for an unknown outcome.
+    pub(crate) async fn commit_conditionally(
+        &mut self,
+        statement: Statement,
+    ) -> Result<ConditionalAppend, StoreError> {
+        let (State::Idle, Some(connection)) = (self.state, &mut self.connection) else {
+            return Ok(ConditionalAppend::Declined);
+        };
+        let error = match within(STEP_MAX, self.warnings.without_warning(statement.execute(connection))).await
+        {
+            Ok(Some(0)) => return Ok(ConditionalAppend::Declined),
+            Ok(Some(_)) => return Ok(ConditionalAppend::Committed),
+            Ok(None) => return Err(standby_may_lack_commit()),
+            Err(error) => error,
+        };
+        if breaks_connection(&error) {
+            self.discard();
+        }
+        if !error::is_rollback(&error) {
+            return Err(map("committing", error));
+        }
+        tracing::debug!(error = error::first_line(&error), "a batch is decided again under the lock");
+        Ok(ConditionalAppend::Declined)
     }
 
     /// Rolls the transaction back, if there is one. If that fails, the connection is dropped, which rolls back too.
@@ -214,4 +283,18 @@ impl WriteConnection {
         }
         error::map(what, error)
     }
+}
+
+fn head_statement(from: Head, to: Head) -> Result<Statement, StoreError> {
+    Statement::new(MOVE_HEAD)
+        .with(integer(to.offset.get())?)?
+        .with(to.hash.as_bytes().as_slice())?
+        .with(to.recorded_at.as_micros())?
+        .with(integer(from.offset.get())?)?
+        .with(from.hash.as_bytes().as_slice())
+}
+
+/// If its wait for a standby is cancelled (`pg_cancel_backend`), a commit succeeds with a warning.
+fn standby_may_lack_commit() -> StoreError {
+    StoreError::unavailable("committing", "the database warned: a standby may lack the commit")
 }

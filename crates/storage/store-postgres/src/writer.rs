@@ -2,9 +2,14 @@
 //! the caller holds a channel, and when that closes, the task rolls back. Appends of this server are processed one at a
 //! time. Between servers, the lock on the head's row decides. Must not know what it writes.
 
-use crate::{connect::Route, statement::Statement, write_connection::WriteConnection};
+use crate::{
+    connect::Route,
+    distant::Prefetched,
+    statement::Statement,
+    write_connection::{LastWrite, Locked, WriteConnection},
+};
 use charter_events::Head;
-use charter_store::StoreError;
+use charter_store::{ConditionalAppend, ReadAhead, StoreError};
 use sqlx::postgres::PgRow;
 use std::time::Duration;
 use tokio::{
@@ -27,7 +32,8 @@ pub(crate) struct Writer {
 }
 
 enum Job {
-    Append(Reply<Session>),
+    Append(Option<ReadAhead>, Reply<Session>),
+    Conditional(Statement, Reply<ConditionalAppend>),
     /// Runs statements in their own transaction and replies with the number of rows the last one changed.
     Once(Vec<Statement>, Reply<u64>),
 }
@@ -35,14 +41,15 @@ enum Job {
 /// An append in progress. Dropping it rolls back.
 pub(crate) struct Session {
     pub(crate) head: Head,
+    /// Present if the database is far away.
+    pub(crate) prefetched: Option<Prefetched>,
     steps: mpsc::Sender<Step>,
 }
 
 enum Step {
     Run(Vec<Statement>, Reply<u64>),
     Read(&'static str, Statement, Reply<Vec<PgRow>>),
-    /// Commits with this new head; `None` if no event was written.
-    Commit(Option<Head>, Reply<()>),
+    Commit(LastWrite, Reply<()>),
     Rollback(Reply<()>),
 }
 
@@ -59,8 +66,8 @@ impl Session {
         self.step(|reply| Step::Read(what, statement, reply)).await
     }
 
-    pub(crate) async fn commit(self, head: Option<Head>) -> Result<(), StoreError> {
-        self.step(|reply| Step::Commit(head, reply)).await
+    pub(crate) async fn commit(self, last: LastWrite) -> Result<(), StoreError> {
+        self.step(|reply| Step::Commit(last, reply)).await
     }
 
     pub(crate) async fn rollback(self) -> Result<(), StoreError> {
@@ -82,8 +89,15 @@ impl Writer {
         Self { jobs, closing, task: tokio::sync::Mutex::new(Some(task)) }
     }
 
-    pub(crate) async fn append(&self) -> Result<Session, StoreError> {
-        self.job(Job::Append).await
+    pub(crate) async fn append(&self, reads: Option<ReadAhead>) -> Result<Session, StoreError> {
+        self.job(|reply| Job::Append(reads, reply)).await
+    }
+
+    pub(crate) async fn commit_conditionally(
+        &self,
+        statement: Statement,
+    ) -> Result<ConditionalAppend, StoreError> {
+        self.job(|reply| Job::Conditional(statement, reply)).await
     }
 
     /// Runs statements in their own transaction, which also takes the head's lock: secrets and records that an append
@@ -118,8 +132,12 @@ impl Task {
         while let Some(job) = self.unless_closed(queue.recv()).await.flatten() {
             match job {
                 // The caller was cancelled while it was waiting.
-                Job::Append(reply) if reply.is_closed() => {}
-                Job::Append(reply) => self.append(reply).await,
+                Job::Append(_, reply) if reply.is_closed() => {}
+                Job::Conditional(_, reply) if reply.is_closed() => {}
+                Job::Append(reads, reply) => self.append(reads, reply).await,
+                Job::Conditional(statement, reply) => {
+                    let _ = reply.send(self.commit_conditionally(statement).await);
+                }
                 Job::Once(statements, reply) => {
                     let result = self.once(statements).await;
                     let _ = reply.send(result);
@@ -141,21 +159,31 @@ impl Task {
         }
     }
 
-    async fn begin(&mut self) -> Result<Head, StoreError> {
+    async fn commit_conditionally(&mut self, statement: Statement) -> Result<ConditionalAppend, StoreError> {
+        tokio::select! {
+            biased;
+            Ok(_) = self.closed.wait_for(|closed| *closed) => {}
+            done = self.connection.commit_conditionally(statement) => return done,
+        }
+        self.connection.discard();
+        Err(StoreError::Closed)
+    }
+
+    async fn begin(&mut self, reads: Option<&ReadAhead>) -> Result<Locked, StoreError> {
         let mut closed = self.closed.clone();
         tokio::select! {
             biased;
             Ok(_) = closed.wait_for(|closed| *closed) => {}
-            begun = self.connection.begin() => return begun,
+            begun = self.connection.begin(reads) => return begun,
         }
         // The connection may still be waiting for the lock.
         self.connection.discard();
         Err(StoreError::Closed)
     }
 
-    async fn append(&mut self, reply: Reply<Session>) {
-        let head = match self.begin().await {
-            Ok(head) => head,
+    async fn append(&mut self, reads: Option<ReadAhead>, reply: Reply<Session>) {
+        let Locked { head, prefetched } = match self.begin(reads.as_ref()).await {
+            Ok(locked) => locked,
             Err(error) => {
                 let _ = reply.send(Err(error));
                 return;
@@ -163,7 +191,7 @@ impl Task {
         };
         let (steps, mut queue) = mpsc::channel(1);
         // If the caller is gone, the session is dropped here and its queue ends at once.
-        let _ = reply.send(Ok(Session { head, steps }));
+        let _ = reply.send(Ok(Session { head, prefetched, steps }));
         loop {
             match self.next_step(&mut queue).await {
                 None => return self.connection.rollback().await,
@@ -178,8 +206,8 @@ impl Task {
                     let _ = reply.send(Ok(()));
                     return;
                 }
-                Some(Step::Commit(to, reply)) => {
-                    let result = self.connection.commit(head, to).await;
+                Some(Step::Commit(last, reply)) => {
+                    let result = self.connection.commit(head, last).await;
                     let _ = reply.send(result);
                     return;
                 }
@@ -199,9 +227,9 @@ impl Task {
     }
 
     async fn once(&mut self, statements: Vec<Statement>) -> Result<u64, StoreError> {
-        let head = self.begin().await?;
+        let head = self.begin(None).await?.head;
         match self.connection.execute(statements).await {
-            Ok(rows) => self.connection.commit(head, None).await.map(|()| rows),
+            Ok(rows) => self.connection.commit(head, LastWrite::Nothing).await.map(|()| rows),
             Err(error) => {
                 self.connection.rollback().await;
                 Err(error)

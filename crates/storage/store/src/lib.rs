@@ -41,7 +41,10 @@ pub use limits::{
     SESSIONS_LISTED_MAX, SNAPSHOT_BYTES_MAX, SNAPSHOT_LOG_PARTS, SNAPSHOTS_KEPT, TAIL_EVENTS,
     TYPE_NAME_BYTES_MAX, USER_AGENT_BYTES_MAX,
 };
-pub use log::{Append, Batch, IdempotencyKey, IdempotencyRecord, LogStore, Staging, consecutive_hashes};
+pub use log::{
+    Append, Batch, ConditionalAppend, IdempotencyKey, IdempotencyRecord, LogStore, ReadAhead, Staging,
+    consecutive_hashes,
+};
 pub use memory::{CommitFault, Hooks, MemoryStore, PauseHandle, PausePoint};
 pub use prefetch::Pages;
 pub use records::{Record, RecordKind, RecordQuery, RecordValue};

@@ -1,7 +1,7 @@
 //! The port of the log: reading it, and appending to it while holding a lock on its head.
 //!
-//! Must not know what the events mean. Offsets have no gaps, because every append holds the head's lock from before its
-//! first decision until it is committed or rolled back.
+//! Must not know what the events mean. Offsets have no gaps, because an append either holds the head's lock from before
+//! its first decision, or takes effect only if the head is still the one that it was decided on.
 
 use crate::{
     chain::Verifier,
@@ -54,6 +54,36 @@ pub trait LogStore: Send + Sync {
     /// [`StoreError::ReadOnly`], [`StoreError::Unavailable`], [`StoreError::Damaged`], [`StoreError::Closed`].
     async fn append(&self) -> Result<Box<dyn Append>, StoreError>;
 
+    /// As [`LogStore::append`], for a caller that writes at most one batch and says beforehand what it will read. A
+    /// store behind a network then needs fewer round trips while it holds the lock. It may report the errors of the
+    /// write only at the commit.
+    ///
+    /// # Errors
+    /// As [`LogStore::append`].
+    async fn append_one_batch(&self, _reads: &ReadAhead) -> Result<Box<dyn Append>, StoreError> {
+        self.append().await
+    }
+
+    /// Whether [`LogStore::append_if_head`] is worth trying.
+    fn appends_conditionally(&self) -> bool {
+        false
+    }
+
+    /// Commits a batch with events in one step, if the log still ends at `expected` and none of the batch's idempotency
+    /// keys has a record. A request that reaches the store after `deadline`, by the store's clock, has no effect.
+    ///
+    /// # Errors
+    /// Any error means that it is **not known** whether the batch is durable. The request may even be under way still,
+    /// until the head moves or the deadline passes.
+    async fn append_if_head(
+        &self,
+        _expected: Head,
+        _batch: &Batch,
+        _deadline: Timestamp,
+    ) -> Result<ConditionalAppend, StoreError> {
+        Ok(ConditionalAppend::Declined)
+    }
+
     /// Returns the record of an idempotency key, if there is one that was not deleted yet.
     ///
     /// # Errors
@@ -84,6 +114,23 @@ pub trait LogStore: Send + Sync {
     async fn database_bytes(&self) -> Result<Option<u64>, StoreError> {
         Ok(None)
     }
+}
+
+/// The result of [`LogStore::append_if_head`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ConditionalAppend {
+    /// The batch is durable, and so are all earlier commits.
+    Committed,
+    /// Nothing was written, for whatever reason. An append under the lock finds out why.
+    Declined,
+}
+
+/// What a caller will read once the head is locked.
+#[derive(Debug, Clone)]
+pub struct ReadAhead {
+    /// The last event that the caller has.
+    pub events_after: Offset,
+    pub keys: Vec<IdempotencyKey>,
 }
 
 /// Collects the hashes of rows that should have the consecutive offsets after `after`. A row that is missing or
@@ -119,6 +166,11 @@ pub fn consecutive_hashes(
 pub trait Append: Send {
     /// The head of the log, including what this append has written so far.
     fn head(&self) -> Head;
+
+    /// Whether the store is so far away that each further read makes other writers wait noticeably.
+    fn is_distant(&self) -> bool {
+        false
+    }
 
     /// Returns events after an offset as [`LogStore::read`] does, up to the head at which this append began.
     ///

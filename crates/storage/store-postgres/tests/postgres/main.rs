@@ -4,6 +4,7 @@
 mod common;
 mod conformance;
 mod damage;
+mod few_round_trips;
 mod lost_connections;
 mod managed;
 mod migration;
