@@ -8,7 +8,7 @@ error_codes! {
 
     /// The `Idempotency-Key` was used for another request.
     IDEMPOTENCY_KEY_REUSED 422 "idempotency_key_reused";
-    /// The request was repeated, and its first response had a secret.
+    /// The request was repeated, but its response had a secret, which is shown only once.
     SECRET_SHOWN_ONCE 409 "secret_shown_once";
 }
 
@@ -48,7 +48,7 @@ error_codes! {
     EVENT_UNKNOWN 503 "event_unknown";
     /// The server's clock differs too much from the database's clock.
     CLOCK_DIFFERS 503 "clock_differs";
-    /// The stream on NATS has another history than the log.
+    /// The events in the stream on NATS differ from the events in the log.
     STREAM_FORKED 503 "stream_forked";
     /// The task that writes the log has ended.
     WRITER_ENDED 503 "writer_ended";

@@ -7,7 +7,7 @@ error_codes! {
 
     /// The projection is being rebuilt already.
     REBUILD_RUNNING 409 "rebuild_running";
-    /// The projection has no held generation.
+    /// The projection has no generation that was built with `--hold`.
     NOTHING_TO_SWITCH_TO 409 "nothing_to_switch_to";
     /// The projection has no earlier generation.
     NOTHING_TO_ROLL_BACK_TO 409 "nothing_to_roll_back_to";
