@@ -6,6 +6,7 @@ mod account_security;
 mod actors;
 mod authzen;
 mod clocks;
+mod conditional_append;
 mod configuration;
 #[cfg(test)]
 mod decision_log;

@@ -63,7 +63,7 @@ pub(crate) struct Job {
     pub(crate) span: Span,
     /// Counts the command against its caller's share of the queue until it is decided, even if the caller stops
     /// waiting.
-    pub(crate) permit: Permits,
+    pub(crate) permit: Option<Permits>,
     /// A costly command keeps its caller's turn until it is decided, so the queue has at most one of each caller.
     pub(crate) costly_turn: Option<BlockingPermit>,
 }

@@ -103,6 +103,11 @@ impl Engine {
         self.inner.servers.active()
     }
 
+    /// Whether no other server used the store when this server last renewed its lease.
+    pub fn is_only_server(&self) -> bool {
+        self.inner.servers.is_alone()
+    }
+
     /// Returns the id of this server. Each start makes a new one.
     pub fn server_id(&self) -> Uuid {
         self.inner.servers.id()

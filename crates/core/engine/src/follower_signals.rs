@@ -1,6 +1,6 @@
 //! The signals between the task that follows the log, and those who wait for it or wake it.
 
-use charter_events::Offset;
+use charter_events::{Head, Offset};
 use std::{
     sync::{
         Mutex, PoisonError,
@@ -40,6 +40,8 @@ pub(crate) struct FollowerSignals {
     pub(crate) last_head_check: Mutex<Option<Instant>>,
     /// The head after this server's last commit.
     pub(crate) committed_head: watch::Sender<Offset>,
+    /// The head that the writer is about to publish.
+    writers_head: Mutex<Option<Head>>,
 }
 
 impl FollowerSignals {
@@ -53,12 +55,22 @@ impl FollowerSignals {
             head_check_requested: Notify::new(),
             last_head_check: Mutex::new(None),
             committed_head: watch::Sender::new(Offset::ZERO),
+            writers_head: Mutex::new(None),
         }
     }
 
     /// Makes the task poll the log at once.
     pub(crate) fn request_poll(&self) {
         self.poll_requested.notify_one();
+    }
+
+    /// Says that the writer will publish this head, so the task need not read and apply the same events.
+    pub(crate) fn expect_from_writer(&self, head: Head) {
+        *self.writers_head.lock().unwrap_or_else(PoisonError::into_inner) = Some(head);
+    }
+
+    pub(crate) fn is_expected_from_writer(&self, head: Head) -> bool {
+        *self.writers_head.lock().unwrap_or_else(PoisonError::into_inner) == Some(head)
     }
 
     /// Reports a durable commit, so that the other servers are notified of it.

@@ -141,6 +141,11 @@ impl Servers {
         self.lock().clone()
     }
 
+    /// Whether this server was the only one when it last renewed its lease.
+    pub(crate) fn is_alone(&self) -> bool {
+        self.lock().len() <= 1
+    }
+
     fn lock(&self) -> MutexGuard<'_, Vec<Lease>> {
         self.active.lock().unwrap_or_else(PoisonError::into_inner)
     }

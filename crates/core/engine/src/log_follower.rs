@@ -25,6 +25,14 @@ use tokio::time::{sleep, timeout};
 
 /// Notifications that are closer together than this count as one.
 const NOTIFICATION_INTERVAL_MIN: Duration = Duration::from_millis(5);
+/// The same while no other server is known. A server that has just started polls anyway.
+const NOTIFICATION_INTERVAL_ALONE: Duration = Duration::from_millis(100);
+/// Every command waits for a poll. While this many wait at once, the task pauses between polls, so that more commands
+/// share a poll, and then a commit.
+const CROWD_MIN: usize = 4;
+const CROWD_PAUSE: Duration = Duration::from_millis(1);
+/// How long the task waits for events that the writer is about to publish.
+const WRITER_WAIT_MAX: Duration = Duration::from_millis(10);
 /// The pause before a store that did not answer is polled again.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 /// The pause before the log is read again while the outcome of a commit is unknown.
@@ -59,6 +67,9 @@ pub(crate) async fn run(inner: Arc<EngineState>) {
                 () = wait_for_notification(&inner) => {}
             }
             run_round(&inner).await;
+            if inner.log_follower.progress.receiver_count() >= CROWD_MIN {
+                sleep(CROWD_PAUSE).await;
+            }
         }
     };
     inner.stop.run_until_cancelled(task).await;
@@ -157,6 +168,10 @@ async fn follow(inner: &EngineState) -> Result<(), LoadError> {
         inner.clock.read_store(polled_at, store_time, LogTime::of(&state.policy));
     }
     let head = polled.head;
+    if inner.log_follower.is_expected_from_writer(head) {
+        // If the writer has failed or is slow, the events are read here after all.
+        let _ = inner.published.wait_for_version(head.offset, WRITER_WAIT_MAX).await;
+    }
     // What the writer has published meanwhile need not be folded again.
     let newest = inner.published.load();
     let state = if newest.head.offset <= head.offset { newest } else { state };
@@ -235,7 +250,8 @@ pub(crate) async fn announce(inner: Arc<EngineState>) {
             let head = *committed_head.borrow_and_update();
             let _ = timeout(inner.config.store_wait, inner.store.notify_head(head)).await;
             // Each notification is a transaction that wakes every server, and they act on no more than these.
-            sleep(NOTIFICATION_INTERVAL_MIN).await;
+            let is_alone = inner.servers.is_alone();
+            sleep(if is_alone { NOTIFICATION_INTERVAL_ALONE } else { NOTIFICATION_INTERVAL_MIN }).await;
         }
     };
     inner.stop.run_until_cancelled(task).await;

@@ -27,7 +27,7 @@ pub(super) async fn kill(fixture: &mut Fixture, rng: &mut Rng) -> anyhow::Result
     Ok(())
 }
 
-/// Kills a server that has written its events, and has not committed them.
+/// Kills a server whose commit is on its way to the database.
 pub(super) async fn kill_within_append(fixture: &mut Fixture, server: usize) -> anyhow::Result<()> {
     fixture.machines.links[server].fail_next_commit(CommitFault::Hold).await?;
     fixture.kill(server)?;
@@ -65,7 +65,7 @@ pub(super) async fn pause(fixture: &Fixture, server: usize, rng: &mut Rng) -> an
     fixture.server(server).resume()
 }
 
-/// Pauses a leader while it has the head of the log locked too.
+/// Pauses a leader within a commit. Unless that is a conditional append, it has the head of the log locked too.
 pub(super) async fn pause_leader(fixture: &mut Fixture, rng: &mut Rng) -> anyhow::Result<()> {
     let leader = fixture.leader(LEADERSHIPS[rng.below(LEADERSHIPS.len())]).await?;
     fixture.machines.links[leader].fail_next_commit(CommitFault::Hold).await?;

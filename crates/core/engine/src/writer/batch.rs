@@ -3,7 +3,12 @@
 //!
 //! Nothing here is visible before it is durable. A refused command leaves no trace, and does not affect the others.
 
-use super::{cost::Cost, obsolete_secrets::obsolete_secrets, timed_access::require_timeable};
+use super::{
+    answers::{Accepted, answer},
+    cost::Cost,
+    obsolete_secrets::obsolete_secrets,
+    timed_access::require_timeable,
+};
 use crate::{
     TRACES,
     command_queue::{Job, Work},
@@ -22,10 +27,10 @@ use charter_store::{
     Append, Batch, Chain, ChainError, IdempotencyKey, IdempotencyRecord, READ_EVENTS_MAX, StoreError,
 };
 use std::{
+    collections::VecDeque,
     panic::{AssertUnwindSafe, catch_unwind},
-    sync::{Arc, atomic::Ordering},
+    sync::Arc,
 };
-use tokio::sync::oneshot;
 use tracing::Span;
 use uuid::Uuid;
 
@@ -33,9 +38,13 @@ use uuid::Uuid;
 /// (`stale`).
 const UNDO_EVENTS_BEHIND_MAX: u64 = 20_000;
 
-type Reply = oneshot::Sender<Result<Receipt, CommandError>>;
+/// After this many events the batch is committed, even if more commands wait.
+const BATCH_EVENTS_MAX: usize = 10_000;
+/// The same for changes of secrets. One command may add the keys of 1,000 users, and a store refuses too many.
+const BATCH_SECRETS_MAX: usize = charter_store::SECRET_WRITES_MAX / 2;
 
-/// A transaction in progress.
+/// The decisions on the first jobs that wait. The jobs stay in their list until they are answered, so dropping a batch
+/// leaves them as they were.
 pub(super) struct StagedBatch {
     policy: Policy,
     /// The policy without what is staged.
@@ -49,15 +58,13 @@ pub(super) struct StagedBatch {
     chain: Chain,
     now: Timestamp,
     pub(super) batch: Batch,
-    replies: Vec<(Reply, Result<Receipt, CommandError>)>,
-    /// The spans of the commands, until they are answered.
-    spans: Vec<Span>,
+    /// One result for each job, in their order.
+    results: Vec<Result<Accepted, CommandError>>,
     /// What listeners begin once the batch is durable.
     after_commit: Vec<AfterCommit>,
 }
 
 impl StagedBatch {
-    /// Starts with the state at the head, which is locked.
     pub(super) fn new(inner: &EngineState, state: &State) -> Self {
         Self {
             policy: (*state.policy).clone(),
@@ -68,19 +75,19 @@ impl StagedBatch {
             chain: Chain::new(state.head),
             now: inner.now_of(&state.policy),
             batch: Batch::default(),
-            replies: Vec::new(),
-            spans: Vec::new(),
+            results: Vec::new(),
             after_commit: Vec::new(),
         }
     }
 
     /// Returns the span of the work that is done for all commands together. It is a child of the first command's span,
     /// and follows from the others.
-    pub(super) fn append_span(&self) -> Span {
-        let Some((first, others)) = self.spans.split_first() else { return Span::none() };
+    pub(super) fn append_span(&self, jobs: &VecDeque<Job>) -> Span {
+        let mut spans = jobs.iter().take(self.results.len()).map(|job| &job.span);
+        let Some(first) = spans.next() else { return Span::none() };
         let events = i64::try_from(self.batch.events.len()).unwrap_or(i64::MAX);
         let span = tracing::info_span!(target: TRACES, parent: first, "append", charter.events = events);
-        for other in others {
+        for other in spans {
             span.follows_from(other);
         }
         span
@@ -100,29 +107,54 @@ impl StagedBatch {
 
     /// Whether a caller will be told that their request succeeded.
     pub(super) fn acknowledges(&self) -> bool {
-        self.replies.iter().any(|(_, result)| result.is_ok())
+        self.results.iter().any(Result::is_ok)
     }
 
-    /// Decides one command. An error is one of the store, and fails the whole transaction.
-    pub(super) async fn process(
+    /// The commands so far are answered first, instead of waiting for a costly command behind them.
+    fn ends_before(&self, next: &Job) -> bool {
+        (next.costly_turn.is_some() && !self.results.is_empty())
+            || self.events() >= BATCH_EVENTS_MAX
+            || self.batch.secrets.len() >= BATCH_SECRETS_MAX
+    }
+
+    /// Decides jobs without asking the store, as if no key had a record. Returns whether the store can confirm all
+    /// results by appending the batch. It can't confirm a refusal: that stores no key, and may be of a repetition.
+    pub(super) fn decide_in_memory(&mut self, inner: &EngineState, jobs: &VecDeque<Job>) -> bool {
+        for job in jobs {
+            if self.ends_before(job) {
+                break;
+            }
+            let Work::Command(request) = &job.work else { return false };
+            // Deciding these twice would take too long, and an undo reads the log.
+            if job.costly_turn.is_some() || matches!(request.command, Command::Undo(_)) {
+                return false;
+            }
+            match job.span.in_scope(|| self.decide(inner, request, Cost::Low)) {
+                Ok(accepted) if self.batch.secrets.is_empty() => self.results.push(Ok(accepted)),
+                _ => return false,
+            }
+        }
+        self.events() > 0
+    }
+
+    /// Decides jobs while the head is locked. An error is one of the store, and fails the whole transaction.
+    pub(super) async fn decide_under_lock(
         &mut self,
         inner: &EngineState,
         append: &mut dyn Append,
-        job: Job,
+        jobs: &mut VecDeque<Job>,
     ) -> Result<(), StoreError> {
-        let Job { work, reply, span, permit: _until_decided, costly_turn } = job;
-        let cost = if costly_turn.is_some() { Cost::High } else { Cost::Low };
-        let result = match self.result_of(inner, append, work, cost, &span).await {
-            Ok(result) => result,
-            Err(error) => {
-                self.replies.push((reply, Err(CommandError::Unavailable { reason: "" })));
-                return Err(error);
+        for job in jobs {
+            if self.ends_before(job) {
+                break;
             }
-        };
-        self.replies.push((reply, result));
-        self.spans.push(span);
-        if self.is_policy_spoiled {
-            return Err(StoreError::Refused("the commands of a batch can't be applied again".to_owned()));
+            let result = self.result_of(inner, append, job).await?;
+            self.results.push(result);
+            job.permit = None;
+            job.costly_turn = None;
+            if self.is_policy_spoiled {
+                return Err(StoreError::Refused("the commands of a batch can't be applied again".to_owned()));
+            }
         }
         Ok(())
     }
@@ -132,28 +164,27 @@ impl StagedBatch {
         &mut self,
         inner: &EngineState,
         append: &mut dyn Append,
-        work: Work,
-        cost: Cost,
-        span: &Span,
-    ) -> Result<Result<Receipt, CommandError>, StoreError> {
-        if let Some(key) = idempotency_key(work.caller(), work.meta()) {
+        job: &mut Job,
+    ) -> Result<Result<Accepted, CommandError>, StoreError> {
+        if let Some(key) = idempotency_key(job.work.caller(), job.work.meta()) {
             let record = match self.batch.idempotency_records.iter().find(|record| record.key == key) {
                 Some(record) => Some(record.clone()),
                 None => append.idempotency_record(&key).await?,
             };
             if let Some(record) = record {
-                return Ok(repeated_receipt(work.meta(), &record));
+                return Ok(repeated_receipt(job.work.meta(), &record).map(Accepted::without_details));
             }
         }
-        Ok(match work {
-            Work::Command(mut request) => {
-                self.update_undo(append, &mut request).await?;
-                cost.run(|| span.in_scope(|| self.decide(inner, *request, cost)))
+        Ok(match &mut job.work {
+            Work::Command(request) => {
+                self.update_undo(append, request).await?;
+                let cost = if job.costly_turn.is_some() { Cost::High } else { Cost::Low };
+                cost.run(|| job.span.in_scope(|| self.decide(inner, request, cost)))
             }
             Work::Unchanged(origin) => {
                 let receipt = Receipt::without_events(self.chain.head().offset);
                 self.record(&origin.caller, &origin.meta, &receipt, false);
-                Ok(receipt)
+                Ok(Accepted::without_details(receipt))
             }
             // The record was deleted for its age, or lost in a failover.
             Work::Repeated(_) => {
@@ -181,7 +212,12 @@ impl StagedBatch {
         Ok(())
     }
 
-    fn decide(&mut self, inner: &EngineState, request: Request, cost: Cost) -> Result<Receipt, CommandError> {
+    fn decide(
+        &mut self,
+        inner: &EngineState,
+        request: &Request,
+        cost: Cost,
+    ) -> Result<Accepted, CommandError> {
         let _deciding = tracing::info_span!(target: TRACES, "decide").entered();
         // A rule that panics is a bug. It must fail this command only, not the writer.
         let decided = catch_unwind(AssertUnwindSafe(|| {
@@ -197,7 +233,7 @@ impl StagedBatch {
                 return Err(changed_meanwhile());
             }
             let decided =
-                cost.limit(&request.caller, || decide_at(inner, &self.policy, &request, self.now))??;
+                cost.limit(&request.caller, || decide_at(inner, &self.policy, request, self.now))??;
             inner.servers.require_readable_by_all(&decided.events)?;
             require_timeable(inner, &decided.events)?;
             let react = |listener: Arc<dyn Listener>| {
@@ -206,7 +242,7 @@ impl StagedBatch {
             let after_commit: Vec<_> = inner.listeners.all().into_iter().filter_map(react).collect();
             let command_id = CommandId::new(Uuid::now_v7());
             let ended = obsolete_secrets(&decided.events);
-            let events = self.stage(&request, command_id, &decided)?;
+            let events = self.stage(request, command_id, &decided)?;
             Ok((command_id, decided, events, ended, after_commit))
         }))
         .unwrap_or_else(|_| {
@@ -217,16 +253,15 @@ impl StagedBatch {
             self.restore_policy();
         }
         let (command_id, decided, events, ended, after_commit) = decided?;
-        if let Some(counter) = &request.meta.ended_credentials {
-            counter.store(decided.ended_credentials, Ordering::Relaxed);
-        }
-        if let Some(slot) = &request.meta.item_results {
-            slot.get_or_init(|| decided.items);
-        }
         self.applied.extend(decided.events);
         self.batch.secrets.extend(ended);
         self.after_commit.extend(after_commit);
-        Ok(self.accept(request, command_id, decided.created, events))
+        let receipt = self.accept(request, command_id, decided.created, events);
+        Ok(Accepted {
+            receipt,
+            ended_credentials: Some(decided.ended_credentials),
+            items: Some(decided.items),
+        })
     }
 
     /// Applies the accepted commands again. Only a bug makes this necessary, whereas a copy of the policy from before
@@ -273,7 +308,7 @@ impl StagedBatch {
 
     fn accept(
         &mut self,
-        request: Request,
+        request: &Request,
         command_id: CommandId,
         created: Option<Uuid>,
         events: Vec<StoredEvent>,
@@ -282,8 +317,10 @@ impl StagedBatch {
         let first = events.first().map_or(last, |event| event.offset);
         if !events.is_empty() {
             self.batch.events.extend(events);
-            self.batch.secrets.extend(request.secrets);
-            self.batch.secrets.extend(request.credential.map(|credential| credential.beginning_at(last)));
+            self.batch.secrets.extend_from_slice(&request.secrets);
+            self.batch
+                .secrets
+                .extend(request.credential.clone().map(|credential| credential.beginning_at(last)));
         }
         let receipt = Receipt { command_id, first, last, created, repeated: false };
         self.record(&request.caller, &request.meta, &receipt, request.returns_secret);
@@ -315,54 +352,34 @@ impl StagedBatch {
             self.after_commit.drain(..).for_each(|begin| begin());
         }
         #[expect(clippy::cast_precision_loss, reason = "a histogram takes floats; a batch is short")]
-        metrics::histogram!("charter_writer_batch_commands").record(self.replies.len() as f64);
+        metrics::histogram!("charter_writer_batch_commands").record(self.results.len() as f64);
     }
 
     /// Does before the commit what must come after it, if a test seeded that bug.
     #[cfg(feature = "failpoints")]
-    pub(super) fn apply_seeded_bug(&mut self, inner: &EngineState) {
+    pub(super) fn apply_seeded_bug(&mut self, inner: &EngineState, jobs: &mut VecDeque<Job>) {
         use crate::failpoints::Bug;
         match inner.config.seeded_bug {
             Some(Bug::PublishEarly) => drop(inner.published.publish(self.policy.clone(), self.head())),
-            Some(Bug::AnswerEarly) => {
-                for (reply, result) in self.replies.drain(..) {
-                    let _ = reply.send(result);
-                }
-            }
+            Some(Bug::AnswerEarly) => self.answer(jobs),
             _ => {}
         }
     }
 
-    pub(super) fn reply_all(self) {
-        for (reply, result) in self.replies {
-            let outcome = match &result {
-                Ok(receipt) if receipt.repeated => "repeated",
-                Ok(_) => "accepted",
-                Err(CommandError::Unavailable { .. }) => "unavailable",
-                Err(_) => "refused",
-            };
-            metrics::counter!("charter_commands_total", "outcome" => outcome).increment(1);
-            // If the caller has stopped waiting, the result of the command stays the same.
-            let _ = reply.send(result);
-        }
-    }
-
-    /// Answers that nothing was written, as far as is known. This includes refusals, because they may depend on another
-    /// command that is lost.
-    pub(super) fn reply_unavailable(self, reason: &'static str) {
-        for (reply, _) in self.replies {
-            metrics::counter!("charter_commands_total", "outcome" => "unavailable").increment(1);
-            let _ = reply.send(Err(CommandError::Unavailable { reason }));
+    /// Answers the jobs that were decided, and takes them out of their list.
+    pub(super) fn answer(&mut self, jobs: &mut VecDeque<Job>) {
+        for (result, job) in self.results.drain(..).zip(std::iter::from_fn(|| jobs.pop_front())) {
+            answer(job, result);
         }
     }
 }
 
 /// Decides a command as the writer would, on a copy of the published policy, and stores what it would do in the slot.
 /// The staged events are dropped.
-pub(crate) fn preview(inner: &EngineState, request: Request, slot: &PreviewSlot) -> CommandError {
+pub(crate) fn preview(inner: &EngineState, request: &Request, slot: &PreviewSlot) -> CommandError {
     let state = inner.published.load();
     let mut stage = StagedBatch::new(inner, &state);
-    match stage.decide(inner, request, Cost::High) {
+    match stage.decide(inner, request, Cost::High).map(|accepted| accepted.deliver(&request.meta)) {
         Err(error) => error,
         Ok(Receipt { created, .. }) => {
             slot.fill(Preview {

@@ -14,6 +14,7 @@ pub(super) async fn catch_up(inner: &EngineState, append: &mut dyn Append) -> Re
     let head = append.head();
     let state = inner.published.load();
     let Some(mut folding) = folding_if_behind(&state, &head)? else { return Ok(state) };
+    inner.log_follower.expect_from_writer(head);
     while folding.head().offset < head.offset {
         let at = folding.head().offset;
         let page = append.read_since(at, page_limit(at, &head)).await?;

@@ -2,25 +2,21 @@
 //!
 //! Callers only wait. A queued command is carried out even if its caller stops waiting.
 //!
-//! For each batch of at most 128 commands, the store gets these requests, from the third on with the head locked:
-//! 1. which servers are active, but only while one of them is of an older build;
-//! 2. the lock on the head (waits for the batches of other servers, with a timeout);
-//! 3. the events that other servers appended, in pages of 2,000; nothing if there are none;
-//! 4. the idempotency records of all commands that have a key; for each undo, the events since it read the log;
-//! 5. the write of all events, idempotency records and secrets;
-//! 6. the commit. If it fails, one more lock, read and commit find out the outcome. A batch that acknowledges a request
-//!    is committed even if it writes nothing: what it has found may be visible, and not yet durable.
-//!
-//! Besides these, a refusal without the writer reads the head once, and the other servers are notified of commits,
-//! without delaying the answers.
+//! A batch has at most 128 commands, and [`transaction`] describes its requests to the store. Besides those, a refusal
+//! without the writer reads the head once, and the other servers are notified of commits, without delaying the answers.
 
+mod answers;
 mod batch;
 mod cost;
+mod failure;
 mod follow;
+mod head_lock;
 mod obsolete_secrets;
+mod pending;
 mod precheck;
 mod task;
 mod timed_access;
+mod transaction;
 
 use crate::{
     TRACES,
@@ -97,7 +93,7 @@ async fn enqueue(
         .permits
         .try_acquire(ClientKey::caller(work.caller()), 1)
         .ok_or(CommandError::QueueFull)?;
-    let job = Box::new(Job { work, reply, span, permit, costly_turn });
+    let job = Box::new(Job { work, reply, span, permit: Some(permit), costly_turn });
     inner.queue.sender.try_send(WriterMessage::Command(job)).map_err(|error| match error {
         mpsc::error::TrySendError::Full(_) => CommandError::QueueFull,
         mpsc::error::TrySendError::Closed(_) => {
@@ -177,7 +173,7 @@ async fn preview(inner: &Arc<EngineState>, request: Request, slot: PreviewSlot) 
     let name = request.command.name();
     let client = ClientKey::caller(&request.caller);
     let shared = Arc::clone(inner);
-    let decide = move || batch::preview(&shared, request, &slot);
+    let decide = move || batch::preview(&shared, &request, &slot);
     match inner.previews.run(client, inner.config.version_wait, decide).await {
         Ok(outcome) => outcome,
         Err(BlockingError::Busy) => CommandError::PreviewsBusy,
