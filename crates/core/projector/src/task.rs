@@ -117,7 +117,7 @@ async fn wait_for_work(
     let poll_every = projector.config.tables_poll_every;
     let poll_at = Instant::now() + poll_every;
     let interval = interval.saturating_sub(ROUND_INTERVAL_MIN).min(poll_every);
-    let is_shared = projector.engine.config().follow_every.is_some();
+    let is_shared = !projector.engine.is_only_server();
     let limit = if is_shared { BurstLimit::SHARED_DATABASE } else { BurstLimit::ONLY_SERVER };
     let next_round = async {
         tokio::select! {
