@@ -33,7 +33,8 @@ pub static ACCESS_INDEX: Spec = Spec {
         about: "The role, or one permission key, of a grant in `grants`.",
         columns: COLUMNS,
         key: KEY_COLUMNS,
-        indexes: &[&["permission", "scope_id"], &["role_id", "scope_id"], &["subject_id"], &["grant_id"]],
+        // Each index costs every command time. `grants` serves the lookups by grant, by role and by subject.
+        indexes: &[&["permission", "scope_id"]],
     }],
 };
 

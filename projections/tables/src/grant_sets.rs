@@ -33,7 +33,8 @@ pub static GRANT_SETS: Spec = Spec {
         about: "A grant that has not been revoked, ended or recorded as expired.",
         columns: COLUMNS,
         key: KEY_COLUMNS,
-        indexes: &[&["grant_id"], &["role_id"], &["scope_id"], &["expires_at"], &["position"]],
+        // `access_entries` serves the lookups by scope. With `position`, the new grants of a role share their pages.
+        indexes: &[&["grant_id"], &["role_id", "position"], &["expires_at"]],
     }],
 };
 
