@@ -4,6 +4,7 @@
 //! report reads those blocks, and says for which time they are complete (`coverage`). Must not know HTTP, or who may
 //! read what.
 
+mod check_series;
 mod config;
 mod coverage;
 mod error;
@@ -22,6 +23,7 @@ mod search;
 mod stored;
 mod usage;
 
+pub use check_series::CheckSeries;
 pub use config::{DecisionLogConfig, DecisionSink};
 pub use coverage::{Coverage, Gap, GapCause};
 pub use error::DecisionLogError;

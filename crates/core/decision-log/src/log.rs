@@ -1,6 +1,7 @@
 //! [`DecisionLog`], and the calls by which decisions are recorded. They only count in memory, and can't fail.
 
 use crate::{
+    check_series::CheckSeries,
     config::{DecisionLogConfig, DecisionSink},
     folder_lists::grants_reaching,
     question::{Asked, Asker, Question, Source},
@@ -74,11 +75,7 @@ impl DecisionLog {
         scope: Scope,
         decision: &Decision,
     ) {
-        let question =
-            Question { asker, user, asked: Asked::Check { permission: permission.clone(), scope } };
-        let is_own = question.is_sent_by_its_user();
-        let key = RowKey { question, answer: Answer::of(decision) };
-        self.count(Occurrence { key, version: decision.version, at: decision.at, is_own });
+        CheckSeries::new(self, asker, user).record(permission, scope, decision);
     }
 
     /// Evaluates a caller's own permission as [`AccessControl::is_allowed`] does, and records the decision.
@@ -158,11 +155,17 @@ impl DecisionLog {
     }
 
     fn count(&self, occurrence: Occurrence) {
+        self.count_all([occurrence]);
+    }
+
+    pub(crate) fn count_all(&self, occurrences: impl IntoIterator<Item = Occurrence>) {
         let Some(mut recording) = self.recording() else { return };
-        if recording.advance(occurrence.at) {
-            self.period_ended.notify_one();
+        for occurrence in occurrences {
+            if recording.advance(occurrence.at) {
+                self.period_ended.notify_one();
+            }
+            recording.count(occurrence, || self.engine.head());
         }
-        recording.count(occurrence, || self.engine.head());
     }
 
     pub(crate) fn recording(&self) -> Option<MutexGuard<'_, Recording>> {

@@ -12,7 +12,7 @@ use crate::{
     request_context::{AuthenticatedRequest, READ_DECISIONS, core_key},
 };
 use charter_api_types as dto;
-use charter_control::decision_log::Asker;
+use charter_control::decision_log::CheckSeries;
 use charter_events::{
     CeilingId, InvalidName, ObjectId, ObjectReference, ObjectType, PermissionKey, Scope, UserId,
 };
@@ -20,7 +20,7 @@ use charter_policy::{
     AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, PreparedCheck, Verdict,
 };
 use smallvec::SmallVec;
-use std::{borrow::Cow, sync::LazyLock};
+use std::{borrow::Cow, cell::RefCell, sync::LazyLock};
 
 /// Every check needs these, so they are parsed once.
 static READ_USERS_KEY: LazyLock<Option<PermissionKey>> = LazyLock::new(|| core_key("core.user.read").ok());
@@ -128,7 +128,7 @@ pub struct Questions<'a> {
     /// A quicker way to learn that the caller has that permission.
     prepared_read: Option<PreparedCheck<'a>>,
     /// Present if the decisions go into the decision log.
-    asker: Option<Asker>,
+    recording: Option<RefCell<CheckSeries<'a>>>,
 }
 
 impl<'a> Questions<'a> {
@@ -144,29 +144,29 @@ impl<'a> Questions<'a> {
         let may_see_accounts = is_caller || READ_USERS_KEY.as_ref().is_some_and(reads_users);
         let subject = QuestionSubject { user, is_caller, may_see_accounts };
         let read_decisions = READ_DECISIONS_KEY.as_ref().ok_or_else(Problem::internal)?;
+        let log = request.app.control.decision_log();
+        let series =
+            request.asker_about(user).zip(user).map(|(asker, user)| CheckSeries::new(log, asker, user));
         Ok(Self {
             request,
             name,
             subject,
             prepared_read: request.policy.at(request.now).prepare(&request.caller, read_decisions),
             read_decisions,
-            asker: request.asker_about(user),
+            recording: series.map(RefCell::new),
         })
     }
 
     /// Keeps the questions out of the decision log: to ask why a user has access is no use of it.
     #[must_use]
     pub fn unrecorded(self) -> Self {
-        Self { asker: None, ..self }
+        Self { recording: None, ..self }
     }
 
     fn check_and_record(&self, permission: &PermissionKey, scope: Scope) -> Decision {
         let decision = check(self.request, self.subject, permission, scope);
-        if let Some(asker) = self.asker
-            && let Some(user) = self.subject.user
-        {
-            let log = self.request.app.control.decision_log();
-            record_once(|| log.record_check(asker, user, permission, scope, &decision));
+        if let Some(series) = &self.recording {
+            record_once(|| series.borrow_mut().record(permission, scope, &decision));
         }
         decision
     }

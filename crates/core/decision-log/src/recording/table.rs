@@ -40,6 +40,15 @@ struct Counter {
     block: usize,
 }
 
+impl Counter {
+    /// Returns the block of the row.
+    fn count_again(&mut self, at: Timestamp) -> usize {
+        self.tally.count += 1;
+        self.tally.last_at = self.tally.last_at.max(at);
+        self.block
+    }
+}
+
 #[derive(Default)]
 struct Block {
     rows: Range<usize>,
@@ -70,6 +79,9 @@ pub(crate) struct Table {
     /// Whether the store has the period. Without that, nothing would ever delete its blocks.
     pub(crate) is_stored: bool,
     rows: IndexMap<RowKey, Counter, RandomState>,
+    /// The row after the last row that was counted again. A page of an application asks the same questions in the same
+    /// order each time, so this row is tried before the hash table, which is too large for the processor's caches.
+    likely_row: usize,
     rows_max: usize,
     bytes_left: usize,
     blocks: Vec<Block>,
@@ -84,6 +96,7 @@ impl Table {
             period,
             is_stored: false,
             rows: IndexMap::with_capacity_and_hasher(rows_max, RandomState::default()),
+            likely_row: 0,
             rows_max,
             bytes_left: rows_max * USUAL_ROW_BYTES,
             blocks: Vec::new(),
@@ -113,13 +126,17 @@ impl Table {
     /// Returns the block of the row, unless there is no room for it.
     fn count_in_row(&mut self, occurrence: Occurrence, head: impl FnOnce() -> Head) -> Option<usize> {
         let Occurrence { key, version, at, is_own } = occurrence;
+        if let Some((_, counter)) =
+            self.rows.get_index_mut(self.likely_row).filter(|(likely, _)| **likely == key)
+        {
+            self.likely_row += 1;
+            return Some(counter.count_again(at));
+        }
         let is_full = self.is_full();
         let vacant = match self.rows.entry(key) {
             Entry::Occupied(known) => {
-                let counter = known.into_mut();
-                counter.tally.count += 1;
-                counter.tally.last_at = counter.tally.last_at.max(at);
-                return Some(counter.block);
+                self.likely_row = known.index() + 1;
+                return Some(known.into_mut().count_again(at));
             }
             Entry::Vacant(vacant) => vacant,
         };
