@@ -101,7 +101,7 @@ func (t *transport) header(call call) http.Header {
 		header.Set("Content-Type", "application/json")
 	}
 	if call.isChange {
-		header.Set("Idempotency-Key", hex.EncodeToString(randomBytes(16)))
+		header.Set("Idempotency-Key", newIdempotencyKey())
 	}
 	if call.actingFor != "" {
 		header.Set("Charter-Acting-For", call.actingFor)
@@ -230,6 +230,11 @@ func sleep(ctx context.Context, pause time.Duration) error {
 	case <-timer.C:
 	}
 	return ctx.Err()
+}
+
+// Keys that begin with the time are cheaper for Charter's database, which stores them in order.
+func newIdempotencyKey() string {
+	return fmt.Sprintf("%012x", time.Now().UnixMilli()) + hex.EncodeToString(randomBytes(10))
 }
 
 func randomBytes(count int) []byte {

@@ -56,7 +56,7 @@ export class Transport {
   async send<Answer>(call: Call<Answer>): Promise<Answer> {
     const headers = new Headers({ Authorization: `Bearer ${this.#token}` });
     if (call.body !== undefined) headers.set("Content-Type", "application/json");
-    if (call.kind === "change") headers.set("Idempotency-Key", crypto.randomUUID());
+    if (call.kind === "change") headers.set("Idempotency-Key", newIdempotencyKey());
     if (call.actingFor !== undefined) headers.set("Charter-Acting-For", call.actingFor);
     if (call.overwrites) headers.set("If-Match", "*");
     const body = call.body === undefined ? null : JSON.stringify(call.body);
@@ -155,4 +155,9 @@ async function jsonOf(response: Response): Promise<unknown> {
   } catch {
     return undefined;
   }
+}
+
+/** Keys that begin with the time are cheaper for Charter's database, which stores them in order. */
+function newIdempotencyKey(): string {
+  return `${Date.now().toString(16).padStart(12, "0")}-${crypto.randomUUID()}`;
 }

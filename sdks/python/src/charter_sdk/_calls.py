@@ -4,9 +4,10 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import partial
+from secrets import token_hex
+from time import time_ns
 from typing import Any, Generic, Literal, TypeVar, get_args
 from urllib.parse import quote, urlencode
-from uuid import uuid4
 
 from . import _replies
 from .access_requests import AccessRequest, RequestView
@@ -86,10 +87,15 @@ def require_role_or_permissions(role: str | None, permissions: Sequence[str] | N
         raise invalid_argument("role", "give either `role` or `permissions`")
 
 
+def new_idempotency_key() -> str:
+    """Keys that begin with the time are cheaper for Charter's database, which stores them in order."""
+    return f"{time_ns() // 1_000_000:012x}{token_hex(10)}"
+
+
 def change_headers(key: str | None = None) -> dict[str, str]:
     if key is not None and not is_header_value(key):
         raise invalid_argument("idempotency_key", "must be printable ASCII")
-    return {"Idempotency-Key": key or uuid4().hex}
+    return {"Idempotency-Key": key or new_idempotency_key()}
 
 
 def checks(user: str, pairs: Iterable[tuple[str, str]]) -> list[Call[list[bool]]]:

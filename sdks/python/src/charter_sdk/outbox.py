@@ -4,12 +4,11 @@ import logging
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Any, Literal
-from uuid import uuid4
 
 import sqlalchemy as sa
 
 from ._base import Permission
-from ._calls import user_to_act_for
+from ._calls import new_idempotency_key, user_to_act_for
 from ._delivery import Delivery, Refusal
 from ._pending import without
 from .client import Charter
@@ -178,4 +177,4 @@ class Outbox:
         return self.table.select().where(self._state == state).order_by(self.table.c.id)
 
     def _insert(self, stored: object) -> sa.Insert:
-        return self.table.insert().values(idempotency_key=uuid4().hex, changes=stored)
+        return self.table.insert().values(idempotency_key=new_idempotency_key(), changes=stored)

@@ -78,7 +78,8 @@ impl Transport {
             request = request.header(ACTING_FOR, user);
         }
         if request.is_change {
-            request = request.header(IDEMPOTENCY_KEY, Uuid::new_v4().to_string());
+            // Keys that begin with the time are cheaper for the database, which stores them in order.
+            request = request.header(IDEMPOTENCY_KEY, Uuid::now_v7().to_string());
         }
         let mut retries = 0;
         loop {
