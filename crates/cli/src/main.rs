@@ -20,12 +20,9 @@ mod suggestions;
 mod variables;
 mod verb_groups;
 
+use charter_allocator as _;
 use exit::{Cause, Failure};
 use std::{process::ExitCode, time::Duration};
-
-/// Requests and replays make many small allocations, which are often freed by another thread.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// How long unfinished background work may delay the end of the program.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);

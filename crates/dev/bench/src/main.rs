@@ -30,15 +30,12 @@ mod stream;
 mod tables;
 mod world;
 
+use charter_allocator as _;
 use charter_testkit::workload::Size;
 use clap::{Parser, Subcommand, ValueEnum};
 use report::Report;
 use std::{path::PathBuf, time::Instant};
 use world::{Options, World};
-
-/// The allocator of the program `charter`.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Measure Charter against its goals and its peers.
 #[derive(Parser)]
