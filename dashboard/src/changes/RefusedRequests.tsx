@@ -44,7 +44,7 @@ function Numbers({ requests: count, users, complete, only_own, coverage }: Props
   if (count === 0) {
     return complete && !only_own
       ? t("None of the checks recorded since {time} would now be refused.", { time })
-      : t("None of those that were tried would now be refused.");
+      : t("None of the checks that were tried would now be refused.");
   }
   const people = t("{count} person|{count} people", { count: users });
   return (

@@ -24,7 +24,7 @@ export function limits({ exact, complete, hidden_lines }: Summary): string[] {
   const texts = [];
   if (!exact) texts.push(t("Not everything was compared: more users may gain or lose."));
   else if (!complete) texts.push(t("The numbers are exact, but there was too much to list: some lines are missing."));
-  if (hidden_lines > 0) texts.push(t("Some changes are on objects that you may not see. They are counted."));
+  if (hidden_lines > 0) texts.push(t("Some changes are on objects that you may not see. The numbers include them."));
   return texts;
 }
 

@@ -45,7 +45,8 @@ function useSearch(text: string) {
       toChoice: (item: Item) => Choice,
     ): Choices {
       const choices = (read.data?.items ?? []).map(toChoice);
-      const partial = as_of && read.data?.next ? t("In the past, only the first 500 are searched.") : undefined;
+      const partial =
+        as_of && read.data?.next ? t("When you look at the past, only the first 500 are searched.") : undefined;
       return {
         choices: as_of ? matching(choices, text) : choices,
         isLoading: read.isFetching,

@@ -16,7 +16,7 @@ export function secondsOf({ length = NO_END, until }: Values, start: number): nu
   if (length === NO_END) return undefined;
   if (length !== UNTIL) return Number(length);
   const seconds = Math.round((Date.parse(fromLocalInput(until) ?? "") - start) / 1_000);
-  if (!(seconds > 0)) throw new Error(t("Choose an end that is still to come."));
+  if (!(seconds > 0)) throw new Error(t("Choose an end in the future."));
   return seconds;
 }
 

@@ -53,11 +53,13 @@ export function ManagedMark(props: Props) {
 /** For a dialog that changes the grant. */
 export function ManagedWarning(props: Props) {
   const { set, isUnknown } = useManagingSet(props);
-  if (isUnknown) return <p className="hint">{t("Whether a set of files manages this grant can't be seen.")}</p>;
+  if (isUnknown) return <p className="hint">{t("It is not known whether a set of files manages this grant.")}</p>;
   return (
     set && (
       <Note icon="warn">
-        {t("Managed by the set “{set}”. Change its files too, or its next apply brings the grant back.", { set })}
+        {t("Managed by the set “{set}”. Change the set's files too, or applying them will bring the grant back.", {
+          set,
+        })}
       </Note>
     )
   );

@@ -21,7 +21,7 @@ export function readKeysFor(permission: Permission, object: CharterObject, types
 export function CantSeeNote({ permissions }: { permissions: string[] }) {
   return (
     <Note icon="warn">
-      {t("This does not let them see what it applies to. For that, also allow {permissions}.", {
+      {t("This does not let them see the objects that it applies to. For that, also allow {permissions}.", {
         permissions: list([...new Set(permissions)].map((name) => `“${name}”`)),
       })}
     </Note>

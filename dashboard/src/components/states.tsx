@@ -22,7 +22,7 @@ export function NoPermission({ missing }: { missing: string[] }) {
     <Note icon="lock">
       <strong>{t("You may not see this.")}</strong>{" "}
       {missing.length > 0 &&
-        rich("It takes {permission}. An administrator or the owner can give it to you.", {
+        rich("You need {permission}. An administrator or the owner can give it to you.", {
           permission: <code>{missing.join(", ")}</code>,
         })}
     </Note>

@@ -73,7 +73,7 @@ function causesOf({ explanation: { scopes = [] }, details, outcome }: Answer): s
   const expired = inactive_grants.find((grant) => grant.expired && grant.effect === "allow");
   const causes = [
     last && last.kind !== "global" && t("Inheritance is off {where}.", { where: onScope(last) }),
-    allowed_above && t("So it does not count that it is allowed {where}.", { where: onScope(allowed_above) }),
+    allowed_above && t("The grant that allows it {where} therefore does not apply.", { where: onScope(allowed_above) }),
     expired && t("A grant that allowed it ended on {time}.", { time: fullTime(expired.at) }),
     allowed_from && t("A grant allows it from {time}.", { time: fullTime(allowed_from) }),
   ];
@@ -92,7 +92,7 @@ function Verdict(answer: Answer) {
   const values = { user: user.name, permission: usePermissions(object).describe(explanation.permission), where };
   const shown = explanation.decision.does_not_apply ? "not_set" : state;
   const presentTitle = explanation.decision.does_not_apply
-    ? t("“{permission}” means nothing {where}.", values)
+    ? t("“{permission}” does not apply {where}.", values)
     : {
         allowed: t("Yes, {user} has “{permission}” {where}.", values),
         denied: t("No, {user} is denied “{permission}” {where}.", values),
@@ -116,8 +116,8 @@ function Verdict(answer: Answer) {
       <span className="marked">{`${grant ? saying(grant) : state === "allowed" ? t("Allowed") : t("Denied")} ${onScope(scope)}`}</span>
     );
     return grant?.subject.group
-      ? rich("{rule}, and {user} is a member. No nearer scope says anything.", { rule, user: user.name })
-      : rich("{rule}. No nearer scope says anything.", { rule });
+      ? rich("{rule}, and {user} is a member. No nearer grant applies.", { rule, user: user.name })
+      : rich("{rule}. No nearer grant applies.", { rule });
   };
   return (
     <>

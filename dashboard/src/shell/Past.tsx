@@ -24,7 +24,7 @@ function MomentDialog() {
       >
         <p className="intro">
           {t(
-            "Objects, people, roles and answers are shown as they were. The history also leads to the moment of each change.",
+            "Objects, people, roles and answers are shown as they were. You can also go to a moment from a change in the history.",
           )}
         </p>
         <Fields form={form} error={undefined}>

@@ -98,7 +98,9 @@ function Question({ wanted, user }: QuestionProps) {
   const hasForm = options && (options.password || !options.provider);
   return (
     <Dialog title={t("Confirm that it is you")} isOnTop onClose={cancelProof}>
-      <p className="intro">{t("This step needs a fresh proof. Afterwards it goes on with what you entered.")}</p>
+      <p className="intro">
+        {t("This step needs a fresh proof of who you are. It then continues with what you entered.")}
+      </p>
       {wanted.isRepeated && (
         <Note icon="warn" alert>
           {t("The server did not accept the last sign-in as a fresh proof.")}
@@ -133,5 +135,5 @@ export function ProvedAtProvider() {
     // A browser may refuse this, and then the page says what to do.
     window.close();
   }, [id]);
-  return <Entry title={t("You can close this tab")} intro={t("Charter continues in the one that you came from.")} />;
+  return <Entry title={t("You can close this tab")} intro={t("Charter continues in the tab that you came from.")} />;
 }

@@ -94,7 +94,7 @@ test("a deny never looks like access, and a set's grants are marked", async ({ s
   await expect(ada.row(/Managed by the set “games”/)).toContainText("Playtesters");
   await ada.inspect("sharing-marks");
   await ada.press(/^Revoke: Playtesters, Builder/);
-  await expect(ada.dialog).toContainText("its next apply brings the grant back");
+  await expect(ada.dialog).toContainText("applying them will bring the grant back");
   await ada.press("Cancel", ada.dialog);
 
   await ada.press(/^Lift the deny: Sam Okafor/);
@@ -109,7 +109,7 @@ test("every user can ask why not, and what an owner shares can be seen", async (
   await site.api("POST", "/grants", { ...grant, not_before: "2099-05-17T12:00:00Z" });
   await ada.open("/why?user=erin.walsh&permission=minecraft.server.read&object=folder:eu-production-player-data");
   await expect(ada.main).toContainText(
-    "Inheritance is off on Europe / Production / Player data. So it does not count that it is allowed on Europe / Production.",
+    "Inheritance is off on Europe / Production / Player data. The grant that allows it on Europe / Production therefore does not apply.",
   );
 
   const mia = await browse("mia.novak");

@@ -51,7 +51,7 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await ada.press("Change the dates");
   await ada.typeTime("Due", new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 16));
   await ada.confirm("Save");
-  await expect(ada.main).toContainText(/Its date was extended from .* It starts again on/);
+  await expect(ada.main).toContainText(/Its due date was extended from .* It starts again on/);
 
   const noah = await browse("noah.berg");
   await noah.follow(/^Review: .*Fourth quarter/);

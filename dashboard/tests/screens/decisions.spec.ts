@@ -19,7 +19,7 @@ test("recorded decisions are listed, tried in a preview, and explained after the
   await site.api("POST", "/allowed-objects", { user: "bruno", permission: RESTART, type: "server" });
   await site.hasRecorded(7);
   await ada.page.reload();
-  await expect(ada.main).toContainText("What followers decide is not seen.");
+  await expect(ada.main).toContainText("Decisions made by followers are not recorded.");
   await expect(ada.row(/Alice/)).toContainText(/Restart a server.*Survival.*Allowed.*Ada/);
   await ada.inspect("decisions");
   await ada.follow("Why", ada.row(/Bruno/));

@@ -26,14 +26,14 @@ test("a visitor is one of the company's people with a click, and finds weeks of 
   await expect(ada.page.getByRole("navigation", { name: "Main" }).getByRole("link")).toHaveCount(8);
   await ada.inspect("home");
   await ada.go("Requests");
-  await expect(ada.section("Waiting for you")).toContainText(/Carl Jensen.*A yes overrules a deny/);
+  await expect(ada.section("Waiting for you")).toContainText(/Carl Jensen.*Approving overrules a deny/);
   await expect(ada.row(/Dev Patel.*Waits for approval/)).toBeVisible();
   await expect(ada.section("Ended")).toContainText(/Erin Walsh.*Dev Patel/);
   await ada.inspect("one-list");
   await ada.follow("Carl Jensen");
   await ada.inspect("one-request");
   await ada.go("Map");
-  await expect(ada.main).toContainText(/A bar is \d+ (hour|day)/);
+  await expect(ada.main).toContainText(/Each bar covers \d+ (hour|day)/);
   await ada.go("Audit");
   await ada.follow("Findings");
   await expect(ada.main).toContainText("Marketing");

@@ -116,7 +116,7 @@ test("a passkey is added, signs in, and steps up in the middle of a filled form"
 
   await ada.openAccount();
   await ada.change("Remove: Laptop");
-  await expect(ada.section("Second factor")).toContainText("You have none.");
+  await expect(ada.section("Second factor")).toContainText("You have no second factor.");
 });
 
 test("a required factor is added first, its codes sign in, and an administrator removes it", async ({

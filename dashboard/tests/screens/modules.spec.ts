@@ -87,7 +87,7 @@ async function editFiles(site: Installation, ada: User) {
   await ada.confirm("Upload");
   await expect(ada.row(/^map #1\.png/)).toContainText("4 B");
   await ada.press("map #1.png");
-  await expect(ada.dialog).toContainText("This file is no plain text.");
+  await expect(ada.dialog).toContainText("This file is not plain text.");
   await ada.confirm("Close");
   await ada.change("Delete: map #1.png");
   await expect(ada.row(/^map/)).toBeHidden();

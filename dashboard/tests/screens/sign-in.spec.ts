@@ -143,7 +143,7 @@ test("a refusal refreshes the permissions, and says what is missing", async ({ s
   await hugo.go("People");
 
   await hugo.sees("No permission");
-  await expect(hugo.main).toContainText("It takes core.user.read.");
+  await expect(hugo.main).toContainText("You need core.user.read.");
   await expect(hugo.page.getByRole("link", { name: "People" })).toBeHidden();
 });
 

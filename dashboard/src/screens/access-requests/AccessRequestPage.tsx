@@ -69,7 +69,9 @@ function Answer({ request }: { request: AccessRequest }) {
           <Fields form={form} error={length.error ?? save.error ?? (save.isIdle ? previewed.error : undefined)}>
             <TextField name="reason" label={t("Reason")} hint={t("To decline, give a reason.")} />
             {request.hidden && (
-              <p className="small">{t("They can't see the object, so they are told neither the no nor the reason.")}</p>
+              <p className="small">
+                {t("The requester can't see the object, so they are not told that you declined, or why.")}
+              </p>
             )}
             <LengthFields values={form.values} start={start} longest={request.seconds} />
           </Fields>
@@ -94,7 +96,9 @@ function OverruledByYes({ request: { id, can_answer } }: { request: AccessReques
   );
   if (can_answer) return <OverruledNote overruled={result?.summary?.overruled ?? SOME_DENY} />;
   return (
-    <Note icon="warn">{t("This access is denied on purpose. The approver is told that a yes overrules a deny.")}</Note>
+    <Note icon="warn">
+      {t("This access is denied on purpose. The approver is told that approving overrules a deny.")}
+    </Note>
   );
 }
 
@@ -103,8 +107,8 @@ export function AccessRequestDetails({ request }: { request: AccessRequest }) {
   const isOwn = useCaller().user.id === request.user.id;
   const isPending = request.state === "pending";
   const hiddenText = isOwn
-    ? t("You can't see this object, or it does not exist. You are told only of a yes.")
-    : t("They can't see this object. A yes shows them that it exists.");
+    ? t("You can't see this object, or it does not exist. You are told only if your request is approved.")
+    : t("They can't see this object. If you approve, they learn that it exists.");
   return (
     <>
       <Heading title={headlineOf(request)} />

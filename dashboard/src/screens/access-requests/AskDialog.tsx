@@ -64,7 +64,7 @@ function offersOf(options: Options, { permission, role: preferred }: Wanted, hel
 function aboutOf({ object, owner }: Options): string {
   if (!object)
     return t(
-      "You can't see this object, or it does not exist. If it exists, those who can grant access get your request. You are told only of a yes.",
+      "You can't see this object, or it does not exist. If it exists, those who can grant access get your request. You are told only if it is approved.",
     );
   return owner
     ? t("{name} owns it. They and others who can grant access get your request.", { name: userName(owner) })
@@ -86,7 +86,7 @@ export function AskDialog(wanted: Wanted) {
       title={options ? t("Ask for access to {object}", { object: place }) : t("Ask for access")}
       submit={t("Ask")}
       about={options && aboutOf(options)}
-      done={t("The request is made. The answer comes to Home.")}
+      done={t("The request is made. You will see the answer on Home.")}
       preview="none"
       withoutReason
       required={["reason"]}

@@ -30,7 +30,7 @@ function Refused(wanted: Wanted) {
               {action &&
                 isAllowed &&
                 t("You have “{action}” on {object} now. Go back, and try again.", { action, object: place })}
-              {action && !isAllowed && t("This takes “{action}” on {object}.", { action, object: place })}
+              {action && !isAllowed && t("You need “{action}” on {object}.", { action, object: place })}
             </p>
             <p className="actions actions--start">
               {!isAllowed && <AskForAccess {...wanted} main />}

@@ -65,7 +65,9 @@ export function Catalog() {
                       label={t("Remove")}
                       of={namespace}
                       title={t("Remove {name}", { name: namespace })}
-                      about={t("It must have no objects. Roles and allows lose its permissions.")}
+                      about={t(
+                        "The namespace must have no objects. Its permissions are removed from roles and allows.",
+                      )}
                       done={t("The namespace is removed.")}
                       confirmName={namespace}
                       request={() => remove("/catalog/{namespace}", { path: { namespace } })}

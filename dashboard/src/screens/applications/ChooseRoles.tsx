@@ -61,7 +61,7 @@ export function ChooseRoles({ draft, onChange, onNext, onBack }: Props) {
           columns={[{ head: t("Permission"), cell: describe }, ...draft.roles.map(column)]}
         />
       </div>
-      <p className="hint">{t("An action that you added goes only to Admin, until you tick it for the others.")}</p>
+      <p className="hint">{t("Only Admin gets an action that you added, until you tick it for the other roles.")}</p>
       <p className="actions">
         <button className="btn btn--main" onClick={onNext}>
           {t("Next: users")}

@@ -17,7 +17,9 @@ type Draft = Schema<"ApplicationDraft">;
 const USERS = {
   own: {
     name: t("Users of its own"),
-    about: t("For a product with customers. It adds them to Charter by its own ids. They can't sign in to Charter."),
+    about: t(
+      "For a product with customers. The application adds them under its own ids. They can't sign in to Charter.",
+    ),
   },
   people: {
     name: t("The people in Charter"),
@@ -91,7 +93,7 @@ export function ChooseUsers({ draft, onBack }: { draft: Draft; onBack: () => voi
             <ul className="lines advice">
               <li>{t("Its permissions, and the roles Viewer, Editor and Admin.")}</li>
               <li>
-                {t("The folder “{name}” for all its objects. It reaches nothing outside.", {
+                {t("The folder “{name}” for all its objects. The application has no access outside this folder.", {
                   name: draft.name,
                 })}
               </li>

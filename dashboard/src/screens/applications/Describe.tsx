@@ -66,7 +66,9 @@ function Kinds({ form }: { form: Form }) {
         </button>
       </p>
       <p>{t("Every kind has the actions read, create and manage. To manage is to rename or delete.")}</p>
-      <p>{t("Folders come with Charter. What only holds other things, such as a project, needs no kind.")}</p>
+      <p>
+        {t("Folders are built in. You need no kind for something that only holds other things, such as a project.")}
+      </p>
     </>
   );
 }

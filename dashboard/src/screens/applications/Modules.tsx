@@ -255,7 +255,7 @@ export function ModulePage() {
                 <Change
                   label={t("Upgrade")}
                   title={t("Upgrade {name}", { name: module.title })}
-                  about={t("The server runs a copy of the program, so a new file has no effect until now.")}
+                  about={t("The server runs a copy of the program, so a new file takes effect only when you upgrade.")}
                   done={t("The module is upgraded.")}
                   preview="on-submit"
                   required={["path"]}

@@ -28,7 +28,9 @@ export function Listening({ application, since }: Props & { since: string }) {
         <strong className="marked">{t("Listening…")}</strong>
       </p>
       <p className="hint">
-        {t("This server has answered no check of it since {time}. The page moves on by itself.", { time })}
+        {t("This server has had no check from the application since {time}. The page continues when a check arrives.", {
+          time,
+        })}
       </p>
       <h3 className="sec">{t("If nothing arrives, read what your program prints")}</h3>
       <ul className="lines advice">
@@ -38,7 +40,9 @@ export function Listening({ application, since }: Props & { since: string }) {
             "No connection means that the address is wrong there. A container or another machine can't reach 127.0.0.1.",
           )}
         </li>
-        <li>{t("An answer means that another server of this installation got the check. Then you are done.")}</li>
+        <li>
+          {t("If your program printed an answer, another server of this installation got the check, and you are done.")}
+        </li>
       </ul>
     </Section>
   );
@@ -80,7 +84,7 @@ export function Answered({ application: { folder }, check }: Props & { check: Sc
       {error && <Failure error={error} />}
       <ul className="options">
         {question && (
-          <Option title={t("See how it is decided")} about={t("Choose another permission there, to see a no.")}>
+          <Option title={t("See how it is decided")} about={t("Choose another permission there to see a refusal.")}>
             <Link className="btn" to={address("/why", question)}>
               {t("Ask why")}
             </Link>

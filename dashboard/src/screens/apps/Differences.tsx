@@ -70,7 +70,7 @@ export function Differences() {
       </Heading>
       <p className="intro">
         {from === "none"
-          ? rich("All that version {to} of {app} has.", values)
+          ? rich("Everything in version {to} of {app}.", values)
           : rich("What changes in {app} when version {to} replaces {from}.", { ...values, from: <code>{from}</code> })}
       </p>
       <Loaded query={query}>{({ items }) => <DifferenceTable differences={items} />}</Loaded>

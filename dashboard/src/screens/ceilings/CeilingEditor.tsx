@@ -120,7 +120,7 @@ function FromThenOn({ form }: Draft) {
       <ul className="options">
         <Option
           title={t("No grant or approval gets past it.")}
-          about={t("It binds owners too, and holds where inheritance is off.")}
+          about={t("The ceiling also applies to owners, and where inheritance is off.")}
         />
         {form === "never" ? (
           <Option
@@ -135,7 +135,7 @@ function FromThenOn({ form }: Draft) {
         )}
         <Option
           title={t("Administrators are never capped.")}
-          about={t("Only they move an object out from under the ceiling.")}
+          about={t("Only administrators can move an object out from under the ceiling.")}
         />
       </ul>
     </Section>

@@ -25,7 +25,7 @@ export function CappedBecause({ explanation, object }: { explanation: Schema<"Ex
           {". "}
         </span>
       ))}
-      {ceilings.length > 0 && hidden > 0 && t("So does a ceiling that you may not see.")}{" "}
+      {ceilings.length > 0 && hidden > 0 && t("A ceiling that you may not see also forbids it.")}{" "}
       {decision_without_ceilings?.allowed
         ? t("Without ceilings the answer would be yes.")
         : t("Without ceilings the answer would be no too.")}{" "}
@@ -47,7 +47,7 @@ export function CappedRequest({ request }: { request: { capped_permissions?: str
   return (
     request.capped_permissions && (
       <Note icon="ceiling">
-        {t("A ceiling caps these permissions here or further down, whatever the answer is: {permissions}.", {
+        {t("Even if the request is approved, a ceiling caps these permissions here or further down: {permissions}.", {
           permissions: few(request.capped_permissions.map(describe)),
         })}
       </Note>

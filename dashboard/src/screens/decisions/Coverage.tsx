@@ -9,9 +9,9 @@ type Known = Schema<"DecisionCoverage">;
 
 function gapText({ from, until, cause, dropped }: Schema<"DecisionGap">): string {
   const causes: Record<typeof cause, string> = {
-    dropped: t("A server had no room for them."),
-    not_recording: t("A server ran that does not record."),
-    not_stored: t("A server was killed, or could not store them."),
+    dropped: t("A server had no room for these decisions."),
+    not_recording: t("A server was running with recording turned off."),
+    not_stored: t("A server was killed, or could not store these decisions."),
     no_server: t("No server is known to have run."),
   };
   const missing = dropped ? t("{count} is missing.|{count} are missing.", { count: dropped }) : "";
@@ -45,8 +45,8 @@ function periodText({ from, until }: Known): string {
 
 function unseenText({ not_seen }: Known): string {
   const unseen: Record<Schema<"UnseenDecisions">, string> = {
-    followers: t("What followers decide is not seen."),
-    rows_of_lists: t("Filters and lists are not seen row by row."),
+    followers: t("Decisions made by followers are not recorded."),
+    rows_of_lists: t("The individual rows of filters and lists are not recorded."),
   };
   return not_seen.map((it) => unseen[it]).join(" ");
 }

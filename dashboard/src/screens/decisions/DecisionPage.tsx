@@ -25,7 +25,7 @@ function SeveralAnswers({ recorded, grants, grant_count }: Schema<"RecordedExpla
   return (
     <div className="sec">
       <Heading title={title} />
-      <p className="because">{t("The single answers are not recorded. These grants could decide them.")}</p>
+      <p className="because">{t("The individual answers are not recorded. These grants could have decided them.")}</p>
       <Section title={t("Grants")}>
         {grant_count > grants.length && (
           <Note icon="warn">{t("{shown} of {total} are listed.", { shown: grants.length, total: grant_count })}</Note>

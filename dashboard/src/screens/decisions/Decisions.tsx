@@ -122,7 +122,7 @@ export function DecisionList({ about = {} }: { about?: About }) {
     <div className="recorded">
       <Filters about={about} />
       {coverage && <Coverage coverage={coverage} />}
-      {grant && <Note action={showAll}>{t("Only what one grant decided is listed.")}</Note>}
+      {grant && <Note action={showAll}>{t("Only the checks that one grant decided are listed.")}</Note>}
       {isEmpty && query.hasNextPage && <Note>{t("None so far. Older decisions are not searched yet.")}</Note>}
       <PagedTable
         label={t("Decisions")}

@@ -31,11 +31,20 @@ export const addTitle = (kind: NewKind) => (kind === "passkey" ? t("Add a passke
 export const recoverySecret = (codes: string[]): Secret => ({
   label: t("Recovery codes"),
   text: codes.join("\n"),
-  about: t("If you lose your factor, each of these codes takes its place once. Keep them apart from your password."),
+  about: t(
+    "If you lose your second factor, you can use each of these codes once instead. Keep them apart from your password.",
+  ),
 });
 
 function NameField({ autoFocus }: { autoFocus?: boolean }) {
-  return <Field name="name" label={t("Name")} hint={t("To tell it from your others.")} autoFocus={autoFocus} />;
+  return (
+    <Field
+      name="name"
+      label={t("Name")}
+      hint={t("The name helps you to tell your factors apart.")}
+      autoFocus={autoFocus}
+    />
+  );
 }
 
 function AddPasskey({ onAdded, back }: AddProps) {

@@ -111,7 +111,7 @@ export function OwnFactors() {
               label={t("Second factor")}
               rows={items}
               rowKey={(it) => it.id}
-              empty={t("You have none. With one, your password alone no longer signs in.")}
+              empty={t("You have no second factor. Once you add one, your password alone is not enough to sign in.")}
               columns={[
                 {
                   head: t("Factor"),
@@ -153,7 +153,7 @@ export function FactorsOf({ user }: { user: User }) {
   const isOwn = useCaller().user.id === user.id;
   const query = useRead(get("/users/{id}/factors", { path }));
   const items = current(query)?.items;
-  const about = items?.length ? list(items.map(inWords)) : items && t("The account has none.");
+  const about = items?.length ? list(items.map(inWords)) : items && t("The account has no second factor.");
   return (
     <Option title={t("Second factor")} about={about ?? (query.error && errorMessage(query.error))}>
       {isOwn ? (
@@ -165,7 +165,7 @@ export function FactorsOf({ user }: { user: User }) {
           <Change
             label={t("Remove all factors")}
             title={t("Remove the factors of {name}", { name: userName(user) })}
-            about={`${t("Their password alone then signs in, so make sure that it is they who ask.")} ${t("All sessions of the account end.")}`}
+            about={`${t("They can then sign in with their password alone, so make sure that the request really comes from them.")} ${t("All sessions of the account end.")}`}
             done={t("The factors are removed.")}
             preview="none"
             request={() => remove("/users/{id}/factors", { path })}

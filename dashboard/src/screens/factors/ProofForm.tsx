@@ -47,7 +47,7 @@ function TypedField({ kind, autoFocus }: { kind: Typed; autoFocus: boolean }) {
     <Field
       name="code"
       label={t("Recovery code")}
-      hint={t("One of those that you saved with your first factor. Each works once.")}
+      hint={t("Enter a code that you saved with your first factor. Each code works once.")}
       autoCapitalize="none"
       spellCheck={false}
       autoFocus={autoFocus}

@@ -50,7 +50,7 @@ function AnswersOn({ users, action, object }: { users?: Choice[]; action: string
   if (fitting.length === 0 && object && !isLoading)
     return (
       <li className="quiet">
-        {t("“{action}” is nothing that can be done to {object}.", {
+        {t("“{action}” is not an action on {object}.", {
           action: action.join(" "),
           object: objectName(object),
         })}

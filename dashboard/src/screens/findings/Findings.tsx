@@ -30,11 +30,13 @@ const isKind = (text = ""): text is Finding["kind"] => Object.hasOwn(KINDS, text
 
 function limitsOf({ use_is_known, followers, grants_of_unknown_use, denies_not_examined }: FindingList): string[] {
   const texts = [
-    !use_is_known && t("Unused access was not looked for: this time was not recorded without a gap."),
+    !use_is_known && t("Unused access was not looked for, because the decisions of this period were not all recorded."),
     followers.permissions.length > 0 &&
-      t("Followers may decide {permissions}, so that use is not known.", { permissions: few(followers.permissions) }),
+      t("Followers may check {permissions} locally, so Charter can't tell whether they are used.", {
+        permissions: few(followers.permissions),
+      }),
     followers.log_reader_count > 0 &&
-      t("The log was read with a token, as followers do, by {names}.", {
+      t("These users read the log with a token, as followers do: {names}.", {
         names: few(followers.log_readers.map(userName), followers.log_reader_count),
       }),
     grants_of_unknown_use > 0 &&
@@ -87,7 +89,7 @@ export function OfKind({
         label={title}
         rows={findings.filter((it) => it.kind === kind)}
         rowKey={(it) => it.id}
-        empty={t("They follow with “Show more”.")}
+        empty={t("Choose “Show more” to load these findings.")}
         columns={[
           { head: kind === "unused_permissions" ? t("Role") : t("Who"), cell: (it) => <Holder {...it} /> },
           { head: t("What"), cell: (it) => <Content finding={it} describe={describe} /> },
@@ -109,7 +111,7 @@ function Report({ first, findings, kind }: { first: FindingList; findings: Findi
     <div className="findings">
       <Coverage coverage={first.coverage} />
       {limits.length > 0 && <Note icon="warn">{limits.join(" ")}</Note>}
-      {found.length === 0 && <p className="intro">{t("Nothing was found in what was looked for.")}</p>}
+      {found.length === 0 && <p className="intro">{t("The search found nothing.")}</p>}
       {found.map((it) => (
         <OfKind key={it.kind} {...it} findings={findings} days={first.days} />
       ))}

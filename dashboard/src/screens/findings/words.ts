@@ -23,22 +23,22 @@ export const KINDS: Record<Finding["kind"], KindWords> = {
   },
   self_service: {
     title: t("Self-service roles"),
-    about: t("They are taken without an approval, and raise no alarm."),
+    about: t("Users take these roles without approval, and no alarm is raised."),
     fix: t("Require approval"),
   },
   suspended_user: {
     title: t("Grants to suspended people"),
-    about: t("They give nothing today, and would come back with the account."),
+    about: t("These grants give nothing today, but apply again if the account becomes active."),
     fix: t("Revoke"),
   },
   deny_without_effect: {
     title: t("Denies without effect"),
-    about: t("They change no decision today. They may be meant to limit a later grant."),
+    about: t("These denies change no decision today. They may be meant to limit a later grant."),
     fix: t("Lift"),
   },
   rarely_used: {
     title: t("Rarely used roles"),
-    about: t("Their holders could ask for them when they need them."),
+    about: t("The holders could ask for these roles when they need them."),
     fix: t("Give it on request"),
   },
   unused_permissions: {
@@ -48,7 +48,7 @@ export const KINDS: Record<Finding["kind"], KindWords> = {
   },
   capped_grant: {
     title: t("Grants that give nothing"),
-    about: t("A ceiling caps them. They would count again if the ceiling were removed."),
+    about: t("A ceiling caps these grants. They would apply again if the ceiling were removed."),
     fix: t("Revoke"),
   },
   unused_grant: {

@@ -22,7 +22,7 @@ export function VerifyCommand({ label, command }: { label: string; command: stri
         {({ verifier_key }) => <Copy label={label} text={`${command} --key ${shellQuoted(verifier_key ?? "KEY")}`} />}
       </Loaded>
       <p className="hint">
-        {t("The key is that of this server today. An auditor compares it with the one that they kept.")}
+        {t("This is the server's current key. An auditor should compare it with the key that they saved earlier.")}
       </p>
     </>
   );

@@ -36,7 +36,7 @@ type Page<Item> = { items: Item[]; next?: string | null };
 export const applyRequest = (plan: Plan) => post("/grants/batch", { body: { ...plan.steps, set: plan.set } });
 
 const notAsShown = () => new Error(t("This file does not show what its steps would do."));
-const isStale = () => new Error(t("The set or its users have changed since this plan. Make a new one."));
+const isStale = () => new Error(t("The set or its users have changed since this plan. Make a new plan."));
 const nameOf = (user: UserRef) => user.username ?? user.id;
 const pathOf = (object: Pick<CharterObject, "type" | "external_id">) => `${object.type}:${object.external_id}`;
 

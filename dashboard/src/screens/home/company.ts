@@ -58,7 +58,7 @@ async function refuseUnlessEmpty() {
   ]);
   if (lists.some((list) => list.items?.length))
     throw new Error(
-      t("This installation has groups, objects or the catalog “minecraft”. The company needs a new one."),
+      t("This installation has groups, objects or the catalog “minecraft”. The company needs a new installation."),
     );
 }
 

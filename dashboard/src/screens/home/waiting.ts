@@ -142,7 +142,7 @@ export function useWaiting() {
     items.push({
       key: `projection ${name}`,
       title,
-      detail: t("Lists and the history wait for it. Decisions don't."),
+      detail: t("Lists and the history depend on this projection. Decisions are not affected."),
       action: open("/system"),
     });
   }

@@ -163,7 +163,7 @@ function Picture({ map }: { map: AccessMap }) {
       [...listOf(text).filter((other) => other !== id), ...(hasIt ? [id] : [])].join(" ");
     setAddress({ open: listed(open, !row.open), closed: listed(closed, row.open) });
   };
-  if (map.rows.length === 0) return <Note>{t("There is no folder on which you may check others.")}</Note>;
+  if (map.rows.length === 0) return <Note>{t("There is no folder where you may check other users' access.")}</Note>;
   if (subject && map.columns.length === 0) return <Note>{t("They have no access that you may see.")}</Note>;
   return (
     <div

@@ -96,7 +96,7 @@ export function PreviewMap({ request, describe }: { request: ApiRequest; describ
             ) : (
               <>
                 {map && <Gaps map={map} />}
-                <p>{t("No cell of the map changes. It has folders, and no other objects.")}</p>
+                <p>{t("No cell of the map changes. The map shows only folders, not other objects.")}</p>
               </>
             )
           }

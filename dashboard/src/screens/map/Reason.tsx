@@ -35,7 +35,7 @@ export function Reason({ map, position, permission, describe, onClose }: Props) 
     !row.inherits && t("Inheritance is off: no grant from above counts here."),
     cell?.can_ask && t("They can ask for a role here, for a time."),
     cell && insideText(cell),
-    subject.group && t("This is what the group's own grants come to. Its members may have others."),
+    subject.group && t("This is the result of the group's own grants. Its members may have other grants."),
   ];
   const why = { user: subject.user?.id, permission, object: scopeReference(row.scope) };
   return (

@@ -46,7 +46,7 @@ export function TimeSlider({ shownAt }: { shownAt: string }) {
     <div className="days">
       <p className="small">
         <b>{t("Events in time")}</b>
-        {t("A bar is {duration}.", { duration: duration(data.period_seconds) })}
+        {t("Each bar covers {duration}.", { duration: duration(data.period_seconds) })}
       </p>
       <div className="days-line">
         <svg viewBox={`0 0 ${periods.length} ${BAR_HEIGHT}`} preserveAspectRatio="none" aria-hidden="true">

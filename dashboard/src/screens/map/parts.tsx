@@ -106,7 +106,7 @@ export function Place({ map, index, onToggle }: { map: AccessMap; index: number;
 /** Says what a map leaves out. */
 export function Gaps({ map }: { map: AccessMap }) {
   const texts = {
-    hidden_folders: t("The map has only what you may check others on."),
+    hidden_folders: t("The map shows only folders where you may check other users' access."),
     hidden_denies: t("An empty cell may hide a deny that you may not see."),
     rows: t("Not all folders have a row."),
     columns: t("People and groups with grants may be missing."),

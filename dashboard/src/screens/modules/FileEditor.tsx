@@ -48,7 +48,7 @@ function Editor({ request, name: givenName, opened, mayWrite, onEdit }: EditorPr
   const save = useMutation({
     async mutationFn() {
       if (name.split("/").some((segment) => /^\.{0,2}$/.test(segment)))
-        throw new Error(t("This is no name of a file."));
+        throw new Error(t("This is not a valid file name."));
       await requireUnchanged(request("GET", name), name, opened);
       return writeFile(request("PUT", name), new Blob([text.replaceAll("\n", opened?.lineEnd ?? "\n")]));
     },
@@ -124,7 +124,7 @@ export function FileDialog({ request, name, mayWrite }: Pick<EditorProps, "reque
         editor()
       ) : (
         <Loaded query={query}>
-          {(opened) => (opened ? editor(opened) : <p>{t("This file is no plain text. Download it instead.")}</p>)}
+          {(opened) => (opened ? editor(opened) : <p>{t("This file is not plain text. Download it instead.")}</p>)}
         </Loaded>
       )}
       {name !== undefined && !query.data && (

@@ -124,7 +124,7 @@ export function Platform() {
       </Heading>
       <p className="intro">
         {t(
-          "Choose an object to see who may do what there. A grant applies to everything below its scope, unless a nearer one says otherwise.",
+          "Choose an object to see who may do what there. A grant applies to everything below its scope, unless a nearer grant says otherwise.",
         )}
       </p>
       <Overviews />

@@ -89,7 +89,7 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
             ? objectName(object.parent)
             : object.parent_hidden
               ? t("A hidden folder")
-              : t("It lies at the top.")
+              : t("It is not in a folder.")
         }
       >
         {caller.can("core.object.move", object) && (
@@ -116,7 +116,7 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
         about={
           object.inherits
             ? t("On: the grants of its folders and of the platform apply.")
-            : t("Off: only its own grants apply, and administrators.")
+            : t("Off: only grants on this object apply. Administrators keep their access.")
         }
       >
         {caller.can("core.grant.manage", object) && (

@@ -118,7 +118,7 @@ function ShareDialog({ object }: { object: CharterObject }) {
         <>
           {caller.can("core.grant.read", object) && <HasAccess object={object} />}
           <div className="share-link">
-            <p className="small">{t("The link gives no access. Those who lack it can ask there.")}</p>
+            <p className="small">{t("The link gives no access. A person without access can use it to ask.")}</p>
             <Copy label={t("Link")} text={new URL(`#${page}`, document.baseURI).href} />
             {caller.can("core.grant.read", object) && (
               <Link to={`${page}/sharing`} onClick={closeDialog}>

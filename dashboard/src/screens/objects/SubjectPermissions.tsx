@@ -148,7 +148,7 @@ function Editor({
           <small className="key">
             <PermissionKey value={key} />
           </small>
-          {isLocked && <small>{t("You can't set what you don't have.")}</small>}
+          {isLocked && <small>{t("You can't set a permission that you don't have.")}</small>}
         </th>
         <td className="here">
           {grantable.size > 0 ? (
@@ -188,7 +188,7 @@ function Editor({
 
   const aboutGroup = takesDeny
     ? t("Members may have more or less through other grants.")
-    : t("This group also has those who join later. It takes no deny.");
+    : t("This group includes users who join later. It can't be given a deny.");
   return (
     <Section title={title} actions={of.subject.group && <p className="small">{aboutGroup}</p>}>
       <table className="grid" aria-label={title}>

@@ -176,7 +176,7 @@ function Sections({ answer, question, object, scopes, search }: AnswerProps) {
       {inside.length > 0 && (
         <Section title={t("Only inside")}>
           <p className="small lead-in">
-            {t("They lack it on the folder, and have it on something in it that you may see.")}
+            {t("These users lack the permission on the folder, but have it on an object inside that you may see.")}
           </p>
           <Lines label={t("Only inside")} lines={inside} state="allowed" question={question} />
         </Section>

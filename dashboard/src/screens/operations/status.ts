@@ -42,7 +42,7 @@ export function useStream(): { isSetUp: boolean; isHealthy: boolean; text: strin
   const count = gauge("publish_lag_events");
   const seconds = gauge("publish_lag_seconds");
   if (gauge("stream_forked") === 1)
-    return { isSetUp: true, isHealthy: false, text: t("It has another history than the log") };
+    return { isSetUp: true, isHealthy: false, text: t("Its history differs from the log") };
   if (Number.isNaN(leads)) return { isSetUp: false, isHealthy: true, text: t("Not set up") };
   if (leads === 0) return { isSetUp: true, isHealthy: true, text: t("This server does not publish") };
   if (Number.isNaN(count)) return { isSetUp: true, isHealthy: false, text: t("The stream does not answer") };

@@ -7,7 +7,7 @@ import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 
 export const COPY_HINT = t(
-  "Their groups and their own grants, with denies and ends. Not what they own or have asked for.",
+  "This copies their groups and their own grants, including denies and end dates. It does not copy what they own or have asked for.",
 );
 
 export function FirstAccessFields() {

@@ -35,9 +35,9 @@ const FAULTS: Record<Schema<"ListedPersonFault">, string> = {
   unknown_status: t("The status is not clear. Write “active” or “suspended”."),
   disabled: t("This account is disabled, and is not invited."),
   not_a_person: t("This is not a person."),
-  invalid_address: t("This is no e-mail address."),
+  invalid_address: t("This is not an e-mail address."),
   no_address: t("This line has no e-mail address."),
-  no_username: t("No username follows from this. Add a column “username”."),
+  no_username: t("A username can't be derived from this line. Add a column “username”."),
   repeated: t("The list has this address or username twice."),
 };
 
@@ -131,7 +131,7 @@ function InviteManyDialog() {
             rows={5}
             autoFocus
             label={t("People")}
-            hint={t("A name and an address on each line, the recipients of an e-mail, or rows of a spreadsheet.")}
+            hint={t("Paste a name and an address on each line, the recipients of an e-mail, or rows of a spreadsheet.")}
           />
           <FirstAccessFields />
           {read.error && <Failure error={read.error} />}

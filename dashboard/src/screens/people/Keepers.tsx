@@ -19,7 +19,9 @@ function HandOver({ user }: { user: User }) {
   const { identity } = user;
   const isPerson = user.kind === "person";
   const needsPassword = isPerson && !identity && user.status !== "invited";
-  const checkHint = t("Check with the person that this is theirs. A keeper may have set it.");
+  const checkHint = t(
+    "Check with the person that this is theirs. Another user with access to the account may have set it.",
+  );
   return (
     <Change
       label={t("Hand over")}

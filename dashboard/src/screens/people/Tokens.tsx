@@ -28,7 +28,9 @@ export function NewToken({ user }: { user?: User }) {
             name="permissions"
             label={t("Only these permissions")}
             placeholder="core.decision.read"
-            hint={t("Keys or wildcards, separated by spaces. Without any, the token has all of its user.")}
+            hint={t(
+              "Permission keys or wildcards, separated by spaces. Leave this empty for all of the user's permissions.",
+            )}
           />
           <Field
             name="password"
@@ -102,7 +104,10 @@ export function Tokens({ user }: { user?: User }) {
                   </>
                 ),
               },
-              { head: t("Permissions"), cell: (token) => token.permissions?.join(", ") ?? t("All of its user") },
+              {
+                head: t("Permissions"),
+                cell: (token) => token.permissions?.join(", ") ?? t("All of its user's permissions"),
+              },
               {
                 head: t("Last used"),
                 cell: (token) =>

@@ -96,7 +96,7 @@ function SignInMethods({ user, mayEdit }: { user: User; mayEdit: boolean }) {
         about={
           identity
             ? `${identity.issuer}, ${identity.subject}.${setBy(set_by?.identity)}`
-            : t("The account is not linked to one.")
+            : t("The account is not linked to an identity.")
         }
       >
         {mayEdit && identity && (

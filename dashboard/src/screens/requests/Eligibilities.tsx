@@ -20,8 +20,14 @@ import { MinutesField, target, toSeconds } from "./words";
 
 const WAYS = {
   approval: { name: t("After an approval"), about: t("A member of the group that approves has to agree each time.") },
-  selfService: { name: t("Self-service"), about: t("They take it at once, without approval and without an alarm.") },
-  breakGlass: { name: t("Break-glass"), about: t("They take it at once. That raises an alarm, and is reviewed.") },
+  selfService: {
+    name: t("Self-service"),
+    about: t("They take the role at once, without approval and without an alarm."),
+  },
+  breakGlass: {
+    name: t("Break-glass"),
+    about: t("They take the role at once. This raises an alarm, and is reviewed afterwards."),
+  },
 };
 type Way = keyof typeof WAYS;
 
@@ -49,7 +55,7 @@ function NewEligibility() {
       title={t("Let someone ask for a role")}
       submit={t("Save")}
       about={t(
-        "They get nothing now. Saving it again for the same person or group, role and scope replaces the rules.",
+        "They get no access until they ask. If you save the same person or group, role and scope again, the new rules replace the old ones.",
       )}
       done={needsApproval ? t("They can ask now.") : t("They can take the role now, without approval.")}
       required={["subject", "role", "scope", "max_seconds", ...(needsApproval ? ["approvers" as const] : [])]}
@@ -78,7 +84,7 @@ function NewEligibility() {
               <MinutesField
                 name="activation_seconds"
                 label={t("Minutes to start it")}
-                hint={t("Without this, the approval starts it.")}
+                hint={t("If this is empty, the role starts on approval.")}
               />
             )}
           </div>
@@ -87,7 +93,7 @@ function NewEligibility() {
             name="requires_proof"
             label={t("A fresh proof is required")}
             hint={t(
-              "Who asks and who approves confirm who they are, with their second factor if they have one. A token can't.",
+              "The requester and the approvers must confirm who they are, with their second factor if they have one. They can't do this with a token.",
             )}
           />
         </>
@@ -142,7 +148,7 @@ export function Eligibilities() {
       label={t("Withdraw")}
       of={`${subjectName(it.subject)}, ${target(it)}`}
       title={t("Withdraw {target} from {subject}", { target: target(it), subject: subjectName(it.subject) })}
-      about={t("Open requests and roles that rest on it end.")}
+      about={t("Open requests and active roles that depend on this eligibility end.")}
       done={t("They can no longer ask.")}
       request={() => remove("/eligibilities/{id}", { path: { id: it.id } })}
     />

@@ -26,7 +26,7 @@ export interface RequestRow {
 
 export function warningOf({ above_ceiling, overrules_deny }: AccessRequest): string | undefined {
   if (above_ceiling) return t("A ceiling forbids it.");
-  return overrules_deny ? t("A yes overrules a deny.") : undefined;
+  return overrules_deny ? t("Approving overrules a deny.") : undefined;
 }
 
 const lapses = (time: string) => t("Lapses {time}", { time: shortTime(time) });

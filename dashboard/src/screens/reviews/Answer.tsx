@@ -69,7 +69,7 @@ function remarksOn(item: Item, callerId: string): string[] {
     const isObvious = item.can_answer && answer.by.id === callerId;
     return [
       isObvious ? [] : `${userName(answer.by)}, ${shortTime(answer.at)}`,
-      answer.shares_keeper ? t("One user keeps both accounts.") : [],
+      answer.shares_keeper ? t("One user may control both accounts.") : [],
       answer.note ? `“${answer.note}”` : [],
     ].flat();
   }
@@ -77,7 +77,7 @@ function remarksOn(item: Item, callerId: string): string[] {
   if (item.state !== "open") return [];
   return [
     item.own ? t("It is your own access.") : [],
-    item.without_reviewer ? t("It needs another administrator.") : [],
+    item.without_reviewer ? t("Another administrator has to review it.") : [],
     reviewer && reviewer.id !== callerId ? t("It waits for {name}.", { name: userName(reviewer) }) : [],
   ].flat();
 }

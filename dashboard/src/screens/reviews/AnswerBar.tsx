@@ -108,7 +108,7 @@ export function AnswerBar(props: Props) {
         <p className="small">
           {marks.isFull
             ? t("At most {count} items are revoked at once.", { count: MARKS_MAX })
-            : t("What you keep is saved at once. Nothing is revoked before its preview.")}
+            : t("Keeping an item is saved at once. You see a preview before anything is revoked.")}
         </p>
       </div>
       <div className="actions">

@@ -23,7 +23,7 @@ function titleOf({ state, counts, complete, uncounted }: Review): string {
   const revoked = counts.revoked + counts.revoked_unanswered;
   if (state === "closed")
     return t("{kept} kept, {revoked} revoked, {unanswered} not reviewed", { kept, revoked, unanswered });
-  if (state === "closing") return t("The date has passed, and the review is closing");
+  if (state === "closing") return t("The due date has passed, and the review is closing");
   if (count > 0) return t("{count} item waits for your decision|{count} items wait for your decision", { count });
   if (!complete && counts.answerable > 0)
     return t("You can answer {count} item|You can answer {count} items", { count: counts.answerable });
@@ -35,15 +35,15 @@ function titleOf({ state, counts, complete, uncounted }: Review): string {
 
 function Terms({ review }: { review: Review }) {
   const atTheDate = review.revoke_unanswered
-    ? t("Allows without an answer are revoked at the date.")
-    : t("What is left open stays, and is reported as not reviewed.");
+    ? t("Allows that are still unanswered at the due date are revoked.")
+    : t("Items that are left open stay, and are reported as not reviewed.");
   const sentences = [
     !review.complete && t("Only the items that you may see are counted."),
     review.only_scope && t("What is granted below the scope is left out."),
-    review.only_changed && t("It has only what changed since its last review."),
+    review.only_changed && t("This review has only the access that changed since it was last reviewed."),
     review.left_out && t("{count} item is left out.|{count} items are left out.", { count: review.left_out }),
     review.without_memberships && t("The memberships of groups are left out."),
-    review.first_due_at && t("Its date was extended from {time}.", { time: shortTime(review.first_due_at) }),
+    review.first_due_at && t("Its due date was extended from {time}.", { time: shortTime(review.first_due_at) }),
     review.next_start && t("It starts again on {time}.", { time: shortTime(review.next_start) }),
     review.state === "open" && atTheDate,
     review.closed_by && t("{name} closed it.", { name: userName(review.closed_by) }),
@@ -102,11 +102,11 @@ function Close({ review: { id, counts }, marked }: { review: Review; marked: num
         <>
           {marked > 0 && (
             <Note icon="warn" alert>
-              {t("What you have marked is not revoked yet. Revoke it or take the marks back first.")}
+              {t("The items that you marked are not revoked yet. Revoke them or remove the marks first.")}
             </Note>
           )}
           {counts.open > 0 && <strong className="marked">{left}</strong>}{" "}
-          {t("Closing revokes nothing. The review then has its evidence, and can't be opened again.")}
+          {t("Closing revokes nothing. You can then export the review's evidence, but can't open the review again.")}
         </>
       }
       done={t("The access review is closed.")}
@@ -129,7 +129,7 @@ function Content({ review }: { review: Review }) {
       {!!review.counts.still_have && (
         <Note icon="warn">
           {t(
-            "At the close, the access of {count} ended or revoked item was not known to be gone.|At the close, the access of {count} ended or revoked items was not known to be gone.",
+            "When the review closed, the access of {count} ended or revoked item may have remained.|When the review closed, the access of {count} ended or revoked items may have remained.",
             { count: review.counts.still_have },
           )}
         </Note>

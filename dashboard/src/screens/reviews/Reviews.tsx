@@ -45,7 +45,9 @@ export function Reviews() {
     <>
       <HistoryHeading title={t("Access reviews")}>{caller.administrator && <Start />}</HistoryHeading>
       <p className="intro">
-        {t("Owners keep or revoke each grant, membership and eligibility by a date. No one reviews their own.")}{" "}
+        {t(
+          "Owners keep or revoke each grant, membership and eligibility by a due date. No one reviews their own access.",
+        )}{" "}
         {!seesAll && t("Only the items that you may see are counted.")}
       </p>
       <PagedTable

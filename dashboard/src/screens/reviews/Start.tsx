@@ -56,7 +56,11 @@ function Loads({ values }: { values: Values }) {
 function StartFields({ values }: { values: Values }) {
   const atTheDate = [
     { id: "list", name: t("It stays"), about: t("It is reported as not reviewed.") },
-    { id: "revoke", name: t("It is revoked"), about: t("Only allows, in your name, as far as you then may.") },
+    {
+      id: "revoke",
+      name: t("It is revoked"),
+      about: t("Only allows are revoked. This happens in your name, if you may still revoke them then."),
+    },
   ];
   return (
     <>
@@ -73,7 +77,7 @@ function StartFields({ values }: { values: Values }) {
       <ManyPickerField
         name="reviewers"
         label={t("Reviewers")}
-        hint={t("They get the items that they may revoke. The rest goes to the owners.")}
+        hint={t("Reviewers get the items that they may revoke. The other items go to the owners.")}
         useChoices={useUsers}
       />
       <Loads values={values} />

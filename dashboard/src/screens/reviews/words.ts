@@ -64,7 +64,7 @@ export function itemName(item: Item, describe: Describe): string {
 export function stayText(code: string): string {
   const causes: Partial<Record<string, string>> = {
     closed_early: t("It stayed: the review was closed early."),
-    closed_late: t("It stayed: no server ran at the date."),
+    closed_late: t("It stayed: no server was running at the due date."),
     lifts_deny: t("It stayed: revoking it would lift a deny."),
     no_reviewer: t("It stayed: no one could review it."),
   };

@@ -212,7 +212,9 @@ export function RoleEditor({ role, others }: { role: Role; others: Role[] }) {
           </table>
         )}
       </Loaded>
-      {role.scope !== "object" && <p className="hint">{t("Granted platform-wide, “All of …” beats every deny.")}</p>}
+      {role.scope !== "object" && (
+        <p className="hint">{t("If the role is granted platform-wide, “All of …” beats every deny.")}</p>
+      )}
       {changed.length > 0 && (
         <Dock
           count={changed.length}

@@ -56,7 +56,7 @@ export function ChoosePassword({ current, onDone }: { current: string; onDone: (
   return (
     <Entry
       title={t("Choose your own password")}
-      intro={t("Another user set the one that you typed, so it works only this once.")}
+      intro={t("Another user set the password that you typed, so it works only this once.")}
     >
       <EntryForm
         required={["new"]}

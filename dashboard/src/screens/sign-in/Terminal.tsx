@@ -27,7 +27,7 @@ export function Terminal({ user }: { user: string }) {
     >
       <p>
         {rich(
-          "Confirm only if you have just run the command yourself, and your terminal shows {code}. Give nobody the address that follows.",
+          "Confirm only if you have just run the command yourself, and your terminal shows {code}. Don't share the address that opens next.",
           { code: <strong className="marked">{challenge.slice(0, COMPARED_CHARS)}</strong> },
         )}
       </p>
