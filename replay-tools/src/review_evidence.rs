@@ -53,7 +53,7 @@ pub enum StepFault {
     Unreadable(String),
     #[error("the signed log does not have this event")]
     NotInLog,
-    #[error("it is no event of an access review")]
+    #[error("it is not an event of an access review")]
     OtherEvent,
     #[error("the start of the review is missing before it")]
     NoStart,

@@ -35,7 +35,7 @@ pub(crate) struct Globals {
     /// Use this context instead of the current one
     #[arg(long, global = true, env = "CHARTER_CONTEXT", value_name = "NAME", hide_env_values = true)]
     pub(crate) context: Option<String>,
-    /// Use this server, such as http://127.0.0.1:7400. It gets no sign-in of another server
+    /// Use this server, such as http://127.0.0.1:7400. A sign-in for another server is never sent to it
     #[arg(long, global = true, env = "CHARTER_SERVER", value_name = "URL", hide_env_values = true)]
     pub(crate) server: Option<String>,
     /// Use the API token in this file. `CHARTER_TOKEN` can hold the token itself

@@ -95,7 +95,7 @@ pub(crate) enum Verb {
     /// Show who signed in, and who tried
     #[command(subcommand)]
     SignIn(cmd::history::sign_ins::Verb),
-    /// Show what was asked and answered, and why
+    /// Show recorded access checks, and explain their answers
     Decisions(Box<cmd::history::decisions::Args>),
     /// Find access that is probably not needed, and remove it
     Findings(cmd::history::findings::Args),
@@ -122,7 +122,7 @@ pub(crate) enum Verb {
     Password(cmd::account::login::Password),
     /// Request a link to replace a forgotten password
     ForgotPassword(cmd::account::password_reset::Forgot),
-    /// Choose a new password with that link
+    /// Choose a new password with a reset link
     ResetPassword(cmd::shared::links::LinkArgs),
     /// Second factors: an authenticator app, recovery codes
     #[command(subcommand)]
@@ -172,7 +172,7 @@ pub(crate) enum Verb {
 
     /// Restore a backup into an empty store
     Restore(Box<cmd::offline::restore::Args>),
-    /// Show lost events, or agree to go on without them
+    /// Show lost events, or agree to continue without them
     AcceptLoss(cmd::offline::accept_loss::Args),
     /// Update the schema of a store
     Migrate(cmd::offline::migrate::Args),

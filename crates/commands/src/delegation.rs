@@ -171,7 +171,8 @@ pub(crate) fn require_lasting_way_in(
         let duration = RequiredDuration::Until(until);
         require_held(policy, ctx, &[core_key(key)?.into()], Scope::Global, Reach::ALL, duration).map_err(
             |refusal| {
-                let detail = format!("this way into the account would last longer than you have `{key}`");
+                let detail =
+                    format!("this way of signing in to the account would last longer than you have `{key}`");
                 if refusal.code == Code::OutlivesHolder { Refusal { detail, ..refusal } } else { refusal }
             },
         )
@@ -237,7 +238,7 @@ pub(crate) fn not_held_refusal(missing: &MissingPermissions) -> Refusal {
     let (code, detail) = if missing.held_now {
         (Code::OutlivesHolder, "you have these permissions for a shorter time than this would last")
     } else {
-        (Code::NotHeld, "this takes permissions that you don't have yourself")
+        (Code::NotHeld, "this needs permissions that you don't have yourself")
     };
     let mut refusal = Refusal::new(code, detail);
     refusal.missing = missing.items.iter().map(ToString::to_string).collect();

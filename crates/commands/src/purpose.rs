@@ -41,7 +41,8 @@ pub(crate) fn require_purpose(
 /// The refusal is the same whether the set has an object or not.
 fn require_may_apply(policy: &Policy, ctx: &Context<'_>, name: &str) -> Result<ExternalId, Refusal> {
     let set: ExternalId = name.parse().map_err(|fault| {
-        let detail = format!("a reason that starts with `acl set` names a set, and this is no name: {fault}");
+        let detail =
+            format!("a reason that starts with `acl set` names a set, and this is not a valid name: {fault}");
         Refusal::for_field(Code::InvalidState, "reason", detail)
     })?;
     let is_core_type = policy.object_type(ACL_SET).is_some_and(|known| known.namespace.is_core());

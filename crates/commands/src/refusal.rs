@@ -88,7 +88,7 @@ codes! {
     SessionRequired "session_required" Forbidden;
     /// Only the control plane itself sends this command.
     SystemOnly "system_only" Forbidden;
-    /// Only the module that owns the resource, or an administrator, may do this. No caller changes the namespace
+    /// Only the module that owns the resource, or an administrator, may do this. No caller can change the namespace
     /// `core`.
     ForeignNamespace "foreign_namespace" Forbidden;
     /// The caller has no eligibility for the role on this scope.
@@ -97,9 +97,10 @@ codes! {
     SeparationOfDuties "separation_of_duties" Forbidden;
     /// An integration can't do this, or the change would cross the boundary of an integration.
     IntegrationBoundary "integration_boundary" Forbidden;
-    /// The user has a second factor, and the change would be a way past it.
+    /// The user has a second factor, and the change would bypass that factor.
     ProtectedByFactor "protected_by_factor" Forbidden;
-    /// Only a permanent administrator or a user with `core.user.vouch` opens a privileged account, or hands one over.
+    /// Only a permanent administrator or a user with `core.user.vouch` can set up sign-in for a privileged account, or
+    /// hand it over.
     NotTrusted "not_trusted" Forbidden;
 
     /// The resource does not exist, or the caller may not see it.
@@ -148,7 +149,7 @@ codes! {
     IdentityNotConfirmed "identity_not_confirmed" Conflict;
     /// A logged command can't be undone; the detail contains the event and the reason.
     NotUndoable "not_undoable" Conflict;
-    /// The integration has as many of these as its quota allows.
+    /// The integration has reached its quota for this kind of resource.
     QuotaExceeded "quota_exceeded" Conflict;
     /// Another deploy changed the app first.
     Conflict "conflict" Conflict;
@@ -176,7 +177,7 @@ codes! {
     TypeMismatch "type_mismatch" Invalid;
     /// The permission is deprecated and can't be granted again.
     DeprecatedPermission "deprecated_permission" Invalid;
-    /// The reach is not valid on this scope.
+    /// The grant's `affects` or `child_types` is not valid on this scope.
     InvalidReach "invalid_reach" Invalid;
     /// The times contradict each other or have passed.
     InvalidTime "invalid_time" Invalid;

@@ -54,18 +54,18 @@ pub(crate) struct ListeningArgs {
     #[arg(long, env = "CHARTER_ADDRESS_CONNECTIONS", value_name = "COUNT", default_value_t = 256)]
     #[arg(value_parser = clap::value_parser!(u32).range(0..=1_000_000))]
     address_connections: u32,
-    /// Requests a second that each signed-in user can send, and twice as many at once. 0: no limit. By default 2000,
+    /// Requests a second that each signed-in user can send, with bursts of twice as many. 0: no limit. By default 2000,
     /// and no limit for access checks
     #[arg(long, env = "CHARTER_CALLER_RATE", value_name = "COUNT")]
     #[arg(value_parser = clap::value_parser!(u32).range(0..=1_000_000))]
     caller_rate: Option<u32>,
-    /// Requests a second with one session or API token, and twice as many at once. 0: only the user's limit applies. By
-    /// default 1000, and no limit for access checks
+    /// Requests a second with one session or API token, with bursts of twice as many. 0: only the user's limit applies.
+    /// By default 1000, and no limit for access checks
     #[arg(long, env = "CHARTER_CREDENTIAL_RATE", value_name = "COUNT")]
     #[arg(value_parser = clap::value_parser!(u32).range(0..=1_000_000))]
     credential_rate: Option<u32>,
-    /// Requests a second from one address without a sign-in or with a refused one, and ten times as many at once. 0: no
-    /// limit
+    /// Requests a second from one address without a sign-in or with a refused one, with bursts of ten times as many. 0:
+    /// no limit
     #[arg(long, env = "CHARTER_ADDRESS_RATE", value_name = "COUNT", default_value_t = 50)]
     #[arg(value_parser = clap::value_parser!(u32).range(0..=1_000_000))]
     address_rate: u32,

@@ -82,8 +82,8 @@ fn node_of(target: &Object, written: &str, nodes: Vec<Node>) -> Result<Node> {
         return Ok(node);
     }
     let detail = format!(
-        "this target is older than the node `{written}`, so it is not one of that node: create it again, or \
-         write {} in place of `{written}` in its id",
+        "this target is older than the node `{written}`, so it does not belong to that node: create it \
+         again, or write {} in place of `{written}` in its id",
         node.id
     );
     Err(Error::refused(409, "invalid_state", detail))

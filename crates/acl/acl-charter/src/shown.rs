@@ -60,7 +60,7 @@ pub(crate) fn lines_of<'a, 'b>(
         )));
     }
     if let Some(grant) = describer.revocations.first() {
-        return Err(Error::not_as_shown(format!("it revokes {grant}, which is no entry of its objects")));
+        return Err(Error::not_as_shown(format!("it revokes {grant}, which is not an entry of its objects")));
     }
     if describer.settings > 0 {
         return Err(Error::not_as_shown("it changes a further owner or inheritance"));

@@ -97,7 +97,7 @@ impl<'a> Writer<'a> {
             .iter()
             .find(|(path, node)| tree.propagated(path, node) != node.before && !steps.roots.contains(path));
         match lost.or(stale.map(|(path, _)| path)) {
-            Some(path) => Err(Error::Failed(format!("{path} came or went during the apply"))),
+            Some(path) => Err(Error::Failed(format!("{path} appeared or disappeared during the apply"))),
             None => Ok(()),
         }
     }

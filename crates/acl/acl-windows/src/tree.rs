@@ -231,7 +231,7 @@ impl<'a> Scanner<'a> {
         is_outside: bool,
     ) -> Result<(), Error> {
         if self.tree.nodes.len() + self.tree.unread.len() >= OBJECTS_MAX {
-            let cause = format!("more than {OBJECTS_MAX} files and folders are concerned: divide the set");
+            let cause = format!("more than {OBJECTS_MAX} files and folders are affected: split the set");
             return Err(Error::Failed(cause));
         }
         match found {

@@ -90,7 +90,10 @@ pub(crate) async fn finish_sign_in(
     let request = request_of_browser(&gateway, peer, parts)?;
     // This answer goes to the browser. It must not be an answer for a gateway, which repeats the cookies.
     if gateway.application(&request).is_none() || !sign_in::is_callback(&request) {
-        return Err(Problem::new(codes::REQUEST_REFUSED, "this is no sign-in at one of the `applications`"));
+        return Err(Problem::new(
+            codes::REQUEST_REFUSED,
+            "this is not a sign-in at one of the `applications`",
+        ));
     }
     Ok(to_response(gateway.answer(Ok(request)).await))
 }

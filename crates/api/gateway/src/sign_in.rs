@@ -149,8 +149,8 @@ pub(crate) async fn finish(
 }
 
 fn invalid_code() -> Problem {
-    let detail = "this sign-in is used, has expired or began in another browser: allow cookies, and open the \
-                  application again";
+    let detail = "this sign-in was already used, has expired or began in another browser: allow cookies, \
+         and open the application again";
     Problem::new(codes::INVALID_CODE, detail)
 }
 

@@ -45,7 +45,7 @@ error_codes! {
     REQUEST_TIMEOUT 408 "request_timeout";
     /// The body exceeds the route's limit.
     BODY_TOO_LARGE 413 "body_too_large";
-    /// The body has another media type than the route reads.
+    /// The route does not accept the media type of the body.
     UNSUPPORTED_MEDIA_TYPE 415 "unsupported_media_type";
     /// The body is compressed.
     UNSUPPORTED_ENCODING 415 "unsupported_encoding";
@@ -78,7 +78,7 @@ error_codes! {
     INVALID_TOKEN 401 "invalid_token";
     /// The name or the password is wrong, or the account can't sign in.
     SIGN_IN_REFUSED 401 "sign_in_refused";
-    /// Another user set the password, and its one sign-in is used.
+    /// Another user set the password for a single sign-in, and it was already used.
     PASSWORD_USED_UP 401 "password_used_up";
     /// The password is right. Send it again with a [second factor](../administer/second-factor.md).
     SECOND_FACTOR_REQUIRED 401 "second_factor_required";

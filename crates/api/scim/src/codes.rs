@@ -13,7 +13,7 @@ error_codes! {
     INVALID_SYNTAX 400 "invalid_syntax";
     /// The attribute can't be changed.
     MUTABILITY 400 "mutability";
-    /// The operation of a patch names nothing that it could change.
+    /// An operation in the patch matches nothing that it could change.
     NO_TARGET 400 "no_target";
     /// The routes for discovery take no filter.
     NOT_FILTERED 403 "not_filtered";

@@ -47,7 +47,8 @@ impl Question {
                 Err(Failure::new(Exit::NotAuthenticated, ONLY_PASSKEYS).hint(USE_THE_BROWSER))
             }
             _ => Err(Failure::new(Exit::NotAuthenticated, "your account has no way to give a proof").hint(
-                "ask an administrator; `charter system recover-admin` on the server's host helps one of them",
+                "ask an administrator; an administrator who is locked out runs `charter system \
+                 recover-admin` on the server's host",
             )),
         }
     }

@@ -71,7 +71,7 @@ async fn receive_code(listener: TcpListener, state: String) -> Outcome<Secret> {
         if callback.state == state && sender.try_send(callback.code).is_ok() {
             (StatusCode::OK, "You can close this tab. Your terminal shows the result.")
         } else {
-            (StatusCode::BAD_REQUEST, "The command line does not wait for this sign-in.")
+            (StatusCode::BAD_REQUEST, "The command line is not waiting for this sign-in.")
         }
     };
     let serving = tokio::spawn(axum::serve(listener, Router::new().route("/", get(respond))).into_future());

@@ -83,7 +83,7 @@ fn invited_user_signs_in_and_resets_password() {
     ada.run("invitation resend grace").is(0, "", "Sent grace an invitation.\n");
     let second = link_in(&emails.recv_timeout(Duration::from_secs(30)).unwrap());
     use_link(&grace, &["invitation", "accept"], &first, PASSWORD)
-        .fails(1, "this link is not valid, or no longer: ask for a new one");
+        .fails(1, "this link is not valid, or no longer works: ask for a new one");
     use_link(&grace, &["invitation", "accept"], &second, PASSWORD).is(
         0,
         "",

@@ -48,6 +48,6 @@ fn require_seconds(seconds: Option<u32>) -> Result<(), Refusal> {
     Err(Refusal::for_field(
         Code::InvalidTime,
         "seconds",
-        "access lasts from a second to ten years, or has no end",
+        "access must last from a second to ten years, or have no end",
     ))
 }

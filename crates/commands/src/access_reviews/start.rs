@@ -163,7 +163,7 @@ impl StartAccessReview {
         if now < due_at && due_at <= now.plus_seconds(DAYS_MAX * DAY_SECONDS) {
             return Ok(due_at);
         }
-        let detail = format!("a review is due in the future, within {DAYS_MAX} days");
+        let detail = format!("a review must be due in the future, within {DAYS_MAX} days");
         Err(Refusal::for_field(Code::InvalidTime, "due_at", detail))
     }
 }

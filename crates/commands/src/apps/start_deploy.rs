@@ -116,7 +116,7 @@ impl StartDeploy {
 
 /// The text is the same whether the app exists or not.
 fn forbidden() -> Refusal {
-    let detail = format!("you need the permission `{DEPLOY}` on the app, or `core.app.create` for a new one");
+    let detail = format!("you need the permission `{DEPLOY}` on the app, or `core.app.create` for a new app");
     Refusal::new(Code::Forbidden, detail).missing(DEPLOY)
 }
 

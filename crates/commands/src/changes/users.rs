@@ -81,7 +81,7 @@ impl StagedChanges<'_, '_> {
         }
         if self.policy().integration_served_by(self.ctx.caller).is_some() && !self.is_own_user(user) {
             let detail =
-                "this person has an account of the installation, which no integration suspends or restores";
+                "this person has their own Charter account, which an integration can't suspend or restore";
             return Err(Refusal::for_field(Code::IntegrationBoundary, "active", detail));
         }
         if self.status_of(user) == Some(UserStatus::AwaitingDeletion) {

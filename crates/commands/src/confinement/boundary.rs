@@ -98,7 +98,8 @@ fn require_may_change_service(policy: &Policy, event: &Event, ctx: &Context<'_>)
     let name = &integration.name;
     require_administrator_for_service(policy, integration, ctx)?;
     if ends_service && !integration.is_being_removed {
-        let detail = format!("this is the service of the integration `{name}`: remove that");
+        let detail =
+            format!("this is the service of the integration `{name}`: remove the integration instead");
         return Err(Refusal::for_field(Code::InUse, "user", detail));
     }
     Ok(())
@@ -113,7 +114,7 @@ fn require_administrator_for_service(
         require_administrator(policy, ctx, RequiredDuration::Until(None)).map_err(|refusal| {
             let name = &integration.name;
             let detail =
-                format!("only a permanent administrator changes the service of the integration `{name}`");
+                format!("only a permanent administrator can change the service of the integration `{name}`");
             Refusal { detail, ..refusal }
         })
     })
@@ -130,7 +131,7 @@ fn require_grant_inside(policy: &Policy, grant: &GrantIssued, events: &[Event]) 
     for (field, owner) in [("subject", policy.integration_of_subject(grant.subject)), ("role", of_role)] {
         if let Some(owner) = owner.filter(|owner| !is_same(owner, place_of(policy, grant.scope, events))) {
             let detail = format!(
-                "the {field} belongs to the integration `{}`, and counts only in its folder",
+                "the {field} belongs to the integration `{}`, and can be used only in its folder",
                 owner.name
             );
             return Err(refusal(field, detail));
@@ -154,9 +155,10 @@ fn place_of<'p>(policy: &'p Policy, scope: Scope, events: &[Event]) -> Option<&'
 fn require_group_fits(policy: &Policy, added: &GroupMemberAdded) -> Result<(), Refusal> {
     require_no_service(policy, "user", added.user)?;
     match policy.integration_of_user(added.user) {
-        Some(owner) if !is_same(owner, policy.integration_of_group(added.group)) => {
-            Err(refusal("user", format!("a user of the integration `{}` joins only its groups", owner.name)))
-        }
+        Some(owner) if !is_same(owner, policy.integration_of_group(added.group)) => Err(refusal(
+            "user",
+            format!("a user of the integration `{}` can join only its groups", owner.name),
+        )),
         _ => Ok(()),
     }
 }
@@ -174,7 +176,7 @@ fn require_no_part_in(policy: &Policy, eligibility: &Eligibility) -> Result<(), 
     match parts.into_iter().find_map(|(field, owner)| Some((field, owner?))) {
         Some((field, owner)) => Err(refusal(
             field,
-            format!("what belongs to the integration `{}` has no part in escalations", owner.name),
+            format!("what belongs to the integration `{}` can't be used in escalations", owner.name),
         )),
         None => Ok(()),
     }
@@ -184,7 +186,7 @@ fn require_no_service(policy: &Policy, field: &str, user: UserId) -> Result<(), 
     match policy.integration_of_service(user) {
         Some(integration) => {
             let detail = format!(
-                "the service of the integration `{}` gets no grants and joins no groups",
+                "the service of the integration `{}` can't get grants or join groups",
                 integration.name
             );
             Err(refusal(field, detail))
@@ -203,8 +205,10 @@ fn opens_account(change: &UserProfileChanged) -> bool {
 fn require_no_own_user(policy: &Policy, user: UserId) -> Result<(), Refusal> {
     match policy.integration_of_user(user) {
         Some(owner) => {
-            let detail =
-                format!("a user of the integration `{}` has no address, identity or credential", owner.name);
+            let detail = format!(
+                "a user of the integration `{}` can't have an address, identity or credential",
+                owner.name
+            );
             Err(refusal("user", detail))
         }
         None => Ok(()),

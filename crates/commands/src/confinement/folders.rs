@@ -39,8 +39,10 @@ pub(super) fn require_respected(
         ObjectEvent::Moved(e) => require_may_move(policy, e, ctx),
         ObjectEvent::Deleted(e) => match policy.integrations().find(|it| it.folder == e.object) {
             Some(integration) if !integration.is_being_removed => {
-                let detail =
-                    format!("this is the folder of the integration `{}`: remove that", integration.name);
+                let detail = format!(
+                    "this is the folder of the integration `{}`: remove the integration instead",
+                    integration.name
+                );
                 Err(Refusal::for_field(Code::InUse, "object", detail))
             }
             _ => Ok(()),
@@ -58,7 +60,8 @@ pub(crate) fn require_content_fits(
     let contained =
         policy.integrations().find(|it| it.folder == object || policy.is_below(it.folder, object));
     if let Some(other) = contained {
-        let detail = format!("the folder of the integration `{}` can't lie in that of `{name}`", other.name);
+        let detail =
+            format!("the folder of the integration `{}` can't be inside the folder of `{name}`", other.name);
         return Err(Refusal::new(Code::IntegrationBoundary, detail));
     }
     let mut types = with_subtree(policy, object).filter_map(|id| policy.type_of_object(id));
@@ -138,7 +141,7 @@ fn require_may_move(policy: &Policy, moved: &ObjectMoved, ctx: &Context<'_>) -> 
     ctx.guard(Guard::AdministratorForIntegration, || {
         require_administrator(policy, ctx, RequiredDuration::Until(None)).map_err(|refusal| {
             let detail =
-                "only a permanent administrator moves an object into or out of an integration's folder";
+                "only a permanent administrator can move an object into or out of an integration's folder";
             Refusal { detail: detail.to_owned(), ..refusal }
         })
     })?;

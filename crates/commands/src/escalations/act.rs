@@ -23,8 +23,8 @@ use charter_policy::{Escalation, EscalationState as State, Policy, RequiredDurat
 
 const APPROVE: &str = "core.escalation.approve";
 const REVOKE: &str = "core.escalation.revoke";
-const NOT_INDEPENDENT: &str =
-    "only independent people decide: no service, and no two users of whom one keeps the other's account";
+const NOT_INDEPENDENT: &str = "only independent people can decide: not a service, and not two users if one \
+    may control the other's account";
 
 /// What a user does with an escalation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,7 +70,7 @@ impl Decide for ActOnEscalation {
             }
             (EscalationAction::Activate, State::Approved) => {
                 return Err(invalid_state(
-                    "an approver has lost the right to approve: revoke it, and ask again",
+                    "an approver has lost the right to approve: revoke the request, and ask again",
                 ));
             }
             (EscalationAction::Revoke, _) if state.is_open() => {

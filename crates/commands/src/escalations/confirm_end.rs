@@ -33,7 +33,7 @@ impl Decide for ConfirmEscalationEnd {
             _ => visible(policy, ctx, self.escalation)?,
         };
         let Some(object) = policy.reporting_object(known) else {
-            return Err(Refusal::new(Code::InvalidState, "the escalation is in no cluster"));
+            return Err(Refusal::new(Code::InvalidState, "the escalation is not in a cluster"));
         };
         require_permission(policy, ctx, &core_key(REPORT)?, Scope::Object(object))?;
         if known.direct.is_some() {

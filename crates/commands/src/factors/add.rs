@@ -61,6 +61,9 @@ fn signed_in_person(policy: &Policy, ctx: &Context<'_>) -> Result<UserId, Refusa
             Err(Refusal::new(Code::SessionRequired, "a token can't add a factor: sign in"))
         }
         Caller::User { id, .. } if is_person(*id) => Ok(*id),
-        _ => Err(Refusal::new(Code::Forbidden, "only a person adds a factor, to their own account")),
+        _ => Err(Refusal::new(
+            Code::Forbidden,
+            "only a person can add a factor, and only to their own account",
+        )),
     }
 }

@@ -46,10 +46,14 @@ pub(crate) fn prepare_grant(
 ) -> Result<Option<Event>, Refusal> {
     ctx.guard(Guard::BuiltInGroupTakesAllows, || {
         if grant.effect == Effect::Deny {
-            return Err(refusal(group, "effect", "takes no deny: turn inheritance off instead"));
+            return Err(refusal(group, "effect", "can't be given a deny: turn inheritance off instead"));
         }
         if grant.scope == Scope::Global {
-            return Err(refusal(group, "scope", "takes no platform-wide grant: name an object or a folder"));
+            return Err(refusal(
+                group,
+                "scope",
+                "can't be given a platform-wide grant: name an object or a folder",
+            ));
         }
         Ok(())
     })?;

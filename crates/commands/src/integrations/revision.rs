@@ -25,7 +25,7 @@ impl Decide for StateRevision {
         let recorded = policy.catalog_revision(&integration.name).unwrap_or_default();
         if self.revision < recorded {
             let detail =
-                format!("revision {recorded} of the application has stated its catalog or its roles already");
+                format!("revision {recorded} of the application has already set its catalog or its roles");
             return Err(Refusal::for_field(Code::Stale, "revision", detail));
         }
         if self.revision == recorded {

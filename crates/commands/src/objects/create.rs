@@ -123,7 +123,8 @@ impl CreateObject {
         let reach = Reach { affects: Affects::SelfOnly, ..Reach::ALL };
         require_held(policy, ctx, &[create.clone().into()], scope, reach, RequiredDuration::Until(None))
             .map_err(|refusal| Refusal {
-                detail: "you would own the object for good, and may create it only for a time".to_owned(),
+                detail: "you would own the object permanently, but your permission to create it is temporary"
+                    .to_owned(),
                 ..refusal
             })
     }

@@ -88,7 +88,7 @@ fn require_external_id(
             require_held(policy, ctx, &create, Scope::Global, Reach::ALL, RequiredDuration::Until(None))
                 .map_err(|refusal| {
                     let detail = format!(
-                        "to choose an external id you need `{}` platform-wide; without one, leave the id out",
+                        "to choose an external id you need `{}` platform-wide; otherwise, leave the id out",
                         known.definition.create
                     );
                     let refusal = refusal.describe_not_held(detail);

@@ -8,7 +8,7 @@ use charter_events::Pattern;
 use charter_policy::Policy;
 
 /// The detail of a refusal to add permissions that the caller does not hold.
-pub(super) const ADDED_NOT_HELD: &str = "you can't add permissions to a role that you don't have yourself";
+pub(super) const ADDED_NOT_HELD: &str = "you can add to a role only permissions that you have yourself";
 
 /// Returns the permissions in byte order and without duplicates. Every permission key must be registered and not
 /// deprecated. A wildcard may match no key yet.

@@ -38,7 +38,8 @@ pub enum AuthError {
     Ended,
     /// The session is valid, but its user has to add a second factor first (403).
     #[error(
-        "this installation requires a second factor of you: add one in the dashboard, or with `charter factor add`"
+        "this installation requires you to have a second factor: add one in the dashboard, or with `charter \
+         factor add`"
     )]
     FactorRequired,
     /// The store is unreachable, or this server did not reach the version at which the credential began in time (503).

@@ -58,7 +58,7 @@ pub enum IdentityError {
     #[error("this enrolment has ended: begin again")]
     EnrolmentExpired,
     /// The link is unknown, used, expired, replaced or withdrawn. The client does not learn which (401).
-    #[error("this link is not valid, or no longer: ask for a new one")]
+    #[error("this link is not valid, or no longer works: ask for a new one")]
     InvalidLink,
     /// The installation sends no e-mail (409).
     #[error("this installation sends no e-mail: ask an administrator for a new password")]

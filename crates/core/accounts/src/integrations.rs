@@ -91,7 +91,7 @@ impl Accounts {
         let Some(integration) = policy.integration_of_caller(caller) else { return Ok(prepared) };
         // The command can't see an address, because it is encrypted.
         if names.email.is_some() {
-            let detail = "an integration's users have no address";
+            let detail = "an integration's users can't have an address";
             return Err(IdentityError::Invalid { field: "email", code: codes::INVALID_VALUE, detail });
         }
         self.require_no_twin(&policy, integration, names)?;

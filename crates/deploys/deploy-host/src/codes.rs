@@ -11,11 +11,11 @@ error_codes! {
     NO_PREVIOUS_VERSION 409 "no_previous_version";
     /// The server has no bucket.
     DEPLOYS_DISABLED 409 "deploys_disabled";
-    /// The server has another bucket than the request names.
+    /// The bucket in the request is not the server's bucket.
     OTHER_BUCKET 409 "other_bucket";
     /// The bucket lacks [conditional writes](../deploys/deploys.md#conditional-writes).
     BUCKET_IGNORES_CONDITIONS 409 "bucket_ignores_conditions";
-    /// The service has no bucket of the name in the server's `--bucket`.
+    /// The bucket that the server's `--bucket` names does not exist.
     NO_SUCH_BUCKET 409 "no_such_bucket";
     /// A version in the bucket is [damaged](../deploys/deploys.md#a-damaged-version).
     DAMAGED_VERSION 409 "damaged_version";

@@ -7,7 +7,7 @@ pub(crate) use charter_http_core::codes::*;
 error_codes! {
     pub(crate) CODES under "Modules and nodes";
 
-    /// A module acted for a caller whose request it had answered.
+    /// A module tried to act for a caller after it had answered the caller's request.
     INVALID_DELEGATION 403 "invalid_delegation";
     /// This server runs no modules.
     MODULES_DISABLED 409 "modules_disabled";

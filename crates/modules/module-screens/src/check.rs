@@ -55,7 +55,7 @@ struct Context<'a> {
 impl Context<'_> {
     fn screen(self, screen: &ObjectScreen, place: &Place) -> Result {
         let is_own = self.module.object_types.iter().any(|own| own.name == self.object_type);
-        let reason = format!("{} is no type of this module", quoted(self.object_type));
+        let reason = format!("{} is not a type of this module", quoted(self.object_type));
         place.at("object_type").require(is_own, reason)?;
         screen.status.iter().try_for_each(|status| self.status(status, &place.at("status")))?;
 
@@ -238,7 +238,7 @@ impl Context<'_> {
         place.each(keys, NEEDS_MAX, |key, place| {
             let own = self.module.permissions.iter().find(|own| own.key == *key);
             let own = own.ok_or_else(|| {
-                place.fault(format_args!("{} is no permission of this module", quoted(key)))
+                place.fault(format_args!("{} is not a permission of this module", quoted(key)))
             })?;
             let lists = |name: &str| own.object_types.iter().any(|listed| listed == name);
             let applies = own.object_types.is_empty()

@@ -24,8 +24,8 @@ pub(crate) fn path(path: &str, placeholders: &[&str], place: &Place) -> Result {
         place.require(
             is_plain && !matches!(segment, "" | "." | ".."),
             format_args!(
-                "{} is no path of the module's own API: its segments have letters, digits and `._-`, and none is \
-                 empty, `.` or `..`",
+                "{} is not a path of the module's own API: its segments have letters, digits and `._-`, and \
+                 none is empty, `.` or `..`",
                 quoted(path)
             ),
         )?;

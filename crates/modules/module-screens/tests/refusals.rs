@@ -130,7 +130,7 @@ fn no_path_leaves_the_api_of_its_module() {
     for place in places(|name| name.ends_with("path")) {
         for path in wrong {
             let reason = refusal(&place, json!(path));
-            assert!(reason.contains("no path of the module's own API") || path == long, "{reason}");
+            assert!(reason.contains("not a path of the module's own API") || path == long, "{reason}");
         }
     }
 }
@@ -150,7 +150,7 @@ fn every_permission_is_of_the_module_and_applies() {
     for place in places(|name| name.starts_with("needs")) {
         assert_eq!(
             refusal(&place, json!(["core.user.read"])),
-            "`core.user.read` is no permission of this module"
+            "`core.user.read` is not a permission of this module"
         );
         assert_eq!(refusal(&place, json!(vec!["site.site.deploy"; 9])), "has 9 items, and may have 8");
         // The permissions of a folder are asked when an object is created, and all apply there.
@@ -193,7 +193,7 @@ fn parts_refer_only_to_what_exists() {
         json!([field])
     };
     for (place, value, reason) in [
-        ("object_type", json!("folder"), "`folder` is no type of this module"),
+        ("object_type", json!("folder"), "`folder` is not a type of this module"),
         ("status.actions[0].states", json!(["down"]), "`down` is not in `status.states`"),
         ("tabs[0].panels[0].log.command.states", json!(["down"]), "is not in `status.states`"),
         ("status.path", json!("sites/{row}"), "`{row}` stands for nothing here"),

@@ -81,7 +81,7 @@ impl Api {
         let request = self.get(&format!("/events?after={after}&limit={limit}")).timeout(self.timeout);
         let response = self.send(request, "application/x-ndjson").await?;
         let bytes = self.read(response, PAGE_BYTES_MAX).await?;
-        let text = std::str::from_utf8(&bytes).map_err(|_| self.not_a_server("a page is no text".into()))?;
+        let text = std::str::from_utf8(&bytes).map_err(|_| self.not_a_server("a page is not text".into()))?;
         text.lines().map(|line| self.event(line)).collect()
     }
 

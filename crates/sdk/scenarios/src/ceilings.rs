@@ -49,7 +49,7 @@ impl EventWriter {
             None => Scope::Global,
             Some(on) => {
                 let folder = self.names.object(on).filter(|_| on.object_type.is_folder());
-                Scope::Object(folder.ok_or_else(|| format!("`{on}` is no folder of the scenario"))?)
+                Scope::Object(folder.ok_or_else(|| format!("`{on}` is not a folder of the scenario"))?)
             }
         };
         let binds = entry.binds.items("binds", "everyone")?;
@@ -69,7 +69,7 @@ impl EventWriter {
     fn capped_keys(&self, texts: &[String]) -> Result<Vec<PermissionKey>, String> {
         let find = |text: &String| {
             let key = text.parse::<PermissionKey>().ok().filter(|key| self.keys.contains_key(key));
-            key.ok_or_else(|| format!("`{text:.100}` is no permission of the catalog"))
+            key.ok_or_else(|| format!("`{text:.100}` is not a permission of the catalog"))
         };
         texts.iter().map(find).collect()
     }
@@ -80,7 +80,7 @@ impl EventWriter {
                 .groups
                 .get(name.as_str())
                 .copied()
-                .ok_or_else(|| format!("`{name:.100}` is no group of the scenario"))
+                .ok_or_else(|| format!("`{name:.100}` is not a group of the scenario"))
         };
         names.iter().map(find).collect()
     }

@@ -20,7 +20,11 @@ pub(crate) fn check(scenario: &Scenario, names: &Names) -> Result<(), Problem> {
         each("checks", index, checker.check(question))?;
         let mut ceilings = question.expect.ceilings.iter().flat_map(|list| &**list);
         if let Some(unknown) = ceilings.find(|name| !names.ceilings.contains(*name)) {
-            return Err(Problem::item("checks", index, format!("`{unknown}` is no ceiling of the scenario")));
+            return Err(Problem::item(
+                "checks",
+                index,
+                format!("`{unknown}` is not a ceiling of the scenario"),
+            ));
         }
     }
     for (index, question) in scenario.who_can.iter().enumerate() {

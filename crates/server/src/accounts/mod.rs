@@ -30,15 +30,15 @@ pub(crate) struct AccountArgs {
     #[arg(long, env = "CHARTER_SIGN_IN_DAYS", value_name = "DAYS", default_value_t = 90)]
     #[arg(value_parser = clap::value_parser!(u16).range(0..=3650))]
     sign_in_days: u16,
-    /// The longest life of a new API token, such as `90d`. A token that is asked for without an end gets this one
+    /// The longest life of a new API token, such as `90d`. A token that is created without an expiry lasts this long
     #[arg(long, env = "CHARTER_TOKEN_MAX", value_name = "DURATION", value_parser = parse_seconds)]
     token_max: Option<u32>,
     /// Users who need a second factor when they sign in with a password: `administrators`, which means all
     /// privileged accounts, or `everyone`. Until they have one, they can only add it
     #[arg(long, env = "CHARTER_REQUIRE_FACTOR", value_name = "USERS", value_parser = parse_requirement)]
     require_factor: Option<FactorRequirement>,
-    /// Steps that need a proof of the last five minutes, which a token can't give: `all`, or any of `administrator`,
-    /// `module`, `node`, `backup`, `keys` and `weakening`, separated by commas
+    /// Steps that need a proof of identity from the last five minutes, which a token can't give: `all`, or any of
+    /// `administrator`, `module`, `node`, `backup`, `keys` and `weakening`, separated by commas
     #[arg(long, env = "CHARTER_STEP_UP", value_name = "STEPS", value_parser = parse_demands)]
     step_up: Option<BTreeSet<ProofDemand>>,
 }

@@ -26,7 +26,7 @@ pub(crate) struct ScheduleArgs {
     /// always stay
     #[arg(long, env = "CHARTER_BACKUP_DAYS", value_name = "DAYS", default_value_t = 90)]
     backup_days: u32,
-    /// Delete the events from the stream that even the oldest kept backup has. It needs `--backup-every`
+    /// Delete events from the stream once they are in the oldest kept backup. This needs `--backup-every`
     #[arg(long, env = "CHARTER_NATS_TRIM")]
     nats_trim: bool,
 }

@@ -27,8 +27,8 @@ pub(crate) struct DecisionLogArgs {
     /// Also publish recorded decisions on NATS
     #[arg(long, env = "CHARTER_DECISIONS_TO_NATS")]
     decisions_to_nats: bool,
-    /// What followers decide, such as `docs.*,wiki.page.read`, or `none`. It is never called unused. Without this, that
-    /// is everything while a token reads the log
+    /// Permissions that followers check, such as `docs.*,wiki.page.read`, or `none`. They are never reported as unused.
+    /// By default, this covers all permissions while a token reads the log
     #[arg(long, env = "CHARTER_FOLLOWER_PERMISSIONS", value_name = "PERMISSIONS", value_parser = parse_permissions)]
     follower_permissions: Option<Permissions>,
 }

@@ -17,7 +17,8 @@ pub(crate) struct ModuleArgs {
     /// Never install or run a module on this server; it still passes requests to the server that does
     #[arg(long, env = "CHARTER_NO_MODULES")]
     pub(crate) no_modules: bool,
-    /// Address at which the other servers reach this one's modules and agents; set it on several machines
+    /// Address at which the other servers reach this server's modules and agents. Set it if the servers run on several
+    /// machines
     #[arg(long, env = "CHARTER_PEER_LISTEN", value_name = "ADDRESS", default_value = "127.0.0.1:0", value_parser = reachable)]
     peer_listen: SocketAddr,
     /// Address at which agents connect, such as 0.0.0.0:7402; without it this server accepts none

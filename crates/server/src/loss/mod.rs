@@ -79,7 +79,7 @@ impl Loss {
     /// Says what the operator can do.
     pub fn advice(&self) -> String {
         format!(
-            "bring the events back, or agree to go on without them: `charter accept-loss {}`",
+            "bring the events back, or agree to continue without them: `charter accept-loss {}`",
             self.range()
         )
     }

@@ -83,7 +83,10 @@ impl Records {
                     "`{}` records lost events, and can't be read: {error}",
                     file.display()
                 ))
-                .hint("the server's log says which events it found lost: remove the file to go on without it")
+                .hint(
+                    "the server's log says which events it found lost: remove the file to continue \
+                     without it",
+                )
             }),
             Err(error) if self.is_pending() => Err(error).context(format_args!("read `{}`", file.display())),
             Err(error) => {

@@ -75,7 +75,7 @@ async fn service_without_the_permission_to_check_is_told_so_whether_or_not_the_o
     for object in ["folder:wiki", "folder:none"] {
         let check = json!({"user": "ada", "permission": "core.folder.read", "object": object});
         let refused = api.by(&service, "POST", "/check", check).await.refused(404, "not_found");
-        assert!(refused.text.contains("takes core.decision.read"), "{}", refused.text);
+        assert!(refused.text.contains("you need core.decision.read"), "{}", refused.text);
     }
 }
 

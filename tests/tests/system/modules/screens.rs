@@ -39,7 +39,7 @@ async fn invalid_screens_prevent_an_installation_and_an_upgrade_but_not_a_start(
     let file = fixture.folder.path().join("screens.json");
     let program = program_reading(&fixture, &file);
     let invalid = ECHO_SCREENS.replace("servers/{object}/start", "../../../users");
-    let fault = "screens are invalid at `objects[0].status.actions[0].path`: `../../../users` is no path";
+    let fault = "screens are invalid at `objects[0].status.actions[0].path`: `../../../users` is not a path";
     fs::write(&file, &invalid).unwrap();
     fixture.refused(&format!("module install {program}"), fault);
     assert_eq!(listed(&fixture.admin).await, json!([]));

@@ -47,7 +47,7 @@ fn reduce_parameters(members: &mut Vec<(Node, Node)>) -> Result<bool, Fault> {
     for (name, value) in std::mem::take(members) {
         match name.as_text() {
             Some("noop") if value.as_text() != Some("false") => {
-                let cause = "with `noop` Puppet does not apply this resource: remove the one or the other";
+                let cause = "with `noop` Puppet does not apply this resource: remove `noop` or the resource";
                 return Err(Fault::new(name.at, cause));
             }
             Some("name") if !has_target => {

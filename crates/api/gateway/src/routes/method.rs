@@ -19,7 +19,7 @@ pub(super) fn check_extra(methods: &[String]) -> Result<(), String> {
         return Err(format!("`extra_methods` has more than {EXTRA_METHODS_MAX} methods"));
     }
     match methods.iter().find(|method| !is_method(method)) {
-        Some(wrong) => Err(format!("`{wrong}` in `extra_methods` is no method: write it in capitals")),
+        Some(wrong) => Err(format!("`{wrong}` in `extra_methods` is not a method: write it in capitals")),
         None => Ok(()),
     }
 }
@@ -32,11 +32,12 @@ pub(super) fn parse_methods(text: &str, extra: &[String]) -> Result<Option<Vec<S
     let mut methods: Vec<String> = text.split(',').map(|method| method.trim().to_owned()).collect();
     for method in &methods {
         if !is_method(method) {
-            return Err(format!("`{method}` is no method: write it in capitals, such as `GET`"));
+            return Err(format!("`{method}` is not a method: write it in capitals, such as `GET`"));
         }
         if !KNOWN.split(' ').any(|known| known == method) && !extra.contains(method) {
             return Err(format!(
-                "`{method}` is no method of HTTP or WebDAV: write `*` for all methods, or list it in `extra_methods`"
+                "`{method}` is not a method of HTTP or WebDAV: write `*` for all methods, or list it in \
+                 `extra_methods`"
             ));
         }
     }

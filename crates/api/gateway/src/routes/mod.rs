@@ -173,7 +173,9 @@ impl Routes {
                 ));
             }
             if charter.is_secure() && !is_secure {
-                return Err(format!("the application `{origin}` needs `https`, because Charter has it"));
+                return Err(format!(
+                    "the application `{origin}` needs `https`, because Charter uses `https`"
+                ));
             }
         }
         Ok(())
@@ -295,7 +297,7 @@ fn parse_applications(addresses: Vec<String>) -> Result<BTreeMap<String, Applica
         let cause = match Application::parse(&address) {
             None => "write a scheme, a host and perhaps a port, such as `https://app.example.org`",
             Some(application) if applications.contains_key(&application.host) => {
-                "an earlier one has this host, and browsers send its cookie to every port"
+                "an earlier application has this host, and browsers send its cookie to every port"
             }
             Some(application) => {
                 applications.insert(application.host.clone(), application);

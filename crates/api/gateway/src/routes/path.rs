@@ -110,13 +110,13 @@ impl PathPattern {
                 Some(name) if is_variable_name(name) => Segment::Variable(name.to_owned()),
                 _ if part.contains(['{', '}', '*', '?']) => {
                     return Err(format!(
-                        "`{part}` is no segment: use a text, `{{name}}`, or `**` at the end"
+                        "`{part}` is not a valid segment: use a text, `{{name}}`, or `**` at the end"
                     ));
                 }
                 _ if is_notation_of_another_router(part) => {
                     return Err(format!(
-                        "`{part}` looks like a pattern of another router, and would fit only this very text: write \
-                         a variable as `{{name}}`, or percent-encode the text"
+                        "`{part}` looks like a pattern of another router, and would match only this exact \
+                         text: write a variable as `{{name}}`, or percent-encode the text"
                     ));
                 }
                 _ => Segment::Literal(decode_literal(part).map_err(fault)?),

@@ -100,7 +100,7 @@ impl Route {
             (None, Some(key), object) => {
                 let key = key
                     .parse::<PermissionKey>()
-                    .map_err(|error| format!("`{key}` is no permission: {error}"))?;
+                    .map_err(|error| format!("`{key}` is not a permission: {error}"))?;
                 Access::Permission { key, object: object.map(|text| parse_object(&text, &path)).transpose()? }
             }
             _ => return Err("set either `allow`, or `permission` and perhaps `object`".to_owned()),
@@ -190,7 +190,7 @@ pub(super) fn is_host(text: &str) -> bool {
 }
 
 fn parse_object(text: &str, path: &PathPattern) -> Result<(ObjectType, Vec<Piece>), String> {
-    let form = || format!("`{text}` is no object: write `TYPE:ID`, such as `server:{{name}}`");
+    let form = || format!("`{text}` is not an object: write `TYPE:ID`, such as `server:{{name}}`");
     let (object_type, mut rest) = text.split_once(':').ok_or_else(form)?;
     rest.parse::<ExternalId>().map_err(|_| form())?;
     let mut pieces = Vec::new();

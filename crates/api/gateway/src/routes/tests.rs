@@ -230,7 +230,7 @@ fn wrong_member_of_the_file_is_refused() {
             "application 2 (`https://A.example:1`)",
         ),
         ("provider_audience: ''", "`provider_audience` is empty"),
-        ("extra_methods: [ban]", "`ban` in `extra_methods` is no method"),
+        ("extra_methods: [ban]", "`ban` in `extra_methods` is not a method"),
     ] {
         let error = Routes::parse(&format!("{member}\nroutes: []")).unwrap_err().to_string();
         assert!(error.contains(cause), "{error}");
@@ -276,8 +276,11 @@ fn host_is_compared_as_gateways_do() {
 fn wrong_file_is_refused_with_its_cause() {
     for (routes, cause) in [
         ("{request: /a, allow: anyone}", "route 1 (`/a`): write methods and a path"),
-        ("{request: get /a, allow: anyone}", "`get` is no method"),
-        ("{request: ANY /admin/**, allow: anyone}", "route 1 (`ANY /admin/**`): `ANY` is no method of HTTP"),
+        ("{request: get /a, allow: anyone}", "`get` is not a method"),
+        (
+            "{request: ANY /admin/**, allow: anyone}",
+            "route 1 (`ANY /admin/**`): `ANY` is not a method of HTTP",
+        ),
         ("{request: 'DELETE /users/:id', allow: anyone}", "route 1 (`DELETE /users/:id`): `:id` looks like"),
         ("{request: 'GET /<int:id>', allow: anyone}", "another router"),
         ("{request: 'GET /[id]', allow: anyone}", "another router"),
@@ -289,14 +292,14 @@ fn wrong_file_is_refused_with_its_cause() {
         ("{request: GET /a, permission: a.b.c, object: null}", "`object` is empty"),
         ("{request: GET /a, permission: , allow: anyone}", "`permission` is empty"),
         ("{request: GET /a, permission: a.b.c, allow: }", "`allow` is empty"),
-        ("{request: GET /a, permission: A}", "route 1 (`GET /a`): `A` is no permission"),
+        ("{request: GET /a, permission: A}", "route 1 (`GET /a`): `A` is not a permission"),
         (
             "{request: GET /a, allow: anyone}, {request: PUT /**, allow: anyone}, \
              {request: 'GET,PUT /a', allow: signed-in}",
             "route 3 (`GET,PUT /a`): the routes 1, 2 take all of its requests",
         ),
         ("{request: GET a, allow: anyone}", "does not begin with `/`"),
-        ("{request: GET /a/*, allow: anyone}", "`*` is no segment"),
+        ("{request: GET /a/*, allow: anyone}", "`*` is not a valid segment"),
         ("{request: 'GET /{a}/{a}', allow: anyone}", "a variable twice"),
         ("{request: GET /a}", "set either"),
         ("{request: GET /a, allow: anyone, rest_may_have: [semicolon]}", "ends in `/**`"),
@@ -307,7 +310,7 @@ fn wrong_file_is_refused_with_its_cause() {
         ("{request: GET /a, allow: all}", "expected `anyone` or `signed-in` at line 1"),
         ("{request: GET /a, permision: a.b.c}", "unknown field `permision`"),
         ("{request: GET /a, permission: a.b.c, object: 's:{x}'}", "the path has no `{x}`"),
-        ("{request: GET /a, permission: a.b.c, object: s}", "is no object"),
+        ("{request: GET /a, permission: a.b.c, object: s}", "is not an object"),
         ("{request: 'GET /{a}/{b}', permission: a.b.c, object: 's:{a}{b}'}", "between two variables"),
         ("{request: GET /a, host: 'a:80', allow: anyone}", "without a port"),
         (

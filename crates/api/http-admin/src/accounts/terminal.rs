@@ -63,8 +63,9 @@ pub(crate) async fn sign_in(
     {
         Ok(session) => session_created(&request, session, false).await,
         Err(error @ AuthError::Unavailable) => Err(error.into()),
-        Err(_) => {
-            Err(Problem::new(codes::SIGN_IN_REFUSED, "this sign-in is used or has expired: begin it again"))
-        }
+        Err(_) => Err(Problem::new(
+            codes::SIGN_IN_REFUSED,
+            "this sign-in was already used or has expired: start again",
+        )),
     }
 }

@@ -41,7 +41,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<HomeHistory
     if !request.policy.is_home(home) {
         return Err(Problem::new(
             Code::InvalidState,
-            "this folder is no home, so it has no history of its own",
+            "this folder is not a home, so it has no history of its own",
         ));
     }
     let homes = request.policy.homes_within(home).filter(|inner| require_reader(&request, *inner).is_ok());

@@ -178,7 +178,7 @@ impl<'a> Questions<'a> {
 
     fn subject_at(&self, scope: Scope) -> Result<QuestionSubject, Problem> {
         if !self.request.reaches(scope) {
-            let detail = "an integration asks only about what lies in its folder: name an object";
+            let detail = "an integration can check only objects in its folder: name an object";
             return Err(AuthenticatedRequest::boundary_problem(detail).with_field("object"));
         }
         if !self.subject.is_caller && !self.reads_decisions(scope) {
@@ -226,7 +226,7 @@ impl<'a> Questions<'a> {
             && self.request.integration().is_none()
             && !self.reads_decisions(Scope::Global);
         if problem.error_code() == Code::NotFound.error_code() && may_lack_permission {
-            problem.with_advice("a check of another user takes core.decision.read")
+            problem.with_advice("to check another user, you need core.decision.read")
         } else {
             problem
         }

@@ -198,7 +198,7 @@ fn too_large(request: &AuthenticatedRequest, bound: DiffBound, rows_max: usize) 
     };
     let what = match bound {
         DiffBound::Rows => format!("there are more than {rows_max} changes"),
-        DiffBound::Steps => "there is more to compare than one request may".to_owned(),
+        DiffBound::Steps => "there is more to compare than one request allows".to_owned(),
     };
     Problem::invalid_member(
         DIFF_TOO_LARGE,

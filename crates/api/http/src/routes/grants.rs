@@ -23,7 +23,7 @@ use std::collections::BTreeSet;
 error_codes! {
     pub(super) CODES under "Requests";
 
-    /// A grant has a role or permissions, and not both.
+    /// A grant must have either a role or permissions, but not both.
     ROLE_AND_PERMISSIONS 422 "role_and_permissions";
 }
 

@@ -38,7 +38,7 @@ pub(crate) async fn plan(request: AuthenticatedRequest) -> ApiResult<dto::HomeRe
     let home =
         request.object("folder", request.path_param("id"), &RequiredPermission::Core("core.grant.read"))?.id;
     if !policy.is_home(home) {
-        return Err(Problem::new(Code::InvalidState, "this folder is no home"));
+        return Err(Problem::new(Code::InvalidState, "this folder is not a home"));
     }
     let mut deepest_first: Vec<ObjectId> = policy.subtree(home).chain([home]).collect();
     deepest_first.sort_by_cached_key(|object| Reverse(policy.depth(*object)));

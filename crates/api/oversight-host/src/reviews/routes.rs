@@ -197,7 +197,11 @@ pub(crate) async fn evidence(request: AuthenticatedRequest) -> ApiResult<dto::Re
     request.require(READ_HISTORY, Scope::Global)?;
     let review = request.policy.access_review(path_id(&request)?).ok_or_else(Problem::not_found)?;
     if review.closed.is_none() {
-        return Err(Refusal::new(Code::InvalidState, "a review has its evidence once it is closed").into());
+        return Err(Refusal::new(
+            Code::InvalidState,
+            "the evidence is available only after the review is closed",
+        )
+        .into());
     }
     Ok(ApiResponse::ok(request.policy.version(), views::evidence(&request, review).await?))
 }

@@ -30,10 +30,10 @@ pub(crate) enum Verb {
     },
     /// Add an authenticator app: shows its secret, and reads its first code. Passkeys are added in the dashboard
     Add {
-        /// Name of the factor, for you, such as `phone`
+        /// A name that helps you recognize the factor, such as `phone`
         name: Option<DisplayName>,
     },
-    /// Remove one of your factors, or all of a user who has lost theirs
+    /// Remove one of your factors, or all factors of a user who has lost theirs
     Rm {
         /// Id of your factor
         #[arg(required_unless_present = "all", conflicts_with_all = ["all", "user"])]

@@ -34,7 +34,7 @@ pub(crate) enum Verb {
     Create {
         #[command(flatten)]
         owner: TokenOwnerArgs,
-        /// Name of the token, for you
+        /// A name that helps you recognize the token
         name: DisplayName,
         /// When it expires: a date (its end in UTC), a time, or a duration from now, such as `12h` or `30d` [default:
         /// never, or as late as the installation allows]

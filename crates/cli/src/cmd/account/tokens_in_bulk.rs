@@ -42,7 +42,7 @@ const REPLACED: TableLayout = TableLayout {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ReplaceArgs {
-    /// Go through the tokens of all users
+    /// Replace the tokens of all users
     #[arg(long, required = true)]
     everyone: bool,
     /// Also replace the tokens that still work, as after a leak

@@ -27,7 +27,7 @@ use serde_json::Value;
 
 /// The number of rows requested at once.
 const PAGE_ROWS: u16 = 500;
-const DOES_NOT_APPLY: &str = "the permission is not one for this type of object";
+const DOES_NOT_APPLY: &str = "the permission does not apply to this type of object";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&["charter check alice minecraft.server.restart server:survival"]))]
@@ -51,7 +51,7 @@ pub(crate) struct Who {
     permission: PermissionKey,
     /// Object as `type:id`, such as server:s1 [default: platform-wide]
     object: Option<String>,
-    /// List only who may escalate to a role with the permission
+    /// List only the users who may escalate to a role with the permission
     #[arg(long)]
     eligible: bool,
     #[command(flatten)]
@@ -264,7 +264,7 @@ pub(crate) async fn what(app: &App, args: What) -> Outcome {
 pub(super) fn refuse_if_not_applicable(response: &Value) -> Outcome<()> {
     if is_true(response, "does_not_apply") {
         return Err(Failure::new(Exit::Denied, format!("does not apply: {DOES_NOT_APPLY}"))
-            .hint("`charter application permission ls --type TYPE` lists those that are"));
+            .hint("`charter application permission ls --type TYPE` lists the permissions that apply"));
     }
     Ok(())
 }

@@ -31,7 +31,7 @@ pub(crate) struct Args {
     /// Only changes of this object (`type:id`) and of its grants
     #[arg(long, value_name = "OBJECT")]
     object: Option<String>,
-    /// Also the changes on the object's folders, groups and roles that reached it
+    /// Also show changes to folders, groups and roles that affected the object
     #[arg(long, requires = "object")]
     inherited: bool,
     /// Only changes of this type, such as `grant.issued`, or of an area, such as `grant`

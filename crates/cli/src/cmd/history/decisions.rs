@@ -79,19 +79,19 @@ enum Verb {
 
 #[derive(Debug, Default, PartialEq, clap::Args)]
 struct DecisionFilterArgs {
-    /// Only those about this user
+    /// Only decisions about this user
     #[arg(long)]
     user: Option<String>,
-    /// Only those that this user or service asked for
+    /// Only decisions that this user or service asked for
     #[arg(long, value_name = "USER")]
     caller: Option<String>,
-    /// Only those on this object, as `type:id`
+    /// Only decisions on this object, as `type:id`
     #[arg(long)]
     object: Option<String>,
-    /// Only those about this permission
+    /// Only decisions about this permission
     #[arg(long, value_parser = parse_permission::<PermissionKey>)]
     permission: Option<PermissionKey>,
-    /// Only those that this grant decided
+    /// Only checks that this grant decided
     #[arg(long, value_name = "ID")]
     grant: Option<GrantId>,
     /// Only checks with this answer

@@ -26,7 +26,7 @@ pub(crate) struct Args {
     /// First version: an offset, a date, a time such as 2026-03-01T12:00:00Z, or how long ago, such as `12h` or `30d`
     #[arg(long, value_parser = parse_first_version, value_name = "OFFSET|TIME")]
     from: AsOf,
-    /// Second version; a date is its end in UTC [default: now]
+    /// Second version; a date means the end of that day in UTC [default: now]
     #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
     to: Option<AsOf>,
     /// Only changes for this user
@@ -41,8 +41,8 @@ pub(crate) struct Args {
     /// List a change for an administrator on each object instead of once
     #[arg(long)]
     every_place: bool,
-    /// Fail if there are more single changes than this. Only JSON and YAML list them, so the default does not
-    /// limit text. 0 leaves them out
+    /// Fail if there are more individual changes than this. Only JSON and YAML list these changes, so the default does
+    /// not limit text output. 0 leaves them out
     #[arg(long, default_value_t = ROWS_DEFAULT, value_name = "ROWS")]
     rows: usize,
 }

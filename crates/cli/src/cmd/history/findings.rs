@@ -42,7 +42,7 @@ const FINDING: TableLayout = TableLayout {
 pub(crate) struct Args {
     #[command(subcommand)]
     verb: Option<Verb>,
-    /// Look at the use of this many days
+    /// How many days of recorded decisions to examine
     #[arg(long, global = true, default_value_t = 30, value_parser = clap::value_parser!(u16).range(1..=3650))]
     days: u16,
     /// Only findings of this kind
@@ -127,7 +127,10 @@ fn what_is_not_known(page: &FindingList) -> Vec<String> {
     let followers = &page.followers;
     if !followers.permissions.is_empty() {
         let permissions: Vec<_> = followers.permissions.iter().map(Pattern::as_str).collect();
-        lines.push(format!("Followers may decide `{}`, so that use is not known.", permissions.join("`, `")));
+        lines.push(format!(
+            "Followers may check `{}` locally, so their use is not known.",
+            permissions.join("`, `")
+        ));
     }
     if followers.permissions.contains(&Pattern::all()) && followers.log_reader_count > 0 {
         let names: Vec<_> = followers.log_readers.iter().map(user_text).collect();

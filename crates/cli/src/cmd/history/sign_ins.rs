@@ -38,10 +38,10 @@ pub(crate) enum Verb {
     /// List your sign-ins and failures, or those of others, newest first
     #[command(after_help = example(&["charter audit sign-in ls --everyone --outcome refused --from 12h"]))]
     Ls {
-        /// List those of this user instead of yours
+        /// List the sign-ins of this user instead of yours
         #[arg(long = "user", alias = "for", value_name = "USER")]
         user: Option<String>,
-        /// List all, also failures that name no account
+        /// List the sign-ins of all users, and failures that match no account
         #[arg(long, conflicts_with = "user")]
         everyone: bool,
         #[command(flatten)]
@@ -59,7 +59,7 @@ pub(crate) enum Verb {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SignInFilterArgs {
-    /// Only those that ended like this
+    /// Only sign-ins with this outcome
     #[arg(long, value_parser = ["accepted", "refused", "limited", "unavailable"])]
     outcome: Option<String>,
     /// Start at a date, a time, or some time ago, such as `12h` or `30d`

@@ -20,7 +20,7 @@ pub(crate) struct Args {
 
 #[derive(Debug, clap::Subcommand)]
 enum Verb {
-    /// Confirm that the clock is right: decisions follow it again, and erasures go on
+    /// Confirm that the clock is right, so that decisions use it again and erasures resume
     Confirm(ConfirmArgs),
 }
 
@@ -50,7 +50,7 @@ async fn ask(app: &App) -> Outcome<()> {
             client.preview(Method::POST, CONFIRM_ROUTE, None, None).await?.parse()?;
         app.out.warn(&preview_text(&preview));
     }
-    app.confirm(false, &format!("take {} for the right time", state.clock), "right")
+    app.confirm(false, &format!("confirm {} as the right time", state.clock), "right")
 }
 
 fn describe(state: &ClockState) -> String {

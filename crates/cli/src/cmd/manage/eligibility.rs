@@ -21,7 +21,7 @@ use reqwest::Method;
 pub(crate) enum Verb {
     /// List eligibilities
     Ls(LimitArgs),
-    /// Let a user or a group escalate to a role; if they may already, replace all rules
+    /// Let a user or a group escalate to a role; if they are already eligible, replace the rules
     #[command(after_help = example(&["charter request eligibility give alice --role viewer --max 4h"]))]
     Give(GiveArgs),
     /// Withdraw an eligibility, and end its escalations
@@ -67,7 +67,7 @@ pub(crate) struct GiveArgs {
     /// How long a request waits for its approvals; by default 1h
     #[arg(long, value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     approve_within: Option<u32>,
-    /// The requester activates an approved request within this time; by default the last approval does
+    /// How long the requester has to activate an approved request; by default the last approval activates it
     #[arg(long, value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     activate_within: Option<u32>,
     /// How long a user has to wait after an escalation

@@ -111,7 +111,7 @@ pub(crate) struct Args {
 
 #[derive(Debug, Default, PartialEq, clap::Args)]
 struct RequestArgs {
-    /// How long, such as 30m; by default 1h. More than the maximum is shortened
+    /// How long, such as 30m; by default 1h. A duration above the maximum is shortened
     #[arg(long = "for", alias = "duration")]
     #[arg(value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     seconds: Option<u32>,
@@ -175,7 +175,7 @@ enum Verb {
     Deny(IdArg),
     /// Begin an approved escalation that has an activation window
     Activate(OwnArg),
-    /// End an escalation early, or cancel a request; that of another user needs `--reason`
+    /// End an escalation early, or cancel a request; add `--reason` if it is another user's
     Revoke(OwnArg),
     /// Ask for more time, with a new `--reason`
     Extend {
@@ -205,7 +205,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         .await;
     };
     if args.to.is_some() || args.request != RequestArgs::default() {
-        return Err(Failure::usage("the options of a request can't stand before another command"));
+        return Err(Failure::usage("the options of a request can't come before another command"));
     }
     match verb {
         Verb::Targets(limit) => list(app, client, "/user/me/eligibilities", &[], limit, &TARGET).await?,

@@ -56,7 +56,7 @@ pub(crate) enum Verb {
         #[arg(long)]
         top: bool,
     },
-    /// Let a folder have groups and roles of its own, for good
+    /// Let a folder have groups and roles of its own. This can't be undone
     #[command(after_help = example(&["charter object folder make-home eu"]))]
     MakeHome {
         /// External id or id of the folder

@@ -51,7 +51,7 @@ pub(crate) enum Verb {
     },
     /// Create a group
     Create {
-        /// Slug of the group, by which other commands name it: FOLDER/SLUG in a home
+        /// Slug of the group, by which other commands name it. Write FOLDER/SLUG if it belongs to a folder
         slug: QualifiedSlug,
         /// Display name [default: the slug]
         #[arg(long)]

@@ -90,7 +90,7 @@ pub(crate) struct Invite {
     /// Group that they join. Repeat it for several
     #[arg(long = "group", value_name = "GROUP")]
     groups: Vec<String>,
-    /// User whose groups and grants they get too
+    /// Also give them the groups and grants of this user
     #[arg(long, value_name = "USER")]
     same_access_as: Option<String>,
 }

@@ -23,7 +23,7 @@ pub(crate) struct Offboard {
     /// Delete the account after 30 days [default: it stays, suspended]
     #[arg(long)]
     delete: bool,
-    /// Keep the API tokens that they issued for services, although they may know them
+    /// Keep the API tokens that they issued for services, although they may still know the secrets
     #[arg(long)]
     keep_issued_tokens: bool,
     #[command(flatten)]

@@ -69,12 +69,14 @@ pub(crate) enum Verb {
         "charter role create reader -p minecraft.server.read -p 'minecraft.world.*'",
     ]))]
     Create {
-        /// Slug of the role, by which other commands name it: FOLDER/SLUG in a home. It can't be changed
+        /// Slug of the role, by which other commands name it. Write FOLDER/SLUG if it belongs to a folder. The slug
+        /// can't be changed
         slug: QualifiedSlug,
         /// Display name [default: the slug]
         #[arg(long)]
         name: Option<DisplayName>,
-        /// Where the role can be granted. It can't be changed. In a home, `both` means `object`
+        /// Where the role can be granted. It can't be changed. For a role that belongs to a folder, `both` means
+        /// `object`
         #[arg(long, value_enum, default_value = "both")]
         scope: Scope,
         /// Include this permission, or a wildcard such as `*`, `minecraft.*` or `minecraft.world.*`. Can be repeated

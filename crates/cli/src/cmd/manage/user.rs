@@ -111,7 +111,7 @@ pub(crate) enum Verb {
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
-    /// Take an account from all who have opened it, so that it can become privileged. Its credentials end
+    /// End an account's credentials, which other users may know, so that the account can become privileged
     HandOver(HandOver),
     /// Give a user the groups and grants of another
     #[command(after_help = example(&["charter user copy-access jun --from chiara"]))]

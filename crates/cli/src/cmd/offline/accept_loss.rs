@@ -14,8 +14,8 @@ use std::path::Path;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// The lost events that you agree to go on without, such as 491-588. Without it they are only shown, with exit code
-    /// 3 if there are any
+    /// The lost events that you agree to give up, such as 491-588. By default the lost events are only shown, with exit
+    /// code 3 if there are any
     #[arg(value_name = "FIRST-LAST")]
     events: Option<String>,
     #[command(flatten)]
@@ -68,7 +68,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
 
 fn print_no_loss(app: &App, folder: &Path) -> Outcome {
     let value = json!({"log_id": null, "first": null, "last": null, "evidence": [], "kept_in": null});
-    app.out.value(&value, || format!("Nothing shows lost events to a server in `{}`.", folder.display()))?;
+    app.out
+        .value(&value, || format!("A server would find no sign of lost events in `{}`.", folder.display()))?;
     Ok(Exit::Done)
 }
 

@@ -15,7 +15,10 @@ pub(crate) fn user_text(user: &UserRef) -> String {
 pub(crate) fn what_is_missing(coverage: &DecisionCoverage) -> Vec<String> {
     let mut lines = Vec::new();
     if coverage.kept_days == 0 {
-        lines.push("This server records no decisions: `charter serve --decision-days 90` does.".to_owned());
+        lines.push(
+            "This server records no decisions: `charter serve --decision-days 90` turns recording on."
+                .to_owned(),
+        );
     }
     let Some(from) = coverage.from else {
         lines.extend((coverage.kept_days > 0).then(|| "No decision is stored yet.".to_owned()));

@@ -33,7 +33,7 @@ pub(crate) fn headline(summary: &AccessSummary) -> String {
         sentences.push("Not everything was compared: more users may gain or lose.".to_owned());
     } else if !summary.complete {
         sentences.push(
-            "The numbers are exact, but there was too much to say in lines: some are missing.".to_owned(),
+            "The numbers are exact, but there was too much to list: some lines are missing.".to_owned(),
         );
     }
     if summary.hidden_lines > 0 {

@@ -75,7 +75,7 @@ fn parse_url(text: &str, allow_private: bool) -> Result<Url, &'static str> {
         return Err("a webhook needs HTTPS; with `--webhook-allow-private` HTTP works too");
     }
     if !url.username().is_empty() || url.password().is_some() {
-        return Err("the URL of a webhook has no user and password: its requests are signed");
+        return Err("the URL of a webhook must not have a user or password: its requests are signed");
     }
     if !allow_private {
         require_public(url.host_str().and_then(|host| host.trim_matches(['[', ']']).parse().ok()))?;

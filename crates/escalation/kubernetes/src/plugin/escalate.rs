@@ -24,7 +24,7 @@ pub(super) struct Request {
     /// The role
     #[arg(long, value_name = "ROLE")]
     to: String,
-    /// How long, such as 30m or 1h30m. More than the maximum is shortened
+    /// How long, such as 30m or 1h30m. A duration above the maximum is shortened
     #[arg(long, allow_hyphen_values = true)]
     duration: Seconds,
     /// Why

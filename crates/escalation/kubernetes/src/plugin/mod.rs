@@ -35,16 +35,16 @@ struct Args {
 enum Verb {
     /// List your escalations
     Status {
-        /// List those of all users, as far as you may see them
+        /// List the escalations of all users, as far as you may see them
         #[arg(long)]
         all: bool,
     },
     /// End your escalations
     Revoke {
-        /// End those of all users, as far as you may see them
+        /// End the escalations of all users, as far as you may see them
         #[arg(long)]
         all: bool,
-        /// End those of this user, by their name in the cluster
+        /// End the escalations of this user, by their name in the cluster
         #[arg(long, value_name = "NAME", conflicts_with = "all")]
         requester: Option<String>,
         /// Why; it is recorded in Charter

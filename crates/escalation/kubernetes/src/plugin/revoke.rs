@@ -71,7 +71,7 @@ pub(super) async fn run(session: &Session, whose: &Whose, reason: &str) -> anyho
     );
     if revoked.ids.is_empty() && held.roles.is_empty() {
         let knows_all = account.is_some() || session.settings.standalone;
-        ensure!(knows_all, "the cluster has nothing to revoke, but Charter may have");
+        ensure!(knows_all, "the cluster has nothing to revoke, but Charter may still have an escalation");
         print("No escalations to revoke.")?;
     }
     Ok(())

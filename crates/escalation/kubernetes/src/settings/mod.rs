@@ -158,7 +158,7 @@ impl Settings {
     /// Parses YAML or JSON.
     pub(crate) fn parse(bytes: &[u8]) -> anyhow::Result<Self> {
         ensure!(bytes.len() <= SETTINGS_BYTES_MAX, "the settings have more than 100 KiB");
-        let text = str::from_utf8(bytes).ok().context("the settings are not UTF-8: save them as that")?;
+        let text = str::from_utf8(bytes).ok().context("the settings are not UTF-8: save them as UTF-8")?;
         let settings: Self =
             serde_norway::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
                 let line = error.location().map(|location| location.line());

@@ -55,7 +55,7 @@ impl Settings {
             );
             for text in group.labels.keys().chain(group.labels.values()) {
                 let is_plain = text.chars().all(|char| char.is_ascii_alphanumeric() || "-_./".contains(char));
-                ensure!(is_plain && !text.is_empty(), "`{text}` is no part of a label");
+                ensure!(is_plain && !text.is_empty(), "`{text}` is not a valid part of a label");
             }
         }
         Ok(())
@@ -82,14 +82,14 @@ fn require_not_reserved(name: &str) -> anyhow::Result<()> {
 }
 
 fn require_name(name: &str) -> anyhow::Result<()> {
-    ensure!(is_name(name, "-"), "`{name}` is no name: use up to 63 of `a-z`, `0-9` and `-`");
+    ensure!(is_name(name, "-"), "`{name}` is not a valid name: use up to 63 of `a-z`, `0-9` and `-`");
     Ok(())
 }
 
 fn require_namespace(name: &str) -> anyhow::Result<()> {
     ensure!(
         !name.contains('*'),
-        "`{name}` is no name: `namespace_groups` selects namespaces by their labels"
+        "`{name}` is not a valid name: `namespace_groups` selects namespaces by their labels"
     );
     ensure!(!OWN_NAMESPACES.contains(&name), "a role in `{name}` would give every other role");
     require_name(name)
@@ -99,7 +99,10 @@ fn require_distinct_roles(targets: &[Target]) -> anyhow::Result<()> {
     let mut roles = BTreeMap::new();
     for target in targets {
         let role = &target.role;
-        ensure!(is_name(role, "-_:."), "`{role}` is no role: use up to 63 of `a-z`, `0-9` and `-_:.`");
+        ensure!(
+            is_name(role, "-_:."),
+            "`{role}` is not a valid role: use up to 63 of `a-z`, `0-9` and `-_:.`"
+        );
         let other = *roles.entry(target.account()).or_insert(role);
         ensure!(other == role, "the roles `{other}` and `{role}` differ only in punctuation");
     }

@@ -103,7 +103,7 @@ impl Charter {
     pub async fn decline_request(&self, id: impl Display, reason: &str) -> Result<AccessRequest, Error> {
         let path = path(&["access-requests", &id.to_string(), "decline"])?;
         if reason.is_empty() {
-            return Err(Error::invalid_argument("a no needs a reason"));
+            return Err(Error::invalid_argument("declining needs a reason"));
         }
         let body = AccessRequestDecline { reason: reason.to_owned() };
         self.send_for_access_request(post(&path, &body)?).await

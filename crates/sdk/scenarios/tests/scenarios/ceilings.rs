@@ -16,12 +16,12 @@ fn report(ceiling: &str, expected: &str) -> String {
 fn wrong_ceiling_or_expectation_is_reported_with_its_cause() {
     for (ceiling, expected, cause) in [
         ("keys: all, binds: everyone", "never", "needs a folder"),
-        ("keys: all, binds: everyone, on: 'b:x'", "never", "is no folder"),
-        ("keys: ['a.*'], binds: everyone", "never", "is no permission"),
-        ("keys: [a.b.c], binds: [carl]", "never", "is no group"),
+        ("keys: all, binds: everyone, on: 'b:x'", "never", "is not a folder"),
+        ("keys: ['a.*'], binds: everyone", "never", "is not a permission"),
+        ("keys: [a.b.c], binds: [carl]", "never", "is not a group"),
         ("keys: [a.b.c], binds: []", "never", "not empty"),
         ("keys: [a.b.c], binds: crew", "never", "the word `everyone`"),
-        ("keys: [a.b.c], binds: [crew]", "nevre", "is no ceiling"),
+        ("keys: [a.b.c], binds: [crew]", "nevre", "is not a ceiling"),
         ("keys: [a.b.c], binds: [crew]", "", "capped by [never]"),
     ] {
         let report = report(ceiling, expected);

@@ -67,7 +67,8 @@ fn holder_of(tickets: &CCache) -> String {
 fn usable_tickets(file: &Path, address: &ShareAddress, has_kdc: bool) -> Result<CCache, String> {
     let ShareAddress { host, user, domain, .. } = address;
     let bytes = read_file(file).map_err(|error| format!("{error}: run `kinit`"))?;
-    let mut tickets = parse_ccache(&bytes).map_err(|error| format!("it is no file of tickets: {error}"))?;
+    let mut tickets =
+        parse_ccache(&bytes).map_err(|error| format!("it is not a file of tickets: {error}"))?;
     let holder = format!("{}@{}", holder_of(&tickets), tickets.default_principal.realm);
     // The history names the user of the address.
     if holder.to_lowercase() != format!("{user}@{domain}").to_lowercase() {

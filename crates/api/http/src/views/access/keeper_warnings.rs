@@ -16,7 +16,7 @@ pub(super) async fn for_service(request: &AuthenticatedRequest, service: UserId)
     }
     if !may_read_users(request) {
         return Some(
-            "a user who is no administrator may hold a token of this service, and gets this access too"
+            "a user who is not an administrator may hold a token of this service, and gets this access too"
                 .to_owned(),
         );
     }

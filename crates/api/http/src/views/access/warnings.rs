@@ -227,7 +227,7 @@ fn what_beats(
         policy.check(user, key, deny.scope, deny.not_before.unwrap_or(request.now).max(request.now));
     if decision.because != DecisionReason::Administrator {
         return (decision.allowed() && deny.reach.reaches(0, true))
-            .then(|| "has an own allow here, which beats a group's deny".to_owned());
+            .then(|| "has their own allow here, which beats a group's deny".to_owned());
     }
     let wildcard = || {
         let grant = policy.grant(*decision.grants.first()?).filter(|grant| can_see_grant(request, grant))?;

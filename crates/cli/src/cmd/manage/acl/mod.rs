@@ -26,7 +26,7 @@ pub(crate) struct Args {
     /// What to do.
     #[command(subcommand)]
     verb: Verb,
-    /// Where the lists are: `charter` (the default) for your server's objects, `smb://USER@HOST/SHARE`,
+    /// Where the access control lists are: `charter` (the default) for your server's objects, `smb://USER@HOST/SHARE`,
     /// `sddl:FILE`, or `acl-target:NODE.NAME`
     #[arg(long, global = true, value_name = "ADDRESS")]
     target: Option<String>,
@@ -75,7 +75,7 @@ enum Verb {
         #[arg(long)]
         check: bool,
     },
-    /// List the applies of a set, newest first
+    /// List each time that a set was applied, newest first
     History(SetArgs),
     /// Reverse an apply
     Undo {
@@ -86,7 +86,8 @@ enum Verb {
 
 #[derive(Debug, clap::Args)]
 struct SetArgs {
-    /// The name of the files that are applied together. What a set no longer declares is removed
+    /// Name of the set, which is the files that are applied together. Entries that the set no longer declares are
+    /// removed
     #[arg(long, default_value = "default", value_name = "NAME", value_parser = Set::parse_name)]
     set: String,
 }

@@ -95,7 +95,7 @@ fn text(app: &App, plan: &Plan, causes: Option<&[Cause]>) -> String {
 
 fn without_changes(plan: &Plan) -> &'static str {
     if plan.warns_of(WarningKind::Incomplete) {
-        "Not everything could be compared: see the warnings. The entries that could are as the files say."
+        "Not everything could be compared: see the warnings. The entries that were compared match the files."
     } else if plan.warns_of(WarningKind::Escalation) || plan.warns_of(WarningKind::NotPurged) {
         "There is access by escalation: see the warnings. The entries are as the files say."
     } else {

@@ -29,7 +29,7 @@ pub(crate) struct Args {
     /// Deploy only if this is the server's bucket
     #[arg(long, value_name = "ADDRESS")]
     bucket: Option<String>,
-    /// A class and its component. Can be repeated; classes that are left out are removed, unless all are
+    /// A class and its component. Can be repeated; if you name any class, the classes that you leave out are removed
     #[arg(long, value_name = "CLASS=PATH")]
     actor: Vec<String>,
     /// A class and its rule: open, existing, existing:NAME,NAME, permission:KEY or internal. Can be repeated

@@ -98,10 +98,10 @@ pub(super) enum Verb {
         /// The app
         #[arg(long, value_name = "TENANT/APP")]
         app: AppName,
-        /// How many versions before the current one stay; by default as many as the server keeps
+        /// How many earlier versions to keep; by default as many as the server keeps
         #[arg(long, value_name = "COUNT")]
         keep: Option<u16>,
-        /// Delete only versions of this age, such as 30m or 0; by default 1h
+        /// Delete only versions that are at least this old, such as 30m or 0; by default 1h
         #[arg(long, value_name = "DURATION", value_parser = parse_age)]
         older_than: Option<u32>,
         /// Only say what would be deleted
@@ -183,7 +183,7 @@ async fn collect(app: &App, client: &Client, name: &AppName, request: &CollectRe
     let response = client.post_query(&format!("/apps/{name}/collect"), &[], request).await?;
     let CollectResult { deleted, interrupted } = response.parse()?;
     if interrupted {
-        app.out.warn("warning: a deploy came between, and the collection stopped: run it again");
+        app.out.warn("warning: a deploy interrupted the collection: run it again");
     } else if deleted.is_empty() {
         app.out.note(&format!("{name} has no version to delete."));
     }

@@ -56,7 +56,7 @@ pub(crate) struct Args {
     /// Show what each line would do, without changing anything
     #[arg(long, hide = true)]
     dry_run: bool,
-    /// Also change what exists and differs from the file. Otherwise it is only reported
+    /// Also update existing entries that differ from the file. Otherwise the differences are only reported
     #[arg(long)]
     update: bool,
 }

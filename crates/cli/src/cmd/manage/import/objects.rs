@@ -110,7 +110,7 @@ pub(super) async fn import(app: &App, args: &Args, lines: Vec<Line<ObjectItem>>)
     report.print(app)?;
     match stopped {
         Some(failure) => {
-            Err(failure.hint("the import stopped there: mend the cause, and import the file again"))
+            Err(failure.hint("the import stopped there: fix the cause, and import the file again"))
         }
         None => Ok(report.exit()),
     }

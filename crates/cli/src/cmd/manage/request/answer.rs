@@ -24,7 +24,7 @@ pub(crate) struct Approval {
     /// The longest that the access lasts, such as 4h [default: as it was asked for]
     #[arg(long = "for", value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     seconds: Option<u32>,
-    /// Approve although that overrules a deny. The history records it
+    /// Approve even if this overrules a deny. The history records it
     #[arg(long)]
     overrule_deny: bool,
 }
@@ -61,7 +61,7 @@ impl Request {
 pub(super) async fn show(app: &App, client: &Client, id: &str) -> Outcome<()> {
     let request = Request::find(client, id).await?;
     if request.overrules_deny() {
-        app.out.warn("warning: a yes overrules a deny");
+        app.out.warn("warning: approving overrules a deny");
     }
     match request {
         Request::ToOwner(response) => app.out.one(&REQUEST, &response.body),
@@ -75,8 +75,8 @@ pub(super) async fn approve(app: &App, mut client: Client, approval: Approval) -
     let reason = app.reason().unwrap_or_default();
     if request.overrules_deny() && !app.is_preview() {
         if !overrule_deny {
-            return Err(Failure::new(Exit::Conflict, "a yes would overrule a deny")
-                .hint("`--preview` shows what it gives, and `--overrule-deny` approves it all the same"));
+            return Err(Failure::new(Exit::Conflict, "approving would overrule a deny")
+                .hint("`--preview` shows what it gives, and `--overrule-deny` approves it anyway"));
         }
         client = client.with_reason(format!("{CONFIRMATION} {reason}").trim_end().to_owned());
     }

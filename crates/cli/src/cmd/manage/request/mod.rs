@@ -51,7 +51,7 @@ pub(crate) enum Verb {
         /// Id of the request
         id: String,
     },
-    /// Answer a request with a yes
+    /// Approve a request
     Approve(answer::Approval),
     /// The earlier spelling of `approve`, which only warns of a deny
     #[command(hide = true)]
@@ -62,7 +62,7 @@ pub(crate) enum Verb {
         #[arg(long = "for", value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
         seconds: Option<u32>,
     },
-    /// Answer a request with a no. `--reason` says why
+    /// Decline a request. `--reason` says why
     Decline {
         /// Id of the request
         id: String,
@@ -84,7 +84,7 @@ pub(crate) struct Ask {
     /// Permission, such as minecraft.server.restart. Repeat it for several
     #[arg(short, long = "permission", value_name = "PERMISSION", value_parser = parse_permission::<PermissionKey>)]
     permissions: Vec<PermissionKey>,
-    /// How long the access is to last, from the answer on, such as 4h [default: no end]
+    /// How long the access lasts once it is approved, such as 4h [default: no end]
     #[arg(long = "for", alias = "until")]
     #[arg(value_name = "DURATION", value_parser = parse_seconds, allow_hyphen_values = true)]
     seconds: Option<u32>,

@@ -17,7 +17,8 @@ use layouts::{ITEM, REVIEW, REVIEW_IN_FULL};
 use reqwest::Method;
 
 const REVIEWS: &str = "/access-reviews";
-const IN_PART: &str = "warning: this has only the items that you manage: all of them take core.audit.read";
+const IN_PART: &str =
+    "warning: this has only the items that you manage: to see all items, you need core.audit.read";
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
@@ -32,7 +33,7 @@ pub(crate) enum Verb {
         #[command(flatten)]
         limit: LimitArgs,
     },
-    /// Show how far a review is
+    /// Show the progress of a review
     Show {
         /// Name or id of the review
         id: String,
@@ -45,7 +46,7 @@ pub(crate) enum Verb {
     /// Revoke items at once. `--reason` says why
     #[command(after_help = example(&["charter review revoke 019b6a3c-51e0-7d42-9a17-3c5e0f000007 3 --preview"]))]
     Revoke(Answers),
-    /// Give an open review a later date, or change whether it repeats
+    /// Give an open review a later due date, or change whether it repeats
     #[command(after_help = example(&["charter review edit 019b6a3c-51e0-7d42-9a17-3c5e0f000007 --due 30d"]))]
     Edit {
         /// Name or id of the review
@@ -57,7 +58,7 @@ pub(crate) enum Verb {
         #[arg(long, value_name = "BOOLEAN")]
         quarterly: Option<bool>,
     },
-    /// Close a review before its date. What has no answer stays
+    /// Close a review before its due date. Unanswered items keep their access
     Close {
         /// Name or id of the review
         id: String,
@@ -77,7 +78,7 @@ pub(crate) enum Verb {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Start {
-    /// What its reviewers know it by
+    /// Name of the review, which its reviewers see
     name: String,
     /// Folder or object as `type:id`, such as folder:eu [default: the whole platform]
     #[arg(long, value_name = "OBJECT")]
@@ -88,13 +89,13 @@ pub(crate) struct Start {
     /// Leave out what is granted below the scope
     #[arg(long)]
     only_scope: bool,
-    /// Leave out what its last review kept, if it has not changed since
+    /// Leave out access that was kept in its last review and has not changed since
     #[arg(long)]
     only_changed: bool,
-    /// At the date, revoke the allows that have no answer, as far as you then may
+    /// At the due date, revoke the unanswered allows, if you still have the permission to revoke them
     #[arg(long)]
     revoke_unanswered: bool,
-    /// A user whom items wait for before the owners, as far as they can answer them. Repeat it for several
+    /// A reviewer who gets the items that they can answer; the other items go to the owners. Can be repeated
     #[arg(long = "reviewer", value_name = "USER")]
     reviewers: Vec<String>,
     /// Leave out the memberships of groups
@@ -109,19 +110,19 @@ pub(crate) struct Start {
 pub(crate) struct Items {
     /// Name or id of the review
     id: String,
-    /// Only those that wait for you, or that you answered
+    /// Only items that wait for you, or that you answered
     #[arg(long, group = "view")]
     mine: bool,
-    /// Only open ones that you can answer, whomever they wait for
+    /// Only open items that you can answer, including those that wait for another reviewer
     #[arg(long, group = "view")]
     answerable: bool,
-    /// Only open ones that no owner and no administrator can answer
+    /// Only open items that no owner and no administrator can answer
     #[arg(long, group = "view")]
     without_reviewer: bool,
     /// Only those in this state
     #[arg(long, value_parser = ["open", "kept", "revoked", "ended", "unanswered", "revoked_unanswered"])]
     state: Option<String>,
-    /// Only those of this kind
+    /// Only items of this kind
     #[arg(long, value_parser = ["grant", "membership", "eligibility"])]
     kind: Option<String>,
     #[command(flatten)]
@@ -232,7 +233,8 @@ async fn start(app: &App, args: Start) -> Outcome<()> {
     if review.counts.without_reviewer > 0 {
         let items = counted(review.counts.without_reviewer, "item");
         app.out.warn(&format!(
-            "warning: {items} without a reviewer: it takes an administrator whose access that is not"
+            "warning: {items} without a reviewer: an administrator other than the holder has to review \
+             the access"
         ));
     }
     if !review.sends_reminders {

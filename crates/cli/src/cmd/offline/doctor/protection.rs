@@ -6,7 +6,7 @@ use charter_policy::Policy;
 /// The server's settings, which only its configuration can show: they are not in the store.
 #[derive(Debug, clap::Args)]
 pub(super) struct ProtectionArgs {
-    /// Of whom the server requires a second factor, as for `serve`
+    /// Which users need a second factor, as for `serve`
     #[arg(long, env = "CHARTER_REQUIRE_FACTOR", value_name = "USERS")]
     require_factor: Option<String>,
     /// For which steps the server demands a fresh proof, as for `serve`

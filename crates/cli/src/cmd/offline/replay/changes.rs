@@ -39,7 +39,7 @@ pub(crate) struct DiffArgs {
     /// First version: an offset, a date, a time such as 2026-03-01T12:00:00Z, or how long ago, such as `12h` or `30d`
     #[arg(long, value_parser = parse_first_version, value_name = "OFFSET|TIME")]
     from: AsOf,
-    /// Second version; a date is its end in UTC [default: the end of the log]
+    /// Second version; a date means the end of that day in UTC [default: the end of the log]
     #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
     to: Option<AsOf>,
     /// Only changes for this user. With `--file`, use their id

@@ -32,8 +32,8 @@ pub(crate) struct Prove {
     /// Offset of the event
     #[arg(long, value_name = "OFFSET", value_parser = clap::value_parser!(u64).range(1..))]
     offset: u64,
-    /// Checkpoint that covers the event and that the other side already has [default: a new one, signed with the
-    /// store's key]
+    /// Checkpoint that covers the event and that the recipient of the proof already has [default: a new one, signed
+    /// with the store's key]
     #[arg(long, value_name = "FILE")]
     checkpoint: Option<PathBuf>,
 }

@@ -67,7 +67,8 @@ pub(super) async fn run_verify(app: &App, args: Verify) -> Outcome {
     print_valid_log(app, &verified, &files.checkpoints)?;
     if of_replaced_keys > 0 {
         app.out.warn(&format!(
-            "Not current: {} of a key that was replaced since. Trust only those that you kept before that.",
+            "Not current: {} of a key that was replaced since. Trust only those that you saved before the \
+             key was replaced.",
             counted(of_replaced_keys, "checkpoint")
         ));
     }

@@ -25,8 +25,8 @@ use std::path::PathBuf;
 pub(crate) struct Args {
     /// The backup file, or its name among the server's backups [default: the newest of the server's backups]
     pub(super) file: Option<PathBuf>,
-    /// Newest file of users' keys. Without it, the names of users stay encrypted. It is found by itself for a backup
-    /// that is not given as a path
+    /// Newest file of users' keys. Without it, the names of users stay encrypted. The file is found automatically
+    /// unless you give the backup as a path
     #[arg(long, value_name = "FILE")]
     pub(super) keys: Option<PathBuf>,
     /// Replace the lost installation: repeat the later changes that took access away, and replace its stream and its

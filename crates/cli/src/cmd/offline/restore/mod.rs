@@ -72,7 +72,7 @@ async fn finish(
     };
     let taken_over = take_over.run(app, report.args, report.location, report.later).await;
     taken_over
-        .map_err(|failure| failure.hint("the backup is restored: run the same command again to go on"))?;
+        .map_err(|failure| failure.hint("the backup is restored: run the same command again to continue"))?;
     report.print_next_steps(app);
     Ok(if report.needs_operator() { Exit::Denied } else { Exit::Done })
 }

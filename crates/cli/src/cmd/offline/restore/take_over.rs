@@ -103,7 +103,8 @@ async fn replace_key_file(app: &App, place: &BackupPlace, store: &Arc<dyn Store>
     {
         let old_file = place.set_key_file_aside(store.as_ref(), now()).await?;
         app.out.warn(&format!(
-            "The old key file is now `{old_file}`. No erasure reaches it, so delete it once the restore is right."
+            "The old key file is now `{old_file}`. It keeps the keys of users who are erased later, so \
+             delete it once you have checked the restore."
         ));
     }
     Ok(())

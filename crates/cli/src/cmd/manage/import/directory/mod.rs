@@ -34,7 +34,7 @@ pub(crate) struct UserArgs {
 pub(crate) struct GroupArgs {
     #[command(flatten)]
     pub(super) users: UserArgs,
-    /// Group that all users of the file join, for the export of one group's members
+    /// Group that all users of the file join. Use it if the file lists the members of one group
     #[arg(long, value_name = "SLUG")]
     group: Option<QualifiedSlug>,
 }
@@ -133,7 +133,7 @@ fn refusal(invalid: InvalidList) -> Failure {
 
 fn describe(app: &App, export: &Export, is_used: impl Fn(Field) -> bool) {
     for line in export.title_lines() {
-        app.out.warn(&format!("Line {line} stands above the headings, and is skipped."));
+        app.out.warn(&format!("Line {line} is above the headings, and is skipped."));
     }
     let mut read = Vec::new();
     let mut skipped = Vec::new();

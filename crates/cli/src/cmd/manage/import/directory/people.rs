@@ -19,7 +19,8 @@ use std::collections::HashMap;
 pub(super) fn lines(export: &Export) -> Vec<Line<Entry>> {
     let mut first_lines = HashMap::new();
     let mut check = |person: &Person, number: u64| {
-        let no_name = "no username follows from this line: it needs a username, a login name or an address";
+        let no_name =
+            "no username can be derived from this line: it needs a username, a login name or an address";
         let unique_name = person.unique_name().ok_or(no_name)?;
         let username = person.usernames().into_iter().next().ok_or(no_name)?;
         // Two names of accounts may give the same username.
