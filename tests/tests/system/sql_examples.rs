@@ -1,11 +1,11 @@
-//! The tables can be read with SQL as `docs/audit/tables.md` describes: runs its examples on both databases, and its
-//! statements that give an auditor access.
+//! The tables can be read with SQL as `docs/reference/tables.md` describes: runs its examples on both databases, and
+//! its statements that give an auditor access.
 #![expect(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
 use charter_tests::{Caller, DatabaseKind, Installation, Server, eventually, on_both_databases};
 use serde_json::{Value, json};
 
-const DOCUMENT: &str = include_str!("../../../docs/audit/tables.md");
+const DOCUMENT: &str = include_str!("../../../docs/reference/tables.md");
 
 /// The SQL examples of the document.
 fn examples() -> Vec<&'static str> {

@@ -1,9 +1,9 @@
-//! Tests that `docs/audit/tables.md` lists every table and column.
+//! Tests that `docs/reference/tables.md` lists every table and column.
 
 use charter_tables::{Kind, PROJECTIONS, TableSpec};
 use std::fmt::Write as _;
 
-const DOCUMENT: &str = include_str!("../../../../docs/audit/tables.md");
+const DOCUMENT: &str = include_str!("../../../../docs/reference/tables.md");
 const BEGIN: &str = "## Tables\n\n";
 
 fn kind(kind: Kind) -> &'static str {
@@ -40,6 +40,6 @@ fn documentation_lists_every_table_and_column() {
     assert_eq!(
         listed.map(str::trim_end),
         Some(text.trim_end()),
-        "docs/audit/tables.md should end with:\n{text}"
+        "docs/reference/tables.md should end with:\n{text}"
     );
 }
