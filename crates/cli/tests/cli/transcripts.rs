@@ -228,7 +228,8 @@ fn page_and_transcript(page: &str, transcript: &str) -> String {
 
 #[test]
 fn access_is_kept_in_files() {
-    let page = page_and_transcript("acl/acl.md", "acl.md");
+    page_and_transcript("acl/acl.md", "acl.md");
+    let page = crate::manual::read_page("reference/acl-language.md");
     assert!(page.contains(include_str!("../../../acl/acl-charter/src/default_mapping.yaml")));
 }
 

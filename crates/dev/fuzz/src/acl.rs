@@ -58,7 +58,7 @@ pub(crate) fn seeds() -> Seeds {
     let valid = texts.iter().filter_map(|text| parse("a.pp", text).ok());
     let in_yaml: Vec<_> = valid.map(|declarations| write(Notation::Yaml, &declarations)).collect();
     texts.extend(in_yaml);
-    texts.extend(seeds::code_blocks("docs/acl/acl.md", "yaml")?);
+    texts.extend(seeds::code_blocks("docs/reference/acl-language.md", "yaml")?);
     texts.extend(seeds::literals("crates/acl/acl/tests/acl/canonical_form.rs")?);
     texts.extend(seeds::literals("crates/acl/acl/tests/acl/refusals.rs")?);
     texts.extend(seeds::literals("crates/acl/acl/tests/acl/from_puppet.rs")?);
