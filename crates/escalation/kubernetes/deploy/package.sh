@@ -12,6 +12,7 @@ mkdir -p "$out"
 install -D --strip -t "$tree/bin" "$binary-kubernetes" "$(dirname "$binary")/kubectl-escalate"
 install -Dm644 -t "$tree/share/doc/charter-kubernetes" LICENSE docs/kubernetes.md
 install -Dm644 -t "$tree/share/doc/charter-kubernetes/kubernetes" docs/kubernetes/*
+install -Dm644 -t "$tree/share/doc/charter-kubernetes/reference" docs/reference/kubernetes-settings.md
 python3 crates/cli/deploy/describe_tree.py charter-kubernetes "$tree"
 
 name=$("$binary-kubernetes" --version | tr ' ' -)-linux-$(uname -m)

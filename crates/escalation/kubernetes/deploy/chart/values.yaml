@@ -1,7 +1,7 @@
 # helm install charter-kubernetes CHART -n kube-escalate --create-namespace -f FILE
 # docs/operate/helm.md has an example.
 
-# The connector's settings file, member for member: docs/kubernetes/settings.md. It needs `cluster`, and a role.
+# The connector's settings file: docs/reference/kubernetes-settings.md. It needs `cluster`, and a role.
 settings:
   during_outages: keep_access
 
