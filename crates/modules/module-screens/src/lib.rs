@@ -1,9 +1,9 @@
 //! How a module describes its screens, and what makes a description valid. Must not know how they are drawn, or any
 //! one module.
 //!
-//! A description is data: texts, permissions, and paths of the module's own API. `docs/modules/screens.md` says what
-//! those paths have to answer. Build each struct from its constructor or with `..Default::default()`, because later
-//! versions add members.
+//! A description is data: texts, permissions, and paths of the module's own API. `docs/reference/module-screens.md`
+//! says what those paths have to answer. Build each struct from its constructor or with `..Default::default()`,
+//! because later versions add members.
 //!
 //! Three kinds of member recur:
 //!

@@ -96,7 +96,7 @@ fn description_with_every_part_is_accepted_and_reads_back() {
 
 #[test]
 fn example_of_the_manual_is_accepted() {
-    let page = include_str!("../../../../docs/modules/screens.md");
+    let page = include_str!("../../../../docs/reference/module-screens.md");
     let example = page.split("```json\n").nth(1).unwrap().split("```").next().unwrap();
     assert_eq!(Screens::from_json(example).unwrap().check(&module()), Ok(()));
 }
