@@ -2,6 +2,8 @@
 //! what the verbs do.
 
 mod overview;
+#[cfg(test)]
+mod reference;
 mod serve_options;
 
 use crate::{

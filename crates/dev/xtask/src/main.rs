@@ -57,9 +57,9 @@ enum Task {
         #[arg(long)]
         check: bool,
     },
-    /// Write the manual's tables of permissions, events, refusals and limits.
+    /// Write the manual's tables of permissions, events, errors, routes, metrics and limits.
     Manual {
-        /// Write nothing; fail when a table is outdated, or a code or a page is not listed.
+        /// Write nothing; fail when a table is outdated, something is not listed, or there are too many words.
         #[arg(long)]
         check: bool,
     },

@@ -160,6 +160,11 @@ pub fn described_metrics() -> impl Iterator<Item = (&'static str, &'static str)>
     })
 }
 
+/// Returns what a metric means.
+pub fn metric_help(name: &str) -> Option<&'static str> {
+    METRICS.iter().find(|(described, _, _)| *described == name).map(|(_, _, about)| *about)
+}
+
 /// The recorder of this process. While this exists, old measurements are merged regularly, which bounds its memory.
 pub(crate) struct Metrics {
     handle: PrometheusHandle,

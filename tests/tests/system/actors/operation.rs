@@ -19,7 +19,7 @@ use tokio_tungstenite::tungstenite::{
     },
 };
 
-const MANUAL: &str = include_str!("../../../../docs/reference/deploys.md");
+const MANUAL: &str = include_str!("../../../../docs/reference/metrics.md");
 const COUNTER: &[u8] = include_bytes!("../../../../crates/deploys/actors/examples/counter.wasm");
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

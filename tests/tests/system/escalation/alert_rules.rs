@@ -130,7 +130,7 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
 
 #[test]
 fn every_metric_that_the_manual_says_to_alert_on_has_a_rule() {
-    let manual = include_str!("../../../../docs/operate/monitoring.md");
+    let manual = include_str!("../../../../docs/reference/metrics.md");
     let table = manual.split_once("**Alert on these").unwrap().1.split("\n\n").nth(1).unwrap();
     let rules = std::fs::read_to_string(format!("{MONITORING}/server-alerts.yaml")).unwrap();
     let rows: Vec<_> = table.lines().skip(2).collect();

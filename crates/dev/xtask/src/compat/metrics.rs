@@ -17,10 +17,13 @@ const PREFIXES: &[&str] =
     &["charter_actors_", "charter_escalation", "charter_follower_", "charter_kubernetes_", "kube_escalate_"];
 
 /// Returns the names of the metrics.
+pub(crate) fn names(tree: &Tree) -> impl Iterator<Item = &str> {
+    literals(tree, FOLDERS).filter(|name| PREFIXES.iter().any(|prefix| name.starts_with(prefix)))
+}
+
 pub(super) fn surface(tree: &Tree) -> Surface {
     let mut surface = Surface::default();
-    let is_metric = |name: &&str| PREFIXES.iter().any(|prefix| name.starts_with(prefix));
-    literals(tree, FOLDERS).filter(is_metric).for_each(|name| surface.offer(name));
+    names(tree).for_each(|name| surface.offer(name));
     surface
 }
 

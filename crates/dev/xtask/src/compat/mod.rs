@@ -7,7 +7,7 @@
 mod api;
 mod charts;
 pub(crate) mod codes;
-mod metrics;
+pub(crate) mod metrics;
 mod proto;
 mod rust_items;
 pub(crate) mod schema;

@@ -2,10 +2,13 @@
 //!
 //! A generated table stands between two comments in its page. The text around it is written by hand.
 
+mod budgets;
 mod errors;
 mod events;
 mod limits;
+mod metrics;
 mod permissions;
+mod routes;
 
 use crate::tree::{Tree, root};
 use anyhow::Context;
@@ -33,6 +36,7 @@ impl Table {
 }
 
 fn tables() -> anyhow::Result<Vec<Table>> {
+    let api = read("crates/server/openapi.json")?;
     Ok(vec![
         Table { page: "docs/reference/permissions.md", name: "roles", text: permissions::roles()? },
         Table { page: "docs/reference/permissions.md", name: "permissions", text: permissions::core()? },
@@ -40,6 +44,8 @@ fn tables() -> anyhow::Result<Vec<Table>> {
         Table { page: errors::PAGE, name: "refusals", text: errors::refusals() },
         Table { page: errors::PAGE, name: "responses", text: errors::other_responses() },
         Table { page: "docs/reference/limits.md", name: "limits", text: limits::table() },
+        Table { page: metrics::PAGE, name: "metrics", text: metrics::table() },
+        Table { page: "docs/reference/routes.md", name: "routes", text: routes::sections(&api)? },
     ])
 }
 
@@ -56,10 +62,12 @@ pub(crate) fn write() -> anyhow::Result<Vec<String>> {
     check()
 }
 
-/// Returns a fault for each outdated table, each undocumented code, and each page that the index lacks.
+/// Returns a fault for each outdated table, undocumented code or metric, exceeded budget, and unlisted page.
 pub(crate) fn check() -> anyhow::Result<Vec<String>> {
     let tree = Tree::read()?;
     let mut faults = errors::check(&tree, &read(errors::PAGE)?);
+    faults.extend(metrics::check(&tree, &read(metrics::PAGE)?));
+    faults.extend(budgets::check(&tree));
     faults.extend(unlisted_pages(&tree, &read(INDEX)?));
     for table in tables()? {
         let page = read(table.page)?;
