@@ -99,7 +99,7 @@ BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
   bench-writes \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
-  lint-python generated-clients fuzz fmt schemas dashboard pictures guests \
+  lint-python generated-clients fuzz fmt schemas docs dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
 
 help: ## what there is
@@ -412,6 +412,10 @@ schemas: ## write the event schemas, the documents of the API and the stream, an
 	$(CARGO) xtask openapi
 	$(CARGO) xtask asyncapi
 	$(CARGO) xtask manual
+
+docs: need-cargo need-cc ## write the manual as a site that needs no server: open target/docs/index.html
+	rm -rf target/docs
+	$(CARGO) run --quiet $(FLAGS) --package charter-manual --example write-manual -- target/docs
 
 dashboard: ## build the dashboard again, into dashboard/dist, which is committed
 	$(SETUP) node dashboard-tools
