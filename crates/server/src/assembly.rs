@@ -213,7 +213,7 @@ fn http_config(
     Setup { options, tls, provider, demo_clock, .. }: Setup,
     metrics: &Metrics,
 ) -> Result<HttpConfig> {
-    Ok(options.listening.http_config(HttpConfig {
+    let mut config = options.listening.http_config(HttpConfig {
         metrics: Some(metrics.handle()),
         encrypted: tls.is_some(),
         public_url: options.mail.public_url()?,
@@ -221,7 +221,11 @@ fn http_config(
         oidc: provider,
         is_demo: demo_clock.is_some(),
         ..HttpConfig::default()
-    }))
+    });
+    if let Some(manual) = options.manual {
+        config.feature_states.insert(manual);
+    }
+    Ok(config)
 }
 
 fn not_started(error: &StartError) -> ServerError {

@@ -35,6 +35,7 @@ pub mod wrapping;
 
 pub use banner::Banner;
 pub use charter_control::StartProgress;
+pub use charter_http::{Manual, ManualFile};
 pub use demo::DemoServer;
 pub use error::{ErrorKind, Result, ServerError, error_chain};
 pub use features::FEATURES;
@@ -43,4 +44,4 @@ pub use process::run;
 pub use reporter::Reporter;
 pub use server::Server;
 pub use signals::shutdown_signal;
-pub use telemetry::metrics::described_metrics;
+pub use telemetry::metrics::{described_metrics, metric_help};

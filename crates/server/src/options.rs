@@ -20,7 +20,7 @@ use crate::{
 use charter_bus_nats::NatsConfig;
 use charter_events::DisplayName;
 use charter_gateway::Routes;
-use charter_http::{IdentityProvider, SubjectType, Tls};
+use charter_http::{IdentityProvider, Manual, SubjectType, Tls};
 use std::{num::NonZeroU64, path::PathBuf, sync::Arc};
 
 /// The arguments of `charter serve`. Each is also a variable, and a key of the configuration file.
@@ -81,6 +81,9 @@ pub struct Options {
     /// What to log: a level such as info, or directives such as charter_http=debug
     #[arg(long, env = "CHARTER_LOG", default_value = "info", value_name = "DIRECTIVES")]
     pub(crate) log: String,
+    // The program supplies what the server has at `/docs`.
+    #[arg(skip)]
+    pub manual: Option<Manual>,
 }
 
 /// The options, with what was read from them.

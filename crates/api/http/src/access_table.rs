@@ -1,5 +1,5 @@
 //! Joins the access tables of the core, the protocols and the features. The router and the API document both come from
-//! here, so they have the same routes.
+//! here, so they have the same routes. Only the manual's pages are served besides.
 
 use crate::{openapi, routes};
 use charter_http_core::{

@@ -40,8 +40,12 @@ pub use charter_http_server::{
 };
 pub use ipnet::IpNet;
 pub use not_ready::not_ready_router;
+pub use pages::manual::{Manual, ManualFile};
 
-use crate::{preview_router::PreviewRouter, routes::PREVIEW_PATH};
+use crate::{
+    preview_router::PreviewRouter,
+    routes::{MANUAL_ROUTES, PREVIEW_PATH},
+};
 use axum::{Extension, Router};
 use charter_control::ControlPlane;
 use charter_http_core::{app::App, feature};
@@ -69,7 +73,10 @@ pub fn routes_with_features(
 ) -> Routes {
     feature::install(features, &mut config);
     sign_in_attempt::register();
-    let routes: Vec<_> = access_table::all_routes(features).collect();
+    let mut routes: Vec<_> = access_table::all_routes(features).collect();
+    if config.feature_states.get::<Manual>().is_some() {
+        routes.extend(MANUAL_ROUTES.iter());
+    }
     let app = App::new(control, config, move || openapi(features).to_json().unwrap_or_default());
     let mut served = Router::new();
     let mut previewed = Router::new();

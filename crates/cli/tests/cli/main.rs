@@ -27,6 +27,7 @@ mod invitations;
 mod kubernetes;
 mod manual;
 mod manual_first_app;
+mod manual_site;
 mod migrate_store;
 mod offline;
 mod open_files;

@@ -5,6 +5,8 @@
 //!
 //! The page has no inline code and loads nothing from other servers. [`PAGE_CSP`] makes browsers enforce that.
 
+pub(crate) mod manual;
+
 use crate::middleware::Revalidated;
 use axum::{
     Extension,

@@ -38,7 +38,7 @@ pub(crate) mod users;
 pub(crate) use preview::PREVIEW_PATH;
 
 use crate::{
-    pages,
+    pages::{self, manual},
     views::{
         access::question_details,
         lists::{object_words, search},
@@ -59,6 +59,13 @@ use revision::REVISION;
 const READS: Gate = Gate::TypeKey(TypeKey::Read);
 const CREATES: Gate = Gate::TypeKey(TypeKey::Create);
 const MANAGES: Gate = Gate::TypeKey(TypeKey::Manage);
+
+/// The routes of a server that has the manual. They are no part of the API.
+pub(crate) const MANUAL_ROUTES: &[Route] = routes! {
+    read   GET    "/docs", Public, [OTHERS], manual::redirect;
+    read   GET    "/docs/", Public, [OTHERS], manual::serve;
+    read   GET    "/docs/{*file}", Public, [OTHERS], manual::serve;
+};
 
 pub(crate) const ROUTES: &[Route] = routes! {
     read   GET    "/healthz", Public, [], health::healthz + Probe + Monitored;

@@ -6,7 +6,7 @@ use crate::{
     exit::{Exit, Outcome},
     output::{Out, Progress},
 };
-use charter_server::{Options, Reporter, ServerError, StartProgress};
+use charter_server::{Manual, ManualFile, Options, Reporter, ServerError, StartProgress};
 use std::{
     path::PathBuf,
     sync::{Arc, Mutex, PoisonError},
@@ -27,7 +27,8 @@ pub(crate) struct Args {
     company: bool,
 }
 
-pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
+    args.options.manual = Some(Manual { find: manual_file });
     let reporter = Arc::new(Terminal { out: app.out, bar: Mutex::new(None) });
     match args.catalog.filter(|_| args.dev) {
         Some(catalog) => dev_server::run(app, args.options, &catalog, reporter).await?,
@@ -35,6 +36,11 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         None => charter_server::run(args.options, reporter).await?,
     }
     Ok(Exit::Done)
+}
+
+fn manual_file(address: &str) -> Option<ManualFile> {
+    let file = charter_manual::site().get(address)?;
+    Some(ManualFile { content_type: file.content_type, tag: &file.tag, bytes: &file.bytes })
 }
 
 struct Terminal {
