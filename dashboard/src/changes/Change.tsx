@@ -109,7 +109,7 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
     wasSentUnfilled && !isFilled
       ? t("A choice is missing. Type a name into the empty field, and choose it from the list.")
       : props.refusals?.[problemOf(failure)?.code ?? ""];
-  const error = message ? new Error(message) : failure;
+  const error = message ? new Error(message, { cause: isFilled && failure }) : failure;
   return (
     <Dialog
       title={title}

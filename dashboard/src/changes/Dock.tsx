@@ -6,7 +6,7 @@ import { refresh } from "../api/queries";
 import type { ApiRequest } from "../api/requests";
 import type { CharterObject } from "../api/types";
 import { useSaveKey } from "../components/hooks";
-import { errorMessage, Note } from "../components/states";
+import { ErrorText, Note } from "../components/states";
 import { rich, t } from "../i18n/texts";
 import { leaveGuard, split } from "../shell/history";
 import { Consequences, SavedNumbers, usePreview } from "./Consequences";
@@ -95,7 +95,7 @@ export function Dock<Response>(props: DockProps<Response>) {
         <div className="dock-result" tabIndex={0} role="group" aria-label={t("Consequences")}>
           {error && (
             <Note icon="warn" alert>
-              {errorMessage(error)}
+              <ErrorText error={error} />
             </Note>
           )}
           {!props.isPreviewedAbove && <Consequences {...previewed} object={object} />}

@@ -3,7 +3,7 @@
 import { useState } from "react";
 import { useRead } from "../api/queries";
 import type { ApiRequest, SummaryPage } from "../api/requests";
-import { errorMessage } from "../components/states";
+import { ErrorText } from "../components/states";
 import { t } from "../i18n/texts";
 import * as words from "./summaryWords";
 import type { Line, Summary } from "./summaryWords";
@@ -36,7 +36,11 @@ export function useMoreLines(first: Summary, request: PageRequest | undefined) {
           {t("Show more")}
         </button>
       )}{" "}
-      {more.error && <span role="alert">{errorMessage(more.error)}</span>}
+      {more.error && (
+        <span role="alert">
+          <ErrorText error={more.error} />
+        </span>
+      )}
     </p>
   );
   return { summary, button };
@@ -65,7 +69,11 @@ export function LineDetails({ line, index, request, describe }: LineProps) {
   return (
     <details className="small" onToggle={(event) => setIsOpen(event.currentTarget.open)}>
       <summary>{t("Show all")}</summary>
-      {read.error && <p role="alert">{errorMessage(read.error)}</p>}
+      {read.error && (
+        <p role="alert">
+          <ErrorText error={read.error} />
+        </p>
+      )}
       {isOpen && parts.map((text, at) => text && <p key={at}>{text}</p>)}
     </details>
   );

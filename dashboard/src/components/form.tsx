@@ -3,7 +3,7 @@
 import { type ComponentProps, createContext, type ReactNode, useContext, useId, useState } from "react";
 import { problemOf } from "../api/client";
 import { t } from "../i18n/texts";
-import { errorMessage, Note } from "./states";
+import { ErrorText, Note } from "./states";
 
 /** The values of the fields that a form requires are there. Others are missing while they are empty. */
 export type Values<Required extends string = never> = Record<Required, string> & Partial<Record<string, string>>;
@@ -38,7 +38,7 @@ export function Fields({ form, error, children }: { form: Form; error: unknown; 
         {!!error && (
           <div className="form-error">
             <Note icon="warn" alert>
-              {errorMessage(error)}
+              <ErrorText error={error} />
             </Note>
           </div>
         )}
@@ -80,7 +80,7 @@ export function useField({ name, label, hint, isNeeded = false }: FieldProps) {
         {control}
         {describedBy && (
           <p className="hint" id={describedBy} role={isWrong ? "alert" : undefined}>
-            {isWrong ? errorMessage(form.error) : hint}
+            {isWrong ? <ErrorText error={form.error} /> : hint}
           </p>
         )}
       </div>

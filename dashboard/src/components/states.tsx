@@ -50,10 +50,30 @@ export function errorMessage(error: unknown): string {
   return [...new Set(details)].map(asSentence).join(" ");
 }
 
+/** The message of an error. If the server gave a code, a link to the code's row in the manual follows. */
+export function ErrorText({ error }: { error: unknown }) {
+  // A screen that has its own words for a refusal passes the refusal as the cause.
+  const code = (problemOf(error) ?? problemOf(error instanceof Error && error.cause))?.code;
+  if (!code || code === "unreachable" || code === "refused") return errorMessage(error);
+  return (
+    <>
+      {errorMessage(error)}{" "}
+      <a href={`docs/reference/errors.html#row-${code}`} target="_blank">
+        {t("About this error")}
+      </a>
+    </>
+  );
+}
+
 export function Failure({ error }: { error: unknown }) {
   const problem = problemOf(error);
   if (problem?.status === 403) return <NoPermission missing={problem.missing ?? []} />;
-  if (problem?.status === 404) return <Note icon="find">{errorMessage(error)}</Note>;
+  if (problem?.status === 404)
+    return (
+      <Note icon="find">
+        <ErrorText error={error} />
+      </Note>
+    );
   const retry = (
     <button className="btn" onClick={() => void refresh()}>
       {t("Try again")}
@@ -62,7 +82,7 @@ export function Failure({ error }: { error: unknown }) {
   const mayPass = !problem || problem.status === 0 || problem.status >= 429;
   return (
     <Note icon="warn" alert action={mayPass && retry}>
-      {errorMessage(error)}
+      <ErrorText error={error} />
     </Note>
   );
 }

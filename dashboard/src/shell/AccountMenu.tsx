@@ -5,7 +5,7 @@ import { send } from "../api/client";
 import { remove } from "../api/requests";
 import { Icon } from "../components/Icon";
 import { userName } from "../components/names";
-import { errorMessage } from "../components/states";
+import { ErrorText } from "../components/states";
 import { t } from "../i18n/texts";
 import { usePath } from "./address";
 import { useCaller } from "./caller";
@@ -37,7 +37,11 @@ export function AccountMenu() {
         <button className="btn" onClick={() => signOut.mutate()}>
           {t("Sign out")}
         </button>
-        {signOut.error && <p role="alert">{errorMessage(signOut.error)}</p>}
+        {signOut.error && (
+          <p role="alert">
+            <ErrorText error={signOut.error} />
+          </p>
+        )}
       </div>
     </details>
   );

@@ -12,6 +12,7 @@ import { AccountMenu } from "./AccountMenu";
 import { Link, useAddress, useGoTo, usePath } from "./address";
 import { useCaller } from "./caller";
 import { leaveGuard } from "./history";
+import { ManualLink } from "./ManualLink";
 import { Navigation } from "./Navigation";
 import { PastBar } from "./Past";
 
@@ -84,6 +85,7 @@ export function Shell({ children }: { children: ReactNode }) {
           {t("Menu")}
         </button>
         <Navigation />
+        <ManualLink />
         <AccountMenu />
       </header>
       <main className="main" ref={main} tabIndex={-1}>

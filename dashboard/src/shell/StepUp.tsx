@@ -8,7 +8,7 @@ import { get, post } from "../api/requests";
 import { cancelProof, type WantedProof, wantedProof } from "../api/stepUp";
 import type { Schema } from "../api/types";
 import { Dialog } from "../changes/Dialog";
-import { errorMessage, Loaded, Loading, Note } from "../components/states";
+import { ErrorText, Loaded, Loading, Note } from "../components/states";
 import { t } from "../i18n/texts";
 import { ProofForm } from "../screens/factors/ProofForm";
 import { Entry } from "../screens/sign-in/Entry";
@@ -30,7 +30,7 @@ const challenge = () => read(post("/session/step-up/challenge"));
 function Refusal({ error }: { error: unknown }) {
   return (
     <Note icon="warn" alert>
-      {errorMessage(error)}
+      <ErrorText error={error} />
     </Note>
   );
 }

@@ -7,7 +7,7 @@ import { cache, queryOf, refresh } from "../../api/queries";
 import { get, post } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { Heading, Section } from "../../components/layout";
-import { errorMessage, Note } from "../../components/states";
+import { ErrorText, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useGoTo } from "../../shell/address";
 import { applicationPage, newToken, shownName } from "./connection";
@@ -70,7 +70,7 @@ export function ChooseUsers({ draft, onBack }: { draft: Draft; onBack: () => voi
           </fieldset>
           {create.error && (
             <Note icon="warn" alert>
-              {errorMessage(create.error)}
+              <ErrorText error={create.error} />
             </Note>
           )}
           <p className="actions">

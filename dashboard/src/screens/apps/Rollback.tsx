@@ -6,7 +6,7 @@ import { post } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { ChangeDialog } from "../../changes/Change";
 import { CheckField } from "../../components/form";
-import { asSentence, errorMessage, Loading, Note } from "../../components/states";
+import { asSentence, ErrorText, Loading, Note } from "../../components/states";
 import { rich, t } from "../../i18n/texts";
 import { appPath } from "./app";
 import { DifferenceTable } from "./Differences";
@@ -58,7 +58,7 @@ export function Rollback({ name }: { name: string }) {
             <Preview plan={plan} />
           ) : error ? (
             <Note icon="warn" alert>
-              {errorMessage(error)}
+              <ErrorText error={error} />
             </Note>
           ) : (
             <Loading />

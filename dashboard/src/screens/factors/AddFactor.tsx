@@ -8,7 +8,7 @@ import type { Schema } from "../../api/types";
 import type { Secret } from "../../changes/Dialog";
 import { Copy } from "../../components/Copy";
 import { Field, Fields, useForm } from "../../components/form";
-import { errorMessage, Loading, Note } from "../../components/states";
+import { ErrorText, Loading, Note } from "../../components/states";
 import { rich, t } from "../../i18n/texts";
 import { createPasskey } from "./passkeys";
 import { CodeField, withoutSpaces } from "./ProofForm";
@@ -98,7 +98,7 @@ function AddApp({ onAdded, back }: AddProps) {
     return (
       <>
         <Note icon="warn" alert>
-          {errorMessage(failure)}
+          <ErrorText error={failure} />
         </Note>
         <p className="actions">
           <button className="btn btn--main" autoFocus onClick={again}>

@@ -6,7 +6,7 @@ import { get } from "../../api/requests";
 import { closeDialog, Dialog } from "../../changes/Dialog";
 import { dialog } from "../../changes/feedback";
 import { download } from "../../components/files";
-import { errorMessage } from "../../components/states";
+import { ErrorText } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { untilSigned, VerifyCommand } from "./VerifyCommand";
 
@@ -51,7 +51,11 @@ export function Prove({ offset }: { offset: number }) {
       >
         {t("Prove")}
       </button>
-      {save.error && <small role="alert">{errorMessage(save.error)}</small>}
+      {save.error && (
+        <small role="alert">
+          <ErrorText error={save.error} />
+        </small>
+      )}
     </>
   );
 }

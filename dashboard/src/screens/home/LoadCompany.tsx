@@ -6,7 +6,7 @@ import { MANY_CHANGES } from "../../api/live";
 import { refresh } from "../../api/queries";
 import { DialogButton } from "../../changes/Change";
 import { closeDialog, Dialog } from "../../changes/Dialog";
-import { errorMessage, Note } from "../../components/states";
+import { ErrorText, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { leaveGuard } from "../../shell/history";
 import { CompanyLoader } from "./company";
@@ -46,7 +46,7 @@ function CompanyDialog() {
       {load.error && (
         <Note icon="warn" alert>
           {hasBegun && `${t("The company is incomplete.")} `}
-          {errorMessage(load.error)}
+          <ErrorText error={load.error} />
         </Note>
       )}
       <div role="status">

@@ -6,7 +6,7 @@ import { problemOf } from "../../api/client";
 import { refresh } from "../../api/queries";
 import type { ApiRequest } from "../../api/requests";
 import { closeDialog, Dialog } from "../../changes/Dialog";
-import { errorMessage, Loaded, Note } from "../../components/states";
+import { ErrorText, Loaded, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { announce } from "./actions";
 import { editableText } from "./text";
@@ -85,7 +85,7 @@ function Editor({ request, name: givenName, opened, mayWrite, onEdit }: EditorPr
         />
         {save.error && (
           <Note icon="warn" alert>
-            {errorMessage(save.error)}
+            <ErrorText error={save.error} />
           </Note>
         )}
       </div>

@@ -5,7 +5,7 @@ import { refresh } from "../../api/queries";
 import type { Schema } from "../../api/types";
 import { useSave } from "../../changes/save";
 import { Icon } from "../../components/Icon";
-import { errorMessage, Note } from "../../components/states";
+import { ErrorText, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { Otherwise } from "./actions";
 import { memberOf, textOf } from "./answers";
@@ -134,7 +134,7 @@ function CommandLine({ scope, command }: { scope: Scope; command: Schema<"Screen
       <Otherwise scope={scope} of={[command]} />
       {sent.error && (
         <Note icon="warn" alert>
-          {errorMessage(sent.error)}
+          <ErrorText error={sent.error} />
         </Note>
       )}
       <ol className="replies" aria-live="polite">

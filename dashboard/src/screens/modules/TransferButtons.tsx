@@ -7,7 +7,7 @@ import type { ApiRequest } from "../../api/requests";
 import { DialogButton } from "../../changes/Change";
 import { closeDialog, Dialog } from "../../changes/Dialog";
 import { download } from "../../components/files";
-import { errorMessage, Note } from "../../components/states";
+import { errorMessage, ErrorText, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { announce } from "./actions";
 import { BODY_BYTES_MAX, readFile, readInParts, writeFile, writeInParts } from "./transfers";
@@ -37,7 +37,7 @@ export function useDownloads() {
     ),
     outcome: saving.error ? (
       <Note icon="warn" alert>
-        {errorMessage(saving.error)}
+        <ErrorText error={saving.error} />
       </Note>
     ) : (
       saving.isPending && <progress aria-label={t("Download")} />

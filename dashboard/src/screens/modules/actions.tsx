@@ -7,7 +7,7 @@ import { Change } from "../../changes/Change";
 import { notice } from "../../changes/feedback";
 import { useSave } from "../../changes/save";
 import type { Values } from "../../components/form";
-import { errorMessage, Note } from "../../components/states";
+import { ErrorText, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { memberOf } from "./answers";
 import { say, type Scope } from "./description";
@@ -110,7 +110,7 @@ export function useActions(scope: Scope) {
     buttons: (actions: Action[] = [], row?: string) => actions.map((action, index) => button(action, index, row)),
     outcome: save.error ? (
       <Note icon="warn" alert>
-        {errorMessage(save.error)}
+        <ErrorText error={save.error} />
       </Note>
     ) : (
       save.isPending && <progress aria-label={t("Running")} />

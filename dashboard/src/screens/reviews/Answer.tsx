@@ -5,7 +5,7 @@ import { useSave } from "../../changes/save";
 import { isDeny } from "../../components/grantWords";
 import { Icon } from "../../components/Icon";
 import { userName } from "../../components/names";
-import { errorMessage } from "../../components/states";
+import { ErrorText } from "../../components/states";
 import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
@@ -58,7 +58,11 @@ function KeepOrRevoke({ review, item, marks, describe, onKept }: AnswerProps) {
           {isDeny(item) ? t("Lift") : t("Revoke")}
         </button>
       </div>
-      {save.error && <p role="alert">{errorMessage(save.error)}</p>}
+      {save.error && (
+        <p role="alert">
+          <ErrorText error={save.error} />
+        </p>
+      )}
     </>
   );
 }

@@ -5,7 +5,7 @@ import { read } from "../../api/client";
 import { get } from "../../api/requests";
 import { download } from "../../components/files";
 import { Section } from "../../components/layout";
-import { errorMessage, Note } from "../../components/states";
+import { ErrorText, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { untilSigned, VerifyCommand } from "../history/VerifyCommand";
 import { Report } from "./Report";
@@ -38,7 +38,7 @@ export function Evidence({ review }: { review: Review }) {
     >
       {save.error && (
         <Note icon="warn" alert>
-          {errorMessage(save.error)}
+          <ErrorText error={save.error} />
         </Note>
       )}
       <p className="lead-in">

@@ -6,7 +6,7 @@ import { send } from "../../api/client";
 import { useRead } from "../../api/queries";
 import { get, post } from "../../api/requests";
 import { Field } from "../../components/form";
-import { errorMessage, Loaded, Note } from "../../components/states";
+import { ErrorText, Loaded, Note } from "../../components/states";
 import { rich, t } from "../../i18n/texts";
 import { Entry, EntryForm, NewPassword } from "./Entry";
 import { signIn } from "./SignIn";
@@ -84,7 +84,7 @@ function Invitation({ secret }: { secret: string }) {
             {password && oidc && secret && <p className="or">{t("or")}</p>}
             {atProvider.error && (
               <Note icon="warn" alert>
-                {errorMessage(atProvider.error)}
+                <ErrorText error={atProvider.error} />
               </Note>
             )}
             {oidc && secret && (

@@ -4,7 +4,7 @@ import { useMutation } from "@tanstack/react-query";
 import { useEffect } from "react";
 import { send } from "../../api/client";
 import { post } from "../../api/requests";
-import { errorMessage, Loading, Note } from "../../components/states";
+import { ErrorText, Loading, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { split } from "../../shell/history";
 import { Entry } from "./Entry";
@@ -31,7 +31,7 @@ export function OpenApplication() {
   return (
     <Entry title={t("The application can't be opened")}>
       <Note icon="warn" alert>
-        {errorMessage(error)}
+        <ErrorText error={error} />
       </Note>
     </Entry>
   );

@@ -4,7 +4,7 @@ import { useMutation } from "@tanstack/react-query";
 import { useEffect, useRef } from "react";
 import { problemOf, send } from "../../api/client";
 import { post } from "../../api/requests";
-import { errorMessage, Note } from "../../components/states";
+import { ErrorText, Note } from "../../components/states";
 import { rich, t } from "../../i18n/texts";
 
 const SLOW_DOWN_SECONDS = 5;
@@ -63,7 +63,7 @@ export function DeviceCode({ provider, isFresh, onDone }: DeviceCodeProps) {
     <>
       {error && (
         <Note icon="warn" alert>
-          {errorMessage(error)}
+          <ErrorText error={error} />
         </Note>
       )}
       <button className="btn btn--bare" onClick={() => begin.mutate()}>

@@ -5,7 +5,7 @@ import { useEffect } from "react";
 import { read, send } from "../../api/client";
 import { post } from "../../api/requests";
 import type { Schema } from "../../api/types";
-import { errorMessage, Loading, Note } from "../../components/states";
+import { ErrorText, Loading, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { ProofForm } from "../factors/ProofForm";
 import { Entry } from "./Entry";
@@ -35,7 +35,7 @@ export function SecondStep({ first, onDone, onBack }: SecondStepProps) {
       {options && <ProofForm options={options} renew={challenge} prove={prove} />}
       {error && (
         <Note icon="warn" alert>
-          {errorMessage(error)}
+          <ErrorText error={error} />
         </Note>
       )}
       {!options && !error && <Loading />}

@@ -3,7 +3,7 @@
 import { useMutation } from "@tanstack/react-query";
 import { send } from "../../api/client";
 import { post } from "../../api/requests";
-import { errorMessage, Note } from "../../components/states";
+import { ErrorText, Note } from "../../components/states";
 import { rich, t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { Entry } from "./Entry";
@@ -33,7 +33,7 @@ export function Terminal({ user }: { user: string }) {
       </p>
       {confirm.error && (
         <Note icon="warn" alert>
-          {errorMessage(confirm.error)}
+          <ErrorText error={confirm.error} />
         </Note>
       )}
       <button

@@ -4,7 +4,7 @@ import { useMutation } from "@tanstack/react-query";
 import { send } from "../../api/client";
 import { refresh } from "../../api/queries";
 import { post } from "../../api/requests";
-import { errorMessage, Note } from "../../components/states";
+import { ErrorText, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { Entry } from "./Entry";
 
@@ -27,7 +27,7 @@ export function TryAs({ onPassword }: { onPassword: () => void }) {
     >
       {error && (
         <Note icon="warn" alert>
-          {errorMessage(error)}
+          <ErrorText error={error} />
         </Note>
       )}
       {Object.entries(people).map(([username, text]) => (
