@@ -17,7 +17,7 @@ macro_rules! guards {
 }
 
 guards! {
-    /// The caller has the permission that the command requires (see the table in api.md).
+    /// The caller has the permission that the command requires (see `docs/concepts/guards.md`).
     CommandPermission,
     /// The account of the caller is active.
     ActiveCaller,

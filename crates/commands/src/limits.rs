@@ -1,5 +1,5 @@
-//! The limits of a command (api.md, "Maxima"), each with its unit in the name. A command that exceeds one is refused
-//! with `limit_exceeded`.
+//! The limits of a command, each with its unit in the name. A command that exceeds one is refused with
+//! `limit_exceeded`.
 
 use crate::ProofDemand;
 use charter_events::Timestamp;

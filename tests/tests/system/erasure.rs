@@ -329,7 +329,7 @@ fn check_files(environment: &Environment, key: &[u8; 32]) {
     let all: Vec<&Path> = paths.iter().map(PathBuf::as_path).collect();
     assert_eq!(files_with_names(&all), "");
     if environment.postgres.is_some() {
-        // As docs/operate/backup.md describes. The write-ahead log is not searched: its files are overwritten later.
+        // As docs/reference/failures.md says. The write-ahead log is not searched: its files are overwritten later.
         environment.installation.database().unwrap().sql("VACUUM FULL log.user_keys; CHECKPOINT").unwrap();
         paths = vec![environment.folder.path().join("postgres/data/base"), environment.backups()];
         paths.extend([environment.installation.data_folder(0), environment.nats.folder()]);

@@ -63,7 +63,7 @@ error_codes! {
     TOO_MANY_USERS_TO_SEARCH 422 "too_many_users_to_search";
     /// There are too many objects to search. Choose a `type`.
     TOO_MANY_OBJECTS_TO_SEARCH 422 "too_many_objects_to_search";
-    /// The [filter](../integrate/lists-in-sql.md#edge-cases) would have more than 100,000 ids.
+    /// The [filter](../integrate/lists-in-sql.md#the-request-and-the-response) would have more than 100,000 ids.
     FILTER_TOO_LARGE 422 "filter_too_large";
     /// Send the header `If-Match`.
     PRECONDITION_REQUIRED 428 "precondition_required";

@@ -1,4 +1,4 @@
-"""The items that `apply` takes, and what it returns. docs/integrate/mirroring.md explains their members."""
+"""The items that `apply` takes, and what it returns. docs/reference/integrations.md lists their members."""
 
 from dataclasses import dataclass
 from typing import Literal, Required, TypedDict
