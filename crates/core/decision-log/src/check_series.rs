@@ -48,3 +48,16 @@ impl Drop for CheckSeries<'_> {
         }
     }
 }
+
+impl DecisionLog {
+    pub fn record_check(
+        &self,
+        asker: Asker,
+        user: UserId,
+        permission: &PermissionKey,
+        scope: Scope,
+        decision: &Decision,
+    ) {
+        CheckSeries::new(self, asker, user).record(permission, scope, decision);
+    }
+}

@@ -1,7 +1,6 @@
 //! [`DecisionLog`], and the calls by which decisions are recorded. They only count in memory, and can't fail.
 
 use crate::{
-    check_series::CheckSeries,
     config::{DecisionLogConfig, DecisionSink},
     folder_lists::grants_reaching,
     question::{Asked, Asker, Question, Source},
@@ -65,17 +64,6 @@ impl DecisionLog {
     /// Returns who asks, if that is to be recorded.
     pub fn asker(&self, source: Source, caller: &Caller) -> Option<Asker> {
         Asker::new(source, caller).filter(|_| self.is_recording())
-    }
-
-    pub fn record_check(
-        &self,
-        asker: Asker,
-        user: UserId,
-        permission: &PermissionKey,
-        scope: Scope,
-        decision: &Decision,
-    ) {
-        CheckSeries::new(self, asker, user).record(permission, scope, decision);
     }
 
     /// Evaluates a caller's own permission as [`AccessControl::is_allowed`] does, and records the decision.

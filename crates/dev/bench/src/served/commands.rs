@@ -4,8 +4,8 @@ use super::{
     client::request,
     distant,
     fleet::Fleet,
-    grants::{Keys, grants},
-    load::{Measured, Requests},
+    grants::{COMMANDS_PER_SECOND_MAX, Keys, grants},
+    load::{Measured, Requests, rates},
     process::Process,
     server::{RAISED_RATE_LIMITS, Server, wait_for_tables},
 };
@@ -19,8 +19,6 @@ use serde_json::json;
 use std::{ffi::OsStr, process::Command};
 
 pub(super) const BARE_SECONDS: f64 = 1.0;
-/// More than a server accepts.
-pub(super) const COMMANDS_PER_SECOND_MAX: f64 = 25_000.0;
 
 #[derive(Clone, Copy)]
 struct Case {
@@ -198,10 +196,6 @@ impl Row {
             self.share().text(ratio),
         ]
     }
-}
-
-pub(super) fn rates(loads: &[Measured]) -> Vec<f64> {
-    loads.iter().map(|load| load.per_second).collect()
 }
 
 fn tail(loads: &[Measured]) -> Spread {

@@ -3,10 +3,9 @@
 use super::{
     checks::{CONNECTIONS, single},
     client::Client,
-    commands::{COMMANDS_PER_SECOND_MAX, rates},
     fleet::Fleet,
-    grants::Keys,
-    load::{Measured, Requests},
+    grants::{COMMANDS_PER_SECOND_MAX, Keys},
+    load::{Measured, Requests, rates},
     server::wait_for_tables,
 };
 use crate::{

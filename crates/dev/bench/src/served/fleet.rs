@@ -6,12 +6,20 @@ use super::{
         ADMINISTRATOR_TOKEN, DECIDING_SERVICE, RAISED_RATE_LIMITS, SERVICE_TOKEN, install_on, serve,
         wait_for_tables,
     },
-    writer_alone::Log,
 };
 use crate::{logs, report::Report, world::World};
 use charter_store_postgres::{Access, PostgresStore, migrate};
 use charter_test_services::Postgres;
+use std::path::Path;
 use tempfile::TempDir;
+
+/// Where writers append once the servers have ended.
+pub(super) enum Log<'a> {
+    /// To a copy of this installation.
+    Sqlite(&'a Path),
+    /// One writer for each data folder.
+    Postgres { url: &'a str, folders: Vec<&'a Path> },
+}
 
 /// The servers end before their folders and their database.
 pub(super) struct Fleet {

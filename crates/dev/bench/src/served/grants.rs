@@ -14,6 +14,8 @@ use serde_json::json;
 use std::collections::HashSet;
 
 pub(super) const USERS: usize = 1_000;
+/// More than a server accepts.
+pub(super) const COMMANDS_PER_SECOND_MAX: f64 = 25_000.0;
 
 /// Creates the users, and returns the requests. The workload's own users have no keys, so their names are never cached,
 /// and each response would look for them in the database.

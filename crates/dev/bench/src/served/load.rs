@@ -45,6 +45,10 @@ pub(crate) struct Measured {
     pub(super) p99: f64,
 }
 
+pub(super) fn rates(loads: &[Measured]) -> Vec<f64> {
+    loads.iter().map(|load| load.per_second).collect()
+}
+
 /// Requests in a file, from which the process of the load reads them.
 pub(super) struct Requests {
     file: NamedTempFile,

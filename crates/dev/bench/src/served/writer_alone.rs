@@ -5,7 +5,7 @@ use super::{
     bare_commands::Grant,
     client::request,
     commands::{BARE_SECONDS, start_bare},
-    fleet::Fleet,
+    fleet::{Fleet, Log},
     load::Requests,
     process::Process,
     server::installation,
@@ -63,14 +63,6 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     writers.compare(report, "three writers on PostgreSQL", &fleet.stop(3), &bare)?;
     report.paragraph("");
     Ok(())
-}
-
-/// Where the writers append.
-pub(super) enum Log<'a> {
-    /// To a copy of this installation.
-    Sqlite(&'a Path),
-    /// One writer for each data folder.
-    Postgres { url: &'a str, folders: Vec<&'a Path> },
 }
 
 /// Commands a second.
