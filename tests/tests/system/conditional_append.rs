@@ -12,8 +12,9 @@ async fn command_takes_effect_once_on_postgres() {
     let database = postgres.database("charter").unwrap();
     let link = start_link(postgres.port()).await.unwrap();
     let mut linked = database.clone();
-    linked.server_url =
-        database.server_url.replace(&format!(":{}/", postgres.port()), &format!(":{}/", link.port()));
+    for url in [&mut linked.server_url, &mut linked.owner_url] {
+        *url = url.replace(&format!(":{}/", postgres.port()), &format!(":{}/", link.port()));
+    }
     let installation = Installation::in_database(linked).unwrap();
     let server = Server::start(&installation).await.unwrap();
     let admin = server.set_up().await.unwrap();
