@@ -1,5 +1,4 @@
 //! A server on PostgreSQL decides a command before it knows whether the key has a record.
-#![expect(clippy::unwrap_used, reason = "a test")]
 
 use charter_test_services::{CommitFault, Postgres, ProxyMode};
 use charter_tests::{Installation, Server, start_link};
