@@ -1,4 +1,4 @@
-//! The connection that writes, one transaction at a time. Each begins by locking the head and ends by moving it. Owns
+//! The connection that writes, one transaction at a time. Each locks the head first, or is one statement. Owns
 //! the decision when the connection is unusable; the next transaction opens a new one. Must not know what it writes.
 
 use crate::{
