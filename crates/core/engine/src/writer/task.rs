@@ -58,9 +58,8 @@ async fn process_queue(inner: &Arc<EngineState>, jobs: Jobs) {
         let replaced = inner.published.policy();
         let rest = write_batch(inner, &mut pending).await;
         // Freeing what a command has copied takes about as long as to apply it, so the responses go first.
-        if pending.waiting.is_empty() && pending.jobs.is_empty() {
-            tokio::task::yield_now().await;
-        }
+        // Requests that are ready run meanwhile too, so more commands share the next commit.
+        tokio::task::yield_now().await;
         drop(replaced);
         catch_up_if_requested(inner, &mut pending).await;
         if rest >= REST_MIN {
