@@ -346,7 +346,8 @@ impl StagedBatch {
     pub(super) fn publish(&mut self, inner: &Arc<EngineState>) {
         if !self.batch.events.is_empty() {
             let head = self.chain.head();
-            inner.published.publish(std::mem::take(&mut self.policy), head);
+            // A copy shares everything, and costs less than the empty policy that would replace a moved policy.
+            inner.published.publish(self.policy.clone(), head);
             record_head_metrics(head.offset, 0);
             inner.log_follower.report_commit(head.offset);
             self.after_commit.drain(..).for_each(|begin| begin());
