@@ -1,6 +1,6 @@
 //! A server on PostgreSQL decides a command before it knows whether the key has a record.
 
-use charter_test_services::{CommitFault, Postgres, ProxyMode};
+use charter_test_services::{CommitFault, Postgres};
 use charter_tests::{Installation, Server, start_link};
 use reqwest::Method;
 use serde_json::json;
@@ -23,8 +23,11 @@ async fn command_takes_effect_once_on_postgres() {
 
     // A connection that breaks before or after the append does not reach the caller.
     for (slug, fault) in [("before", CommitFault::LoseRequest), ("after", CommitFault::LoseResponse)] {
-        link.set(ProxyMode::AtNextCommit(fault));
-        admin.post("/api/v1/groups", &json!({"slug": slug})).await.unwrap().expect(201).unwrap();
+        let group = json!({"slug": slug});
+        let (broken, created) =
+            tokio::join!(link.fail_next_commit(fault), admin.post("/api/v1/groups", &group));
+        broken.unwrap();
+        created.unwrap().expect(201).unwrap();
     }
     assert_eq!(count("group.created"), "2");
 
