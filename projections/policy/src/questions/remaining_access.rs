@@ -1,13 +1,17 @@
 //! Whether the subject of a review's item still has any of its access, whatever has become of the item itself.
 //!
 //! Access remains if the subject is allowed one of the item's permissions somewhere in its reach, now or later, or may
-//! escalate to one there. A group has what is granted to the group itself.
+//! escalate to one there. A group has what is granted to the group itself, whatever the ceilings, because its
+//! members may be excepted through other groups.
 //!
 //! An invited or suspended user counts as active, because their grants return with the account.
 
 use super::evaluator::{Evaluator, Principal, RequestedPermission, Target};
 use crate::{AccessReview, AccessSource, Policy, RemainingAccess, state::escalations::subject_uuid, work};
-use charter_events::{Content, Effect, GroupId, Pattern, Reach, ReviewedAccess, Scope, Subject, Timestamp};
+use charter_events::{
+    CeilingSet, Content, Effect, GroupId, Pattern, Reach, ReviewedAccess, ReviewedMembership, Scope, Subject,
+    Timestamp,
+};
 use std::collections::BTreeSet;
 
 const SOURCES_MAX: usize = 10;
@@ -49,7 +53,11 @@ impl Policy {
             ReviewedAccess::Membership(it) if self.is_member(it.group, it.user) => {
                 return Some([AccessSource::Membership(it.group)].into());
             }
-            ReviewedAccess::Membership(it) => self.given_to_group(review, it.group, now),
+            ReviewedAccess::Membership(it) => {
+                let mut given = self.given_to_group(review, it.group, now);
+                given.extend(self.still_excepted_from(*it));
+                given
+            }
             ReviewedAccess::Grant(_) | ReviewedAccess::Eligibility(_) => {
                 Vec::from_iter(self.given_by(access))
             }
@@ -63,7 +71,9 @@ impl Policy {
             }
         };
         let Some(principal) = principal else { return Some(BTreeSet::new()) };
-        let mut search = Search { policy: self, principal, subjects, now, sources: BTreeSet::new() };
+        let is_group = matches!(access.subject(), Subject::Group(_));
+        let mut search =
+            Search { policy: self, principal, is_group, subjects, now, sources: BTreeSet::new() };
         for given in all_given.iter().filter(|given| self.target(given.scope).is_some()) {
             search.add_sources_of(given)?;
         }
@@ -103,11 +113,27 @@ impl Policy {
             listed.filter(|it| matches!(it, ReviewedAccess::Eligibility(_)) || !self.still_has(it, now));
         present.chain(others.filter_map(|access| self.given_by(access))).collect()
     }
+
+    /// Returns what an ended membership freed from ceilings, as far as another group of the user does the same.
+    fn still_excepted_from(&self, ended: ReviewedMembership) -> Vec<Given> {
+        let is_in_any = |groups: &[GroupId]| groups.iter().any(|group| self.is_member(*group, ended.user));
+        let still_excepts =
+            |it: &CeilingSet| is_in_any(&it.excepts) && it.binds.as_deref().is_none_or(is_in_any);
+        let capped_by = |ceiling: CeilingSet| {
+            let content = match ceiling.permissions {
+                Some(keys) => self.content_items(&Content::Keys(keys)),
+                None => vec![Pattern::all()],
+            };
+            Given { content: Some(content), scope: ceiling.scope, reach: Reach::ALL }
+        };
+        self.ceilings_excepting(ended.group).filter(still_excepts).map(capped_by).collect()
+    }
 }
 
 struct Search<'p> {
     policy: &'p Policy,
     principal: Principal<'p>,
+    is_group: bool,
     subjects: Vec<Subject>,
     now: Timestamp,
     sources: BTreeSet<AccessSource>,
@@ -155,10 +181,14 @@ impl<'p> Search<'p> {
         let targets: Vec<_> =
             policy.targets_in_reach(scope, Reach::ALL).into_iter().flatten().filter(is_reached).collect();
         for time in [self.now].into_iter().chain(policy.later_boundaries(self.principal, scope, self.now)) {
+            let mut evaluator = if self.is_group {
+                Evaluator::of_grants_alone(policy, time)
+            } else {
+                Evaluator::new(policy, time)
+            };
             for target in &targets {
                 for requested in permissions {
-                    let evaluation =
-                        Evaluator::new(policy, time).evaluate(self.principal, *requested, *target);
+                    let evaluation = evaluator.evaluate(self.principal, *requested, *target);
                     let allows = evaluation.grants.iter().filter(|_| evaluation.allowed());
                     self.sources.extend(allows.map(|grant| AccessSource::Grant(policy.grant_id(*grant))));
                 }

@@ -41,6 +41,30 @@ fn deny_that_decides_nothing_keeps_no_membership() {
     assert_eq!(review.outcome(&w, member("c")), "revoked_unanswered");
 }
 
+#[test]
+fn access_that_remains_through_an_exception_of_a_ceiling_is_not_called_gone() {
+    let mut w = world();
+    w.given(|h| h.group("guests", ["d"]));
+    w.ok("root", join("leads", "c"));
+    let above = given(&mut w, to_ops(issue("c", &[START], on_folder("f"))));
+    let below = given(&mut w, to_ops(starts("c")));
+    let [of_d, _] = ["d", "x"].map(|who| given(&mut w, starts(who)));
+    let mut ceiling = crate::ceilings::only(ids::group("leads"), on_folder("f"));
+    ceiling.excepts.push(ids::group("guests"));
+    w.ok("root", ceiling);
+    let review = start(&mut w, of(Scope::Global));
+    w.ok("root", join("leads", "d"));
+    let revoked = [below, member("d"), member("x")];
+    w.ok("root", review.answer(&w, &[], &revoked));
+
+    w.ok("root", CloseAccessReview { review: review.0 });
+
+    assert_eq!(["c", "d", "x"].map(|who| w.can(who, START, on_server("o"))), [true, true, false]);
+    let sources = |id| review.state(&w).remaining_access(review.number(&w, id)).map(|it| it.sources.clone());
+    let only = |id: Uuid| Some(vec![AccessSource::Grant(id.into())]);
+    assert_eq!(revoked.map(sources), [only(above), only(of_d), None]);
+}
+
 fn scopes() -> [Scope; 5] {
     [on_folder("f"), on_folder("inner"), on_server("o"), on_server("deep"), Scope::Global]
 }
