@@ -343,6 +343,18 @@ cases! {
         assert_eq!((next.state(&w).started.items, next.state(&w).started.left_out), (6, 1));
     }
 
+    fn membership_has_changed_once_a_ceiling_excepts_its_group() {
+        let mut w = world();
+        let first = start(&mut w, of(Scope::Global));
+        w.ok("root", first.answer(&w, &[member("c"), member("x")], &[]));
+        w.ok("root", crate::ceilings::only(ids::group("ops"), on_folder("f")));
+
+        let next = start(&mut w, of(Scope::Global));
+
+        let since_last = |who| next.state(&w).item(next.number(&w, member(who))).unwrap().since_last;
+        assert_eq!(["c", "x"].map(since_last), [SinceLastReview::Changed, SinceLastReview::Unchanged]);
+    }
+
     fn reviewers_are_reminded_once_a_week_and_once_a_day_before() {
         let mut w = world();
         given(&mut w, starts("a"));

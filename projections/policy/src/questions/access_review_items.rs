@@ -226,6 +226,11 @@ impl Fingerprints<'_> {
                     policy.eligibilities_naming(group.as_uuid()).map(|it| Part::Eligibility(it.id));
                 let parts: BTreeSet<Part> = grants.chain(eligibilities).collect();
                 parts.into_iter().for_each(|part| digest.bytes(&self.of_part(part)));
+                let mut exceptions: Vec<_> = policy.ceilings_excepting(group).collect();
+                exceptions.sort_by_key(|it| it.ceiling);
+                for it in exceptions {
+                    digest.debug(&(it.scope, it.permissions, it.binds));
+                }
             }
         }
     }
