@@ -193,3 +193,22 @@ async fn start_shows_the_reviewers_and_a_revocation_warns_of_access_that_remains
         json!([format!("a grant of {RESTART} on folder:eu")])
     );
 }
+
+#[tokio::test]
+async fn owner_of_a_home_is_told_through_which_of_its_groups_access_remains() {
+    let api = Api::populated().await;
+    let olga = api.user("olga").await;
+    api.user("noor").await;
+    let home = json!({"object": {"type": "folder", "external_id": "sales", "home": true}});
+    api.admin("POST", "/changes", json!({"changes": [home]})).await.ok(200);
+    api.admin("POST", "/groups", json!({"slug": "sales/leads"})).await.ok(201);
+    api.admin("PUT", "/groups/sales%2Fleads/members/noor", Value::Null).await.ok(204);
+    api.grant("user:noor", &[RESTART], "folder:sales").await;
+    api.admin("POST", "/objects/folder/sales/transfer", json!({"owner": "olga"})).await.ok(200);
+    let answers = format!("/access-reviews/{}/answers", start(&api, "folder:sales").await);
+    api.grant("group:sales/leads", &[RESTART], "folder:sales").await;
+
+    let answered = api.by(&olga, "POST", &answers, json!({"revoke": [1]})).await.ok(200);
+
+    assert!(answered.text.contains("on folder:sales to the group leads"), "{}", answered.text);
+}

@@ -99,11 +99,11 @@ async fn warning(after: &AuthenticatedRequest, review: AccessReviewId, number: u
 pub fn describe(request: &AuthenticatedRequest, remaining: &RemainingAccess) -> dto::RemainingAccess {
     let policy = &request.policy;
     let sees_all = request.has_core_permission(READ_HISTORY, Scope::Global);
-    let reads_groups = sees_all || request.has_core_permission("core.group.read", Scope::Global);
     let to_group = |subject| match subject {
         Subject::User(_) => Some(String::new()),
         Subject::Group(id) => {
-            policy.group(id).filter(|_| reads_groups).map(|it| format!(" to the group {}", it.name))
+            let group = policy.group(id).filter(|_| sees_all || request.reads_group(id));
+            group.map(|it| format!(" to the group {}", it.name))
         }
     };
     let in_words = |source: &AccessSource| match *source {
