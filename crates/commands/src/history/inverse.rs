@@ -155,11 +155,12 @@ pub(super) struct CommandEffects {
     pub(super) issued: BTreeMap<GrantId, GrantPlace>,
     /// Whether the command changes more than credentials and profiles.
     changes_access: bool,
-    revokes_escalation: bool,
+    /// The grants that may have rested on an escalation which the command revoked.
+    resting: BTreeSet<Uuid>,
 }
 
 impl CommandEffects {
-    pub(super) fn of(events: &[Event]) -> Self {
+    pub(super) fn of(before: &Policy, events: &[Event]) -> Self {
         let mut effects = Self::default();
         for event in events {
             effects.changes_access |= matches!(
@@ -171,7 +172,6 @@ impl CommandEffects {
                     | Area::Escalation(_)
                     | Area::User(UserEvent::Suspended(_) | UserEvent::DeletionScheduled(_))
             );
-            effects.revokes_escalation |= matches!(event, Event::EscalationRevoked(_));
             match event {
                 Event::RoleCreated(created) => drop(effects.created.insert(created.role.as_uuid())),
                 Event::GroupCreated(created) => drop(effects.created.insert(created.group.as_uuid())),
@@ -179,6 +179,9 @@ impl CommandEffects {
                 Event::RoleDeleted(deleted) => drop(effects.deleted.insert(deleted.role.as_uuid())),
                 Event::GroupDeleted(deleted) => drop(effects.deleted.insert(deleted.group.as_uuid())),
                 Event::ObjectTransferred(moved) => drop(effects.transferred.insert(moved.object)),
+                Event::EscalationRevoked(revoked) => {
+                    effects.resting.extend(before.derived_from(revoked.escalation));
+                }
                 Event::GrantIssued(issued) => {
                     effects
                         .issued
@@ -233,7 +236,7 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Grant(GrantEvent::Issued(issued)) => {
             Undoability::Undo(Inverse::GrantIssued { grant: issued.grant })
         }
-        Area::Grant(GrantEvent::Revoked(_)) if effects.revokes_escalation => {
+        Area::Grant(GrantEvent::Revoked(revoked)) if effects.resting.contains(&revoked.grant.as_uuid()) => {
             Undoability::NotUndone(NotUndoableReason::Escalation)
         }
         Area::Grant(GrantEvent::Revoked(revoked)) => removed_grant(before, revoked.grant)?,

@@ -73,7 +73,7 @@ impl Undo {
     /// # Errors
     /// Returns [`NotUndoable`] if one of the events can never be undone.
     pub fn of(before: &Policy, first: Offset, events: &[Event]) -> Result<Self, NotUndoable> {
-        let effects = CommandEffects::of(events);
+        let effects = CommandEffects::of(before, events);
         let mut inverses = Vec::new();
         let mut impossible = Vec::new();
         let mut not_undone = Vec::new();

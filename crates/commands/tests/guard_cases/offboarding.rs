@@ -1,6 +1,6 @@
 //! Offboarding takes everything from a user, or nothing.
 
-use crate::{commands::*, fixture::*};
+use crate::{commands::*, escalation, fixture::*, undo::execute};
 use charter_commands::{
     offboarding::{AccountEnd, Belongings},
     *,
@@ -56,6 +56,20 @@ cases! {
         assert_eq!(["a", "b", "c"].map(has_password), [false, false, true]);
         assert_eq!(Belongings::of(&w.policy, user("b"), w.now).kept_accounts, [user("a"), user("c")]);
         w.refused("d", UseResetLink { user: user("d"), was_shown: true }, Code::InvalidState);
+    }
+
+    fn undo_of_an_offboarding_restores_the_grants_that_rested_on_no_escalation() {
+        let mut w = escalation::world(escalation::unattended());
+        w.ok("root", issue("a", &["srv.server.read"], Scope::Global));
+        w.request(escalation::ask(3_600));
+        w.ok("a", until(issue("d", &[START], Scope::Global), SOON));
+        let offboarded = execute(&mut w, "root", offboard("a", None));
+
+        w.ok("root", offboarded.undo());
+
+        assert!(w.can("a", "srv.server.read", Scope::Global));
+        assert!(!w.can("a", START, Scope::Global));
+        assert!(!w.can("d", START, Scope::Global));
     }
 
     fn leaver_blocks_no_offboarding_by_setting_the_last_password() {

@@ -33,7 +33,10 @@ pub(crate) fn mark(request: &AuthenticatedRequest, entries: &mut [AuditEntry]) {
     let ends_request = |entry: &&AuditEntry| entry.type_name == "escalation.revoked";
     let ended: HashSet<_> = entries.iter().filter(ends_request).map(|entry| entry.command_id).collect();
     for entry in entries {
-        let ended_with_request = entry.type_name == "grant.revoked" && ended.contains(&entry.command_id);
+        let was_temporary =
+            entry.old.as_ref().and_then(|old| old.get("expires_at")).is_some_and(Json::is_string);
+        let ended_with_request =
+            entry.type_name == "grant.revoked" && was_temporary && ended.contains(&entry.command_id);
         entry.undoable = !final_commands.contains(&entry.command_id)
             && !ended_with_request
             && Offer { request, entry }.applies().unwrap_or(false);
