@@ -3,10 +3,10 @@
 use super::not_undoable::NotUndoableReason;
 use crate::{CreateGroup, CreateRole, IssueGrant};
 use charter_events::{
-    Area, CeilingEvent, CeilingSet, Content, CredentialEvent, DisplayName, EndedBy, Event, ExternalId,
-    FeatureEvent, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId, IntegrationEvent, ObjectEvent,
-    ObjectId, Pattern, ProfileField, RoleEvent, RoleId, Scope, SealedProfile, SeededRole, Slug, Subject,
-    Timestamp, TokenId, UserEvent, UserId, UserKind,
+    Area, CeilingEvent, CeilingSet, Content, CredentialEvent, DisplayName, EligibilityId, EndedBy, Event,
+    ExternalId, FeatureEvent, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId, IntegrationEvent,
+    ObjectEvent, ObjectId, Pattern, ProfileField, RoleEvent, RoleId, Scope, SealedProfile, SeededRole, Slug,
+    Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
 };
 use charter_policy::{ContentView, GrantView, Policy, features::undo_advice};
 use std::collections::{BTreeMap, BTreeSet};
@@ -153,6 +153,8 @@ pub(super) struct CommandEffects {
     transferred: BTreeSet<ObjectId>,
     /// The grants that the command issued.
     pub(super) issued: BTreeMap<GrantId, GrantPlace>,
+    /// The eligibilities that the command gave.
+    pub(super) given: BTreeSet<EligibilityId>,
     /// Whether the command changes more than credentials and profiles.
     changes_access: bool,
     /// The grants that may have rested on an escalation which the command revoked.
@@ -179,6 +181,7 @@ impl CommandEffects {
                 Event::RoleDeleted(deleted) => drop(effects.deleted.insert(deleted.role.as_uuid())),
                 Event::GroupDeleted(deleted) => drop(effects.deleted.insert(deleted.group.as_uuid())),
                 Event::ObjectTransferred(moved) => drop(effects.transferred.insert(moved.object)),
+                Event::EligibilityGiven(given) => drop(effects.given.insert(given.eligibility.id)),
                 Event::EscalationRevoked(revoked) => {
                     effects.resting.extend(before.derived_from(revoked.escalation));
                 }

@@ -157,15 +157,22 @@ impl UndoContext<'_> {
         }
     }
 
-    /// Whether the undone command was the last to change the resource, and only grants of this command depend on it.
-    fn is_unused<'g>(&self, changed_at: Offset, mut grants: impl Iterator<Item = GrantView<'g>>) -> bool {
+    /// Whether the undone command was the last to change the resource, and only its own grants and eligibilities depend
+    /// on the resource.
+    fn is_unused<'g>(
+        &self,
+        id: Uuid,
+        changed_at: Offset,
+        mut grants: impl Iterator<Item = GrantView<'g>>,
+    ) -> bool {
         (self.first..=self.last).contains(&changed_at)
             && grants.all(|grant| self.effects.issued.contains_key(&grant.id))
+            && self.policy.eligibilities_naming(id).all(|it| self.effects.given.contains(&it.id))
     }
 
     fn plan_role_deletion(&self, role: RoleId) -> Result<StepPlan, StepPlan> {
         let known = self.policy.role(role).ok_or(StepPlan::NotNeeded(NotUndoableReason::Already))?;
-        if !self.is_unused(known.changed_at, self.policy.grants_of_role(role)) {
+        if !self.is_unused(role.as_uuid(), known.changed_at, self.policy.grants_of_role(role)) {
             return Err(StepPlan::Impossible(NotUndoableReason::InUse));
         }
         Ok(run(DeleteRole { role }))
@@ -173,7 +180,7 @@ impl UndoContext<'_> {
 
     fn plan_group_deletion(&self, group: GroupId) -> Result<StepPlan, StepPlan> {
         let known = self.policy.group(group).ok_or(StepPlan::NotNeeded(NotUndoableReason::Already))?;
-        if !self.is_unused(known.changed_at, self.policy.grants_of(Subject::Group(group))) {
+        if !self.is_unused(group.as_uuid(), known.changed_at, self.policy.grants_of(Subject::Group(group))) {
             return Err(StepPlan::Impossible(NotUndoableReason::InUse));
         }
         Ok(run(DeleteGroup { group }))
@@ -282,8 +289,9 @@ impl UndoContext<'_> {
                 let alone = self.policy.child_count(*object) == 0;
                 // Only the module knows what it has stored for the object, and an undo can't ask it.
                 let may_have_files = module_with_files_of(self.policy, *object).is_some();
-                if !alone || may_have_files || !self.is_unused(view.changed_at, self.policy.grants_at(scope))
-                {
+                let is_unused =
+                    self.is_unused(object.as_uuid(), view.changed_at, self.policy.grants_at(scope));
+                if !alone || may_have_files || !is_unused {
                     return Err(StepPlan::Impossible(NotUndoableReason::InUse));
                 }
                 Ok(run(DeleteObject { object: *object }))

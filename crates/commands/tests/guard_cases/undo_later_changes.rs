@@ -3,11 +3,12 @@
 
 use crate::{
     commands::*,
+    escalation,
     fixture::*,
     undo::{START, current_reasons, execute, with_log_readers},
 };
 use charter_commands::*;
-use charter_events::{Event, GroupMemberRemoved, RoleScope, Scope, UserKind};
+use charter_events::{Event, GroupMemberRemoved, RoleScope, Scope, Subject, UserKind};
 use charter_testkit::{history::parsed, ids, to_user};
 
 /// Runs the command and then the later ones, of which the last leads to the same state as the first. Undoing the first
@@ -22,6 +23,31 @@ fn refuses_undo_after(w: &mut World, command: impl Into<Command>, later_commands
 }
 
 cases! {
+    fn undo_deletes_nothing_that_a_later_eligibility_names() {
+        let mut w = escalation::world(escalation::rules());
+        let new_folder =
+            CreateObject { object_type: parsed("folder"), external_id: None, name: ids::shown("Night"), parent: None };
+        let creations = [
+            execute(&mut w, "root", CreateGroup { slug: parsed("night"), name: ids::shown("Night") }),
+            execute(&mut w, "root", new_role("night", RoleScope::Both, &[escalation::START])),
+            execute(&mut w, "root", new_folder),
+        ];
+        for creation in creations {
+            w.accepts("root", creation.undo());
+            let mut give = escalation::give("fixer", escalation::rules());
+            for event in &creation.events {
+                match event {
+                    Event::GroupCreated(e) => give.subject = Subject::Group(e.group),
+                    Event::RoleCreated(e) => give.role = e.role,
+                    Event::ObjectCreated(e) => give.scope = Scope::Object(e.object),
+                    _ => {}
+                }
+            }
+            w.ok("root", give);
+            assert_eq!(current_reasons(&w, &creation.undo()), [NotUndoableReason::InUse]);
+        }
+    }
+
     fn undo_of_repeated_suspension_is_refused() {
         let mut w = with_log_readers(|h| h);
         refuses_undo_after(

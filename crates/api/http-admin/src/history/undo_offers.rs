@@ -142,8 +142,9 @@ impl Offer<'_> {
         let group = policy.group(self.group()?)?;
         Some(match change {
             "created" => {
-                let is_unused =
-                    group.member_count == 0 && policy.grant_count_of(Subject::Group(group.id)) == 0;
+                let is_unused = group.member_count == 0
+                    && policy.grant_count_of(Subject::Group(group.id)) == 0
+                    && policy.eligibilities_naming(group.id.as_uuid()).next().is_none();
                 is_unused && self.may("core.group.delete")
             }
             // The entry of the grant that follows offers the undo.
@@ -164,8 +165,9 @@ impl Offer<'_> {
         let holds = |item: &Json| role.permissions.iter().any(|held| item.as_str() == Some(held.as_str()));
         Some(match change {
             "created" => {
-                let is_unused =
-                    role.changed_at == self.entry.offset && policy.grant_count_of_role(role.id) == 0;
+                let is_unused = role.changed_at == self.entry.offset
+                    && policy.grant_count_of_role(role.id) == 0
+                    && policy.eligibilities_naming(role.id.as_uuid()).next().is_none();
                 is_unused && role.seeded.is_none() && self.may("core.role.delete")
             }
             "permissions_changed" => {
@@ -187,7 +189,8 @@ impl Offer<'_> {
         Some(match change {
             "created" => {
                 let is_unused = policy.child_count(object.id) == 0
-                    && policy.grants_at(scope).all(|grant| grant.is_owner_grant);
+                    && policy.grants_at(scope).all(|grant| grant.is_owner_grant)
+                    && policy.eligibilities_naming(object.id.as_uuid()).next().is_none();
                 is_unused && self.is_still_named(object.name.as_str()) && may_manage()
             }
             "renamed" => self.is_still_named(object.name.as_str()) && may_manage(),
