@@ -20,7 +20,7 @@ use crate::{
     command::Decide,
     refusal::{Code, Refusal},
 };
-use charter_events::{DecodeError, Event, Offset, StoredEvent, Timestamp};
+use charter_events::{CeilingSet, DecodeError, Event, Offset, StoredEvent, Timestamp};
 use charter_policy::Policy;
 use std::collections::BTreeMap;
 
@@ -204,8 +204,30 @@ impl Decide for Undo {
             let command = recreated.with_new_ids(&step.command);
             let new_id = staged.decide_next(&command, ctx).map_err(|refusal| with_event(undone, refusal))?;
             recreated.record(&step, new_id);
+            if let Inverse::Ceiling { terms, .. } = &undone.inverse
+                && let Some(earlier) = &terms.before
+            {
+                return_to_maker(policy, earlier, &mut staged.events);
+            }
         }
         Ok(CommandEvents::new(staged.events))
+    }
+}
+
+/// Gives a restored ceiling back to the integration that made it. A new ceiling belongs to the caller, so the
+/// integration could otherwise neither change it nor delete its folder.
+fn return_to_maker(policy: &Policy, earlier: &CeilingSet, events: &mut [Event]) {
+    let Some(integration) = policy.integration_of_scope(earlier.scope) else { return };
+    if earlier.integration != Some(integration.service) {
+        return;
+    }
+    for event in events {
+        if let Event::CeilingSet(set) = event
+            && set.scope == earlier.scope
+            && set.slug == earlier.slug
+        {
+            set.integration = earlier.integration;
+        }
     }
 }
 

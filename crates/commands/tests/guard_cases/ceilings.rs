@@ -169,6 +169,16 @@ cases! {
         assert!(!w.can("a", START, on_server("o")));
     }
 
+    fn undo_returns_a_removed_ceiling_to_its_maker() {
+        for (maker, integration) in [("docs", Some(user("docs"))), ("root", None)] {
+            let (mut w, docs) = Docs::new();
+            let ceiling = set(&mut w, maker, only(docs.team, Scope::Object(docs.folder)));
+            let removed = execute(&mut w, "root", RemoveCeiling { ceiling });
+            w.ok("root", removed.undo());
+            assert_eq!(w.policy.ceilings().next().unwrap().integration, integration);
+        }
+    }
+
     fn integration_keeps_its_own_ceilings_in_its_own_folder() {
         let (mut w, docs) = Docs::new();
         let inside = Scope::Object(docs.folder);
