@@ -199,7 +199,6 @@ async fn fix(app: &App, client: &Client, steps: &[FixStep], is_confirmed: bool) 
         if let Some(changes) = &preview.eligibilities {
             eligible_access::print_changes(app, changes)?;
         }
-        preview.warnings.iter().for_each(|warning| app.out.warn(&format!("warning: {warning}")));
     }
     if app.is_preview() {
         return Ok(Exit::Done);

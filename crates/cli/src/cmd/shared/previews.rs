@@ -88,6 +88,10 @@ pub(crate) fn preview_text(preview: &PreviewResponse) -> String {
     append_lines(&mut text, lines);
     let unlisted = preview.event_count.saturating_sub(preview.events.len() as u64);
     text.extend((unlisted > 0).then(|| format!("  … and {unlisted} more events\n")));
+    // The summary has already named an overruled deny, which is the first warning.
+    let overrules = preview.summary.as_ref().is_some_and(|summary| summary.overruled.is_some());
+    let warnings = preview.warnings.iter().skip(usize::from(overrules));
+    text.extend(warnings.map(|warning| format!("warning: {warning}\n")));
     text.trim_end().to_owned()
 }
 
@@ -152,6 +156,13 @@ mod tests {
             "summary": charter_api_types::AccessSummary::default(),
         }))
         .unwrap()
+    }
+
+    #[test]
+    fn text_before_a_confirmation_has_the_warnings() {
+        let warnings = vec!["it binds services".to_owned()];
+        let text = preview_text(&PreviewResponse { warnings, ..preview(&["ceiling.set"], 1) });
+        assert!(text.ends_with("ceiling.set\nwarning: it binds services"), "{text}");
     }
 
     #[test]
