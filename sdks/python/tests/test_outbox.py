@@ -165,6 +165,36 @@ def test_pending_end_of_a_share_does_not_restore_it_after_a_revocation(engine, o
     assert readers(shared, plan) == {"carol"}
 
 
+def test_leaver_with_a_refused_heir_stays_pending(engine, outbox, shared, plan, key):
+    home = f"folder:{key}"
+    shared.create_customer(key, "folder:docs", administrator="bob", role="viewer")
+    shared.apply([doc(f"{key}-own", parent=home, owner="bob")])
+    leaver = {"leaver": {"home": home, "user": "bob", "heir": "carol"}}
+    store(engine, outbox, leaver)
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+    shared.apply([{"member": {"group": f"{key}/members", "user": "carol"}}])
+    assert outbox.send(engine, shared) == 1
+    assert readers(shared, f"doc:{key}-own") == {"carol"}
+
+    shared.remove_customer(key)
+    store(engine, outbox, leaver)
+    assert outbox.send(engine, shared) == 0
+    assert [item.change for item in outbox.set_aside(engine)] == [leaver]
+
+
+@pytest.mark.parametrize(("removal", "later"), [({}, {"display_name": "Later"}), ({"erase": True}, {"active": True})])
+def test_pending_removal_of_a_user_outlasts_an_item_that_would_not_restore_them(engine, outbox, shared, removal, later):
+    key = uuid4().hex
+    user = {"external_id": key}
+    shared.apply([{"user": user}, doc(key, owner=key)])
+    store(engine, outbox, {"user": user | removal, "remove": True}, {"user": user | later})
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+    shared.apply([doc(key) | {"remove": True}])
+    assert outbox.send(engine, shared) == 1
+
+
 def test_pending_entry_can_be_discarded(engine, outbox, shared, plan):
     store(engine, outbox, {"user": {"external_id": "alice"}, "remove": True})
     with pytest.raises(EntryRefused) as refusal:

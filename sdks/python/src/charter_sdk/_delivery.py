@@ -77,11 +77,13 @@ class Delivery:
             if error is None:
                 return
             refusal = Refusal(parts.rest, error)
-        refusals = self.pending if self._may_take_access_away(refusal.change) else self.set_aside
+        # After a customer was removed, their leaver has nothing left to lose.
+        has_no_home = isinstance(refusal.error, NotFound) and refusal.error.field == "changes[0].leaver.home"
+        refusals = self.pending if self._may_take_access_away(refusal.change) and not has_no_home else self.set_aside
         refusals.append(refusal)
 
     def _may_take_access_away(self, change: Change) -> bool:
-        if change.get("remove") or "ceiling" in change or "members" in change.get("group", {}):
+        if change.get("remove") or "ceiling" in change or "leaver" in change or "members" in change.get("group", {}):
             return True
         if "user" in change:
             return change["user"].get("active") is False

@@ -37,6 +37,9 @@ def _remainder(pending: Change, later: Change) -> Change | None:
     later_members = cast(Mapping[str, Any], later)[kind]
     if _identity(kind, pending_members) != _identity(kind, later_members):
         return pending
+    if kind == "user" and pending.get("remove") and not later.get("remove"):
+        # As in Charter, only `active` restores a removed user, and nothing restores an erased user.
+        return None if "active" in later_members and not pending_members.get("erase") else pending
     if pending.get("remove") or later.get("remove") or kind in ("grant", "access", "ceiling"):
         return None
     still_open = {name: value for name, value in pending_members.items() if name not in later_members}
