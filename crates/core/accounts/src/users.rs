@@ -10,7 +10,7 @@ use crate::{
     secret::{SESSION_PREFIX, SecretText, new_secret, random_bytes},
     signed_in::SignedIn,
 };
-use charter_commands::{ChangePassword, Code, EditUser, RegisterUser};
+use charter_commands::{ChangePassword, Code, EditUser, Refusal, RegisterUser};
 use charter_engine::{
     ClientKey, CommandError, Credential, NewCredential, Precondition, Receipt, Request, RequestMeta,
 };
@@ -335,7 +335,14 @@ impl Accounts {
         let key = self.store.user_key(user).await?;
         match (self.profile(user).await, key) {
             (Some(profile), Some(key)) => Ok(Some((profile, key, precondition))),
-            _ => Err(CommandError::Unavailable { reason: "the user's names can't be read" }.into()),
+            (None, Some(_)) => {
+                Err(CommandError::Unavailable { reason: "the user's names can't be read" }.into())
+            }
+            // A restore brings erased users back without their keys. Trying again would never help.
+            (_, None) => {
+                let detail = "the key of this user's names is gone: erase the account, and create it again";
+                Err(Refusal::new(Code::InvalidState, detail).into())
+            }
         }
     }
 

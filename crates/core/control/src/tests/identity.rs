@@ -313,14 +313,14 @@ async fn recovery_ends_sessions_in_same_command() {
 }
 
 #[tokio::test]
-async fn edit_of_undecryptable_profile_is_an_error() {
+async fn edit_of_profile_without_key_is_refused_and_is_no_outage() {
     let (fixture, root) = set_up().await;
     let alice = create_user(&fixture, &root, "alice").await;
     fixture.store.write_secrets(&[SecretWrite::DestroyUserKey { user: alice }]).await.unwrap();
     let head = fixture.control.head();
     let patch = ProfilePatch { email: Some(None), ..ProfilePatch::default() };
     let error = fixture.control.accounts().edit_user(root.clone(), alice, patch, meta()).await.unwrap_err();
-    assert_eq!((error.code(), fixture.control.head()), ("unavailable", head));
+    assert_eq!((error.code(), fixture.control.head()), ("invalid_state", head));
     // A patch without changes of the profile does not need it.
     let patch = ProfilePatch { kind: Some(UserKind::Service), ..ProfilePatch::default() };
     fixture.control.accounts().edit_user(root, alice, patch, meta()).await.unwrap();
