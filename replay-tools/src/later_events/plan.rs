@@ -11,11 +11,14 @@ use charter_events::{
 };
 use charter_policy::{Caller, Completeness, DiffChange, DiffFilter, Policy, SummaryOptions, UserStatus};
 use charter_store::{Batch, Chain, SecretWrite, Store};
+use std::collections::HashSet;
 use uuid::Uuid;
 
 /// The work of one comparison: some tens of seconds. A change that takes more is left to the operator.
 const COMPARISON_STEPS_MAX: u64 = 150_000_000;
 const MAY_GIVE: &str = "it may give access as well as take it: check it, and repeat it";
+const MAY_TAKE_TOGETHER: &str =
+    "it may have taken access away together with other changes of folders: check it, and repeat it";
 
 /// What becomes of a later event.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -65,6 +68,12 @@ struct Decided {
     after: Policy,
 }
 
+/// A move or a change of inheritance, which decides what reaches an object from its folders.
+struct Placement<'a> {
+    change: &'a mut LaterChange,
+    event: Event,
+}
+
 /// What a command does to access. Both hold if the comparison was cut.
 struct Effects {
     may_give: bool,
@@ -106,6 +115,7 @@ impl Plan {
                 }
             }
         }
+        plan.judge_again(lost_placements(&mut changes, later))?;
         Ok(Self { changes, ..plan })
     }
 
@@ -152,6 +162,33 @@ impl Plan {
         self.policy = decided.after;
         self.commands.push(RepeatedCommand { lost_offset, events: decided.events });
         Ok(rest.unwrap_or(Fate::Repeated))
+    }
+
+    /// A placement that took nothing at its time may take access after later changes, or together with others.
+    fn judge_again(&mut self, mut placements: Vec<Placement<'_>>) -> Result<(), ToolError> {
+        if self.has_commands() {
+            for placement in &mut placements {
+                placement.change.fate = self.judge(&placement.event, placement.change.offset)?;
+            }
+        }
+        let mut with_all = self.policy.clone();
+        let mut still_lost = Vec::new();
+        for Placement { change, event } in placements {
+            if change.fate == Fate::Lost
+                && let Remedy::IfNoGain(command) | Remedy::IfOnlyLoss(command) =
+                    remedy(&with_all, &event, self.now)
+                && let Ok(decided) = self.decided(&with_all, &command)?
+            {
+                with_all = decided.after;
+                still_lost.push(change);
+            }
+        }
+        if !still_lost.is_empty() && self.effects(&self.policy, &with_all).may_take {
+            for change in still_lost {
+                change.fate = Fate::NeedsOperator(MAY_TAKE_TOGETHER.to_owned());
+            }
+        }
+        Ok(())
     }
 
     fn decided(&self, policy: &Policy, command: &Command) -> Result<Result<Decided, Refusal>, ToolError> {
@@ -207,6 +244,26 @@ impl Plan {
         append.commit().await?;
         Ok(())
     }
+}
+
+/// Returns the lost placements that no later event has replaced, in their order.
+fn lost_placements<'a>(changes: &'a mut [LaterChange], later: &[StoredEvent]) -> Vec<Placement<'a>> {
+    let mut seen = HashSet::new();
+    let mut placements = Vec::new();
+    for (change, stored) in changes.iter_mut().zip(later).rev() {
+        let Ok(event) = stored.decode() else { continue };
+        let object = match &event {
+            Event::ObjectMoved(moved) => moved.object,
+            Event::ObjectInheritanceChanged(changed) => changed.object,
+            _ => continue,
+        };
+        let is_last = seen.insert((object.as_uuid(), stored.type_name.as_str()));
+        if is_last && change.fate == Fate::Lost {
+            placements.push(Placement { change, event });
+        }
+    }
+    placements.reverse();
+    placements
 }
 
 fn removed_password(event: &Event) -> Option<SecretWrite> {

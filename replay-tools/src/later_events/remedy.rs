@@ -198,6 +198,15 @@ fn of_user(policy: &Policy, event: UserEvent<'_>) -> Remedy {
         UserEvent::Suspended(suspended) => suspension(suspended.user),
         UserEvent::DeletionScheduled(scheduled) => suspension(scheduled.user),
         UserEvent::Erased(erased) => while_it_exists(is_present(erased.user), Remedy::ByHand(DELETE_AGAIN)),
+        // The kind decides whether the grants to all people reach the account.
+        UserEvent::ProfileChanged(changed)
+            if is_present(changed.user)
+                && policy.user(changed.user).is_some_and(|it| it.kind != changed.kind) =>
+        {
+            Remedy::ByHand(
+                "the account has its earlier kind (person or service) and profile: check both, and change them again",
+            )
+        }
         UserEvent::ProfileChanged(changed)
             if is_present(changed.user)
                 && changed

@@ -1,6 +1,8 @@
 //! Later events take access away again, and never give any, even if they are forged.
 
-use charter_events::{Event, LogId, Scope, UserDeletionScheduled};
+use charter_events::{
+    CeilingId, CeilingSet, Event, LogId, Scope, UserDeletionScheduled, UserKind, UserProfileChanged,
+};
 use charter_policy::{AccessControl, Caller, Policy, UserStatus};
 use charter_replay_tools::later_events::{Fate, Plan};
 use charter_store::chain;
@@ -61,20 +63,27 @@ fn folded(mut policy: Policy, history: &History) -> Policy {
 }
 
 fn plan(later: History) -> Plan {
-    let backup = backup();
+    plan_on(&backup(), later)
+}
+
+fn plan_on(backup: &Policy, later: History) -> Plan {
     let events: Vec<Event> = later.into_events().into_iter().map(|(_, event)| event).collect();
     let stored = EventWriter::new(chain::empty(LogId::from_u128(1))).with(&meta(1), &events);
-    Plan::new(&backup, &backup, &stored, &|_, _| None, backup.recorded_at()).unwrap()
+    Plan::new(backup, backup, &stored, &|_, _| None, backup.recorded_at()).unwrap()
 }
 
 fn fates(later: History) -> Vec<&'static str> {
+    fates_on(&backup(), later)
+}
+
+fn fates_on(backup: &Policy, later: History) -> Vec<&'static str> {
     let word = |fate| match fate {
         Fate::Repeated => "repeated",
         Fate::InPlace => "in place",
         Fate::Lost => "lost",
         Fate::NeedsOperator(_) => "operator",
     };
-    plan(later).changes.into_iter().map(|change| word(change.fate)).collect()
+    plan_on(backup, later).changes.into_iter().map(|change| word(change.fate)).collect()
 }
 
 #[test]
@@ -98,6 +107,49 @@ fn only_what_took_access_away_is_repeated() {
         ["lost", "operator"]
     );
     assert_eq!(fates(later().administrator("bob")), ["lost"]);
+}
+
+#[test]
+fn move_that_takes_access_only_with_later_changes_is_not_lost() {
+    let with_ceiling = History::empty()
+        .folder("capped", None)
+        .folder("box", None)
+        .folder("paper", None)
+        .group("contractors", ["bob"])
+        .grant("paper", to_user("cid").keys([READ]).on("folder", "paper"))
+        .event(CeilingSet {
+            ceiling: CeilingId::from_u128(1),
+            slug: "never".parse().unwrap(),
+            scope: Scope::Object(ids::object("folder", "capped")),
+            permissions: Some(vec![READ.parse().unwrap()]),
+            binds: Some(vec![ids::group("contractors")]),
+            excepts: Vec::new(),
+            integration: None,
+        });
+    let backup = folded(backup(), &with_ceiling);
+    let moved_to =
+        |folder| History::empty().moved("folder", "paper", Some(folder)).joined("contractors", "cid");
+
+    assert_eq!(fates_on(&backup, moved_to("capped")), ["repeated", "repeated"]);
+    let moved_on = moved_to("capped").moved("folder", "paper", Some("box"));
+    assert_eq!(fates_on(&backup, moved_on), ["lost", "repeated", "lost"]);
+    let moved_with_box = moved_to("box").moved("folder", "box", Some("capped"));
+    assert_eq!(fates_on(&backup, moved_with_box), ["operator", "repeated", "operator"]);
+}
+
+#[test]
+fn person_who_became_a_service_needs_the_operator() {
+    let changed_to = |kind| {
+        let profile = ids::profile("bob");
+        History::empty().event(UserProfileChanged {
+            user: ids::user("bob"),
+            kind,
+            profile,
+            changed: Vec::new(),
+        })
+    };
+    assert_eq!(fates(changed_to(UserKind::Service)), ["operator"]);
+    assert_eq!(fates(changed_to(UserKind::Person)), ["lost"]);
 }
 
 #[test]
