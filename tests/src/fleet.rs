@@ -81,14 +81,6 @@ impl Fleet {
         Load::new(name, self.urls.clone(), &self.admin)
     }
 
-    /// Creates a load on a single server.
-    ///
-    /// # Errors
-    /// Fails if the server is down.
-    pub fn load_on(&self, name: &str, number: usize) -> anyhow::Result<Load> {
-        Ok(Load::new(name, Urls::new([self.server(number)?.url.clone()]), &self.admin))
-    }
-
     /// Kills a server (SIGKILL).
     ///
     /// # Errors

@@ -2,7 +2,6 @@
 //! processes.
 
 use anyhow::{Context, ensure};
-use charter_test_services::shared_nats;
 use std::{
     path::{Path, PathBuf},
     process::{Command, Output},
@@ -115,14 +114,6 @@ impl Installation {
     #[must_use]
     pub fn with_nats(self, url: impl Into<String>) -> Self {
         self.with_env("CHARTER_NATS_URL", url)
-    }
-
-    /// Publishes events to the NATS server that the whole test run shares.
-    ///
-    /// # Errors
-    /// Fails if that server does not run and can't be started.
-    pub fn with_shared_nats(self) -> anyhow::Result<Self> {
-        Ok(self.with_nats(shared_nats()?))
     }
 
     pub fn kind(&self) -> DatabaseKind {
