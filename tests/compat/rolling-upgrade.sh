@@ -1,0 +1,24 @@
+#!/usr/bin/env bash
+# Upgrades two servers of release 0.3.0 under load, one at a time, and then restores a backup of that release.
+# No check may be answered wrongly, and no acknowledged command may be lost.
+# It needs `psql`, and a Python with httpx: `python-with-clients` from `make setup`, or CHARTER_TEST_PYTHON.
+# Usage: charter-services run -- tests/compat/rolling-upgrade.sh OLD_PROGRAM NEW_PROGRAM
+set -euo pipefail
+if [[ $# != 2 || ! -x $1 || ! -x $2 || -z ${CHARTER_TEST_POSTGRES_URL:-} || -z ${CHARTER_TEST_NATS_URL:-} ]]; then
+  sed -n 's/^# Usage/Usage/p' "$0" >&2
+  exit 2
+fi
+old=$(realpath "$1")
+new=$(realpath "$2")
+cd "$(dirname "$0")/../.."
+export PATH=$PWD/target/tools/bin:$PATH
+release=5e98c12
+
+git cat-file -e "$release^{commit}" || { echo "This clone lacks $release: run 'git fetch --unshallow'" >&2; exit 1; }
+scratch=$(mktemp -d)
+# Python looks beside a script first, so this copy of the check imports the old SDK whatever else is installed.
+git archive "$release" sdks/python/src | tar -x --strip-components 3 -C "$scratch"
+cp tests/compat/rolling_upgrade/{*.py,catalog.yaml} "$scratch"
+
+# The check takes this shell's place, so that signals reach it. It removes the folder if it passes.
+exec "${CHARTER_TEST_PYTHON:-python-with-clients}" -u "$scratch/main.py" "$old" "$new" "$scratch"

@@ -1,0 +1,40 @@
+"""What the application does through the old SDK."""
+
+from charter_sdk import Change, Charter
+
+from expectations import PATIENCE_SECONDS, expect
+from model import DOCUMENTS, PERMISSION, USERS, Share
+from processes import Server
+
+
+def connect(server: Server, token: str) -> Charter:
+    """Returns a client that repeats nothing by itself, so that the check sees every failure."""
+    return Charter(server.url, token, timeout=PATIENCE_SECONDS, retries=0)
+
+
+def create_users_and_documents(client: Charter) -> dict[str, str]:
+    """Returns Charter's id for each name."""
+    changes: list[Change] = [{"user": {"external_id": user}} for user in USERS]
+    for document in DOCUMENTS:
+        key = document.removeprefix("doc:")
+        changes.append({"object": {"type": "doc", "external_id": key, "parent": "folder:docs"}})
+    return dict(zip(USERS + DOCUMENTS, [result.id for result in client.apply(changes) if result.id], strict=True))
+
+
+def send(client: Charter, share: Share, gives: bool, key: str) -> str:
+    """Sends what the SDK's `share` or `unshare` sends, but with a key that can be repeated at another server."""
+    change: Change = {"grant": {"subject": f"user:{share.user}", "scope": share.document, "permissions": [PERMISSION]}}
+    if not gives:
+        change["remove"] = True
+    return client.apply([change], idempotency_key=key)[0].outcome
+
+
+def expect_answers(client: Charter, shares: set[Share]) -> None:
+    """Asks about every user and document, and compares each answer with the model."""
+    for user in USERS:
+        answers = client.can_each(user, [(PERMISSION, document) for document in DOCUMENTS])
+        for document, allowed in zip(DOCUMENTS, answers, strict=True):
+            expect(
+                allowed == (Share(user, document) in shares),
+                f"{client} answered {allowed} for {user} on {document} at version {client.version}, unlike the model.",
+            )

@@ -1,0 +1,47 @@
+"""What the log and the tables must hold once the load has ended."""
+
+from typing import Any
+
+from expectations import expect, wait_until
+from model import Command, Share
+from processes import Server
+
+
+def find_commands(events: list[dict[str, Any]], commands: list[Command], ids: dict[str, str]) -> dict[int, Command]:
+    """Returns the commands by their offsets. The log must have each once, in order, and no other share."""
+    names = {identifier: name for name, identifier in ids.items()}
+    grants: dict[str, Share] = {}
+    logged: list[tuple[int, Share, bool]] = []
+    for event in events:
+        payload = event["payload"]
+        if event["type"] == "grant.issued" and payload["scope"].get("id") in names:
+            grants[payload["grant"]] = Share(names[payload["subject"]["id"]], names[payload["scope"]["id"]])
+            logged.append((event["offset"], grants[payload["grant"]], True))
+        elif event["type"] == "grant.revoked" and payload["grant"] in grants:
+            logged.append((event["offset"], grants[payload["grant"]], False))
+
+    expect(len(logged) == len(commands), f"The log has {len(logged)} commands, but {len(commands)} were acknowledged.")
+    found = {}
+    previous_version = 0
+    for (offset, share, gives), command in zip(logged, commands, strict=True):
+        is_same = (share, gives) == (command.share, command.gives) and previous_version < offset <= command.version
+        expect(is_same, f"The event at offset {offset} is not that of {command}.")
+        found[offset] = command
+        previous_version = command.version
+    return found
+
+
+def wait_for_tables(server: Server, program: str, head: int) -> None:
+    def is_current(projection: dict[str, Any]) -> bool:
+        expect(projection["status"] != "stopped", f"A projection has stopped: {projection}")
+        return projection["status"] == "following" and any(
+            generation["active"] and generation["version"] == projection["version"] and generation["offset"] >= head
+            for generation in projection["generations"]
+        )
+
+    def are_current() -> bool:
+        projections = server.rows(program, "system", "projections", "ls")
+        return bool(projections) and all(map(is_current, projections))
+
+    wait_until(f"the tables of the {server.name} server reach version {head}", are_current)
+    print(f"The tables of the {server.name} server reached version {head}.")
