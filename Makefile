@@ -97,7 +97,7 @@ BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
   sdk-versions sdk-compat snippets lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
-  bench-writes \
+  bench-writes release-check rolling-upgrade \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   lint-python generated-clients fuzz fmt schemas docs dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
@@ -209,6 +209,13 @@ test-long: ## `make test-all` with its whole searches, then `firefox`, `compat`,
 	CHARTER_TEST_FULL=1 $(MAKE) test-all
 	$(MAKE) firefox compat oldest-rust generated-clients
 
+release-check: ## `make test-long`, an upgrade under load, 200 rounds of faults, and every fuzz target; takes hours
+	$(MAKE) test-long
+	$(MAKE) rolling-upgrade
+	$(MAKE) faults ROUNDS=200
+	targets=$$(grep -o 'name: "[^"]*' crates/dev/fuzz/src/lib.rs | cut -d '"' -f 2); \
+	for target in $$targets; do $(MAKE) fuzz TARGET=$$target; done
+
 suite-runner: need-cargo need-cc
 	@$(CARGO) build $(FLAGS) $(TESTED) --example suites
 
@@ -305,6 +312,11 @@ charts: programs ## install the charts and run the images; TESTS="-k sqlite" sel
 compat: $(if $(CHARTER_TEST_RECORDS),,setup) build ## run the programs of earlier releases against this server
 	tests/compat/run.sh $(COMMITS)
 
+# It needs the program of release 0.3.0, which `make compat` builds.
+rolling-upgrade: programs
+	$(BUILT)/debug/charter-services run -- \
+	  tests/compat/rolling-upgrade.sh target/earlier/5e98c12/charter $(BUILT)/debug/charter
+
 generated-clients: programs ## generate clients in Go and TypeScript from the API's document, and try them; needs Java
 	tests/generated-clients/run.sh $(BUILT)/debug/charter
 
@@ -384,8 +396,11 @@ lint-sdk-python lint-sdk-typescript lint-sdk-go: lint-sdk-%:
 
 # mypy takes the types of the NATS client from the Python that runs the example.
 lint-python:
-	ruff format --quiet --no-cache --diff docs/examples
-	ruff check --quiet --no-cache docs/examples
+	ruff format --quiet --no-cache --diff docs/examples tests/compat/rolling_upgrade
+	ruff check --quiet --no-cache docs/examples tests/compat/rolling_upgrade
+	MYPYPATH=sdks/python/src python-with-componentize -m mypy --strict --no-error-summary \
+	  --cache-dir $(BUILT)/mypy-compat --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" \
+	  tests/compat/rolling_upgrade
 	python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy \
 	  --config-file docs/examples/mypy.ini --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" docs/examples
 
