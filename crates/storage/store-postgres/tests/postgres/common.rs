@@ -112,6 +112,13 @@ pub(crate) async fn wait_for(db: &Db, query: &str, expected: &str) {
     panic!("`{query}` never resulted in `{expected}`");
 }
 
+/// Waits until a session of this database waits for a lock. Other tests have locks on the same server.
+pub(crate) async fn wait_for_blocked_session(db: &Db) {
+    let blocked = "SELECT count(*) > 0 FROM pg_stat_activity \
+                   WHERE datname = current_database() AND cardinality(pg_blocking_pids(pid)) > 0";
+    wait_for(db, blocked, "t").await;
+}
+
 /// Ends every connection of the servers' role.
 pub(crate) fn end_connections(db: &Db) {
     db.sql(&format!(

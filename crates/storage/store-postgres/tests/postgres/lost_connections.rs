@@ -2,7 +2,7 @@
 //! nothing acknowledged is lost, nothing is stored twice, and no store has to be opened again.
 
 use crate::{
-    common::{Db, append, connection, end_connections, fill, scan, wait_for},
+    common::{Db, append, connection, end_connections, fill, scan, wait_for, wait_for_blocked_session},
     proxy::proxy_to,
 };
 use charter_store::{LogStore, SecretHash, SecretStore, SecretWrite, ServerStore, StoreError, Task};
@@ -186,7 +186,7 @@ async fn locked_credentials_table_does_not_block_reading_the_head() {
         tokio::spawn(async move { store.credential(&SecretHash::new([number; 32])).await })
     });
     let lookups: Vec<_> = lookups.collect();
-    wait_for(&db, "SELECT count(*) > 0 FROM pg_locks WHERE NOT granted", "t").await;
+    wait_for_blocked_session(&db).await;
     assert_eq!(store.poll().await.unwrap().head.offset.get(), 0);
     assert_eq!(append(&*store).await.unwrap(), 1);
     for lookup in lookups {

@@ -126,7 +126,7 @@ async fn closing_does_not_wait_for_a_lock_of_another_session() {
         let store = store.clone();
         async move { append(&*store).await }
     });
-    crate::common::wait_for(&db, "SELECT count(*) FROM pg_locks WHERE NOT granted", "1").await;
+    crate::common::wait_for_blocked_session(&db).await;
     store.close().await;
     assert!(matches!(waiting.await.unwrap().unwrap_err(), StoreError::Closed));
 }

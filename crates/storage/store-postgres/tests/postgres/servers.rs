@@ -1,7 +1,7 @@
 //! Several servers on one database: leadership, leases, notifications, and concurrent appends.
 
 use crate::{
-    common::{Db, append, connection, end_connections, fill, scan, wait_for},
+    common::{Db, append, connection, end_connections, fill, scan, wait_for, wait_for_blocked_session},
     proxy::proxy_to,
 };
 use charter_events::{Offset, Timestamp};
@@ -227,7 +227,7 @@ async fn append_waits_for_the_append_of_another_server() {
     let mut first = one.append().await.unwrap();
     first.write(&batch_of(EventWriter::new(first.head()).command(2))).await.unwrap();
     let second = tokio::spawn(async move { append(&*two).await });
-    wait_for(&db, "SELECT count(*) > 0 FROM pg_locks WHERE NOT granted", "t").await;
+    wait_for_blocked_session(&db).await;
     assert!(!second.is_finished());
     first.commit().await.unwrap();
     assert_eq!(second.await.unwrap().unwrap(), 3, "the second append began at the head of the first");
@@ -246,7 +246,7 @@ async fn secret_change_waits_for_the_append_of_another_server() {
         let two: Arc<_> = two.clone();
         async move { two.write_secrets(&[put]).await }
     });
-    wait_for(&db, "SELECT count(*) > 0 FROM pg_locks WHERE NOT granted", "t").await;
+    wait_for_blocked_session(&db).await;
     assert!(one.user_key(user).await.unwrap().is_none());
     open.rollback().await.unwrap();
     writing.await.unwrap().unwrap();
