@@ -65,13 +65,15 @@ class Installation:
 
         wait_until(f"the load and the followers make progress in the phase `{name}`", has_progressed)
         for server in servers:
-            self.ask_about_company(server)
+            self.ask_about_company(server, with_lists=False)
             commands, answers = counts(server)
             print(f"{name}: The {server.name} server took {commands} commands, and answered {answers} checks rightly.")
 
-    def ask_about_company(self, server: Server) -> None:
-        expect(bool(self.questions), "The demo named no questions.")
-        for question in self.questions:
+    def ask_about_company(self, server: Server, *, with_lists: bool) -> None:
+        """Lists need the tables, which a new server can only build once the old leader has stopped."""
+        questions = [it for it in self.questions if with_lists or shlex.split(it["command"])[1] in {"check", "why"}]
+        expect(bool(questions), "The demo named no questions.")
+        for question in questions:
             server.run(self.old, *shlex.split(question["command"])[1:], exits=[question["exit_code"]])
 
     def back_up(self) -> dict[str, Any]:
@@ -109,6 +111,7 @@ class Installation:
             follower.finish(commands, head)
         for server in self.servers:
             store.wait_for_tables(server, self.new, head)
+            self.ask_about_company(server, with_lists=True)
         first.run(self.new, "system", "doctor")
         for server in self.servers:
             server.stop()
@@ -125,7 +128,7 @@ class Installation:
         with application.connect(server, token) as client:
             application.expect_answers(client, shares_at(commands, version))
         store.wait_for_tables(server, self.new, server.record(self.new, "system", "verify")["head"])
-        self.ask_about_company(server)
+        self.ask_about_company(server, with_lists=True)
         server.stop()
         print(f"The restored server answered {len(SHARES)} checks as the model did at version {version}.")
 
