@@ -158,11 +158,10 @@ mod tests {
             ("crates/storage/store-sqlite/src/lib.rs", "faults"),
         ] {
             let order = order_after_change_of(file, &History::default());
-            assert_eq!(
-                order[..2].iter().filter(|name| ["lint", "databases"].contains(&name.as_str())).count(),
-                2
-            );
-            assert_eq!(order[2], expected, "{order:?}");
+            let mut always = order[..3].to_vec();
+            always.sort();
+            assert_eq!(always, ["databases", "lint", "slow"]);
+            assert_eq!(order[3], expected, "{order:?}");
         }
     }
 
@@ -170,7 +169,7 @@ mod tests {
     fn suite_that_failed_comes_before_the_changed_suites() {
         let history = History { failed: ["file-servers".to_owned()].into(), ..History::default() };
         let order = order_after_change_of("crates/deploys/actors/src/node.rs", &history);
-        assert_eq!(order[2..4], ["file-servers", "deploys"]);
+        assert_eq!(order[3..5], ["file-servers", "deploys"]);
     }
 
     #[test]
