@@ -97,6 +97,16 @@ impl ControlPlane {
         }
     }
 
+    /// Returns the events of the command that an undo of this offset would reverse.
+    ///
+    /// # Errors
+    /// [`UndoError`], if the caller may not undo commands or the events can't be read.
+    pub async fn events_to_undo(&self, caller: &Caller, offset: Offset) -> Result<Vec<Event>, UndoError> {
+        self.require_undo_permission(caller)?;
+        let (_, events) = self.command_at(offset).await?;
+        Ok(events)
+    }
+
     async fn undo_once(
         &self,
         caller: &Caller,

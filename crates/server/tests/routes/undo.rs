@@ -206,3 +206,31 @@ async fn preview_of_undo_shows_effect_or_refusal() {
     api.unchanged_since(head);
     assert!(!may_restart(&api).await);
 }
+
+#[tokio::test]
+async fn preview_of_undo_warns_of_eligibilities_that_do_not_return() {
+    let (api, revoked) = with_revoked_grant().await;
+    let preview_body =
+        |offset: u64| json!({"method": "POST", "path": "/api/v1/history/undo", "body": {"offset": offset}});
+    let plain = api.admin("POST", "/commands/preview", preview_body(revoked)).await.ok(200);
+    assert!(!plain.text.contains("withdrew"), "{}", plain.text);
+
+    api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
+    api.admin("POST", "/roles", json!({"slug": "fixer", "scope": "both", "permissions": [KEY]}))
+        .await
+        .ok(201);
+    for (subject, method, path, body) in [
+        ("group:ops", "DELETE", "/groups/ops", Value::Null),
+        ("user:bob", "POST", "/users/bob/offboard", json!({})),
+        ("user:ada", "DELETE", "/roles/fixer", Value::Null),
+    ] {
+        let eligibility =
+            json!({"subject": subject, "role": "fixer", "scope": "global", "rules": {"approvals": 0}});
+        api.admin("POST", "/eligibilities", eligibility).await.ok(200);
+        let reply = api.admin(method, path, body).await;
+        assert!(reply.status < 300, "{path}: {}", reply.text);
+        let preview = api.admin("POST", "/commands/preview", preview_body(api.head().get())).await.ok(200);
+        let warnings = preview.body["warnings"].to_string();
+        assert!(warnings.contains("withdrew 1 eligibility,"), "{path}: {}", preview.text);
+    }
+}

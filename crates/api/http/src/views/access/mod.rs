@@ -15,6 +15,7 @@ pub(crate) mod question_details;
 pub(super) mod reach;
 pub mod reviews;
 pub(crate) mod subject_access;
+pub(crate) mod undo_warnings;
 pub(crate) mod warnings;
 pub(crate) mod who_can_details;
 pub(super) mod why_not_set;
