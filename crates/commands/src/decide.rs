@@ -68,7 +68,7 @@ fn decide_with_consequences(
     require_within_limits(&decided.events, ctx)?;
     require_lasting_administrator(policy, &decided.events, ctx)?;
     if !ctx.is_step {
-        require_uncapped_allows(policy, &decided, ctx)?;
+        require_uncapped_allows(policy, command, &decided, ctx)?;
     }
     // Last, so that no caller is asked for a proof in vain.
     if is_one_step {

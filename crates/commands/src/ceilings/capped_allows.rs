@@ -2,7 +2,7 @@
 //!
 //! Refusals: `above_ceiling`.
 
-use crate::{Code, CommandEvents, Context, Guard, Refusal, last_administrator::policy_after};
+use crate::{Code, Command, CommandEvents, Context, Guard, Refusal, last_administrator::policy_after};
 use charter_events::{Content, Effect, EscalationRequest, Event, Scope, Subject, UserId};
 use charter_policy::Policy;
 
@@ -49,6 +49,20 @@ impl Allow {
         );
         Err(Refusal::new(Code::AboveCeiling, detail))
     }
+
+    /// The caller of an undo has named no user, and may read the history, which has the grant.
+    fn refusal_of_undo(&self) -> Refusal {
+        let place = match self.scope {
+            Scope::Global => "the platform".to_owned(),
+            Scope::Object(object) => format!("object {object}"),
+        };
+        let detail = format!(
+            "can't restore the grant of user {} on {place}, because a ceiling caps all of its permissions there. \
+             Except the user from the ceiling first, or make the other changes without an undo",
+            self.user
+        );
+        Refusal::new(Code::AboveCeiling, detail)
+    }
 }
 
 pub(crate) fn require_uncapped_escalation(
@@ -62,6 +76,7 @@ pub(crate) fn require_uncapped_escalation(
 /// Judges a whole command, because a later step may put the user into an excepted group.
 pub(crate) fn require_uncapped_allows(
     before: &Policy,
+    command: &Command,
     decided: &CommandEvents,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
@@ -75,9 +90,10 @@ pub(crate) fn require_uncapped_allows(
     let has_ended = |event: &Event| matches!(event, Event::GrantIssued(e) if after.grant(e.grant).is_none());
     for event in events.iter().filter(|event| !has_ended(event)) {
         let Some(allow) = Allow::of_event(before, event) else { continue };
-        allow
-            .require_uncapped(&after, ctx)
-            .map_err(|refusal| Refusal { item: item_of(decided, event), ..refusal })?;
+        allow.require_uncapped(&after, ctx).map_err(|refusal| match command {
+            Command::Undo(_) => allow.refusal_of_undo(),
+            _ => Refusal { item: item_of(decided, event), ..refusal },
+        })?;
     }
     Ok(())
 }

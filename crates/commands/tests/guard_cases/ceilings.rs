@@ -169,6 +169,21 @@ cases! {
         assert!(!w.can("a", START, on_server("o")));
     }
 
+    fn undo_names_the_user_whose_grant_a_ceiling_would_cap() {
+        let mut w = world();
+        w.given(|h| h.role("starter", "both", [START]));
+        w.ok("root", issue_role("b", "starter", on_server("o")));
+        w.ok("root", issue_role("c", "starter", on_server("o")));
+        w.ok("root", team_never_starts());
+        let deleted = execute(&mut w, "root", DeleteRole { role: ids::role("starter") });
+
+        let why = w.refused("root", deleted.undo(), Code::AboveCeiling);
+
+        assert!(why.detail.contains(&format!("user {} on object {}", user("b"), server("o"))), "{}", why.detail);
+        w.ok("root", leave("team", "b"));
+        w.accepts("root", deleted.undo());
+    }
+
     fn undo_returns_a_removed_ceiling_to_its_maker() {
         for (maker, integration) in [("docs", Some(user("docs"))), ("root", None)] {
             let (mut w, docs) = Docs::new();
