@@ -233,6 +233,9 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Catalog(_) | Area::Grant(GrantEvent::KeysRemoved(_)) => {
             Undoability::Impossible(NotUndoableReason::Catalog)
         }
+        _ if deletes_from_integration(before, event) => {
+            Undoability::Impossible(NotUndoableReason::Integration)
+        }
         Area::Role(event) => Undoability::Undo(role_inverse(before, event)?),
         Area::Group(event) => group_undoability(effects, before, event)?,
         Area::Grant(GrantEvent::Issued(issued)) if effects.covers(before, issued) => Undoability::WithAnother,
@@ -282,6 +285,19 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         ),
         Area::Escalation(_) => Undoability::NotUndone(NotUndoableReason::Escalation),
     })
+}
+
+/// Only an integration can create a group or role under its name. Those of its homes are named after their folder.
+fn deletes_from_integration(before: &Policy, event: &Event) -> bool {
+    match event {
+        Event::GroupDeleted(e) => {
+            before.integration_of_group(e.group).is_some() && before.home_of_group(e.group).is_none()
+        }
+        Event::RoleDeleted(e) => {
+            before.integration_of_role(e.role).is_some() && before.home_of_role(e.role).is_none()
+        }
+        _ => false,
+    }
 }
 
 fn ceiling_inverse(before: &Policy, event: CeilingEvent<'_>) -> Option<Inverse> {

@@ -21,6 +21,9 @@ pub enum NotUndoableReason {
     /// The event concerns an escalation or an eligibility.
     #[error("escalations and eligibilities are not undone: request, revoke, give or withdraw them")]
     Escalation,
+    /// The event deleted a group or role that an integration had created.
+    #[error("an application's own group or role can't be restored: the application has to create it again")]
+    Integration,
     /// The event deleted an object.
     #[error("a deleted object can't be restored: create a new one")]
     Deleted,
@@ -70,6 +73,7 @@ impl NotUndoableReason {
             Self::Catalog => "catalog",
             Self::Feature(advice) => advice.code,
             Self::Escalation => "escalation",
+            Self::Integration => "integration",
             Self::Deleted => "deleted",
             Self::Erased => "erased",
             Self::Secret => "secret",

@@ -172,6 +172,16 @@ cases! {
         w.ok_as(&through_docs("alice"), new_object("doc", "more", docs.folder));
     }
 
+    fn deletion_of_its_group_or_role_is_not_undoable() {
+        let (mut w, docs) = Docs::new();
+        let deletions: [Command; 2] =
+            [DeleteGroup { group: docs.team }.into(), DeleteRole { role: docs.editor }.into()];
+        for deletion in deletions {
+            let logged = crate::undo::execute(&mut w, "root", deletion);
+            assert_eq!(logged.permanent_reasons(), [NotUndoableReason::Integration]);
+        }
+    }
+
     fn administrator_undoes_what_an_integration_did_for_a_user() {
         let (mut w, docs) = Docs::new();
         let decided = w.decide(&through_docs("alice"), docs.make_editor("bob")).unwrap();
