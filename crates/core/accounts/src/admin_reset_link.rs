@@ -36,6 +36,7 @@ impl Accounts {
         user: UserId,
         meta: RequestMeta,
     ) -> Result<IssuedResetLink, IdentityError> {
+        self.require_key(user).await?;
         let names = self.profile(user).await;
         let delivery = self.delivery_to(&caller, names.as_ref().and_then(|names| names.email.as_deref()))?;
         let shown = matches!(delivery, Delivery::Shown);

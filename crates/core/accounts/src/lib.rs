@@ -26,6 +26,7 @@ mod invitations;
 mod listener;
 mod mail_port;
 mod mail_queue;
+mod missing_keys;
 mod name_index;
 mod new_names;
 mod notices;

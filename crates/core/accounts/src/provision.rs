@@ -259,6 +259,7 @@ impl Accounts {
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
         let AccountChange { names, active, expected_version } = change;
+        self.require_key_to_return(user, active).await?;
         let has_edits = names.changes_profile() || names.kind.is_some();
         let (edit, profile_precondition) = self.edit(user, names, self.directory_issuer()).await?;
         let changed = edit.changed.clone();

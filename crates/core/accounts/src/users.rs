@@ -5,12 +5,13 @@ use crate::{
     authenticate::Authenticated,
     codes,
     error::{IdentityError, no_randomness},
+    missing_keys::lost_key,
     passwords,
     profile_encryption::EncryptError,
     secret::{SESSION_PREFIX, SecretText, new_secret, random_bytes},
     signed_in::SignedIn,
 };
-use charter_commands::{ChangePassword, Code, EditUser, Refusal, RegisterUser};
+use charter_commands::{ChangePassword, Code, EditUser, RegisterUser};
 use charter_engine::{
     ClientKey, CommandError, Credential, NewCredential, Precondition, Receipt, Request, RequestMeta,
 };
@@ -338,11 +339,7 @@ impl Accounts {
             (None, Some(_)) => {
                 Err(CommandError::Unavailable { reason: "the user's names can't be read" }.into())
             }
-            // A restore brings erased users back without their keys. Trying again would never help.
-            (_, None) => {
-                let detail = "the key of this user's names is gone: erase the account, and create it again";
-                Err(Refusal::new(Code::InvalidState, detail).into())
-            }
+            (_, None) => Err(lost_key()),
         }
     }
 

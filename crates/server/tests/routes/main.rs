@@ -98,3 +98,4 @@ mod transparency_log;
 mod undo;
 mod user_me;
 mod users;
+mod users_without_key;

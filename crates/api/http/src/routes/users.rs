@@ -143,6 +143,7 @@ pub(crate) async fn suspend(request: AuthenticatedRequest, body: NoBody) -> ApiR
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn reactivate(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
     let user = path_user(&request, "core.user.suspend")?;
+    require_may_bring_back(&request, user).await?;
     submit_change(&request, user, ReactivateUser { user }, body.hash).await
 }
 
@@ -171,6 +172,7 @@ pub(crate) async fn schedule_deletion(
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn restore(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
     let user = path_user(&request, "core.user.delete")?;
+    require_may_bring_back(&request, user).await?;
     submit_change(&request, user, CancelDeletion { user }, body.hash).await
 }
 
@@ -277,6 +279,16 @@ fn by_login_name(request: &AuthenticatedRequest, reference: &str) -> Option<User
         return None;
     }
     request.app.control.accounts().user_by_login_name(&request.policy, name)
+}
+
+/// A user without a key may have been erased before a restore, so only an administrator lets them in again.
+async fn require_may_bring_back(request: &AuthenticatedRequest, user: UserId) -> Result<(), Problem> {
+    let is_administrator = request.integration().is_none()
+        && request.caller.user().is_some_and(|caller| request.policy.is_administrator(caller, request.now));
+    if !is_administrator {
+        request.app.control.accounts().require_key_to_return(user, Some(true)).await?;
+    }
+    Ok(())
 }
 
 async fn submit_change(

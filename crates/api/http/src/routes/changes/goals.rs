@@ -145,8 +145,9 @@ impl<'a> Goals<'a> {
         };
         let username = wanted.username_to_look_up().map(ToString::to_string);
         let request = self.request;
-        let planned =
-            request.app.control.accounts().plan_user(&request.policy, &request.caller, wanted).await?;
+        let accounts = request.app.control.accounts();
+        let planned = accounts.plan_user(&request.policy, &request.caller, wanted).await?;
+        accounts.require_key_to_return(planned.user, item.active).await?;
         self.users_by_key.insert(item.external_id.to_string(), planned.user);
         self.users_by_username.extend(username.map(|username| (username, planned.user)));
         self.keys.extend(planned.key);
