@@ -123,7 +123,11 @@ async fn to_resources(
         match row {
             Row::User(id) => {
                 let Some(view) = request.policy.user(*id) else { continue };
-                let resource = UserResource::new(&request.policy, view, names.profile(*id), groups);
+                let profile = match names.profile(*id) {
+                    Some(profile) => profile.clone(),
+                    None => user::shown_profile(request, *id).await?,
+                };
+                let resource = UserResource::new(&request.policy, view, Some(&profile), groups);
                 resources.push(resource.to_json(&query.attributes)?);
             }
             Row::Group(id) => {

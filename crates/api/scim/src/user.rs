@@ -10,7 +10,7 @@ use crate::{
     filter_eval::{AttributeValue, Filterable, matches},
     location, response,
 };
-use charter_events::{GroupId, Profile, Scope};
+use charter_events::{GroupId, Profile, Scope, UserId};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 use charter_policy::{GroupView, Policy, UserStatus, UserView};
 use serde_json::{Map, Value, json};
@@ -26,6 +26,31 @@ pub(crate) struct UserResource<'a> {
     pub(crate) profile: Option<&'a Profile>,
     /// The groups of the user. Empty if the caller may not read groups.
     pub(crate) groups: Vec<GroupView<'a>>,
+}
+
+/// Returns the names that a directory sees. A user whose key is lost has only their id as a name. If they were left
+/// out, a directory would take their account for gone, and never suspend it.
+pub(crate) async fn shown_profile(request: &AuthenticatedRequest, user: UserId) -> Result<Profile, Problem> {
+    let accounts = request.app.control.accounts();
+    if let Some(profile) = accounts.profile(user).await {
+        return Ok(profile);
+    }
+    if !accounts.has_lost_key(user).await? {
+        return Err(names_unavailable());
+    }
+    let username = user.to_string().parse().map_err(|_| Problem::internal())?;
+    Ok(Profile {
+        username,
+        display_name: None,
+        email: None,
+        login_name: None,
+        external_id: None,
+        identity: None,
+    })
+}
+
+fn names_unavailable() -> Problem {
+    Problem::overloaded(codes::UNAVAILABLE, "the user's names can't be read now: try again later")
 }
 
 /// Returns the name that the user signs in with.
@@ -77,9 +102,7 @@ impl<'a> UserResource<'a> {
     /// # Errors
     /// 503 while the profile can't be decrypted: a provider would take missing attributes as deleted.
     pub(crate) fn to_json(&self, attributes: &AttributeSelection) -> Result<Value, Problem> {
-        let profile = self.profile.ok_or_else(|| {
-            Problem::overloaded(codes::UNAVAILABLE, "the user's names can't be read now: try again later")
-        })?;
+        let profile = self.profile.ok_or_else(names_unavailable)?;
         let mut user = Map::new();
         let id = self.view.id.to_string();
         user.insert("schemas".to_owned(), json!([SCHEMA]));

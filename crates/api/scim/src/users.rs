@@ -2,7 +2,6 @@
 
 use crate::{
     attribute_selection::AttributeSelection,
-    codes,
     error::{ErrorType, bad_request},
     filter::ResourceType,
     group::exact_id,
@@ -168,13 +167,8 @@ fn path_user<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<UserVie
 async fn editable(request: &AuthenticatedRequest) -> Result<(UserView<'_>, Profile), Problem> {
     request.require("core.user.edit", Scope::Global)?;
     let view = path_user(request, READ)?;
-    let profile = request.app.control.accounts().profile(view.id).await;
-    Ok((
-        view,
-        profile.ok_or_else(|| {
-            Problem::overloaded(codes::UNAVAILABLE, "the user's names can't be read now: try again later")
-        })?,
-    ))
+    let profile = user::shown_profile(request, view.id).await?;
+    Ok((view, profile))
 }
 
 async fn change(
@@ -230,7 +224,7 @@ async fn user_response(
         .user(id)
         .filter(|user| is_in_directory(&request.policy, user))
         .ok_or_else(Problem::not_found)?;
-    let profile = request.app.control.accounts().profile(id).await;
-    let resource = UserResource::new(&request.policy, view, profile.as_ref(), user::sees_groups(request));
+    let profile = user::shown_profile(request, id).await?;
+    let resource = UserResource::new(&request.policy, view, Some(&profile), user::sees_groups(request));
     Ok(ScimResponse::ok(request.policy.version(), resource.to_json(attributes)?).with_etag(resource.etag()))
 }

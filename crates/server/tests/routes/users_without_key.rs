@@ -1,6 +1,6 @@
 //! Users whom a restore has brought back without the key of their names.
 
-use crate::{integrations::Docs, support::Api};
+use crate::{integrations::Docs, scim::Provider, support::Api};
 use charter_events::UserId;
 use charter_store::{SecretStore, SecretWrite};
 use serde_json::{Value, json};
@@ -41,4 +41,20 @@ async fn user_without_key_gets_no_link() {
         lose_key(&api, api.id_of(name)).await;
         api.admin("POST", path, Value::Null).await.refused(409, "invalid_state");
     }
+}
+
+#[tokio::test]
+async fn directory_lists_suspends_and_deletes_but_does_not_reactivate_user_without_key() {
+    let api = Api::new().await;
+    let provider = Provider::admin(&api).await;
+    let id = provider.user("eve").await;
+    lose_key(&api, id.parse().unwrap()).await;
+    let path = format!("/Users/{id}");
+    let wanted = |active: bool| json!([{"op": "replace", "path": "active", "value": active}]);
+
+    assert!(provider.found_ids("/Users").await.contains(&id));
+    assert_eq!(provider.get(&path).await.ok(200).body["userName"], id);
+    assert_eq!(provider.patch(&path, wanted(false)).await.ok(200).body["active"], false);
+    assert_eq!(provider.patch(&path, wanted(true)).await.status, 409);
+    provider.call("DELETE", &path).send().await.ok(204);
 }
