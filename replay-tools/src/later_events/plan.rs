@@ -135,7 +135,11 @@ impl Plan {
         let decided = match self.decided(&self.policy, command)? {
             Ok(decided) => decided,
             Err(refusal) if refusal.code == Code::AlreadyGranted => return Ok(Fate::InPlace),
-            Err(refusal) => return Ok(Fate::NeedsOperator(format!("it is refused: {}", refusal.detail))),
+            Err(refusal) => {
+                let rest =
+                    remainder(&self.policy, event).map(|advice| format!("; {advice}")).unwrap_or_default();
+                return Ok(Fate::NeedsOperator(format!("it is refused: {}{rest}", refusal.detail)));
+            }
         };
         let rest = remainder(&self.policy, event).map(|advice| Fate::NeedsOperator(advice.to_owned()));
         if decided.events.is_empty() {

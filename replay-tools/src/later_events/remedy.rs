@@ -8,7 +8,7 @@ use charter_commands::{
 use charter_events::{
     Area, CeilingEvent, CeilingSet, Effect, EndedBy, EscalationEvent, Event, GrantEvent, GrantId,
     GrantIssued, GroupEvent, GroupId, ObjectEvent, ProfileField, RoleEvent, Scope, Subject, Timestamp,
-    UserEvent, UserId,
+    UserEvent, UserId, UserKind, UserProfileChanged,
 };
 use charter_policy::{Policy, UserStatus};
 
@@ -28,6 +28,8 @@ pub(super) enum Remedy {
 }
 
 const DELETE_AGAIN: &str = "an erasure can't be undone, so the account is at most suspended: delete it again";
+const HAND_OVER_AGAIN: &str = "its earlier keepers, address and identity are back, and the account is at most \
+                               suspended: hand it over again before it is used";
 const CHECK_AND_REPEAT: &str = "it may have taken access away: check it, and repeat it";
 
 /// Whether the effect of an event depends on denies and ceilings that may come after it.
@@ -36,10 +38,16 @@ pub(super) const fn is_judged_last(event: &Event) -> bool {
         || matches!(event.area(), Area::Escalation(_))
 }
 
+/// A handover has no event of its own. [`Policy::is_handover`] needs the state before the event, which is lost.
+pub(super) fn may_be_handover(change: &UserProfileChanged) -> bool {
+    [ProfileField::Email, ProfileField::Identity].iter().all(|field| change.changed.contains(field))
+}
+
 /// Returns what an operator has to do even though the event's command was repeated.
 pub(super) fn remainder(policy: &Policy, event: &Event) -> Option<&'static str> {
     match event {
         Event::UserDeletionScheduled(_) => Some(DELETE_AGAIN),
+        Event::UserProfileChanged(changed) if may_be_handover(changed) => Some(HAND_OVER_AGAIN),
         Event::RolePermissionsChanged(changed) if !changed.added.is_empty() => {
             let is_denied = policy.grants_of_role(changed.role).any(|grant| grant.effect == Effect::Deny);
             is_denied
@@ -198,6 +206,7 @@ fn of_user(policy: &Policy, event: UserEvent<'_>) -> Remedy {
         UserEvent::Suspended(suspended) => suspension(suspended.user),
         UserEvent::DeletionScheduled(scheduled) => suspension(scheduled.user),
         UserEvent::Erased(erased) => while_it_exists(is_present(erased.user), Remedy::ByHand(DELETE_AGAIN)),
+        UserEvent::ProfileChanged(changed) if may_be_handover(changed) => of_handover(policy, changed.user),
         // The kind decides whether the grants to all people reach the account.
         UserEvent::ProfileChanged(changed)
             if is_present(changed.user)
@@ -219,6 +228,16 @@ fn of_user(policy: &Policy, event: UserEvent<'_>) -> Remedy {
             )
         }
         _ => Remedy::None,
+    }
+}
+
+/// The new address and identity may be forged, so they are not set again. A suspension keeps the earlier holder out.
+fn of_handover(policy: &Policy, user: UserId) -> Remedy {
+    match policy.user(user).map(|it| (it.kind, it.status)) {
+        None | Some((_, UserStatus::Erased)) => Remedy::None,
+        Some((UserKind::Person, UserStatus::Active)) => Remedy::Narrowing(SuspendUser { user }.into()),
+        // These accounts have no way in now, because no token or invitation survives a restore.
+        Some(_) => Remedy::ByHand(HAND_OVER_AGAIN),
     }
 }
 

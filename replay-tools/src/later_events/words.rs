@@ -1,5 +1,6 @@
 //! Says what a later event did. The names are those of the backup, or of the later event that created a thing.
 
+use super::remedy::may_be_handover;
 use charter_events::{
     Content, Effect, Event, GrantId, GroupId, ObjectId, Pattern, RoleId, Scope, SealedProfile, StoredEvent,
     Subject, UserId,
@@ -114,6 +115,9 @@ impl<'a> Words<'a> {
         let (action, user) = match event {
             Event::UserInvited(it) => ("Invited", it.user),
             Event::UserRegistered(it) => ("Registered", it.user),
+            Event::UserProfileChanged(it) if may_be_handover(it) => {
+                ("Handed over the account, or set both the address and the identity, of", it.user)
+            }
             Event::UserProfileChanged(it) => ("Changed the profile of", it.user),
             Event::UserSuspended(it) => ("Suspended", it.user),
             Event::UserReactivated(it) => ("Reactivated", it.user),

@@ -1,7 +1,8 @@
 //! Later events take access away again, and never give any, even if they are forged.
 
 use charter_events::{
-    CeilingId, CeilingSet, Event, LogId, Scope, UserDeletionScheduled, UserKind, UserProfileChanged,
+    CeilingId, CeilingSet, CredentialPasswordChanged, Event, LogId, ProfileField, Scope,
+    UserDeletionScheduled, UserKind, UserProfileChanged,
 };
 use charter_policy::{AccessControl, Caller, Policy, UserStatus};
 use charter_replay_tools::later_events::{Fate, Plan};
@@ -150,6 +151,25 @@ fn person_who_became_a_service_needs_the_operator() {
     };
     assert_eq!(fates(changed_to(UserKind::Service)), ["operator"]);
     assert_eq!(fates(changed_to(UserKind::Person)), ["lost"]);
+}
+
+#[test]
+fn lost_handover_is_named_and_suspends_all_but_the_last_administrator() {
+    for (name, status) in [("bob", UserStatus::Suspended), ("ada", UserStatus::Active)] {
+        let user = ids::user(name);
+        let signs_in = CredentialPasswordChanged { user: ids::user("ada"), has_password: true };
+        let backup = folded(backup(), &History::empty().event(signs_in));
+        let changed = vec![ProfileField::Email, ProfileField::Identity];
+        let handover =
+            UserProfileChanged { user, kind: UserKind::Person, profile: ids::profile(name), changed };
+
+        let plan = plan_on(&backup, History::empty().event(handover));
+
+        assert_eq!(plan.policy.user(user).unwrap().status, status);
+        let change = &plan.changes[0];
+        assert!(change.text.starts_with("Handed over"), "{change:?}");
+        assert!(matches!(&change.fate, Fate::NeedsOperator(why) if why.contains("hand it over again")));
+    }
 }
 
 #[test]
