@@ -2,8 +2,8 @@
 
 use super::remedy::may_be_handover;
 use charter_events::{
-    Content, Effect, Event, GrantId, GroupId, ObjectId, Pattern, RoleId, Scope, SealedProfile, StoredEvent,
-    Subject, UserId,
+    Content, Effect, Event, ExternalId, GrantId, GroupId, ObjectId, Pattern, RoleId, Scope, SealedProfile,
+    SlugInHome, StoredEvent, Subject, UserId, names::FOLDER,
 };
 use charter_policy::{ContentView, Policy};
 use std::collections::HashMap;
@@ -17,15 +17,22 @@ pub(super) struct Words<'a> {
     usernames: Usernames<'a>,
     /// The names of what was created after the backup. A forged event can't rename what the backup has.
     created: HashMap<Uuid, String>,
+    /// The external ids of the folders that were created after the backup.
+    folder_keys: HashMap<ObjectId, ExternalId>,
 }
 
 impl<'a> Words<'a> {
     pub(super) fn new(backup: &'a Policy, usernames: Usernames<'a>) -> Self {
-        Self { backup, usernames, created: HashMap::new() }
+        Self { backup, usernames, created: HashMap::new(), folder_keys: HashMap::new() }
     }
 
     pub(super) fn describe(&mut self, stored: &StoredEvent) -> String {
         let sentence = stored.decode().ok().and_then(|event| {
+            if let Event::ObjectCreated(it) = &event
+                && it.object_type.as_str() == FOLDER
+            {
+                self.folder_keys.extend(it.external_id.clone().map(|key| (it.object, key)));
+            }
             self.created.extend(self.name_given_by(&event));
             self.of_access(&event).or_else(|| self.of_account(&event))
         });
@@ -36,8 +43,8 @@ impl<'a> Words<'a> {
         Some(match event {
             Event::UserInvited(it) => (it.user.as_uuid(), (self.usernames)(it.user, &it.profile)?),
             Event::UserRegistered(it) => (it.user.as_uuid(), (self.usernames)(it.user, &it.profile)?),
-            Event::GroupCreated(it) => (it.group.as_uuid(), it.slug.to_string()),
-            Event::RoleCreated(it) => (it.role.as_uuid(), it.slug.to_string()),
+            Event::GroupCreated(it) => (it.group.as_uuid(), self.slug(it.slug.as_str())),
+            Event::RoleCreated(it) => (it.role.as_uuid(), self.slug(it.slug.as_str())),
             Event::ObjectCreated(it) => (it.object.as_uuid(), format!("the {} {}", it.object_type, it.name)),
             Event::GrantIssued(it) => {
                 (it.grant.as_uuid(), self.grant_text(it.effect, &it.content, it.subject, it.scope))
@@ -143,6 +150,14 @@ impl<'a> Words<'a> {
         in_backup.or_else(|| self.created.get(&id).cloned()).unwrap_or_else(|| id.to_string())
     }
 
+    /// Returns a slug as users write it. Unlike [`Policy::slug_for`], it knows homes from after the backup.
+    fn slug(&self, stored: &str) -> String {
+        let Some(SlugInHome { home, local }) = SlugInHome::parse(stored) else { return stored.to_owned() };
+        let key =
+            self.backup.object(home).map_or_else(|| self.folder_keys.get(&home), |folder| folder.external_id);
+        key.map_or_else(|| format!("{home}/{local}"), |key| format!("{key}/{local}"))
+    }
+
     fn user(&self, id: UserId) -> String {
         self.name(id.as_uuid(), self.backup.user(id).and_then(|user| (self.usernames)(id, user.profile?)))
     }
@@ -150,7 +165,7 @@ impl<'a> Words<'a> {
     fn group(&self, id: GroupId) -> String {
         format!(
             "the group {}",
-            self.name(id.as_uuid(), self.backup.group(id).map(|group| group.slug.to_string()))
+            self.name(id.as_uuid(), self.backup.group(id).map(|group| self.slug(group.slug.as_str())))
         )
     }
 

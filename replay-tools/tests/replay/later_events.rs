@@ -1,8 +1,8 @@
 //! Later events take access away again, and never give any, even if they are forged.
 
 use charter_events::{
-    CeilingId, CeilingSet, CredentialPasswordChanged, Event, LogId, ProfileField, Scope,
-    UserDeletionScheduled, UserKind, UserProfileChanged,
+    CeilingId, CeilingSet, CredentialPasswordChanged, Event, GroupCreated, HomeDeclared, LogId, ProfileField,
+    Scope, SlugInHome, UserDeletionScheduled, UserKind, UserProfileChanged,
 };
 use charter_policy::{AccessControl, Caller, Policy, UserStatus};
 use charter_replay_tools::later_events::{Fate, Plan};
@@ -170,6 +170,22 @@ fn lost_handover_is_named_and_suspends_all_but_the_last_administrator() {
         assert!(change.text.starts_with("Handed over"), "{change:?}");
         assert!(matches!(&change.fate, Fate::NeedsOperator(why) if why.contains("hand it over again")));
     }
+}
+
+#[test]
+fn groups_of_earlier_and_later_homes_are_named_as_users_write_them() {
+    let with_home = |name: &str| {
+        let folder = ids::object("folder", name);
+        let slug = SlugInHome { home: folder, local: "on-call" }.to_slug().unwrap();
+        let group = GroupCreated { group: ids::group(name), slug, name: ids::shown(name) };
+        History::empty().folder(name, None).event(HomeDeclared { folder }).event(group)
+    };
+    let backup = folded(backup(), &with_home("eu"));
+
+    let changes = plan_on(&backup, with_home("us").joined("eu", "bob")).changes;
+
+    assert_eq!(changes[2].text, "Created the group us/on-call");
+    assert!(changes[3].text.ends_with("to the group eu/on-call"), "{changes:?}");
 }
 
 #[test]
