@@ -96,6 +96,7 @@ mod terminal;
 mod token_permissions;
 mod transparency_log;
 mod undo;
+mod undo_offers;
 mod user_me;
 mod users;
 mod users_without_key;

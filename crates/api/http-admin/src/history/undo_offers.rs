@@ -2,14 +2,19 @@
 //! policy, because deciding an undo replays the log. The undo and its preview have the last word.
 
 use charter_api_types::AuditEntry;
-use charter_events::{GroupId, ObjectId, RoleId, Scope, Subject, Timestamp, UserId};
+use charter_events::{
+    CeilingSet, CommandId, GroupId, ObjectId, Pattern, Reach, RoleId, Scope, Subject, Timestamp, UserId,
+};
 use charter_http_core::{request_context::AuthenticatedRequest, rule::READ_HISTORY};
-use charter_policy::{AccessControl, ContentView, GrantView, UserStatus};
+use charter_policy::{AccessControl, Caller, ContentView, GrantView, Policy, RequiredDuration, UserStatus};
 use serde_json::{Value as Json, json};
 use std::collections::HashSet;
 
 /// The beginnings of the event types that prevent the undo of their whole command.
-const FINAL_TYPES: [&str; 10] = [
+const FINAL_TYPES: [&str; 13] = [
+    "agent.",
+    "app.",
+    "factor.",
     "home.",
     "installation.",
     "catalog.",
@@ -22,25 +27,67 @@ const FINAL_TYPES: [&str; 10] = [
     "escalation.extended",
 ];
 
+/// These prevent the undo of a command that changes only credentials and profiles.
+const SECRET_TYPES: [&str; 2] = ["credential.password_changed", "credential.token_revoked"];
+
 /// Sets `undoable` in the entries of a page.
 pub(crate) fn mark(request: &AuthenticatedRequest, entries: &mut [AuditEntry]) {
     if !request.has_core_permission(READ_HISTORY, Scope::Global) {
         return;
     }
-    let is_final = |entry: &&AuditEntry| FINAL_TYPES.iter().any(|name| entry.type_name.starts_with(name));
-    let final_commands: HashSet<_> = entries.iter().filter(is_final).map(|entry| entry.command_id).collect();
+    let final_commands = commands_with(entries, |entry| is_final(&request.policy, entry));
+    let with_secrets = commands_with(entries, |entry| SECRET_TYPES.contains(&entry.type_name.as_str()));
     // A request that ends early revokes its grant, which an undo does not issue again.
-    let ends_request = |entry: &&AuditEntry| entry.type_name == "escalation.revoked";
-    let ended: HashSet<_> = entries.iter().filter(ends_request).map(|entry| entry.command_id).collect();
+    let ended = commands_with(entries, |entry| entry.type_name == "escalation.revoked");
     for entry in entries {
         let was_temporary =
             entry.old.as_ref().and_then(|old| old.get("expires_at")).is_some_and(Json::is_string);
         let ended_with_request =
             entry.type_name == "grant.revoked" && was_temporary && ended.contains(&entry.command_id);
+        let replaced_secret = with_secrets.contains(&entry.command_id)
+            && matches!(entry.type_name.as_str(), "user.profile_changed" | "credential.token_issued");
         entry.undoable = !final_commands.contains(&entry.command_id)
             && !ended_with_request
+            && !replaced_secret
             && Offer { request, entry }.applies().unwrap_or(false);
     }
+}
+
+fn commands_with(entries: &[AuditEntry], applies: impl Fn(&AuditEntry) -> bool) -> HashSet<CommandId> {
+    entries.iter().filter(|entry| applies(entry)).map(|entry| entry.command_id).collect()
+}
+
+/// Whether an entry rules out the offer for its whole command.
+fn is_final(policy: &Policy, entry: &AuditEntry) -> bool {
+    match entry.type_name.as_str() {
+        "group.deleted" | "role.deleted" => {
+            let slug = entry.old.as_ref().and_then(|old| old.get("slug")?.as_str()).unwrap_or_default();
+            let is_of_home = slug.contains('/');
+            !is_of_home && policy.integrations().any(|integration| integration.reserves_slug(slug))
+        }
+        // Every handover sets both. Its entry can't be told from that of an edit of both.
+        "user.profile_changed" => {
+            let changed = entry.new.as_ref().and_then(|new| new.get("changed")?.as_array());
+            changed
+                .is_some_and(|fields| fields.contains(&json!("email")) && fields.contains(&json!("identity")))
+        }
+        type_name => FINAL_TYPES.iter().any(|name| type_name.starts_with(name)),
+    }
+}
+
+/// Whether the old or new values of an entry list the terms of this ceiling. There, `*` stands for all.
+fn lists_terms(policy: &Policy, values: &Json, ceiling: &CeilingSet) -> bool {
+    let all = || json!(["*"]);
+    let slugs = |ids: &[GroupId]| -> Json {
+        let groups = ids.iter().filter_map(|id| policy.group(*id));
+        groups.map(|group| policy.slug_for(&Caller::System, group.slug.as_str())).collect()
+    };
+    let permissions = ceiling.permissions.as_ref().map_or_else(all, |keys| json!(keys));
+    let binds = ceiling.binds.as_deref().map_or_else(all, slugs);
+    let excepts = slugs(ceiling.excepts.as_slice());
+    values.get("permissions") == Some(&permissions)
+        && values.get("binds") == Some(&binds)
+        && values.get("excepts") == Some(&excepts)
 }
 
 /// Its methods return `None` if what the entry is about no longer exists.
@@ -54,6 +101,7 @@ impl Offer<'_> {
         let (area, change) = self.entry.type_name.split_once('.')?;
         match area {
             "grant" => self.for_grant(change),
+            "ceiling" => self.for_ceiling(change),
             "group" => self.for_group(change),
             "role" => self.for_role(change),
             "object" => self.for_object(change),
@@ -97,12 +145,34 @@ impl Offer<'_> {
         Some(self.request.policy.group(GroupId::new(self.entry.group.as_ref()?.id))?.id)
     }
 
+    fn scope(&self) -> Option<Scope> {
+        Some(match &self.entry.object {
+            Some(object) => Scope::Object(self.request.policy.object(ObjectId::new(object.id))?.id),
+            None => Scope::Global,
+        })
+    }
+
+    /// An entry has no id of its ceiling, so the ceiling is recognised by its scope and its terms.
+    fn for_ceiling(&self, change: &str) -> Option<bool> {
+        let request = self.request;
+        let policy = &request.policy;
+        let scope = self.scope()?;
+        let exists = |values: &Json| policy.ceilings_at(scope).any(|it| lists_terms(policy, values, &it));
+        let is_open = match change {
+            "set" => exists(self.entry.new.as_ref()?),
+            "removed" => !exists(self.entry.old.as_ref()?),
+            _ => false,
+        };
+        let all = [Pattern::all()];
+        let permanently = RequiredDuration::Until(None);
+        let held =
+            policy.require_held(&request.caller, &all, Scope::Global, Reach::ALL, permanently, request.now);
+        Some(is_open && held.is_ok())
+    }
+
     fn for_grant(&self, change: &str) -> Option<bool> {
         let policy = &self.request.policy;
-        let scope = match &self.entry.object {
-            Some(object) => Scope::Object(policy.object(ObjectId::new(object.id))?.id),
-            None => Scope::Global,
-        };
+        let scope = self.scope()?;
         let is_open = match change {
             "issued" => {
                 let grant = policy.grant(self.entry.grant?)?;
@@ -144,6 +214,8 @@ impl Offer<'_> {
             "created" => {
                 let is_unused = group.member_count == 0
                     && policy.grant_count_of(Subject::Group(group.id)) == 0
+                    && policy.ceilings_binding(group.id).next().is_none()
+                    && policy.ceilings_excepting(group.id).next().is_none()
                     && policy.eligibilities_naming(group.id.as_uuid()).next().is_none();
                 is_unused && self.may("core.group.delete")
             }
