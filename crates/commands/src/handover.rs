@@ -1,7 +1,8 @@
 //! Takes an account from all who have opened it. A handover ends the account's password, tokens, factors, sessions and
 //! links, sets its address and identity again, and gives it a new way in. Only the caller remains a keeper.
 //!
-//! There is no confirmation without all that, because a keeper could have left a token behind.
+//! There is no confirmation without all that, because a keeper could have left a token behind. The account's
+//! escalations end as a consequence.
 //!
 //! Refusals: `forbidden` without `core.user.edit`; `not_trusted`; `not_found`; `invalid_state` for the caller's own
 //! account; `invalid_credential` if a person would have no way in; every refusal of the commands that it consists of.

@@ -8,7 +8,7 @@ use crate::{
 };
 use charter_events::{
     Actor, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationRevoked, Event, GrantId,
-    GrantRevoked, Scope, UserId,
+    GrantRevoked, ProfileField, Scope, UserId,
 };
 use charter_policy::{Caller, Escalation, EscalationState, GrantView, Policy, RequiredDuration};
 use std::collections::BTreeSet;
@@ -82,11 +82,42 @@ pub(crate) fn end_escalations_of(
     reason: &str,
     ctx: &Context<'_>,
 ) -> Result<Vec<Event>, Refusal> {
-    let unfinished = policy.unfinished_escalations().filter(|escalation| escalation.request.user == user);
-    let open = unfinished.filter(|escalation| escalation.state(ctx.now).is_open());
-    let mut events = open.map(|escalation| early_end(escalation, ctx, reason.to_owned())).collect();
+    let mut events = early_ends_of(policy, user, reason, ctx);
     end_dependent_escalations(policy, &mut events, ctx)?;
     Ok(events)
+}
+
+/// A keeper may have requested an escalation in the account's name, and passed its permissions on. Like the fold, this
+/// recognises a handover by its events, because an edit can be a handover too.
+pub(crate) fn end_escalations_at_handover(
+    before: &Policy,
+    events: &mut Vec<Event>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let relinked = events.iter().enumerate().rev().find_map(|(index, event)| match event {
+        Event::UserProfileChanged(e) if e.changed.contains(&ProfileField::Identity) => Some((index, e)),
+        _ => None,
+    });
+    let Some((index, change)) = relinked else { return Ok(()) };
+    let user = change.user;
+    let is_by_other = ctx.caller.user().is_some_and(|caller| caller != user);
+    if !is_by_other || !before.unfinished_escalations().any(|escalation| escalation.request.user == user) {
+        return Ok(());
+    }
+    let (earlier, rest) = events.split_at(index);
+    let mut policy = before.clone();
+    apply_events(&mut policy, earlier, ctx)?;
+    if policy.is_handover(change) {
+        apply_events(&mut policy, rest, ctx)?;
+        events.extend(early_ends_of(&policy, user, "its requester's account was handed over", ctx));
+    }
+    Ok(())
+}
+
+fn early_ends_of(policy: &Policy, user: UserId, reason: &str, ctx: &Context<'_>) -> Vec<Event> {
+    let unfinished = policy.unfinished_escalations().filter(|escalation| escalation.request.user == user);
+    let open = unfinished.filter(|escalation| escalation.state(ctx.now).is_open());
+    open.map(|escalation| early_end(escalation, ctx, reason.to_owned())).collect()
 }
 
 fn ends_without_basis(before: &Policy, outcome: &Outcome<'_>, ctx: &Context<'_>) -> Vec<Event> {

@@ -3,7 +3,7 @@
 use crate::{escalation::*, fixture::*};
 use charter_commands::{EscalationAction::*, *};
 use charter_events::{
-    Actor, Affects, ChildTypes, Content, Effect, EscalationRules, Scope, Subject, Timestamp,
+    Actor, Affects, ChildTypes, Content, Effect, EscalationRules, ProfileField, Scope, Subject, Timestamp,
 };
 use charter_testkit::{at, history::parsed, ids, to_user};
 
@@ -57,6 +57,33 @@ cases! {
         w.ok("a", ReactivateUser { user: user("b") });
         take_over(&mut w, "b", "b");
         w.accepts("b", act(id, Approve));
+    }
+
+    fn handover_ends_an_escalation_and_what_was_passed_on() {
+        let mut w = world(unattended());
+        let id = w.request(ask(600));
+        let end = w.now.plus_seconds(60);
+        let passed_on = IssueGrant { scope: on_folder("f"), ..pass_on(Subject::User(user("d")), "fixer", Some(end)) };
+        let grant = w.ok("a", passed_on).created.unwrap_or_default();
+        w.ok("root", crate::commands::hand_over("b"));
+        assert_eq!(w.state(id), "active");
+        assert!(w.policy.grant(grant.into()).is_some());
+
+        w.ok("root", crate::commands::hand_over("a"));
+
+        assert_eq!(w.state(id), "revoked");
+        assert!(w.policy.grant(grant.into()).is_none());
+    }
+
+    fn edit_cancels_a_request_only_if_it_counts_as_a_handover() {
+        for (has_password, state) in [(true, "pending"), (false, "cancelled")] {
+            let mut w = world(rules());
+            let id = w.request(ask(60));
+            w.ok("root", ChangePassword { user: user("a"), has_password });
+            let changed = vec![ProfileField::Email, ProfileField::Identity];
+            w.ok("root", EditUser { changed, ..crate::commands::edit("a", ids::profile("a")) });
+            assert_eq!(w.state(id), state);
+        }
     }
 
     fn approval_counts_once_and_only_while_its_approver_has_the_right() {

@@ -27,7 +27,7 @@ function HandOver({ user }: { user: User }) {
       label={t("Hand over")}
       title={t("Hand over the account of {name}", { name: userName(user) })}
       about={t(
-        "The password, tokens, second factors, sessions and links of the account end. Only you remain its keeper.",
+        "The password, tokens, second factors, sessions, links and temporary roles end. Only you remain a keeper.",
       )}
       done={t("The account is handed over.")}
       preview="none"

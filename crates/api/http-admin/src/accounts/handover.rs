@@ -7,9 +7,9 @@ use charter_http_core::{body::Body, describe, request_context::AuthenticatedRequ
 
 /// Hands an account over, so that only the caller remains its keeper.
 ///
-/// The account's password, tokens, second factors, sessions, links and names in clusters end. Afterwards it has only
-/// the address, the identity and the password of the request. The caller has to be a permanent administrator, or have
-/// `core.user.vouch` and all permissions of the user.
+/// The account's password, tokens, second factors, sessions, links, escalations and names in clusters end. Afterwards
+/// it has only the address, the identity and the password of the request. The caller has to be a permanent
+/// administrator, or have `core.user.vouch` and all permissions of the user.
 #[describe(operation_id = "hand_over_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::HandoverRequest,

@@ -46,7 +46,7 @@ pub(super) async fn hand_over(app: &App, client: &Client, args: HandOver) -> Out
     }
     app.confirm(
         args.confirm.yes,
-        &format!("end the password, tokens, second factors and sessions of {name}"),
+        &format!("end the password, tokens, second factors, sessions and escalations of {name}"),
         &name,
     )?;
 

@@ -37,7 +37,7 @@ pub(crate) enum Verb {
         subject: IssuedSubject,
     },
     /// Vouch for the identity and the address of a user. If an untrusted user has opened the account, it is handed
-    /// over: its password, tokens, second factors and sessions end
+    /// over: its password, tokens, second factors, sessions and escalations end
     Confirm {
         /// Username, external id or id [default: you]
         user: Option<String>,
