@@ -355,6 +355,28 @@ cases! {
         assert_eq!(["c", "x"].map(since_last), [SinceLastReview::Changed, SinceLastReview::Unchanged]);
     }
 
+    fn grant_has_changed_once_a_ceiling_no_longer_caps_it() {
+        for scope in [on_server("o"), on_folder("f"), Scope::Global] {
+            for is_removed in [true, false] {
+                let mut w = world();
+                let grant = given(&mut w, issue("a", &[START], scope));
+                let ceiling = given(&mut w, crate::ceilings::only(ids::group("ops"), on_folder("f"))).into();
+                let first = start(&mut w, of(scope));
+                w.ok("root", first.answer(&w, &[grant], &[]));
+                let since_last = |w: &mut World| {
+                    let next = start(w, of(scope));
+                    next.state(w).item(next.number(w, grant)).unwrap().since_last
+                };
+                assert_eq!(since_last(&mut w), SinceLastReview::Unchanged);
+
+                let lift: Command = if is_removed { RemoveCeiling { ceiling }.into() } else { join("ops", "a").into() };
+                w.ok("root", lift);
+
+                assert_eq!(since_last(&mut w), SinceLastReview::Changed, "{scope:?} {is_removed}");
+            }
+        }
+    }
+
     fn reviewers_are_reminded_once_a_week_and_once_a_day_before() {
         let mut w = world();
         given(&mut w, starts("a"));

@@ -4,7 +4,7 @@ use crate::{
     ContentView, GrantView, Policy, digest::writer::DigestWriter, features::access_reviews::ReviewOutcome,
 };
 use charter_events::{
-    Content, Eligibility, EligibilityId, GrantId, GroupId, Hash, ReviewItem, ReviewedAccess,
+    Content, Effect, Eligibility, EligibilityId, GrantId, GroupId, Hash, ReviewItem, ReviewedAccess,
     ReviewedEligibility, ReviewedGrant, ReviewedMembership, RoleId, Scope, SinceLastReview, Subject,
     Timestamp, UserId,
 };
@@ -71,7 +71,8 @@ impl Policy {
     /// Numbers access as the items of a review. With `only_changed`, what is as its last review kept it is left out.
     pub fn review_items(&self, all: Vec<ReviewedAccess>, only_changed: bool) -> Vec<ReviewItem> {
         let kept = self.kept_fingerprints();
-        let mut fingerprints = Fingerprints { policy: self, known: BTreeMap::new() };
+        let mut fingerprints =
+            Fingerprints { policy: self, ceilings: CeilingDigests::of(self), known: BTreeMap::new() };
         let mut items: Vec<ReviewItem> = Vec::new();
         for access in all {
             let fingerprint = fingerprints.of_access(&access);
@@ -161,11 +162,49 @@ enum Part {
     Grant(GrantId),
     Eligibility(EligibilityId),
     GivenTo(GroupId),
+    Ceilings(Scope),
+}
+
+/// The hashed terms of all ceilings. Asking whom each ceiling caps would be too costly for a review of large groups, so
+/// every ceiling on, above or below an item counts.
+#[derive(Default)]
+struct CeilingDigests {
+    at: BTreeMap<Scope, Vec<[u8; 32]>>,
+    below: BTreeMap<Scope, Vec<[u8; 32]>>,
+    named_groups: BTreeSet<GroupId>,
+}
+
+impl CeilingDigests {
+    fn of(policy: &Policy) -> Self {
+        let mut all = Self::default();
+        for ceiling in policy.ceilings() {
+            let mut digest = DigestWriter::default();
+            digest.debug(&(ceiling.scope, &ceiling.permissions, &ceiling.binds, &ceiling.excepts));
+            let terms = digest.finish();
+            all.at.entry(ceiling.scope).or_default().push(terms);
+            for outer in scopes_above(policy, ceiling.scope) {
+                all.below.entry(outer).or_default().push(terms);
+            }
+            all.named_groups.extend(ceiling.binds.into_iter().flatten().chain(ceiling.excepts));
+        }
+        all
+    }
+
+    fn around(&self, policy: &Policy, scope: Scope) -> impl Iterator<Item = &[u8; 32]> {
+        let reaching = scopes_above(policy, scope).chain([scope]).filter_map(move |it| self.at.get(&it));
+        reaching.chain(self.below.get(&scope)).flatten()
+    }
+}
+
+fn scopes_above(policy: &Policy, scope: Scope) -> impl Iterator<Item = Scope> {
+    let object = scope.object().into_iter();
+    object.flat_map(move |id| policy.ancestors(id).map(Scope::Object).chain([Scope::Global]))
 }
 
 /// Hashes what access gives, and to whom. Were a later build to hash differently, items would only count as changed.
 struct Fingerprints<'a> {
     policy: &'a Policy,
+    ceilings: CeilingDigests,
     known: BTreeMap<Part, [u8; 32]>,
 }
 
@@ -191,15 +230,39 @@ impl Fingerprints<'_> {
         *self.known.entry(part).or_insert(digest.finish())
     }
 
+    /// Writes nothing where there is no ceiling, so that the fingerprints of releases without ceilings still match.
+    fn write_ceilings(&mut self, scope: Scope, digest: &mut DigestWriter) {
+        if self.policy.has_ceilings() && self.ceilings.around(self.policy, scope).next().is_some() {
+            digest.bytes(&self.of_part(Part::Ceilings(scope)));
+        }
+    }
+
+    /// A user also gets out from under a ceiling by leaving a bound group, or by joining an excepted group.
+    fn write_groups_in_ceilings(&self, user: UserId, digest: &mut DigestWriter) {
+        let named = &self.ceilings.named_groups;
+        if named.is_empty() {
+            return;
+        }
+        let groups: BTreeSet<GroupId> = self.policy.groups_of(user).filter(|it| named.contains(it)).collect();
+        groups.iter().for_each(|group| digest.tagged("group", group.as_uuid()));
+    }
+
     fn write(&mut self, part: Part, digest: &mut DigestWriter) {
         let policy = self.policy;
         match part {
             Part::Holders(Subject::User(user)) => {
-                digest.debug(&policy.user(user).map(|it| (it.kind, it.status)))
+                digest.debug(&policy.user(user).map(|it| (it.kind, it.status)));
+                self.write_groups_in_ceilings(user, digest);
             }
             Part::Holders(Subject::Group(group)) => {
                 let members: BTreeSet<UserId> = policy.members(group).collect();
-                members.iter().for_each(|user| digest.id(user.as_uuid()));
+                for user in members {
+                    digest.id(user.as_uuid());
+                    self.write_groups_in_ceilings(user, digest);
+                }
+            }
+            Part::Ceilings(scope) => {
+                self.ceilings.around(policy, scope).for_each(|terms| digest.bytes(terms))
             }
             Part::Role(role) => {
                 let items = policy.role(role).map(|role| role.permissions).unwrap_or_default();
@@ -211,6 +274,9 @@ impl Fingerprints<'_> {
             }
             Part::Grant(id) => digest.optional(policy.grant(id), |digest, grant| {
                 digest.id(id.as_uuid());
+                if grant.effect == Effect::Allow {
+                    self.write_ceilings(grant.scope, digest);
+                }
                 match grant.content {
                     ContentView::Role(role) => digest.bytes(&self.of_part(Part::Role(role))),
                     ContentView::Keys(keys) => keys.iter().for_each(|key| digest.text(key.as_str())),
@@ -218,6 +284,7 @@ impl Fingerprints<'_> {
             }),
             Part::Eligibility(id) => digest.optional(policy.eligibility(id), |digest, eligibility| {
                 digest.debug(eligibility);
+                self.write_ceilings(eligibility.scope, digest);
                 digest.bytes(&self.of_part(Part::Role(eligibility.role)));
             }),
             Part::GivenTo(group) => {
