@@ -1,4 +1,5 @@
-//! Takes from a user all that they have at or below a home. Their denies stay, in case they return.
+//! Takes from a user their groups, allows and objects at or below a home. Their denies stay, in case they return. Their
+//! eligibilities stay too, because an integration can neither give nor withdraw those.
 
 use super::{ItemResult, Leaver, staged::StagedChanges};
 use crate::{

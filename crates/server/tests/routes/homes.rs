@@ -134,3 +134,28 @@ async fn group_that_a_user_cannot_read_is_never_reported_as_left() {
     let removed = docs.send_for("acme0", "POST", "/changes", removal).await.ok(200);
     assert_eq!(removed.texts("results", "outcome"), ["removed"]);
 }
+
+#[tokio::test]
+async fn leaver_loses_an_escalation_and_the_ceiling_caps_the_eligibility_that_stays() {
+    let docs = Docs::with_acme().await;
+    let api = &docs.api;
+    let mia = api.user("mia").await;
+    api.admin("PUT", "/groups/staff/members/mia", Value::Null).await.ok(204);
+    let membership = json!([{"member": {"group": "acme/members", "user": "mia"}}]);
+    docs.apply(membership.clone()).await;
+    api.admin("POST", "/roles", json!({"slug": "support", "scope": "object", "permissions": [READ]}))
+        .await
+        .ok(201);
+    let eligibility = json!({"subject": "user:mia", "role": "support", "scope": "folder:docs:acme"});
+    api.admin("POST", "/eligibilities", eligibility).await.ok(200);
+    let request = json!({"role": "support", "scope": "folder:docs:acme", "seconds": 600, "reason": "INC-42"});
+    let begun = api.by(&mia, "POST", "/escalations", request.clone()).await.ok(201);
+
+    docs.apply(json!([{"leaver": {"home": "folder:acme", "user": "mia", "heir": "acme0"}}])).await;
+
+    let path = format!("/escalations/{}", begun.body["id"].as_str().unwrap());
+    assert_eq!(api.admin("GET", &path, Value::Null).await.ok(200).body["state"], "revoked");
+    api.by(&mia, "POST", "/escalations", request.clone()).await.refused(409, "above_ceiling");
+    docs.apply(membership).await;
+    api.by(&mia, "POST", "/escalations", request).await.ok(201);
+}

@@ -39,7 +39,7 @@ pub(super) struct ChangeItem {
     pub(super) access: Option<AccessItem>,
     /// A ceiling, known by its scope and slug.
     pub(super) ceiling: Option<dto::CeilingTerms>,
-    /// A user who has nothing left at or below a home.
+    /// A user who has no group, allow or object left at or below a home.
     pub(super) leaver: Option<LeaverItem>,
     /// A role that is to be deleted. The item needs `remove`.
     pub(super) role: Option<RoleItem>,
