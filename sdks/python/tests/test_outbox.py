@@ -1,4 +1,5 @@
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from uuid import uuid4
 
 import pytest
@@ -265,3 +266,45 @@ def test_pending_role_is_not_given_after_it_was_revoked(engine, outbox, shared, 
     outbox.send(engine, shared)
 
     assert not shared.can("bob", "docs.doc.read", plan)
+
+
+@pytest.mark.parametrize("limit", ["deny", "ceiling"])
+@pytest.mark.parametrize("kind", ["member", "group"])
+def test_refused_membership_that_limits_its_user_stays_pending(engine, outbox, shared, key, plan, kind, limit):
+    memberships = {"member": {"group": key, "user": key}, "group": {"slug": key, "members": [key]}}
+    terms = {"scope": "folder:docs", "permissions": ["docs.doc.read"]}
+    limits = {
+        "deny": {"grant": terms | {"subject": f"group:{key}", "scope": plan, "effect": "deny"}},
+        "ceiling": {"ceiling": terms | {"slug": key, "binds": [key]}},
+    }
+    with engine.begin() as connection:
+        connection.execute(outbox.add([{"group": {"slug": key}}, {kind: memberships[kind]}, limits[limit]]))
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+
+    shared.apply([{"user": {"external_id": key}}])
+    shared.share(plan, "group:@users", role="viewer")
+    assert shared.can(key, "docs.doc.read", plan)
+    assert outbox.send(engine, shared) == 1
+    assert not shared.can(key, "docs.doc.read", plan)
+    assert outbox.set_aside(engine) == []
+
+
+@pytest.mark.parametrize("removed", ["member", "group", "grant", "user"])
+def test_pending_membership_is_not_sent_after_its_cause_was_removed(engine, outbox, shared, key, plan, removed):
+    items = {
+        "group": {"slug": key},
+        "grant": {"subject": f"group:{key}", "scope": plan, "permissions": ["docs.doc.edit"], "effect": "deny"},
+        "member": {"group": key, "user": key},
+    }
+    store(engine, outbox, *({kind: item} for kind, item in items.items()))
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+
+    item = {"external_id": key, "erase": True} if removed == "user" else items[removed]
+    store(engine, outbox, {removed: item, "remove": True}, {"group": {"slug": key}}, {"user": {"external_id": key}})
+    with suppress(EntryRefused):
+        outbox.send(engine, shared)
+    outbox.send(engine, shared)
+
+    assert list(shared.members(key)) == []

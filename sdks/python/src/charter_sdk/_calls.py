@@ -301,6 +301,14 @@ def all_grants() -> Listing[dict[str, Any]]:
     return Listing("grants", {}, dict)
 
 
+def grants_to(subject: str) -> Listing[dict[str, Any]]:
+    return Listing("grants", {"subject": subject}, dict)
+
+
+def ceilings() -> Listing[dict[str, Any]]:
+    return Listing("ceilings", {}, dict)
+
+
 def page(listing: Listing[T], cursor: str | None) -> Call[_replies.Page[T]]:
     parameters = {**listing.query, "limit": str(PAGE_ROWS)}
     if cursor is not None:

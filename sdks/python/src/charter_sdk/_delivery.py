@@ -7,6 +7,7 @@ from hashlib import sha256
 from http import HTTPStatus
 from typing import Any
 
+from . import _calls
 from ._pending import without
 from .client import Charter
 from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unauthenticated, Unavailable
@@ -33,16 +34,45 @@ class Delivery:
     def send(self, changes: list[Change]) -> None:
         """Sends a new entry as one request. If Charter refuses that request, it sends each half by itself."""
         self._send_part(changes, self.idempotency_key)
+        self._set_aside_plain_memberships()
 
     def send_again(self, changes: list[Change]) -> None:
         """Sends the items that were refused earlier, one by one."""
+        plain_groups = self._groups_without_limits(changes)
         for change in changes:
-            if self._may_take_access_away(change):
+            if _joined_group(change) in plain_groups:
+                error = NotFound("not_found", "the group, or its deny or ceiling, no longer exists")
+                self.set_aside.append(Refusal(change, error))
+            elif self._may_take_access_away(change):
                 self._send_part([change], _key_of_part(self.idempotency_key, [change]))
             else:
                 # Sending the item would bring back what was removed after the refusal.
                 error = NotFound("not_found", "the grant or object that this item changes no longer exists")
                 self.set_aside.append(Refusal(change, error))
+        self._set_aside_plain_memberships()
+
+    def _set_aside_plain_memberships(self) -> None:
+        """This comes last, because a group's deny may follow its members in the entry."""
+        plain_groups = self._groups_without_limits([it.change for it in self.pending])
+        self.set_aside += [it for it in self.pending if _joined_group(it.change) in plain_groups]
+        self.pending = [it for it in self.pending if _joined_group(it.change) not in plain_groups]
+
+    def _groups_without_limits(self, changes: list[Change]) -> set[str]:
+        groups = {_joined_group(change) for change in changes}
+        return {group for group in groups if group is not None and not self._may_limit_members(group)}
+
+    def _may_limit_members(self, group: str) -> bool:
+        """Asks whether the group has a deny, or a ceiling binds it."""
+        try:
+            group_id = self.charter._send(_calls.id_of("groups", group))
+            if any(grant["effect"] == "deny" for grant in self.charter._rows(_calls.grants_to(f"group:{group_id}"))):
+                return True
+            ceilings = self.charter._rows(_calls.ceilings())
+            return any(bound["id"] == group_id for ceiling in ceilings for bound in ceiling.get("binds") or [])
+        except NotFound:
+            return False
+        except (Conflict, Denied, Invalid):
+            return True
 
     def _send_part(self, changes: list[Change], idempotency_key: str) -> None:
         error = self._try(changes, idempotency_key)
@@ -71,12 +101,20 @@ class Delivery:
 
     def _take_refusal(self, refusal: Refusal) -> None:
         """A name that Charter refuses must not hold back a suspension, or the removal of other members."""
+        memberships: list[Refusal] = []
         while (parts := _split(refusal)) is not None:
-            self.set_aside.append(Refusal(parts.refused, refusal.error))
+            refusals = memberships if "member" in parts.refused else self.set_aside
+            refusals.append(Refusal(parts.refused, refusal.error))
             error = self._try([parts.rest], _key_of_part(self.idempotency_key, [parts.rest]))
             if error is None:
-                return
+                break
             refusal = Refusal(parts.rest, error)
+        else:
+            self._keep_or_set_aside(refusal)
+        # They follow the rest of their group's members, which would otherwise replace them.
+        self.pending += memberships
+
+    def _keep_or_set_aside(self, refusal: Refusal) -> None:
         # After a customer was removed, their leaver has nothing left to lose.
         has_no_home = isinstance(refusal.error, NotFound) and refusal.error.field == "changes[0].leaver.home"
         refusals = self.pending if self._may_take_access_away(refusal.change) and not has_no_home else self.set_aside
@@ -85,6 +123,8 @@ class Delivery:
     def _may_take_access_away(self, change: Change) -> bool:
         if change.get("remove") or "ceiling" in change or "leaver" in change or "members" in change.get("group", {}):
             return True
+        if "member" in change:
+            return _joined_group(change) is not None and "user" in change["member"]
         if "user" in change:
             return change["user"].get("active") is False
         if "access" in change:
@@ -132,6 +172,10 @@ def _split(refusal: Refusal) -> _Parts | None:
         refused: Change = {"member": {"group": group["slug"], "user": members.pop(int(place[1]))}}
         return _Parts(refused, {"group": {**group, "members": members}})
     return _Parts(change, {"group": {"slug": group["slug"], "members": members}}) if "name" in group else None
+
+
+def _joined_group(change: Change) -> str | None:
+    return change["member"].get("group") if "member" in change and not change.get("remove") else None
 
 
 def _is_temporary(error: CharterError) -> bool:

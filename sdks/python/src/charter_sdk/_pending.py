@@ -51,8 +51,10 @@ def _remainder(pending: Change, later: Change) -> Change | None:
 
 def _after_item_of_other_kind(pending: Change, later: Change) -> Change | None:
     """An item about all members of a group, or about all access of a subject, overlaps the items about single ones."""
-    if "member" in pending and "members" in later.get("group", {}):
+    if "member" in pending and "group" in later and ("members" in later["group"] or later.get("remove")):
         return None if pending["member"]["group"] == later["group"]["slug"] else pending
+    if "member" in pending and "user" in later and later["user"].get("erase"):
+        return None if pending["member"]["user"] == later["user"]["external_id"] else pending
     if "group" in pending and "member" in later:
         return _with_member(pending, later)
     if "leaver" in later:

@@ -36,7 +36,7 @@ class EntryRefused(Exception):
 
 @dataclass(frozen=True)
 class SetAside:
-    """An item that only gives access, and that Charter refused. It is never sent again."""
+    """A refused item that is not known to take access away. It is never sent again."""
 
     entry: int
     change: Change
