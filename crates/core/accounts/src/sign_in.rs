@@ -16,8 +16,8 @@ use charter_engine::{ClientKey, RequestMeta};
 use charter_events::{Identity, SessionId, Timestamp, UserId, UserKind, Via, unicode::comparable};
 use charter_policy::{Caller, Policy};
 use charter_store::{
-    CredentialKind, CredentialRow, PasswordHash, SecretWrite, SignInOrigin, StoreError, USER_AGENT_BYTES_MAX,
-    causes,
+    CredentialKind, CredentialRow, PasswordHash, SecretWrite, SignInMethod, SignInOrigin, StoreError,
+    USER_AGENT_BYTES_MAX, causes,
 };
 use std::sync::Arc;
 use uuid::Uuid;
@@ -205,6 +205,15 @@ impl Accounts {
             RemainingUses::UsedUp => return Err(SignInError::PasswordUsedUp),
         };
         Ok(CheckedPassword { policy, user, temporary, attempt })
+    }
+
+    /// Whether a session began with a temporary password, which its user has not replaced yet.
+    pub(crate) async fn must_change_password(&self, session: &CredentialRow) -> Result<bool, StoreError> {
+        if session.origin.as_ref().is_some_and(|origin| origin.method != SignInMethod::Password) {
+            return Ok(false);
+        }
+        let hash = self.store.password(session.user).await?;
+        Ok(hash.is_some_and(|hash| passwords::remaining_uses(&hash) == RemainingUses::UsedUp))
     }
 
     /// Begins a session for the user who is linked to an identity. Only its issuer and subject count. The error is the

@@ -29,6 +29,7 @@ pub enum Proof {
 pub(crate) struct Replacement {
     old: SessionId,
     secret: SecretText,
+    must_change_password: bool,
     pub(crate) credential: NewCredential,
 }
 
@@ -97,7 +98,7 @@ impl Accounts {
                 checked => checked?,
             },
         }
-        let replacement = self.proved_session(auth)?;
+        let replacement = self.proved_session(auth).await?;
         let command =
             EndSession { session, user: auth.user, expires_at: auth.expires_at.unwrap_or(Timestamp::MAX) };
         let request = Request {
@@ -111,7 +112,7 @@ impl Accounts {
     }
 
     /// Prepares the session that follows the caller's. It ends when that would have.
-    pub(crate) fn proved_session(&self, auth: &Authenticated) -> Result<Replacement, IdentityError> {
+    pub(crate) async fn proved_session(&self, auth: &Authenticated) -> Result<Replacement, IdentityError> {
         let old = session_of(auth)?;
         let (secret, hash) = new_secret(SESSION_PREFIX).ok_or_else(no_randomness)?;
         let now = self.engine.now();
@@ -125,7 +126,8 @@ impl Accounts {
             origin: Some(origin),
             ..(*auth.row).clone()
         };
-        Ok(Replacement { old, secret, credential: NewCredential { hash, row } })
+        let must_change_password = self.must_change_password(&row).await?;
+        Ok(Replacement { old, secret, must_change_password, credential: NewCredential { hash, row } })
     }
 
     /// Returns the session that a command has stored.
@@ -136,7 +138,7 @@ impl Accounts {
             session: SessionId::new(row.id),
             user: row.user,
             expires_at: row.expires_at.unwrap_or(Timestamp::MAX),
-            must_change_password: false,
+            must_change_password: replacement.must_change_password,
         };
         self.cache_credential(&hash, CredentialRow { created_at_version: receipt.last, ..row });
         signed_in

@@ -77,6 +77,8 @@ impl Accounts {
         let code =
             self.open_session_code(code, Some(recipient(&challenge))).await?.ok_or(AuthError::Unknown)?;
         let browser = &*code.session.row;
+        let must_change_password =
+            self.must_change_password(browser).await.map_err(|_| AuthError::Unavailable)?;
         let origin = with_short_user_agent(SignInOrigin {
             method: browser.origin.as_ref().map_or(client.method, |origin| origin.method),
             proved_at: browser.origin.as_ref().and_then(|origin| origin.proved_at),
@@ -95,7 +97,7 @@ impl Accounts {
             session: SessionId::new(code.row.id),
             user: browser.user,
             expires_at: browser.expires_at.unwrap_or(Timestamp::MAX),
-            must_change_password: false,
+            must_change_password,
         })
     }
 }

@@ -49,6 +49,21 @@ async fn token_gets_no_code_and_a_code_gives_one_session() {
     assert_eq!(ends, [ends[0].as_str(); 2]);
 }
 
+#[tokio::test]
+async fn sessions_that_follow_a_temporary_password_ask_for_a_new_password() {
+    let api = Api::new().await;
+    api.admin("POST", "/users", json!({"username": "bob", "password": PASSWORD})).await.ok(201);
+    let bob = api.session("bob", PASSWORD).await;
+
+    for (browser, must_change) in [(&bob, json!(true)), (&api.admin, Value::Null)] {
+        let body = confirm(&api, browser, false).await.unwrap();
+        let terminal = api.call("POST", "/session/terminal").json(&body).send().await.ok(201);
+        assert_eq!(terminal.body["must_change_password"], must_change);
+    }
+    let proved = api.by(&bob, "POST", "/session/step-up", json!({"password": PASSWORD})).await.ok(201);
+    assert_eq!(proved.body["must_change_password"], true);
+}
+
 struct Session {
     secret: String,
     pauses_since_sign_in: u32,

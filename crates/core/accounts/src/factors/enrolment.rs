@@ -148,7 +148,7 @@ impl Accounts {
         let Confirmed { kind, secret, spent } = self.confirm(&records, factor, challenge, answer)?;
         let is_first = !self.engine.policy().has_factor(auth.user);
         let recovery = is_first.then(|| prepare_codes(&records)).transpose()?;
-        let replacement = is_first.then(|| self.proved_session(auth)).transpose()?;
+        let replacement = if is_first { Some(self.proved_session(auth).await?) } else { None };
         let mut secrets = vec![
             records.put_factor(&StoredFactor::new(factor, name.clone(), secret))?,
             SecretWrite::RemoveRecord { kind: RecordKind::Challenge, id: enrolment },
