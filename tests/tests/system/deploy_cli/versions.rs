@@ -95,7 +95,7 @@ pub(super) async fn component_may_be_larger_than_other_bodies(fixture: &Fixture)
     assert!(version.components.values().eq([&component]));
 
     File::options().write(true).open(fixture.path("large.wasm")).unwrap().set_len((64 << 20) + 1).unwrap();
-    fixture.deploy("--actor room=large.wasm").await.fails(1, "at most 64 MiB");
+    fixture.deploy("--actor room=large.wasm").await.fails(1, "more than 64 MiB");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
