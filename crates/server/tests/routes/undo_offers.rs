@@ -91,7 +91,7 @@ async fn undo_of_a_ceiling_is_offered_only_to_an_administrator() {
     let api = Api::populated().await;
     let auditor = api.user("auditor").await;
     api.grant("user:auditor", &["core.audit.read", "core.grant.manage"], "global").await;
-    api.admin("POST", "/ceilings", json!({"slug": "closed", "scope": "folder:eu"})).await.ok(201);
+    api.admin("POST", "/ceilings", json!({"slug": "closed", "scope": "folder:eu"})).await.ok(200);
     for (caller, is_offered) in [(&api.admin, true), (&auditor, false)] {
         let page = api.by(caller, "GET", "/audit?limit=1", Value::Null).await.ok(200).body;
         assert_eq!(page["items"][0]["undoable"], is_offered);

@@ -49,7 +49,7 @@ async fn directory_lists_suspends_and_deletes_but_does_not_reactivate_user_witho
     let provider = Provider::admin(&api).await;
     let id = provider.user("eve").await;
     lose_key(&api, id.parse().unwrap()).await;
-    let path = format!("/Users/{id}");
+    let path = format!("Users/{id}");
     let wanted = |active: bool| json!([{"op": "replace", "path": "active", "value": active}]);
 
     assert!(provider.found_ids("/Users").await.contains(&id));
