@@ -40,7 +40,8 @@ async fn example_of_the_readme_works() {
     tokio::spawn(async move { example(&url, &token).await.unwrap() }).await.unwrap();
 
     let without_spaces = |text: &str| text.split_whitespace().collect::<String>();
-    let printed = include_str!("../../README.md").split("```").nth(1).unwrap().trim_start_matches("rust");
+    let readme = include_str!("../../README.md");
+    let printed = readme.split("```").find_map(|block| block.strip_prefix("rust")).unwrap();
     assert!(without_spaces(include_str!("application.rs")).contains(&without_spaces(printed)));
 }
 
