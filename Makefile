@@ -437,7 +437,7 @@ dashboard: ## build the dashboard again, into dashboard/dist, which is committed
 	$(DASHBOARD) format
 	$(DASHBOARD) build
 
-# takes the pictures of docs/administer/dashboard.md
+# Takes the pictures of the manual. The map has a name in Japanese, so install a font such as fonts-noto-cjk first.
 pictures:
 	PICTURES=$(CURDIR)/docs/pictures $(MAKE) --no-print-directory browser \
 	  TESTS="quickstart map.spec first-day review.spec --project mouse --project company --project journeys-mouse"
