@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use std::{
     ops::{Deref, DerefMut},
     sync::LazyLock,
+    time::Duration,
 };
 
 pub(crate) use charter_test_installation::{Call, PASSWORD, Reply, read};
@@ -60,6 +61,8 @@ impl Api {
         let opened = Bucket::open(bucket.path().to_str().unwrap(), None).unwrap();
         let options = Options { config, features: FEATURES, ..Options::default() };
         let starting = Installation::start_with_feature_states(options, |control, http| {
+            // On a busy machine, the costliest requests take a test build longer than the default of 30 seconds.
+            http.request_timeout = Duration::from_secs(300);
             http.feature_states.insert(Apps::new(control.clone(), opened, 10));
             http.feature_states.insert(Modules::new(control.clone(), ModulesConfig::default()));
         });
