@@ -38,7 +38,9 @@ func (l *mortalListener) Accept() (net.Conn, error) {
 
 func (c mortalConnection) Read(bytes []byte) (int, error) {
 	count, err := c.Conn.Read(bytes)
-	if c.isDead() {
+	// After each response, the server interrupts its own read with a deadline. If that error became the end of the
+	// stream, the server would close the connection, and the client would spend its only retry at once.
+	if err == nil && c.isDead() {
 		_, _ = io.Copy(io.Discard, c.Conn)
 		return 0, io.EOF
 	}
