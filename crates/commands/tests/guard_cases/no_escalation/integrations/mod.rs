@@ -13,7 +13,7 @@ use crate::{
     random_commands::{CommandGenerator, keys},
     undo::record_as,
 };
-use charter_commands::{Command, CreateObject, RenameObject};
+use charter_commands::{Command, CreateObject, OpenAccessRequest, RenameObject};
 use charter_events::{Effect, Event, GroupId, ObjectCreated, Subject, UserId};
 use charter_policy::{Caller, Policy};
 use charter_testkit::model::{Columns, Integration, World};
@@ -57,6 +57,12 @@ fn no_integration_reaches_beyond_its_folder_and_no_user_gains_through_one() {
         of_service >= 500 && for_users >= 200 && goals >= 100 && grants_to_all_users >= 20,
         "too few to be conclusive: {accepted:?}"
     );
+}
+
+/// In this world, the integration asks in a user's name for a home's role on an object outside its folder.
+#[test]
+fn request_outside_the_folder_is_judged_as_a_request_for_a_missing_object() {
+    assert_eq!(run_worlds(std::iter::once(FIRST_WORLD_WITH_HOMES + 1_233)).err(), None);
 }
 
 /// Runs the worlds of these seeds. Returns the first violation with the events that lead to it.
@@ -147,11 +153,17 @@ fn refusal_without_integration(
         Event::ObjectCreated(e) => Some(e.clone()),
         _ => None,
     });
+    let asks_for_no_object =
+        events.iter().any(|event| matches!(event, Event::AccessRequestOpened(e) if e.object.is_none()));
     let command = match (created, command) {
         (Some(ObjectCreated { object_type, name, parent, .. }), _) => {
             CreateObject { object_type, external_id: None, name, parent }.into()
         }
         (None, Command::RenameObject(it)) => RenameObject { external_id: None, ..it.clone() }.into(),
+        // To an integration, an object outside its folder is a missing object. Such a request can't be approved.
+        (None, Command::OpenAccessRequest(it)) if asks_for_no_object => {
+            OpenAccessRequest { object: None, ..it.clone() }.into()
+        }
         (None, other) => other.clone(),
     };
     let refusal = generator.world.decide(&Caller::of(*user), command).err()?;
