@@ -241,17 +241,23 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
         }
         world.clear()?;
     }
-    if let Some(world) = worlds.iter().find(|world| cli.parts(world.size).contains(&Part::Summaries)) {
-        served::summaries::run_on_company(&mut report, world)?;
-    }
-    if let Some(world) = worlds.iter().find(|world| cli.parts(world.size).contains(&Part::Map)) {
-        served::map::run_on_company(&mut report, world)?;
-    }
+    bench_company(cli, &worlds, &mut report)?;
     #[cfg(feature = "peers")]
     in_process::growth(&mut report, &commands);
     report.write(&path)?;
     report.print_new_sections();
     println!("{}", report.goals());
     println!("Measured in {:.0} s, and written to {}.", started.elapsed().as_secs_f64(), path.display());
+    Ok(())
+}
+
+/// The company of the demo has only one size, so each of its parts is measured once.
+fn bench_company(cli: &Cli, worlds: &[World<'_>], report: &mut Report) -> anyhow::Result<()> {
+    if let Some(world) = worlds.iter().find(|world| cli.parts(world.size).contains(&Part::Summaries)) {
+        served::summaries::run_on_company(report, world)?;
+    }
+    if let Some(world) = worlds.iter().find(|world| cli.parts(world.size).contains(&Part::Map)) {
+        served::map::run_on_company(report, world)?;
+    }
     Ok(())
 }
