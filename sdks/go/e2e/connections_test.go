@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"encoding/pem"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -36,14 +35,22 @@ func (l *mortalListener) Accept() (net.Conn, error) {
 	return mortalConnection{connection, func() bool { return l.generation.Load() != born }}, err
 }
 
+// Read drops what a dead connection receives, and passes every error on unchanged. After each response, the server
+// interrupts its own read with a deadline. With any other error it would close the connection, which is not silent.
 func (c mortalConnection) Read(bytes []byte) (int, error) {
-	count, err := c.Conn.Read(bytes)
-	// After each response, the server interrupts its own read with a deadline. If that error became the end of the
-	// stream, the server would close the connection, and the client would spend its only retry at once.
-	if err == nil && c.isDead() {
-		_, _ = io.Copy(io.Discard, c.Conn)
-		return 0, io.EOF
+	for {
+		count, err := c.Conn.Read(bytes)
+		if err != nil || !c.isDead() {
+			return count, err
+		}
 	}
+}
+
+// Write returns late, so that the client's next request arrives before the server has interrupted its own read.
+// Without the pause, that happens only on a busy machine.
+func (c mortalConnection) Write(bytes []byte) (int, error) {
+	count, err := c.Conn.Write(bytes)
+	time.Sleep(20 * time.Millisecond)
 	return count, err
 }
 
