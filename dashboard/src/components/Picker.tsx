@@ -80,6 +80,8 @@ export function Picker({ label, useChoices, value, onChange, placeholder, inline
       <Popover className="popover" placement="bottom start" offset={4}>
         {cut && <p className="popover-cut small">{cut}</p>}
         <ListBox<Choice>
+          // While the search runs, the list still has the choices for the earlier text.
+          render={(attributes) => <div {...attributes} aria-busy={isSearching} />}
           renderEmptyState={() =>
             error
               ? errorMessage(error)

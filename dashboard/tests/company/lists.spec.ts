@@ -1,5 +1,6 @@
 // What only shows with many objects and people: paths, long names, and lists that sort, search and select.
 
+import { EventEmitter, once } from "node:events";
 import type { Locator } from "@playwright/test";
 import { expect, test } from "../support/test";
 
@@ -34,9 +35,14 @@ test("objects of one name are told apart by their paths", async ({ company: ada 
   const lobbies = page.getByRole("option", { name: "Lobbies", exact: true });
   await expect(lobbies).toHaveCount(8);
   expect(new Set(await lobbies.allTextContents()).size).toBe(8);
+  const gate = new EventEmitter();
+  const opened = once(gate, "open");
+  await page.route(/=south/, (route) => opened.then(() => route.fallback()));
   await ada.type("Scope", "south staging lobbies");
+  await expect(page.getByRole("listbox")).toHaveAttribute("aria-busy", "true");
+  gate.emit("open");
   await expect(lobbies).toHaveText([/folder in South America \/ Staging/]);
-  await lobbies.click();
+  await lobbies.click({ scroll: "none" });
   const path = "South America / Staging / Lobbies";
   await expect(ada.dialog.getByRole("combobox", { name: "Scope" })).toHaveValue(path);
   await ada.pick("Role", "Builder");

@@ -156,8 +156,11 @@ export class User {
     // Typing at the edge of the window scrolls the page, which closes the list until the next key is pressed.
     await this.field(label, within).evaluate((field) => field.scrollIntoView({ block: "center" }));
     await this.type(label, name, within);
-    const option = this.page.getByRole("listbox").getByRole("option", { name, exact: true }).first();
-    if (this.input === "mouse") return option.click();
+    // An option that is listed before the search has ended is about to move.
+    const found = this.page.locator("[role=listbox][aria-busy=false]");
+    const option = found.getByRole("option", { name, exact: true }).first();
+    // Playwright would scroll the page before it repeats a click, and so close the list.
+    if (this.input === "mouse") return option.click({ scroll: "none" });
     await expect(async () => {
       await expect(option).toBeVisible();
       if ((await option.getAttribute("data-focused")) === null) await this.page.keyboard.press("ArrowDown");
