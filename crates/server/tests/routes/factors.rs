@@ -43,7 +43,7 @@ pub(crate) async fn prepare(api: &Api, row: &RouteRule, mut prepared: PreparedRe
 }
 
 /// Begins to add an authenticator app, and returns the body that confirms it.
-async fn confirmation(api: &Api, session: &str) -> Value {
+pub(crate) async fn confirmation(api: &Api, session: &str) -> Value {
     let begun = api.by(session, "POST", "/user/me/factors/enrolments", json!({"kind": "code"})).await.ok(200);
     let app = Totp::from_url(begun.body["code"]["uri"].as_str().unwrap()).unwrap();
     let seconds = u64::try_from(api.control.now().as_micros() / 1_000_000).unwrap();

@@ -3,6 +3,7 @@
 
 use crate::{
     as_of::OffsetClock,
+    factors,
     support::{Api, PASSWORD},
 };
 use charter_control::Config;
@@ -62,6 +63,11 @@ async fn sessions_that_follow_a_temporary_password_ask_for_a_new_password() {
     }
     let proved = api.by(&bob, "POST", "/session/step-up", json!({"password": PASSWORD})).await.ok(201);
     assert_eq!(proved.body["must_change_password"], true);
+
+    let secret = proved.body["secret"].as_str().unwrap();
+    let first_factor = factors::confirmation(&api, secret).await;
+    let added = api.by(secret, "POST", "/user/me/factors", first_factor).await.ok(201);
+    assert_eq!(added.body["session"]["must_change_password"], true);
 }
 
 struct Session {
