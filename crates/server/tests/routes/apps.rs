@@ -22,7 +22,7 @@ pub(crate) fn body(path: &str) -> Value {
     }
 }
 
-fn first_deploy() -> Value {
+pub(crate) fn first_deploy() -> Value {
     json!({"actors": {"room": component()}, "access": {"room": "existing"}})
 }
 

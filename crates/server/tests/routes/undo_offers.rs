@@ -1,6 +1,6 @@
 //! The history offers an undo for the commands that can be undone.
 
-use crate::{integrations::create_empty, support::Api};
+use crate::{apps, factors, integrations::create_empty, support::Api};
 use serde_json::{Value, json};
 
 /// Each line has a method, a path and a body. `{id}` is the id in the response to the line before.
@@ -40,6 +40,12 @@ POST /users/robot/reactivate null
 POST /users/bob/offboard {}
 "#;
 
+const AGENTS: &str = r#"
+POST /agents {"name": "eu-9"}
+POST /agents/eu-9/revoke null
+DELETE /agents/eu-9 null
+"#;
+
 const OF_APPLICATION: &str = r#"
 POST /groups {"slug": "team"}
 DELETE /groups/{id} null
@@ -72,7 +78,8 @@ async fn assert_offers_agree(api: &Api, sender: &str, requests: &str) {
 
 #[tokio::test]
 async fn offers_agree_with_undos_after_each_change() {
-    for requests in [ACCESS, CEILINGS, ACCOUNTS] {
+    let deploy = format!("POST /apps/acme/wiki/deploy {}", apps::first_deploy());
+    for requests in [ACCESS, CEILINGS, ACCOUNTS, AGENTS, &deploy] {
         let api = Api::populated().await;
         api.user_without_token("bob").await;
         assert_offers_agree(&api, &api.admin, requests).await;
@@ -84,6 +91,16 @@ async fn offers_agree_with_undos_of_changes_by_an_application() {
     let api = Api::populated().await;
     let token = create_empty(&api, "docs").await;
     assert_offers_agree(&api, &token, OF_APPLICATION).await;
+}
+
+#[tokio::test]
+async fn offers_agree_with_undos_of_second_factors() {
+    let api = Api::populated().await;
+    api.user_without_token("bob").await;
+    let bob = api.sign_in("bob").await;
+    let addition = format!("POST /user/me/factors {}", factors::confirmation(&api, &bob).await);
+    assert_offers_agree(&api, &bob, &addition).await;
+    assert_offers_agree(&api, &api.admin, "DELETE /users/bob/factors null").await;
 }
 
 #[tokio::test]
