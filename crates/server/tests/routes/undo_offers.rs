@@ -78,8 +78,7 @@ async fn assert_offers_agree(api: &Api, sender: &str, requests: &str) {
 
 #[tokio::test]
 async fn offers_agree_with_undos_after_each_change() {
-    let deploy = format!("POST /apps/acme/wiki/deploy {}", apps::first_deploy());
-    for requests in [ACCESS, CEILINGS, ACCOUNTS, AGENTS, &deploy] {
+    for requests in [ACCESS, CEILINGS, ACCOUNTS, AGENTS] {
         let api = Api::populated().await;
         api.user_without_token("bob").await;
         assert_offers_agree(&api, &api.admin, requests).await;
@@ -94,13 +93,29 @@ async fn offers_agree_with_undos_of_changes_by_an_application() {
 }
 
 #[tokio::test]
-async fn offers_agree_with_undos_of_second_factors() {
+async fn offers_agree_with_undos_of_deploys() {
     let api = Api::populated().await;
-    api.user_without_token("bob").await;
-    let bob = api.sign_in("bob").await;
-    let addition = format!("POST /user/me/factors {}", factors::confirmation(&api, &bob).await);
-    assert_offers_agree(&api, &bob, &addition).await;
-    assert_offers_agree(&api, &api.admin, "DELETE /users/bob/factors null").await;
+    // The first deploy also registers an object type, which alone rules out an undo.
+    for app in ["wiki", "forum"] {
+        let deploy = format!("POST /apps/acme/{app}/deploy {}", apps::first_deploy());
+        assert_offers_agree(&api, &api.admin, &deploy).await;
+    }
+}
+
+#[tokio::test]
+async fn offers_agree_with_undos_of_second_factors() {
+    for removal in [
+        "DELETE /users/bob/factors null",
+        r#"PATCH /users/bob {"kind": "service"}"#,
+        "POST /users/bob/offboard {}",
+    ] {
+        let api = Api::populated().await;
+        api.user_without_token("bob").await;
+        let bob = api.sign_in("bob").await;
+        let addition = format!("POST /user/me/factors {}", factors::confirmation(&api, &bob).await);
+        assert_offers_agree(&api, &bob, &addition).await;
+        assert_offers_agree(&api, &api.admin, removal).await;
+    }
 }
 
 #[tokio::test]
