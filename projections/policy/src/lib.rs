@@ -17,7 +17,7 @@ mod error;
 pub mod features;
 mod fold;
 mod list_filter;
-mod queries;
+mod lookups;
 mod query_types;
 mod questions;
 mod snapshot;
@@ -41,7 +41,7 @@ pub use features::{
     modules::{InstalledModule, ModuleConnection, UninstallStage},
 };
 pub use list_filter::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
-pub use queries::{
+pub use lookups::{
     built_in_groups::BuiltInGroup,
     credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit},
     escalations::{escalation_grant, potential_grants},

@@ -1,4 +1,4 @@
-//! Queries for the data of a policy, by area: look-ups by id and by name, and lists in order of creation. Must not
+//! Lookups of the data of a policy, by area: by id and by name, and as lists in order of creation. Must not
 //! decide anything.
 
 mod applicability;
