@@ -6,7 +6,7 @@ use charter_http_core::{
     rule::Gate::{Key, Public, SignedIn},
 };
 
-pub const ROUTES: &[Route] = charter_http_core::routes! {
+pub static ROUTES: &[Route] = charter_http_core::routes! {
     read   GET    "/.well-known/authzen-configuration", Public, [], routes::configuration;
     check  POST   "/access/v1/evaluation", Key("core.decision.read"), [],
            routes::evaluation + ForIntegrations + RecordsCaller + DeniesOnError;

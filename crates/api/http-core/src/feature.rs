@@ -13,6 +13,8 @@ pub type Answer<'a, T> = BoxFuture<'a, Result<T, Problem>>;
 /// A feature's part of the API. What it keeps while it runs is in `HttpConfig::feature_states`.
 #[derive(Debug)]
 pub struct Feature {
+    /// The feature's access table. Declare it as a `static`: the handlers of a `const` are compiled in each crate that
+    /// uses the table, and at that crate's level of optimisation.
     pub routes: &'static [Route],
     /// The error codes that the feature adds, for the API document and the manual.
     pub codes: &'static [CodeTable],

@@ -61,13 +61,13 @@ const CREATES: Gate = Gate::TypeKey(TypeKey::Create);
 const MANAGES: Gate = Gate::TypeKey(TypeKey::Manage);
 
 /// The routes of a server that has the manual. They are no part of the API.
-pub(crate) const MANUAL_ROUTES: &[Route] = routes! {
+pub(crate) static MANUAL_ROUTES: &[Route] = routes! {
     read   GET    "/docs", Public, [OTHERS], manual::redirect;
     read   GET    "/docs/", Public, [OTHERS], manual::serve;
     read   GET    "/docs/{*file}", Public, [OTHERS], manual::serve;
 };
 
-pub(crate) const ROUTES: &[Route] = routes! {
+pub(crate) static ROUTES: &[Route] = routes! {
     read   GET    "/healthz", Public, [], health::healthz + Probe + Monitored;
     read   GET    "/readyz", Public, [], health::readyz + Probe + Monitored;
     read   GET    "/metrics", Key("core.projection.read"), [], health::metrics + Monitored + ServedWhenStale;
