@@ -102,7 +102,8 @@ impl<'e> Changes<'e> {
         if self.inactive_users.contains(&asked.user) {
             return Some(LapseCause::RequesterInactive);
         }
-        // The end of a request for a hidden object would show that there was one.
+        // A request lapses when its object is deleted, unless the object was hidden from the requester. The lapse would
+        // tell the requester that the hidden object had existed.
         if !asked.is_hidden && asked.object.is_some_and(|object| self.deleted_objects.contains(&object)) {
             return Some(LapseCause::ObjectDeleted);
         }

@@ -63,7 +63,8 @@ impl Allowance {
 }
 
 pub(crate) fn steps_for(policy: &Policy, command: &Command, ctx: &Context<'_>) -> u64 {
-    // Permanent administrators and housekeeping have no one whom they could ask instead.
+    // Set no work limit for permanent administrators and the server's housekeeping, because no caller with a larger
+    // budget could run the command for them. Commands that only remove access have no limit either.
     if policy.holds_any_content(ctx.caller, ctx.now) || only_takes_away(policy, command) {
         return u64::MAX;
     }
@@ -77,7 +78,8 @@ fn only_takes_away(policy: &Policy, command: &Command) -> bool {
         |group: GroupId| policy.grants_of(Subject::Group(group)).any(|it| it.effect == Effect::Deny);
     match command {
         Command::RevokeGrant(it) => policy.grant(it.grant).is_some_and(|grant| grant.effect == Effect::Allow),
-        // The groups of an integration may have very many grants, which its own commands never have to read.
+        // Removing a member only takes access away if the group has no deny and no ceiling binds it. Rule out an
+        // integration's groups first, because they may have too many grants to scan for a deny.
         Command::RemoveMember(it) => {
             policy.integration_of_group(it.group).is_none()
                 && !has_deny(it.group)

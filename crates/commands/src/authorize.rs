@@ -19,7 +19,8 @@ pub(crate) fn core_key(text: &'static str) -> Result<PermissionKey, Refusal> {
 
 /// Requires a permission of `core` on the platform.
 pub(crate) fn require_global(policy: &Policy, ctx: &Context<'_>, key: &'static str) -> Result<(), Refusal> {
-    // `confinement` has checked that the command concerns only what belongs to the integration.
+    // An integration needs no grant to manage its own resources, so check only that its token allows the permission.
+    // The `confinement` module has already checked that the command concerns only those resources.
     if policy.integration_served_by(ctx.caller).is_some() && Integration::manages_with(key) {
         return require_token_permission(ctx, &core_key(key)?);
     }
@@ -58,7 +59,7 @@ fn check_permission(
 fn to_refusal(error: &AccessError, key: &PermissionKey, scope: Scope) -> Refusal {
     match error {
         AccessError::TokenTooNarrow { .. } => token_too_narrow(key.as_str()),
-        // A policy is never unavailable, and no decision is made without one.
+        // `Unavailable` can't occur here, because a command is always decided against a policy in memory.
         AccessError::Forbidden { .. } | AccessError::UnknownPermission(_) | AccessError::Unavailable(_) => {
             needs_permission(key, scope)
         }

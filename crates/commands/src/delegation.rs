@@ -24,7 +24,8 @@ pub(crate) fn require_held(
     reach: Reach,
     duration: RequiredDuration,
 ) -> Result<(), Refusal> {
-    // What an integration's roles and accounts need platform-wide has an effect only in its folder.
+    // When an integration needs its own permissions platform-wide, for example to create a role, check them on its
+    // folder instead. Its roles and accounts have an effect only in that folder.
     let is_own = |integration: &&Integration| {
         content
             .iter()
@@ -87,7 +88,8 @@ pub(crate) fn require_group_grants_held<'p>(
             Effect::Allow => allows,
             Effect::Deny => RequiredDuration::Until(None),
         };
-        // A user who shares with a home's group trusts its managers, also where nothing is inherited.
+        // If the group belongs to a home, check the caller's permissions on the home instead of the grant's scope.
+        // Sharing with such a group means trusting the home's managers, even on objects that don't inherit.
         let grant = match home_of_subject(policy, grant.subject) {
             Some(home) => GrantView { scope: Scope::Object(home), reach: Reach::ALL, ..grant },
             None => grant,
@@ -142,7 +144,8 @@ pub(crate) fn require_capped_held(
             Some(keys) => items(keys),
             None => vec![core_key("core.grant.manage")?.into()],
         };
-        // The policy is asked directly, because `require_held` lets an integration's folder stand for the platform.
+        // Call `Policy::require_held` directly. This file's `require_held` would accept an integration's permissions on
+        // its own folder for a platform-wide ceiling.
         let held = policy.require_held(
             ctx.caller,
             &needed,
@@ -251,7 +254,7 @@ pub(crate) fn require_administrator_or_integration(
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     match ctx.caller {
-        // A module holds every permission, and is still no administrator.
+        // Refuse modules explicitly. A module passes every check of held permissions, but is not an administrator.
         Caller::Module(_) => Err(Refusal::new(Code::NotHeld, "only an administrator can do this")),
         caller if policy.integration_served_by(caller).is_some() => require_unrestricted_token(ctx),
         _ => require_administrator(policy, ctx, RequiredDuration::Until(None)),

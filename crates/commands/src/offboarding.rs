@@ -107,7 +107,8 @@ impl Decide for OffboardUser {
         self.require_valid(policy, ctx)?;
         let mut has = Belongings::of(policy, self.user, ctx.now);
         if self.account == AccountEnd::WithdrawInvitation {
-            // The account is erased at once, so its denies can't stay.
+            // Revoke the user's denies as well as their allows. Withdrawing an invitation erases the account at once,
+            // and an erased account must have no grants.
             let all = policy.grants_of(Subject::User(self.user)).filter(|grant| !grant.is_owner_grant);
             has.grants = all.map(|grant| grant.id).collect();
         }
@@ -125,7 +126,8 @@ impl Decide for OffboardUser {
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
         let mut staged = StagedPolicy::new(policy);
-        // The steps would end the escalations one by one, and each would search again for what rests on them.
+        // End all of the user's escalations at once, which is cheaper. Otherwise the subcommands below would end them
+        // one by one, and each would repeat the search for dependent grants.
         staged.add(end_escalations_of(policy, self.user, "its requester was offboarded", ctx)?, ctx)?;
         for step in steps.iter().chain([&self.end_of_account()]) {
             if has_target(staged.policy(), step) {
@@ -179,7 +181,8 @@ impl OffboardUser {
                 steps.push(EndSessions { user }.into());
             }
         }
-        // The leaver may have made these steps costly to check, so they have a budget of their own.
+        // Give these subcommands a separate work budget, and skip those that exceed it. Otherwise the leaver could
+        // block their own offboarding by making the subcommands expensive to check.
         let last_step = work::steps_taken() + Allowance::Large.command_steps() / 2;
         for step in steps.iter().take(OFFBOARDING_STEPS_MAX) {
             staged.decide_next_unless_refused(step, last_step.saturating_sub(work::steps_taken()), ctx)?;

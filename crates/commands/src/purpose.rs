@@ -22,7 +22,8 @@ pub(crate) fn require_purpose(
 ) -> Result<Option<Event>, Refusal> {
     let event: Event = match (ctx.purpose, command) {
         (None, _) => return Ok(None),
-        // The server repeats the reason of a request that was checked, or of its operator.
+        // Skip the check for the server's own commands. Their reason comes from the operator, or is copied from a
+        // request that was already checked.
         _ if matches!(ctx.caller, Caller::System) => return Ok(None),
         (Some(Purpose::Undo(first)), Command::Undo(undo)) if undo.first() == first => {
             HistoryUndone { first, last: undo.last() }.into()

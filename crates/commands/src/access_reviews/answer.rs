@@ -150,7 +150,8 @@ impl<'a> Answering<'a> {
 fn revoke_all(policy: &Policy, items: &[&ReviewItem], ctx: &mut Context<'_>) -> Result<Vec<Event>, Refusal> {
     let mut staged = StagedPolicy::new(policy);
     for item in items {
-        // What was granted during an escalation ends with the eligibility, which may be an earlier item.
+        // Skip access that is already gone. Revoking an eligibility earlier in this loop also ends its escalations and
+        // the grants that depend on them.
         if staged.policy().still_has(&item.access, ctx.now) {
             let decided = staged.decide_next(&revocation(&item.access), ctx);
             decided.map_err(|refusal| Answer::Revoke.refused(item.number, refusal))?;

@@ -24,7 +24,8 @@ impl Decide for ChangeAccessReview {
         let by = calling_administrator(policy, ctx)?;
         let review = find(policy, self.review)?;
         require_open(review, ctx)?;
-        // An earlier date would revoke what its reviewers were promised time for.
+        // The due date can only be postponed. An earlier date could revoke unanswered items before the reviewers have
+        // had the time that they were promised.
         let earliest = review.started.due_at;
         let latest = review.started_at.plus_seconds(DAYS_MAX * DAY_SECONDS).max(earliest);
         let due_at = self.due_at.unwrap_or(earliest);

@@ -64,7 +64,8 @@ impl Decide for SettleAccessReview {
         if !review.is_due(ctx.now) {
             return Ok(CommandEvents::unchanged());
         }
-        // The starter's own access comes last, because the other revocations need it.
+        // Sort the access of the user who started the review to the end. The revocations run as that user, who needs
+        // their own access to revoke the other items.
         let own: Vec<Subject> = policy.subjects_of(review.started.by).collect();
         let mut unanswered: Vec<&ReviewItem> = review.unanswered().collect();
         unanswered.sort_by_key(|item| own.contains(&item.access.subject()));
@@ -177,7 +178,8 @@ fn at_date(
     if !review.started.revoke_unanswered {
         return Fate::Stays(None);
     }
-    // After an outage or a jump of the clock, the reviewers may not have had their time.
+    // Keep the access if the review closes more than a day late. The delay suggests an outage or a clock jump, so the
+    // reviewers may not have had time to answer.
     if ctx.now > review.started.due_at.plus_seconds(DAY_SECONDS) {
         return Fate::Stays(Some("closed_late"));
     }
@@ -223,7 +225,8 @@ fn may_gain(before: &Policy, departure: &Event, user: UserId, ctx: &Context<'_>)
         steps_max: STEPS_OF_COMPARISON_MAX,
     };
     let summary = before.summarize(ctx.now, &after, ctx.now, &options);
-    // A summary says nothing about what a suspended user would have once they are active again.
+    // Assume a gain for a user who is neither active nor invited. The summary does not show what a suspended user would
+    // have once they are active again.
     let is_compared =
         before.user(user).is_some_and(|it| matches!(it.status, UserStatus::Active | UserStatus::Invited));
     !is_compared

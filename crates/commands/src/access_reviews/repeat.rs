@@ -60,7 +60,8 @@ impl Decide for RepeatAccessReview {
                 repeats: true,
             },
         };
-        // The series goes on if this user has left. Its revocations are then refused, and the evidence says so.
+        // Start the next review in the name of the user who set the terms, even if that user has left. In that case the
+        // review's automatic revocations are refused, and the review records the refusals.
         next.start(policy, terms.by, Some(self.review), ctx)
     }
 }

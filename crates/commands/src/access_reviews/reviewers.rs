@@ -91,7 +91,8 @@ impl<'a> Reviewer<'a> {
         if let Some(known) = self.is_own.get(&subject) {
             return *known;
         }
-        // No user could review what is shared with all people, if that were their own.
+        // Grants to built-in groups such as `@people` don't count as the reviewer's own. Otherwise no user could review
+        // them.
         let is_everyone =
             matches!(subject, Subject::Group(group) if self.policy.built_in_group(group).is_some());
         let is_own = !is_everyone && (self.is_among(subject) || self.keeps_an_account_of(subject));

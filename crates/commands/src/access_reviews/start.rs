@@ -121,7 +121,8 @@ impl StartAccessReview {
             }
             if self.terms != ReviewTerms::default() {
                 let ReviewTerms { reviewers, without_memberships, .. } = self.terms.clone();
-                // The first part repeats the whole scope.
+                // If a large review is split into parts, mark only the first part as repeating. Its repetition covers
+                // the whole scope again, so repeating the other parts would create duplicates.
                 let repeats = self.terms.repeats && part == 1;
                 let terms = AccessReviewTermsSet {
                     review,

@@ -77,7 +77,7 @@ impl Decide for IssueBootstrapToken {
             ));
         }
         let expires_at = self.expires_at.unwrap_or(ctx.now.saturating_add_micros(60 * MINUTE_MICROS));
-        // The minute is for a client whose clock is ahead.
+        // Accept an expiry up to one minute beyond the 24 hours, because the client's clock may be ahead.
         if expires_at <= ctx.now || expires_at > ctx.now.saturating_add_micros(DAY_MICROS + MINUTE_MICROS) {
             let detail = "a bootstrap token must expire within the next 24 hours";
             return Err(Refusal::for_field(Code::InvalidTime, "expires_at", detail));

@@ -90,7 +90,8 @@ impl Decide for ReportAgent {
                 CommandEvents::single(AgentConnected { agent, connection, version, runtimes })
             }
             AgentReport::Rotated(certificate) => {
-                // Otherwise the holder of a copied key could rotate twice, and so avoid the alarm.
+                // Refuse a rotation that is not due. Only the most recently replaced certificate raises an alarm when
+                // it is used, so an attacker with a copied key could avoid the alarm by rotating twice.
                 require_state(held.is_rotation_due(ctx.now), "no rotation is due")?;
                 require_state(
                     held.certificate.fingerprint == self.fingerprint,
@@ -105,7 +106,8 @@ impl Decide for ReportAgent {
             }
             AgentReport::Claimed(job) => {
                 require_state(open(job)?.state == JobState::Queued, "the job was claimed before")?;
-                // The node does not learn why: it could be a user's permission.
+                // Give the node the same message for every obstacle. The real reason could reveal that a user has lost
+                // a permission.
                 require_state(job_obstacle(policy, open(job)?, ctx.now).is_none(), "the job was withdrawn")?;
                 CommandEvents::single(AgentJobStarted { agent, job })
             }
@@ -115,7 +117,8 @@ impl Decide for ReportAgent {
                 }
                 _ => CommandEvents::unchanged(),
             },
-            // A queued job can end too: after a restore of the database, only the agent remembers that it ran.
+            // Accept the result even if the job is still queued. A database restore may have lost the job's start, so
+            // that only the agent knows that the job ran.
             AgentReport::Finished(job, outcome, detail) => CommandEvents::single(AgentJobFinished {
                 agent,
                 job: open(job)?.id,

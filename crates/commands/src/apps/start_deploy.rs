@@ -96,7 +96,7 @@ impl StartDeploy {
                 registration = Some(event);
             }
         }
-        // `TENANT/APP` can be one character longer than a display name.
+        // Fall back to `APP` as the display name, because `TENANT/APP` can exceed the length limit by one character.
         let short = self.app.as_str().rsplit('/').next().unwrap_or_default();
         let create = CreateObject {
             object_type: parse_constant(APP)?,

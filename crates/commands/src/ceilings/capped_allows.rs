@@ -25,7 +25,8 @@ impl Allow {
                 Some(Self { user, content: e.content.clone(), scope: e.scope })
             }
             Event::AccessRequestOpened(e) => {
-                // A refusal because of the folder of a hidden object would show that the object exists.
+                // If the object is hidden from the requester, check only platform-wide ceilings. A refusal caused by a
+                // ceiling on the object or its folders would reveal that the object exists.
                 let scope = e.object.filter(|_| !e.is_hidden).map_or(Scope::Global, Scope::Object);
                 Some(Self { user: e.user, content: e.content.clone(), scope })
             }

@@ -32,7 +32,8 @@ impl StagedChanges<'_, '_> {
         }
         let issue = self.to_command(goal);
         let Comparison { existing, replaced, changed } = self.compare(&issue);
-        // It is sent even if it exists, so that only a caller who could issue the grant learns that.
+        // Run `IssueGrant` for an existing grant too, so that its guards hide the grant from callers who could not
+        // issue it.
         let id = match self.send(issue) {
             Err(refusal) if refusal.code == Code::AlreadyGranted => existing,
             Err(refusal) if refusal.code == Code::DeprecatedPermission && existing.is_some() => existing,
@@ -61,7 +62,7 @@ impl StagedChanges<'_, '_> {
     fn compare(&self, issue: &IssueGrant) -> Comparison {
         let (same, mut others): (Vec<_>, Vec<_>) =
             self.grants_like(issue).into_iter().partition(|grant| issue.is_same_grant(grant, &issue.content));
-        // An escalation ends by its own rules.
+        // Never replace the grant of an escalation, because the escalation decides when that grant ends.
         others.retain(|grant| !self.policy().is_escalation_grant(grant.id));
         let mut changed = Vec::new();
         if others.iter().any(|grant| grant.not_before != issue.not_before) {
@@ -120,7 +121,8 @@ impl StagedChanges<'_, '_> {
             return Ok(false);
         }
         let mut issue = self.to_command(goal);
-        // A group may have the grant although the caller can't read the group, or an integration may no longer name it.
+        // If the caller can't resolve the group's name, resolve it as the system. A grant must stay revocable when the
+        // caller can't read its group, or when an integration may no longer name the group.
         if let SubjectName::Group(name) = &goal.subject
             && let Some(group) =
                 [self.ctx.caller, &Caller::System].iter().find_map(|it| self.policy().group_by_name(it, name))
@@ -131,7 +133,8 @@ impl StagedChanges<'_, '_> {
         let selected = candidates.filter(|grant| selects(self.policy(), grant, &issue));
         let alike: Vec<GrantId> = selected.map(|grant| grant.id).collect();
         let existed = !alike.is_empty();
-        // Without such a grant, success would show that the object exists, unless a missing object succeeds too.
+        // Callers may give up their own allows without the permission to manage grants. If no grant matched, that
+        // exemption applies only to callers who may know whether the object exists, because success would reveal it.
         let may_know_scope = existed || self.may_know_missing_scope(goal);
         if !(self.is_own_allow(&issue) && may_know_scope) {
             require_manage_over(self.policy(), self.ctx, issue.scope, goal.reach, RequiredDuration::Now)?;
@@ -155,7 +158,8 @@ impl StagedChanges<'_, '_> {
 
     fn revoke(&mut self, grants: Vec<GrantId>) -> Result<(), Refusal> {
         for grant in grants {
-            // One may have ended with the escalation that an earlier one began.
+            // Skip a grant that is already gone. Revoking an escalation's grant earlier in this loop also revokes the
+            // grants that depend on the escalation.
             if self.policy().grant(grant).is_some() {
                 self.send(RevokeGrant { grant })?;
             }

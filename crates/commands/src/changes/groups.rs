@@ -33,7 +33,7 @@ impl StagedChanges<'_, '_> {
 
     /// Makes these users the only members. Returns whether anything differed.
     fn set_members(&mut self, group: GroupId, members: &[UserId]) -> Result<bool, Refusal> {
-        // The result shows who the members are, so an unchanged list needs the permission too.
+        // Require the permission even if nothing changes, because the result "unchanged" reveals the group's members.
         require_for_group(self.policy(), self.ctx, group, "core.group.manage")?;
         let wanted: BTreeSet<UserId> = members.iter().copied().collect();
         let leaving: Vec<UserId> =
@@ -102,7 +102,8 @@ impl StagedChanges<'_, '_> {
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
         let is_group_missing = self.policy().group(group).is_none();
-        // A group that is not the caller's is refused for any name, so that the refusal does not show who exists.
+        // Treat `NotFound` as "already removed" only if the group or the user is missing. If the group exists but is
+        // out of the caller's reach, keep the refusal for every user, so that it does not reveal which users exist.
         let is_missing = |refusal: &Refusal| is_group_missing || refusal.field.as_deref() == Some("user");
         match self.send(RemoveMember { group, user }) {
             Err(refusal) if refusal.code == Code::NotFound && is_missing(&refusal) => {

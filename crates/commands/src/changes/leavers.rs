@@ -10,7 +10,8 @@ use charter_policy::Policy;
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_has_left(&mut self, leaver: &Leaver) -> Result<ItemResult, Refusal> {
-        // Any other caller may not see all that the user has, and would learn of it from a refusal.
+        // Only an integration that acts as itself may remove a leaver. Other callers may not see all of the leaver's
+        // objects, grants and groups, and a refusal could reveal them.
         if self.policy().integration_served_by(self.ctx.caller).is_none() {
             let detail = "`leaver` is for an integration that acts as itself";
             return Err(Refusal::new(Code::IntegrationBoundary, detail));
@@ -33,7 +34,8 @@ impl StagedChanges<'_, '_> {
                     ));
                 }
                 Command::TransferObject(_) => self.send_for("heir", step)?,
-                // The grant may have ended with an escalation that rested on an earlier step.
+                // Skip a grant that is already gone. An earlier command of this loop may have ended an escalation,
+                // which also revokes the grants that depend on the escalation.
                 Command::RevokeGrant(it) if self.policy().grant(it.grant).is_none() => {}
                 _ => self.send_for("user", step)?,
             }

@@ -20,7 +20,8 @@ use charter_policy::{Caller, ObjectView, UserStatus};
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_object(&mut self, goal: &ObjectGoal) -> Result<ItemResult, Refusal> {
-        // A hidden object is treated as a missing one. Creating it is then refused as it would be by itself.
+        // Treat an object that the caller can't see as missing. The attempt to create it then gets the same refusal as
+        // a plain `CreateObject`, and reveals nothing more.
         let found = self.find_object(&goal.object).filter(|object| can_see(self.policy(), self.ctx, object));
         let Some(object) = found else { return self.create_object(goal) };
         require_unchanged(self.ctx, object.changed_at)?;

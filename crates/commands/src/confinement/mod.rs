@@ -65,7 +65,8 @@ fn decide_for(
     let added =
         |resource| Event::from(IntegrationResourceAdded { integration: integration.service, resource });
     let created: Vec<Event> = decided.events.iter().filter_map(created_resource).map(added).collect();
-    // These come first, so that no state has a user of an integration among the people of the installation.
+    // Put the events that assign the new resources to the integration first. Otherwise a new user of the integration
+    // would briefly count as a member of the built-in group `@people`.
     decided.events.splice(0..0, created);
     Ok(decided)
 }

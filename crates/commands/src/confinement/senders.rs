@@ -144,7 +144,8 @@ impl Sender<'_> {
                 "grant",
                 self.policy.grant(it.grant).is_some_and(|grant| self.is_in_folder(grant.scope)),
             ),
-            // It sees only the requests in its folder, and the grant of a yes is checked as a step.
+            // Answers to access requests need no check here. An integration sees only the requests in its folder, and
+            // an approval runs `IssueGrant` as a subcommand, which is checked above.
             Command::GrantAccessRequest(_) | Command::DeclineAccessRequest(_) => Ok(()),
             _ => return None,
         })
@@ -164,7 +165,8 @@ impl Sender<'_> {
             Command::CreateGroup(it) => self.home(&it.slug),
             Command::RenameGroup(it) => self.own_group(it.group),
             Command::DeleteGroup(it) => self.own_group(it.group),
-            // `require_known_member` follows the guards, so that only a user who may add members learns who exists.
+            // When the integration acts for a user, check only the group here. `require_known_member` checks the new
+            // member after the command's guards, so that only a user who may add members learns which users exist.
             Command::AddMember(it) if self.acted_for.is_some() => self.own_group(it.group),
             Command::AddMember(it) => self.own_group(it.group).and(self.known_user("user", it.user)),
             Command::RemoveMember(it) => self.own_group(it.group),
@@ -193,7 +195,8 @@ impl Sender<'_> {
             Content::Keys(keys) => self.grantable("keys", keys.iter().map(|key| key.as_str()))?,
             Content::Role(id) => {
                 found("role", self.policy.is_role_known_to(self.integration, *id))?;
-                // An administrator may have added to one of its own roles.
+                // Check the role's permissions even if the integration owns the role. An administrator may have added
+                // permissions that the integration must not grant.
                 let content = self.policy.role(*id).map(|role| role.permissions).unwrap_or_default();
                 self.grantable("role", content.iter().map(|item| item.as_str()))?;
             }

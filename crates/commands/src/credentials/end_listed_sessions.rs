@@ -33,7 +33,8 @@ impl Decide for EndListedSessions {
         }
         let mut events = Vec::new();
         for session in &self.sessions {
-            // An account that was stopped since the listing has lost its sessions, and must not fail the rest.
+            // Skip users who were suspended or deleted after the sessions were listed. Their sessions have already
+            // ended, and a refusal would fail the whole command.
             if policy.user(session.user).is_some_and(|user| user.is_active()) {
                 events.extend(session.decide(policy, ctx)?.events);
             }

@@ -102,7 +102,8 @@ impl IssueToken {
 
     /// The token's own end does not help: within its time, it could give away all that the service has.
     fn require_holds_all_of_service(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
-        // An escalation can be ended early, and the token would stay.
+        // A caller who relies on an escalation must hold the service's permissions permanently. The escalation could be
+        // revoked early, and the token would outlive it.
         let is_escalated = ctx
             .caller
             .user()
@@ -162,8 +163,8 @@ impl IssueToken {
             if grant.effect == Effect::Deny || !grant.is_active(ctx.now) {
                 continue;
             }
-            // Each item is checked separately and without the caller's token. Otherwise an item that is missing today
-            // would hide another that ends tomorrow.
+            // Check each permission separately, and ignore the limits of the caller's current token. Otherwise a
+            // permission that is missing now, which is tolerated, would mask a permission that expires too early.
             for item in content(policy, &grant).iter().filter(|item| is_included(item)) {
                 let item = std::slice::from_ref(item);
                 match policy.require_held(&owner, item, grant.scope, grant.reach, duration, ctx.now) {

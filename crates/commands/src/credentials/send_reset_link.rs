@@ -64,7 +64,7 @@ impl Decide for SendResetLink {
         if self.show_link {
             require_lasting_way_in(policy, ctx, "core.user.edit", None)?;
         }
-        // Ends every credential of the account that was created earlier, including links.
+        // This event ends the account's existing sessions and invalidates its earlier one-time links.
         Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))
     }
 }

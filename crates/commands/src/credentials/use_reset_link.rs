@@ -30,7 +30,8 @@ impl Decide for UseResetLink {
         }
         require_usable_link(policy, ctx, user, self.was_shown)?;
         let change = ChangePassword { user, has_password: true };
-        // Only a link that was shown makes its maker a keeper.
+        // A user who created the link and saw it becomes a keeper: a user who may be able to use this account. For an
+        // e-mailed link, `decide` prevents that by ending the pending link before it changes the password.
         if self.was_shown {
             change.events(policy, ctx).map(CommandEvents::new)
         } else {

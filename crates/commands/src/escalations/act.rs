@@ -105,13 +105,15 @@ impl ActOnEscalation {
     ) -> Result<(), Refusal> {
         let request = &known.request;
         let is_approver = policy.is_approver(request, by);
-        // A review, and the end of a direct escalation, must stay possible after its object is gone.
+        // Fall back to the global scope if the object was deleted. It must stay possible to review the escalation, or
+        // to revoke a direct escalation (one that a Kubernetes cluster reported).
         let scope = match request.scope {
             Scope::Object(object) if policy.object(object).is_none() => Scope::Global,
             scope => scope,
         };
         match self.action {
-            // Its role is the cluster's, so neither a token nor a user can be asked to have it.
+            // To revoke a direct escalation, neither the caller nor their token has to hold its role. That role exists
+            // only in the Kubernetes cluster, not in Charter.
             EscalationAction::Revoke if known.direct.is_some() && by == request.user => {
                 require_token_permission(ctx, &core_key(REVOKE)?)
             }

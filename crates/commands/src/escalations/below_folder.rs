@@ -33,12 +33,13 @@ pub(super) fn levels_below(
         ContentView::Role(_) => true,
     };
     for (distance, object) in chain(policy, namespace).enumerate() {
-        // On one scope, a deny to the user outranks an allow to them, and that outranks a deny to their group.
+        // Select the denies that would beat the user's grant on the folder, but lose to a grant on the namespace. A
+        // deny to the user on the namespace beats both grants, and a deny to a group on the folder loses to both.
         let would_be_outranked = |subject: &Subject| match subject {
             Subject::User(_) => object != namespace,
             Subject::Group(_) => !is_its_folder(object),
         };
-        // A deny that begins later counts too, because no command runs at that moment.
+        // Include denies that start in the future, because this check does not run again when they take effect.
         let is_denied = policy
             .subjects_of(user)
             .filter(would_be_outranked)

@@ -54,7 +54,8 @@ pub(crate) fn end_dependent_escalations(
         dangling.into_iter().map(|eligibility| EligibilityWithdrawn { eligibility }.into()).collect(),
         ctx,
     )?;
-    // The second round finds the extensions of what the first one ended.
+    // Run two passes. Ending an escalation in the first pass invalidates the requests to extend it, and the second pass
+    // ends those requests.
     for _ in 0..2 {
         let ended = ends_without_basis(before, &outcome, ctx);
         if ended.is_empty() {
@@ -166,7 +167,8 @@ const fn deleted(event: &Event) -> Option<Uuid> {
 }
 
 fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
-    // Their users need the role by other grants, and many kinds of events take that away.
+    // A user who made themselves eligible keeps the escalation only while other grants give them its role. So while
+    // such an escalation is open, every event that could take a role away needs a check.
     let has_self_given =
         || before.unfinished_escalations().any(|escalation| is_self_given(before, escalation));
     let has_one_below_folder = || {

@@ -95,7 +95,8 @@ impl ReportDirectEscalation {
             place: cut_to_line(&self.place, NAME_CHARS_MAX),
             object,
             user,
-            // Erasing a user could not remove their name from here.
+            // Record the Kubernetes user name only if no Charter user matches. The name is stored unencrypted, so
+            // erasing the user could not remove it from the log.
             cluster_user: user.is_none().then(|| cut_to_line(&self.cluster_user, NAME_CHARS_MAX)),
             role: cut_to_line(&self.role, NAME_CHARS_MAX),
             reason: cut_to_line(&self.reason, REASON_CHARS_MAX),

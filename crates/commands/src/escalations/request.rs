@@ -187,9 +187,10 @@ impl RequestEscalation {
                 && policy.has_ended_for_giver(eligibility, user, ctx.now)
         };
         let (ended, fitting): (Vec<_>, Vec<_>) = fitting.into_iter().partition(has_ended);
-        // The nearest counts, so that a folder's is no way round stricter rules further down.
+        // Use the eligibility nearest to the scope, so that an eligibility on a folder can't bypass the stricter rules
+        // of an eligibility further down.
         let nearest = fitting.iter().copied().min_by_key(|eligibility| distance(eligibility));
-        // A role or an object that does not exist is refused in the same words.
+        // An unknown role or object gets the same refusal as a missing eligibility, so the caller can't probe for them.
         let detail = match nearest {
             Some(eligible)
                 if scope.is_some() || fitting.iter().all(|other| other.scope == eligible.scope) =>
@@ -257,7 +258,7 @@ fn unmet_in_state(
 ) -> Vec<Refusal> {
     let rules = &request.rules;
     let mut unmet = Vec::new();
-    // Ordinary requests never use up those for an emergency.
+    // Count break-glass and ordinary requests separately, so that ordinary requests never use up the emergency quota.
     let own = || {
         policy
             .escalations_of(request.user)

@@ -28,7 +28,8 @@ impl Decide for RevokeGrant {
         require_token_permission(ctx, &core_key("core.grant.manage")?)?;
         let grant = policy.grant(self.grant).ok_or_else(|| Refusal::not_found("grant"))?;
         let is_own_allow = grant.effect == Effect::Allow && is_own_grant(&grant, ctx);
-        // Lifting a deny widens access permanently. Revoking an allow widens no access.
+        // To lift a deny, the caller must hold its permissions permanently, because access widens permanently. To
+        // revoke an allow, holding them now is enough.
         let duration = match grant.effect {
             Effect::Deny if ctx.is_guard_enabled(Guard::HoldPermanentlyToLiftDeny) => {
                 RequiredDuration::Until(None)

@@ -37,7 +37,7 @@ impl Decide for AddMember {
         if group.member_count >= ctx.limits.group_members {
             return Err(Refusal::limit("group", "members in a group", ctx.limits.group_members));
         }
-        // A membership never expires, so the caller must hold the content permanently.
+        // The caller must hold the group's permissions permanently, because a membership never expires.
         ctx.guard(Guard::HoldToAddMember, || {
             require_group_content_held(policy, ctx, group.id, RequiredDuration::Until(None))
         })?;
@@ -49,7 +49,7 @@ impl Decide for AddMember {
                 "a ceiling excepts this group",
             )
         })?;
-        // This check comes last, so that callers who may add no member learn nothing about users.
+        // Look up the user last, so that a caller who may not add members can't learn which users exist.
         let user = policy.user(self.user).ok_or_else(|| Refusal::not_found("user"))?;
         if user.status == UserStatus::Erased {
             return Err(Refusal::for_field(Code::InvalidState, "user", "this user was deleted"));

@@ -42,13 +42,14 @@ impl Decide for RemoveMember {
             let reads_users = require_global(policy, ctx, "core.user.read").is_ok();
             return match policy.user(self.user) {
                 None if reads_users => Err(Refusal::not_found("user")),
-                // Callers who may not read users must not see whether a user exists, so both cases give the same
-                // result.
+                // Answer "unchanged" both for a non-member and for an unknown user, so that a caller who may not read
+                // users can't tell whether the user exists.
                 Some(_) | None => Ok(CommandEvents::unchanged()),
             };
         }
         if !leaves {
-            // Any owner can name a group in an eligibility on their object. That must not keep leavers in the group.
+            // The caller must hold what the group gives, but of its eligibilities only the platform-wide ones count.
+            // Any owner can make a group eligible on their own object, which must not block the removal of members.
             let subject = Subject::Group(group.id);
             let platform_wide =
                 policy.potential_grants_of(subject).filter(|grant| grant.scope == Scope::Global);

@@ -27,7 +27,8 @@ impl Decide for DeclareHome {
         if policy.is_home(folder.id) {
             return Ok(CommandEvents::unchanged());
         }
-        // Earlier releases accepted any slug. The managers of the folder must not get such a group with its grants.
+        // Refuse if a group or role already has this home's slug prefix, which earlier releases did not reserve.
+        // Otherwise the folder's managers would gain control of that group or role, and so of its grants.
         if policy.has_groups_or_roles(folder.id) {
             let detail =
                 format!("a group or role has a slug that begins with `{}.home.`: delete it", folder.id);

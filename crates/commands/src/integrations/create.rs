@@ -83,7 +83,7 @@ impl Decide for CreateIntegration {
 impl CreateIntegration {
     fn require_name_free(&self, policy: &Policy) -> Result<(), Refusal> {
         let name = &self.catalog.namespace;
-        // The slugs of its groups and roles begin with it.
+        // The name must be a valid slug, because it is the prefix of the slugs of the integration's groups and roles.
         if let Err(fault) = name.as_str().parse::<Slug>() {
             return Err(Refusal::for_field(Code::ReservedName, "name", fault.to_string()));
         }

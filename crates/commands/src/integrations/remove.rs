@@ -177,10 +177,11 @@ fn last_step(policy: &Policy, integration: &Integration, ctx: &Context<'_>) -> R
     require_namespace_unused(policy, integration)?;
     let mut events: Vec<Event> = departures(policy, integration.folder).collect();
     events.extend(deletion(policy, integration.folder));
-    // Its users have left it with their deletion.
+    // Delete the built-in group of the integration's users. It is already empty, because those users were deleted.
     let all_users = policy.group(integration.all_users());
     events.extend(all_users.map(|group| Event::from(GroupDeleted { group: group.id })));
-    // The grants on the folder have ended by now, and must not be changed again with the catalog.
+    // Apply the events so far to a copy of the policy before removing the namespace. Otherwise the removal would try to
+    // change the grants on the folder, which those events have already ended.
     let mut staged = policy.clone();
     apply_events(&mut staged, &events, ctx)?;
     events.extend(namespace_removal(&staged, &integration.name));

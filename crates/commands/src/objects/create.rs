@@ -82,9 +82,10 @@ impl CreateObject {
             None => {}
         }
         let object = ObjectId::new(ctx.ids.next());
-        // The service of an integration needs no grant, and "owner" is to mean one of the application's users.
+        // The caller becomes the owner, unless the caller is an integration's service account. That account needs no
+        // grant in its own folder, and ownership is meant for the application's users.
         let owner = ctx.caller.user().filter(|user| policy.integration_of_service(*user).is_none());
-        // As an owner, a connector could give the roles of the namespace away.
+        // A Kubernetes connector does not become the owner either, because it could then grant roles on the namespace.
         let owner = owner.filter(|_| !is_from_connector);
         let created = ObjectCreated {
             object,

@@ -76,7 +76,8 @@ fn require_external_id(
     external_id: Option<&ExternalId>,
 ) -> Result<(), Refusal> {
     ctx.guard(Guard::ExternalIdNeedsCreate, || match ctx.caller {
-        // Its objects have its own types, and the ids of its folders lie in its own space.
+        // An integration may always choose external ids. They can't collide with the ids of others, because its object
+        // types are its own and its folders have a separate id space.
         caller if policy.integration_of_caller(caller).is_some() => Ok(()),
         Caller::Module(namespace) if namespace != known.namespace => {
             let detail = "only the module that owns this object type can set external ids";

@@ -33,7 +33,7 @@ impl Decide for MoveObject {
         let object = object_with_permission(policy, ctx, "object", self.object, "core.object.move")?;
         require_unchanged(ctx, object.changed_at)?;
         require_may_create_in(policy, ctx, type_definition(policy, &object)?, self.parent)?;
-        // This check comes late, because an unchanged parent confirms that the folder exists.
+        // Answer "unchanged" only after the permission checks, because that answer reveals that the folder exists.
         if object.parent == self.parent {
             return Ok(CommandEvents::unchanged());
         }

@@ -30,7 +30,7 @@ impl Decide for RenameObject {
         let object = object_to_manage(policy, ctx, self.object)?;
         require_unchanged(ctx, object.changed_at)?;
         let external_id = match &self.external_id {
-            // An object without an external id is known by its own id.
+            // Setting the external id to the object's own id clears it, because the own id is already the default.
             Some(Some(own)) if own.as_str() == object.id.to_string() => None,
             Some(wanted) => wanted.clone(),
             None => object.external_id.cloned(),

@@ -63,7 +63,7 @@ impl TransferObject {
             if owner.is_active() {
                 return Ok(());
             }
-            // The detail does not name the status, because the caller may not be allowed to read users.
+            // The message omits the account's exact status, because the caller may not be allowed to read users.
             Err(Refusal::for_field(Code::InvalidState, "owner", "the new owner's account is not active"))
         })
     }

@@ -34,7 +34,7 @@ pub(crate) fn opened_accounts(
     events: &[Event],
     caller: &Caller,
 ) -> Vec<UserId> {
-    // The events of a new link are those of any end of sessions.
+    // Detect a new one-time link by its command, because its events look the same as those of `EndSessions`.
     let with_link = match command {
         Command::SendResetLink(command) => Some(command.user),
         Command::RenewInvitation(command) => Some(command.user),

@@ -104,7 +104,8 @@ fn require_may_add(
         )
         .map_err(|refusal| refusal.describe_not_held(ADDED_NOT_HELD))
     })?;
-    // A user who grants a home's role trusts its managers, also behind a folder that does not inherit.
+    // For a role that belongs to a home, skip the check at each scope where the role is granted. Granting such a role
+    // means trusting the home's managers, even below a folder that does not inherit.
     if policy.home_of_role(role.id).is_some() {
         return Ok(());
     }

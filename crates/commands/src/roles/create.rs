@@ -33,8 +33,8 @@ impl Decide for CreateRole {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let home = require_may_create(policy, ctx, &self.slug, "core.role.create", "core.role.read")?;
         require_not_an_id(ctx, "slug", self.slug.as_str())?;
-        // The name comes first: a program that states its roles at each start goes on to edit the existing role, which
-        // may keep a permission that has been deprecated since.
+        // Check the name before the permissions. A program that declares its roles at each start needs `NameTaken` to
+        // go on and edit the existing role, even if one of the role's permissions has since been deprecated.
         ctx.guard(Guard::NamesUnique, || match policy.role_by_slug(self.slug.as_str()) {
             Some(_) => Err(Refusal::for_field(
                 Code::NameTaken,
@@ -48,7 +48,7 @@ impl Decide for CreateRole {
         }
         let scope = home.map_or(Scope::Global, Scope::Object);
         let permissions = valid_items(policy, ctx, "permissions", &self.permissions)?;
-        // The content of a role never expires, so the caller must hold it permanently.
+        // The caller must hold the permissions permanently, because a role's permissions never expire.
         ctx.guard(Guard::HoldRoleGlobally, || {
             require_held(policy, ctx, &permissions, scope, Reach::ALL, RequiredDuration::Until(None))
                 .map_err(|refusal| refusal.describe_not_held(ADDED_NOT_HELD))
