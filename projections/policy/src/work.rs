@@ -57,7 +57,7 @@ pub fn count(steps: u64) {
 #[cold]
 #[inline(never)]
 fn stop() -> ! {
-    // Unlike a panic, this calls no hook and prints nothing.
+    // Unwind to `within` with `resume_unwind`, which unlike `panic!` runs no panic hook and prints nothing.
     resume_unwind(Box::new(OutOfSteps))
 }
 

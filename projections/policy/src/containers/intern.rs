@@ -78,7 +78,7 @@ impl Bucket {
 #[inline]
 fn hash(id: Uuid) -> u32 {
     let (high, low) = id.as_u64_pair();
-    // Both halves of the product count: with one of them, ids that differ only in a counter crowd into few buckets.
+    // XOR both halves of the 128-bit product. With only one half, sequential ids would cluster in a few buckets.
     let product = u128::from(high.rotate_left(26) ^ low) * 0x9E37_79B9_7F4A_7C15;
     ((product >> 64) as u32 ^ product as u32).max(FREE + 1)
 }
@@ -255,7 +255,7 @@ mod tests {
 
     #[test]
     fn interned_ids_are_found_and_others_are_not() {
-        // consecutive ids, consecutive ids shifted into the time part, scattered ids
+        // Test three patterns of ids: consecutive, consecutive in the UUID's upper half, and scattered.
         let kinds: [fn(u128) -> u128; 3] =
             [|n| n, |n| n << 64, |n| n.wrapping_mul(0x2545_F491_4F6C_DD1D_9E37_79B9_7F4A_7C15)];
         for kind in kinds {

@@ -373,7 +373,7 @@ mod tests {
 
     #[test]
     fn set_matches_btreeset_for_any_order_of_changes() {
-        // ascending, descending, and scattered (a full cycle of a multiplicative generator)
+        // Insert in ascending, descending and scattered order. 7,919 is coprime to 50,000, so each value occurs once.
         let orders: [Box<dyn Fn(u32) -> u32>; 3] =
             [Box::new(|n| n), Box::new(|n| 49_999 - n), Box::new(|n| (n * 7_919) % 50_000)];
         for order in orders {

@@ -47,7 +47,8 @@ impl<T, const N: usize> PersistentVec<T, N> {
         if index >= self.len {
             return None;
         }
-        // No vector is longer. The compiler divides a number that it knows to be small in half the instructions.
+        // This modulo never changes the index, because no vector is longer than `ITEMS_MAX`. It tells the compiler that
+        // the index is small, which halves the instructions for the divisions below.
         let index = index % ITEMS_MAX;
         let page = index / N;
         Some(&self.root.get(page / MIDDLE)?[page % MIDDLE][index % N])

@@ -85,7 +85,8 @@ impl Policy {
                 escalation.approvals.len(),
                 escalation.needs_review(),
             ));
-            // Nothing is added otherwise, so that the logs of earlier builds keep their digests.
+            // Hash the confirmation only if there is one, so that logs written before confirmations existed keep their
+            // digests.
             if escalation.end_confirmed() == Some(true) {
                 digest.text("end confirmed");
             }
@@ -147,7 +148,7 @@ impl Policy {
             digest.bytes(profile.sealed.as_bytes());
             let SealedProfile { username, login_name, external_id, identity, sealed: _ } = profile;
             match identity {
-                // The same text as before identities existed, so that digests recorded then still match.
+                // Leave an absent identity out of the hash, so that digests from before identities existed still match.
                 None => digest.debug(&(username, login_name, external_id)),
                 Some(identity) => digest.debug(&(username, login_name, external_id, identity)),
             }

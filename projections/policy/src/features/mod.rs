@@ -22,7 +22,7 @@ use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::FeatureEvent;
 use feature::{Feature, features};
 
-// The order is that of the digest, and stays.
+// Add new features at the end. The digest hashes the features in this order, so reordering them would change it.
 features! {
     Module => modules::Modules;
     Agent => agents::Agents;

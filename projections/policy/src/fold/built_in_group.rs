@@ -11,7 +11,7 @@ impl Fold<'_> {
     pub(super) fn built_in_group_created(&mut self, e: &GroupBuiltInCreated) -> FoldResult {
         let not_built_in = || self.contradiction(&e.group, "no built-in group has this id");
         let reference = self.policy.built_in_group(e.group).ok_or_else(not_built_in)?.reference;
-        // No other group may have a slug that looks like an id.
+        // Use the group's id as its slug. It can't collide, because other groups may not have slugs that look like ids.
         let slug = e.group.to_string().parse().map_err(|_| not_built_in())?;
         let Some(group) = self.policy.groups.ids.insert(e.group.as_uuid()).map(GroupIx) else {
             return Err(self.already_exists("group", &e.group));

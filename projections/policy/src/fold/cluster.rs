@@ -73,7 +73,7 @@ impl Fold<'_> {
 /// Returns what a cluster has to confirm if an escalation is revoked now.
 pub(super) fn awaited_end(escalation: &Escalation, now: Timestamp) -> Option<ClusterEnd> {
     let original_end = match escalation.direct {
-        // Its length is right even if the cluster's clock is not.
+        // Compute a direct escalation's end from its duration, which is correct even if the cluster's clock is wrong.
         Some(_) => escalation.requested_at.plus_seconds(escalation.request.seconds).max(now),
         None => escalation.ends_at,
     };

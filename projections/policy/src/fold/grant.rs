@@ -17,7 +17,8 @@ use charter_events::{
 
 impl Fold<'_> {
     pub(super) fn grant_issued(&mut self, e: &GrantIssued) -> FoldResult {
-        // The ids of the grant, the object and the subject lie in three large tables. All three are asked at once.
+        // Prefetch the slots of the grant's and the object's ids, so that their cache misses overlap with the lookup of
+        // the subject below.
         self.policy.grants.ids.preload(e.grant.as_uuid());
         if let Scope::Object(object) = e.scope {
             self.policy.objects.ids.preload(object.as_uuid());

@@ -46,7 +46,8 @@ impl Fold<'_> {
             if change.changed.contains(&ProfileField::Email) {
                 openers.address = other;
             }
-            // The address of a service becomes a way in when the service becomes a person.
+            // Users who set a person's identity or e-mail address could sign in with it, so they become keepers. A
+            // service can't sign in that way, so for a service this happens only once it is turned into a person.
             if change.kind == UserKind::Person {
                 openers.add_keeper(openers.identity);
                 openers.add_keeper(openers.address);

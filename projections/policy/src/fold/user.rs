@@ -51,7 +51,7 @@ impl Fold<'_> {
     }
 
     pub(super) fn user_deletion_cancelled(&mut self, user: UserId) -> FoldResult {
-        // Cancelling a deletion neither lifts a suspension nor accepts an invitation.
+        // Restore the status from before the deletion, so that a suspended or invited user does not become active.
         let before = self.user(user).ok().and_then(|ix| self.policy.users.get(ix)?.before_deletion);
         let to = before.unwrap_or(UserStatus::Active);
         let ix = self.change_status(user, |status| status == UserStatus::AwaitingDeletion, to)?;

@@ -32,7 +32,8 @@ impl<'p> Visibility<'p> {
         let FilterReader::Caller(caller) = reader else { return everything };
         let Some(user) = caller.user() else { return everything };
         let read_decisions = policy.permission(READ_DECISIONS).map(|known| known.key);
-        // The filter is confined to its folder, where it reads every decision without a grant.
+        // An integration sees the whole filter. Its filters are confined to its own folder, where it may read every
+        // decision without a grant.
         if policy.integration_served_by(caller).is_some()
             && read_decisions.is_some_and(|key| caller.token_allows(key))
         {

@@ -113,7 +113,7 @@ impl Walk<'_> {
     /// Adds what a folder allows. Returns the folders in it, if it also allows what lies in them.
     fn visit(&mut self, folder: ObjectIx) -> Result<Vec<ObjectIx>, FilterError> {
         let allows_children = self.access.allows(self.domain.below(folder, 1));
-        // No reach tells two levels from more.
+        // Checking depth 2 covers all deeper levels, because a grant's reach treats every depth from 2 on alike.
         let allows_deeper = self.access.allows(self.domain.below(folder, 2));
         if !allows_children && !allows_deeper {
             return Ok(Vec::new());

@@ -42,7 +42,7 @@ impl Policy {
             });
         }
         let integration = &self.integration_of_service(id.service_of_all_users())?.name;
-        // A display name has at most 128 characters.
+        // Truncate the integration's name, so that the display name stays within its limit of 128 characters.
         let name = format!("All users of {:.100}", integration.as_str());
         Some(BuiltInGroup { id, reference: format!("@{integration}.users"), name })
     }

@@ -90,7 +90,8 @@ impl<'p> AccessMap<'p> {
                 continue;
             };
             self.steps += (contents.len() + ceilings.len()) as u64;
-            // A platform-wide wildcard is evaluated earlier than a key of the same role.
+            // Put keys that a role gives by a wildcard into another class than keys that it lists. A platform-wide
+            // wildcard is evaluated before other grants, so the two kinds of keys can get different decisions.
             let is_wildcard = |content: ContentIx| match content.unpack() {
                 RoleOrKeys::Role(role) => example.row.wildcard_roles.contains(role),
                 RoleOrKeys::Key(_) | RoleOrKeys::Keys(_) => false,
@@ -108,7 +109,8 @@ impl<'p> AccessMap<'p> {
             }
         }
         let mut classes: Vec<_> = classes.into_iter().collect();
-        // What most grants give comes first, so that counting users mostly needs one evaluation for each.
+        // Sort the most widely granted classes of keys first. `count_users` stops at a user's first allowed class, so
+        // it then usually needs only one evaluation for each user.
         classes.sort_by_key(|(signature, _)| std::cmp::Reverse(signature.contents.len()));
         Some(MapRow { policy, now: self.now, target, classes: classes.into_iter().map(|it| it.1).collect() })
     }
@@ -259,7 +261,7 @@ impl<'p> MapRow<'p> {
             if then.allowed() != evaluation.allowed() || then.ruling.is_none() {
                 return Some(end);
             }
-            // Grants that decide at a time end after it, so this comes to an end.
+            // The loop terminates: grants that are active at `end` expire later, so `end` increases in every pass.
             end = last_end(&then)?;
         }
     }

@@ -86,7 +86,8 @@ impl Policy {
     /// An integration learns nothing of users whom it can't name.
     fn is_known_requester(&self, caller: &Caller, request: &AccessRequest) -> bool {
         let requester = Subject::User(request.asked.user);
-        // A user of another customer can ask for any object, and must not appear among this customer's requests.
+        // When an integration acts for a user, hide the requests of users who are shut out of the object. Any user can
+        // request any object, and one customer must not learn of another customer's users.
         let is_outsider = matches!(caller, Caller::ActingFor { .. })
             && self.requested_scope(request).is_some_and(|scope| self.is_shut_out(request.asked.user, scope));
         !is_outsider

@@ -45,7 +45,8 @@ impl Policy {
             Subject::Group(group) => Some(group),
             Subject::User(_) => None,
         }));
-        // A group without a grant may still count, for an integration or behind a gateway.
+        // A review of the whole installation also covers groups without grants, because an integration or an
+        // application behind a gateway may give access by membership alone.
         if scope == Scope::Global && !only_scope {
             groups.extend(self.groups().map(|group| group.id));
         }

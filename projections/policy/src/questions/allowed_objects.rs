@@ -96,7 +96,8 @@ impl Policy {
                 .is_some_and(|target| evaluator.evaluate(principal, requested, target).allowed())
         };
         let in_order = of_type.into_iter().flat_map(|objects| objects.range_from(&from));
-        // A page with room for all objects would take a scan to their end.
+        // Interleave the scan with the collection only if the page is too small for all objects of the type. Otherwise
+        // the scan could never stop early.
         let takes_turns = page.limit < of_type.map_or(0, PersistentSet::len);
         let mut scan = Scan {
             evaluations: in_order.map(|object| is_allowed(&object).then_some(object)),
@@ -152,7 +153,7 @@ impl Policy {
             }
             ControlFlow::Continue(())
         })?;
-        // In a short loop of their own, the nodes of many scopes are loaded at the same time.
+        // Load the scopes' nodes in a separate, tight loop, so that the processor can overlap their cache misses.
         let mut objects = Vec::new();
         for (scope, flags) in scopes {
             let Some(node) = self.objects.node(scope) else { continue };

@@ -50,7 +50,8 @@ impl Policy {
         }
         let lies_below =
             |ceiling: &Ceiling| scope == ObjectIx::NONE || self.objects.is_below(ceiling.scope, scope);
-        // An integration must not take anything from a user outside its own folder.
+        // A ceiling that an integration set counts only for scopes inside the integration's folder. Otherwise the
+        // integration could reduce what a user holds outside that folder.
         let counts_here = |ceiling: &Ceiling| {
             let maker = ceiling.integration.and_then(|service| self.integration_of_service(service));
             maker.is_none_or(|maker| self.scope_of(scope).object().is_some_and(|id| self.lies_in(maker, id)))

@@ -40,8 +40,8 @@ impl Policy {
         key: &PermissionKey,
         scope: Scope,
     ) -> Decision {
-        // A check mostly waits for memory. In this order it waits for the object and the user at the same time, and
-        // finds the key meanwhile.
+        // Start the lookups of the object and the user, and resolve the key before finishing them. A check spends most
+        // of its time on cache misses, and this order overlaps them.
         let object = self.look_up_target(scope);
         let user = self.users.ids.look_up(user.as_uuid());
         let requested = self.registered_permission(key);
@@ -63,7 +63,7 @@ impl Policy {
             return questions.iter().map(|_| self.denied(DecisionReason::InactiveSubject, now)).collect();
         };
         let mut evaluator = Evaluator::new(self, now);
-        // In short loops of their own, the look-ups of many objects wait for memory at the same time.
+        // Start all object lookups before finishing any, so that the processor can overlap their cache misses.
         let objects: Vec<_> = questions.iter().map(|(_, scope)| self.look_up_target(*scope)).collect();
         let targets: Vec<_> = objects.iter().map(|object| self.finish_target(*object)).collect();
         let permissions = questions.iter().map(|(key, _)| self.registered_permission(key));

@@ -466,7 +466,7 @@ impl Policy {
                 (verdict, DecisionReason::Grant, Some(self.scope_of(scope)), Some(subject))
             }
         };
-        // Nearly always one grant decides, and collecting takes many more instructions.
+        // Use a fast path for the usual case of a single deciding grant, because `collect` is much slower.
         let grants = match *evaluation.grants {
             [only] => SmallVec::from_buf_and_len([self.grant_id(only); 2], 1),
             ref several => several.iter().map(|grant| self.grant_id(*grant)).collect(),

@@ -71,7 +71,7 @@ impl Policy {
     ) -> BTreeSet<Timestamp> {
         let mut times = BTreeSet::new();
         let chain = self.target(scope).into_iter().flat_map(|target| self.scope_chain(target));
-        // Platform-wide wildcards also count behind an object that does not inherit.
+        // Always include the platform-wide wildcard grants, because they apply even where inheritance is turned off.
         for entries in chain.map(|scope| scope.entries).chain([&self.administrators]) {
             for entry in subjects_of(principal).flat_map(|subject| entries.addressed_to(subject)) {
                 work::count(work::STEPS_OF_GRANT_VIEW);

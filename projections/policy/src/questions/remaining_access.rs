@@ -146,7 +146,8 @@ impl<'p> Search<'p> {
         let keys = policy.permissions().map(|known| known.key);
         let keys: Vec<_> = keys.filter(|key| content.iter().any(|item| item.matches(key))).collect();
 
-        // Further down, the subject can only have more where they have an allow.
+        // Check only the reviewed scope, and the scopes below it where the subject has an allow. No other scope below
+        // it can add access.
         let grants = self.subjects.iter().flat_map(|subject| policy.grants_of(*subject));
         let granted = grants.filter(|grant| grant.effect == Effect::Allow).map(|grant| grant.scope);
         let scopes: BTreeSet<Scope> = granted.chain([given.scope]).collect();

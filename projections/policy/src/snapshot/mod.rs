@@ -57,7 +57,7 @@ impl Policy {
     /// # Errors
     /// [`SnapshotError::Codec`] when a value can't be encoded.
     pub fn to_snapshot(&self) -> Result<Vec<u8>, SnapshotError> {
-        // A buffer that grows is copied, and meanwhile in memory twice.
+        // Preallocate the estimated size, because growing the buffer would copy it and briefly double its memory.
         let mut bytes = Vec::with_capacity(
             self.users.ids.len() * USER_BYTES
                 + self.objects.ids.len() * OBJECT_BYTES

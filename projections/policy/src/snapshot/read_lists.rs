@@ -186,7 +186,7 @@ fn grants_by_subject(grants: &GrantList, users: usize, groups: usize) -> Option<
         UserOrGroup::User(user) => Some(user.as_usize()).filter(|list| *list < users),
         UserOrGroup::Group(group) => Some(users + group.as_usize()),
     };
-    // The lists are counted first, so that none grows or keeps spare room.
+    // Count each subject's grants first, so that every list is allocated once with its exact size.
     let mut lengths = vec![0_usize; users + groups];
     for (_, grant) in existing(grants) {
         *lengths.get_mut(list_of(grant.subject)?)? += 1;

@@ -147,7 +147,8 @@ impl Escalation {
             EscalationState::Pending | EscalationState::Approved if now >= self.ends_at => {
                 EscalationState::Lapsed
             }
-            // Only the cluster knows when its binding is gone.
+            // A direct escalation stays active past `ends_at`, until its end is reported. Only the Kubernetes cluster
+            // knows when the role binding is gone.
             EscalationState::Active if self.direct.is_some() => EscalationState::Active,
             EscalationState::Active if now >= self.ends_at => EscalationState::Expired,
             recorded => recorded,
@@ -286,7 +287,8 @@ impl Escalations {
 
     pub(crate) fn put(&mut self, escalation: Arc<Escalation>) {
         let id = escalation.id;
-        // Guards, cool-downs and quotas read the other indexes, and a cluster's report must not count for them.
+        // Keep a direct escalation, which a cluster only reported, out of `unfinished` and `by_user`. Guards,
+        // cool-downs and quotas read those indexes, and must not count it.
         if let Some(direct) = &escalation.direct {
             self.by_record.0.insert((direct.record, id.as_uuid()));
             self.all.insert(id, escalation);

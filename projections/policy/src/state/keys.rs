@@ -77,7 +77,8 @@ impl Hasher for KeyHasher {
         for word in bytes.as_chunks::<8>().0 {
             self.mix(u64::from_le_bytes(*word));
         }
-        // The last eight bytes overlap the word before them, which spares a loop over the rest.
+        // Hash the remainder by reading the last eight bytes as one word, even if they overlap the previous word. That
+        // avoids a loop over single bytes.
         let last = match bytes.last_chunk::<8>() {
             Some(last) => u64::from_le_bytes(*last),
             None => bytes.iter().fold(0, |word, byte| word << 8 | u64::from(*byte)),
@@ -87,7 +88,7 @@ impl Hasher for KeyHasher {
 
     #[inline]
     fn write_u8(&mut self, _: u8) {
-        // the separator after text; keys are hashed alone
+        // Ignore the terminator byte that `str::hash` appends. It separates strings, and each key is hashed alone.
     }
 
     #[inline]

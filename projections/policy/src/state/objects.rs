@@ -131,7 +131,7 @@ impl Objects {
 
     /// Builds the data of all objects from lists.
     pub(crate) fn from_lists(ids: Interner, nodes: NodeList, facts: ObjectFactsList) -> Self {
-        // Counted first: a list that grows leaves memory of every size behind.
+        // Count the objects first to preallocate the collections, because growing them would fragment the heap.
         let counts = ObjectCounts::of(&nodes);
         let hasher = BuildHasherDefault::<IndexHasher>::default();
         let mut children = HashMap::<_, Vec<ObjectIx>, _>::with_capacity_and_hasher(counts.folders, hasher);

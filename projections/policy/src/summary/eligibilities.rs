@@ -46,7 +46,8 @@ pub(super) fn add_lines(
     for id in ids {
         budget.spend(1 + moved.len())?;
         let has_same_terms = has_same_ceilings && terms_are_the_same(states, id);
-        // Unless the terms or the tree differ, only these users can have come or gone.
+        // If the eligibility's terms are the same and no object moved, compare only the users who changed. No other
+        // user can have gained or lost the eligibility.
         let suspects = (has_same_terms && moved.is_empty()).then_some(changed.as_slice());
         let [before, after] = PolicyPair::BOTH.map(|side| offer(states, side, id, suspects));
         budget.spend(before.iter().chain(&after).map(|offer| offer.users.len()).sum())?;

@@ -38,7 +38,8 @@ pub(super) fn details(before: &Policy, event: AgentEvent<'_>) -> AuditDetails {
             };
             of_job(before, e.agent, e.job, what, &e.detail).new_value("outcome", e.outcome.as_str())
         }
-        // This summary is no search term. Making it one would change stored rows.
+        // Unlike the other summaries, this summary is not added as a search term. Adding it would make new audit rows
+        // differ from those already stored.
         AgentEvent::FleetSuspended(_) => {
             AuditDetails::default().new_value("summary", "a restore suspended all nodes")
         }

@@ -36,7 +36,7 @@ impl Fold<'_> {
             AgentEvent::CredentialRotated(e) => self.change_certificates(e.agent, |held| {
                 let fingerprint = held.certificate.fingerprint;
                 let overlap_until = e.overlap_until;
-                // The holder of a copied key could be the one who rotates, so an alarm stays.
+                // Keep the `misused` alarm across the rotation, because an attacker with a copied key may be rotating.
                 let misused = held.superseded.is_some_and(|old| old.misused);
                 let superseded = SupersededCertificate { fingerprint, overlap_until, misused };
                 *held = credential(&e.certificate, Some(superseded));

@@ -35,7 +35,8 @@ impl Integrations {
                 let folder = self.existing(e.integration, context)?.folder;
                 self.by_service.remove(&e.integration);
                 self.folders.remove(&folder);
-                // Its accounts stay known until they are erased, so that none can be restored.
+                // Keep the integration's users in `users` until they are erased, and add its service account.
+                // `is_of_removed_integration` reads these entries to prevent the accounts from being restored.
                 self.users.insert(e.integration, e.integration);
                 forget(&mut self.groups, e.integration);
                 forget(&mut self.roles, e.integration);

@@ -49,7 +49,8 @@ impl Policy {
                 let service = self.service_at(self.home_of_slug(e.slug.as_str()));
                 self.add_usage(service, IntegrationCounts { groups: 1, ..NONE }, offset);
             }
-            // A home's role counts against no quota. It still outdates the preview of a removal.
+            // A home's role counts against no quota, so record only the offset of the change. The new offset
+            // invalidates an earlier preview of the integration's removal.
             Event::RoleCreated(e) => {
                 self.add_usage(self.service_at(self.home_of_slug(e.slug.as_str())), NONE, offset)
             }

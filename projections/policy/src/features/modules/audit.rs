@@ -39,7 +39,8 @@ fn of_action(before: &Policy, e: &ModuleActed) -> AuditDetails {
     if let Scope::Object(id) = e.scope
         && let Some(object) = before.object(id)
     {
-        // The sentence names the module already: a `minetest-server` is a "server" in it.
+        // Strip the module's prefix from the type (`minetest-server` becomes "server"), because the summary already
+        // names the module.
         let kind = object.object_type.as_str();
         let short = kind.strip_prefix(e.module.as_str()).and_then(|rest| rest.strip_prefix(['-', '_']));
         what = format!("{what} {} {}", short.unwrap_or(kind), object.name);

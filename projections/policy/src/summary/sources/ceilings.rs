@@ -62,7 +62,8 @@ impl Search<'_, '_> {
         let [Some(before), Some(after)] = PolicyPair::BOTH.map(|side| states.principal(side, user)) else {
             return Ok(());
         };
-        // A ceiling that differs between the states is a source for all users.
+        // Read only the later state's ceilings. A ceiling that differs between the two states is compared for all users
+        // anyway.
         let ceilings = &states.policy(Side::After).ceilings;
         let mut all_keys = KeySet::default();
         for ceiling in before.groups.iter().chain(after.groups).flat_map(|group| ceilings.naming(*group)) {
@@ -76,7 +77,7 @@ impl Search<'_, '_> {
         if all_keys.is_empty() {
             return Ok(());
         }
-        // A grant that the user has in only the first state is a source already.
+        // Read only the later state's grants. A grant that the user has only in the earlier state is compared anyway.
         for (_, grant) in states.policy(Side::After).grants_of_principal(after) {
             let keys = states.keys_of(Side::After, grant.content).intersection(&all_keys);
             self.add(grant.scope, Audience::User(user), keys)?;
