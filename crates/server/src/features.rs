@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 /// What the API has beside the core.
 pub const FEATURES: &[Feature] = &[
-    charter_http_admin::FEATURE,
+    charter_http_management::FEATURE,
     charter_oversight_host::FEATURE,
     charter_module_host::FEATURE,
     charter_deploy_host::FEATURE,

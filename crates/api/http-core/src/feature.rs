@@ -22,12 +22,14 @@ pub struct Feature {
     pub require_may_delete: Option<fn(&AuthenticatedRequest, ObjectId) -> Answer<'_, ()>>,
     /// Returns the metrics that depend on who scrapes them, in the text format of Prometheus.
     pub metrics: Option<fn(&AuthenticatedRequest) -> Answer<'_, String>>,
+    /// Creates the feature's other metrics, before the first request.
+    pub register_metrics: Option<fn()>,
 }
 
 impl Feature {
     /// Returns a feature that only has routes.
     pub const fn with_routes(routes: &'static [Route]) -> Self {
-        Self { routes, codes: &[], require_may_delete: None, metrics: None }
+        Self { routes, codes: &[], require_may_delete: None, metrics: None, register_metrics: None }
     }
 }
 
@@ -35,9 +37,12 @@ impl Feature {
 #[derive(Clone, Copy)]
 struct Installed(&'static [Feature]);
 
-/// Makes the routes of the core ask these features.
+/// Makes the routes of the core ask these features, and creates their metrics.
 pub fn install(features: &'static [Feature], config: &mut HttpConfig) {
     config.feature_states.insert(Installed(features));
+    for register in features.iter().filter_map(|feature| feature.register_metrics) {
+        register();
+    }
 }
 
 /// Returns the features that the routes of the core have to ask.

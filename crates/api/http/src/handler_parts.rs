@@ -1,10 +1,9 @@
-//! What the handlers of other crates share with the handlers of the core.
+//! What the handlers of other crates share with the handlers of this crate.
 
-pub use crate::routes::{
-    grants::content_of,
-    oidc::link_request_meta,
-    proof_input::secret_text,
-    proofs::{Handover, hand_over},
-    session::session_created,
-    users::{path_user, respond_with_user},
+pub use crate::{
+    preview_router::PreviewRouter,
+    routes::{
+        grants::content_of,
+        references::{named_in_terms, named_member, naming_home},
+    },
 };

@@ -1,4 +1,5 @@
-//! The HTTP API: the routes of the core, and the middleware of all protocols and features.
+//! The HTTP API: the middleware of all protocols and features, and the routes for decisions, objects, grants and
+//! events. The other routes of the core are in `charter_http_management`.
 //!
 //! Owns what a client sees. Must not decide anything: a handler parses, calls a use case, and responds.
 //!
@@ -19,7 +20,6 @@ mod openmetrics;
 mod pages;
 mod preview_router;
 mod routes;
-mod sign_in_attempt;
 pub mod views;
 
 pub use access_table::{access_table, code_tables};
@@ -43,18 +43,13 @@ pub use not_ready::not_ready_router;
 pub use pages::manual::{Manual, ManualFile};
 
 use crate::{
-    preview_router::PreviewRouter,
-    routes::{MANUAL_ROUTES, PREVIEW_PATH},
+    preview_router::{PREVIEW_PATH, PreviewRouter},
+    routes::MANUAL_ROUTES,
 };
 use axum::{Extension, Router};
 use charter_control::ControlPlane;
 use charter_http_core::{app::App, feature};
 use utoipa::openapi::OpenApi;
-
-/// Builds the router that serves the API of a control plane, without features.
-pub fn router(control: ControlPlane, config: HttpConfig) -> Router {
-    router_with_features(control, config, &[])
-}
 
 /// Builds the router that serves the API of a control plane, and the routes of these features.
 pub fn router_with_features(
@@ -72,7 +67,6 @@ pub fn routes_with_features(
     features: &'static [Feature],
 ) -> Routes {
     feature::install(features, &mut config);
-    sign_in_attempt::register();
     let mut routes: Vec<_> = access_table::all_routes(features).collect();
     if config.feature_states.get::<Manual>().is_some() {
         routes.extend(MANUAL_ROUTES.iter());

@@ -4,8 +4,12 @@
 use axum::{Router, extract::Request, response::Response};
 use tower::ServiceExt;
 
+/// The route of previews.
+pub(crate) const PREVIEW_PATH: &str = "/api/v1/commands/preview";
+
+/// An extension of each request to the route of previews.
 #[derive(Clone)]
-pub(crate) struct PreviewRouter(Router);
+pub struct PreviewRouter(Router);
 
 impl PreviewRouter {
     pub(crate) const fn new(routes: Router) -> Self {
@@ -13,7 +17,7 @@ impl PreviewRouter {
     }
 
     /// Responds to one request.
-    pub(crate) async fn call(self, request: Request) -> Response {
+    pub async fn call(self, request: Request) -> Response {
         match self.0.oneshot(request).await {
             Ok(response) => response,
             Err(never) => match never {},

@@ -7,13 +7,23 @@ use charter_http::{Feature, HttpConfig, router_with_features};
 use charter_store::MemoryStore;
 use std::sync::Arc;
 
-/// What an installation starts with. By default, it has an empty store and only the routes of `charter_http`.
-#[derive(Default)]
+/// What an installation starts with. By default, it has an empty store and only the routes of the core.
 pub struct Options {
     pub store: MemoryStore,
     pub config: Config,
     pub http: HttpConfig,
     pub features: &'static [Feature],
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            store: MemoryStore::default(),
+            config: Config::default(),
+            http: HttpConfig::default(),
+            features: &[charter_http_management::FEATURE],
+        }
+    }
 }
 
 /// One installation. It runs until the test ends.

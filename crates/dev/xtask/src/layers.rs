@@ -65,7 +65,7 @@ const SEPARATIONS: &[Separation] = &[
         crates: &[
             "control",
             "http",
-            "http-admin",
+            "http-management",
             "replay-tools",
             "deploy-host",
             "escalation-host",

@@ -173,7 +173,7 @@ async fn summary_of_uninstall(
     let now = request.now;
     let outcome = move || UninstallPlan::outcome(&policy, &module, now);
     let after = request.app.control.run_comparison(request.share, outcome).await??;
-    charter_http::views::summary_of_change(request, after).await
+    charter_http_management::summary_of_change(request, after).await
 }
 
 /// Begins the uninstallation of a module.

@@ -6,7 +6,7 @@ use super::{
     problems::kinds_of,
 };
 use crate::{
-    routes::{grants::content, groups::named_member},
+    routes::{grants::content, references::named_member},
     views::lists::filters::invalid_subject,
 };
 use charter_api_types as dto;

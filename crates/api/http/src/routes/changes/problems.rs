@@ -1,7 +1,7 @@
 //! Says in a problem which item it is about, and which of its members.
 
 use super::items::ChangeItem;
-use crate::routes::{ceilings::named_in_terms, homes::naming_home};
+use crate::routes::references::{named_in_terms, naming_home};
 use charter_http_core::problem::Problem;
 
 /// Returns the kinds that an item has. It should have one.

@@ -7,14 +7,14 @@ use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{DiffChange, DiffRow, DiffScope};
 
 /// A request on the policies before and after a change.
-pub(crate) struct BeforeAndAfter {
-    pub(crate) before: AuthenticatedRequest,
-    pub(crate) after: AuthenticatedRequest,
+pub struct BeforeAndAfter {
+    pub before: AuthenticatedRequest,
+    pub after: AuthenticatedRequest,
 }
 
 impl BeforeAndAfter {
     /// Converts a row. Returns `None` for an object that exists in neither policy.
-    pub(crate) fn to_dto(&self, row: &DiffRow, names: &UserNames) -> Option<dto::AccessChange> {
+    pub fn to_dto(&self, row: &DiffRow, names: &UserNames) -> Option<dto::AccessChange> {
         let scope = match row.scope {
             DiffScope::Everywhere => dto::ChangeScope::Everywhere,
             DiffScope::At(Scope::Global) => dto::ChangeScope::Global,
@@ -40,7 +40,7 @@ impl BeforeAndAfter {
 
     /// Returns whether the caller may read the decisions of a row. For their own, it is enough to see the object in one
     /// policy, so that they see what they lose.
-    pub(crate) fn may_read(&self, row: &DiffRow) -> bool {
+    pub fn may_read(&self, row: &DiffRow) -> bool {
         let scope = match row.scope {
             DiffScope::Everywhere => Scope::Global,
             DiffScope::At(scope) => scope,
@@ -56,7 +56,7 @@ impl BeforeAndAfter {
 
     /// Returns whether the caller may read the decisions of other users. They need the permission in each policy that
     /// has the object, because a moved object can inherit from a folder the caller may not see.
-    pub(crate) fn may_read_others(&self, scope: Scope) -> bool {
+    pub fn may_read_others(&self, scope: Scope) -> bool {
         let has_scope = |side: &&AuthenticatedRequest| match scope {
             Scope::Global => true,
             Scope::Object(id) => side.policy.object(id).is_some(),

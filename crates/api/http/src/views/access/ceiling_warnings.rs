@@ -23,7 +23,7 @@ pub(super) fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>) -
 }
 
 /// Only an administrator gets the preview of a ceiling, so nothing has to be hidden.
-pub(crate) fn for_preview(before: &AuthenticatedRequest, after: &Policy, events: &[Event]) -> Vec<String> {
+pub fn for_preview(before: &AuthenticatedRequest, after: &Policy, events: &[Event]) -> Vec<String> {
     let mut warnings = Vec::new();
     for event in events {
         let Event::CeilingSet(set) = event else { continue };

@@ -18,7 +18,7 @@ pub fn can_see(request: &AuthenticatedRequest, it: &Eligibility) -> bool {
 }
 
 /// Returns the eligibilities whose role would give a permission on a scope, or any permission. `None` if there is none.
-pub(crate) async fn on_scope(
+pub async fn on_scope(
     request: &AuthenticatedRequest,
     scope: Scope,
     permission: Option<&PermissionKey>,
@@ -51,7 +51,7 @@ pub(crate) async fn on_scope(
 }
 
 /// Returns the eligibilities that reach a scope with a matching item of their role, nearest scope first.
-pub(crate) fn reaching(
+pub fn reaching(
     request: &AuthenticatedRequest,
     scope: Scope,
     matches: impl Fn(&Pattern) -> bool,
@@ -81,7 +81,7 @@ type Concerned = (EligibilityId, Option<UserId>);
 
 impl BeforeAndAfter {
     /// Returns the eligibilities by which users could get more, or less, after some events. `None` if there is none.
-    pub(crate) async fn eligibility_changes(&self, events: &[Event]) -> Option<dto::EligibilityChanges> {
+    pub async fn eligibility_changes(&self, events: &[Event]) -> Option<dto::EligibilityChanges> {
         let concerned: BTreeMap<Concerned, dto::Change> =
             events.iter().flat_map(|event| self.concerned(event)).collect();
         if concerned.is_empty() {

@@ -24,7 +24,7 @@ pub(super) async fn for_service(request: &AuthenticatedRequest, service: UserId)
 }
 
 /// Warns about the events of a preview. Only callers who may read users learn who keeps whom.
-pub(crate) async fn for_preview(sides: &BeforeAndAfter, events: &[Event]) -> Vec<String> {
+pub async fn for_preview(sides: &BeforeAndAfter, events: &[Event]) -> Vec<String> {
     let BeforeAndAfter { before, after } = sides;
     if !may_read_users(before) {
         return Vec::new();

@@ -9,11 +9,11 @@ use charter_policy::GrantView;
 use std::{collections::BTreeSet, sync::Arc};
 
 const NAMED_MAX: usize = 5;
-pub(crate) const NOT_CHECKED: &str = "this may overrule a deny: it takes too much work to find that out";
+pub const NOT_CHECKED: &str = "this may overrule a deny: it takes too much work to find that out";
 
 /// Returns `None` if there are no denies. With `hides_users`, a user's own deny is only counted, because it would show
 /// that the user is in a group.
-pub(crate) async fn describe(
+pub async fn describe(
     request: &AuthenticatedRequest,
     ids: &[GrantId],
     hides_users: bool,
@@ -48,7 +48,7 @@ fn deny_in_words(deny: &dto::Grant) -> String {
 }
 
 /// Returns the denies that new grants overrule together; `None` if that is not known. Other ids are passed over.
-pub(crate) async fn by_grants(after: &AuthenticatedRequest, issued: &[GrantId]) -> Option<Vec<GrantId>> {
+pub async fn by_grants(after: &AuthenticatedRequest, issued: &[GrantId]) -> Option<Vec<GrantId>> {
     let select = |after: AuthenticatedRequest| {
         let issued: BTreeSet<GrantId> = issued.iter().copied().collect();
         async move { issued.into_iter().filter(|id| after.policy.may_overrule_deny(*id)).collect::<Vec<_>>() }

@@ -8,7 +8,7 @@ use charter_policy::{ContentView, GrantView, ObjectView};
 
 /// Returns the scopes that a check evaluates, nearest first. Hidden folders in a row are one entry, so that the caller
 /// does not learn their number.
-pub(crate) fn evaluated_scopes(request: &AuthenticatedRequest, scope: Scope) -> Vec<dto::ScopeRef> {
+pub fn evaluated_scopes(request: &AuthenticatedRequest, scope: Scope) -> Vec<dto::ScopeRef> {
     let Scope::Object(id) = scope else { return vec![dto::ScopeRef::Global] };
     let Some(object) = request.policy.object(id) else { return Vec::new() };
     let above = scope_chain(request, &object).into_iter().skip(1).map(|(_, scope)| scope_ref(request, scope));
@@ -45,7 +45,7 @@ pub(super) fn grants_reaching(
 }
 
 /// Returns the scopes that the object inherits grants from, numbered from the object itself, which is 0.
-pub(super) fn scope_chain(request: &AuthenticatedRequest, object: &ObjectView<'_>) -> Vec<(u32, Scope)> {
+pub fn scope_chain(request: &AuthenticatedRequest, object: &ObjectView<'_>) -> Vec<(u32, Scope)> {
     let mut scopes = vec![Scope::Object(object.id)];
     let mut inherits = object.inherits;
     for id in request.policy.ancestors(object.id) {
@@ -62,12 +62,12 @@ pub(super) fn scope_chain(request: &AuthenticatedRequest, object: &ObjectView<'_
 }
 
 /// Returns whether a grant at a level of the scope chain applies to the object. A global grant always does.
-pub(super) fn reaches_object(view: &GrantView<'_>, level: u32, object: &ObjectView<'_>) -> bool {
+pub fn reaches_object(view: &GrantView<'_>, level: u32, object: &ObjectView<'_>) -> bool {
     view.scope == Scope::Global || view.reach.reaches(level as usize, object.is_folder)
 }
 
 /// Returns whether the content of a grant matches a key. With `by_wildcard`, only a wildcard counts.
-pub(crate) fn matches_key(
+pub fn matches_key(
     request: &AuthenticatedRequest,
     view: &GrantView<'_>,
     key: &PermissionKey,

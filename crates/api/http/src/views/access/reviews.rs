@@ -12,7 +12,7 @@ use std::{cmp::Reverse, collections::BTreeMap};
 const WARNINGS_MAX: usize = 10;
 
 /// Adds to a preview whom a new review would wait for, and which revoked access would remain.
-pub(crate) async fn add_to_preview(
+pub async fn add_to_preview(
     after: &AuthenticatedRequest,
     events: &[Event],
     preview: &mut dto::PreviewResponse,

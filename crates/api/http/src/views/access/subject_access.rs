@@ -16,7 +16,7 @@ struct Outcome {
 }
 
 /// Returns the state of each permission that applies to the object, and with `explained` where it comes from.
-pub(crate) fn permissions(
+pub fn permissions(
     request: &AuthenticatedRequest,
     object: &ObjectView<'_>,
     subject: Subject,
@@ -83,7 +83,7 @@ pub(crate) fn overruled<'a, 'p>(
 }
 
 /// Whether a ceiling caps a user, or a member of a group who is in no other group.
-pub(crate) fn is_capped(
+pub fn is_capped(
     request: &AuthenticatedRequest,
     subject: Subject,
     key: &PermissionKey,

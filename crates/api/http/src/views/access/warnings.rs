@@ -21,7 +21,7 @@ const LISTED_MAX: usize = 5;
 const PREVIEWED_GRANTS_MAX: usize = 20;
 
 /// Warns about the wildcards of a role that match nothing.
-pub(crate) fn for_role(request: &AuthenticatedRequest, items: &[Pattern]) -> Vec<String> {
+pub fn for_role(request: &AuthenticatedRequest, items: &[Pattern]) -> Vec<String> {
     let is_empty = |item: &&Pattern| {
         item.is_wildcard() && !request.policy.permissions().any(|known| item.matches(known.key))
     };
@@ -79,7 +79,7 @@ async fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>, subjec
 }
 
 /// Warns about the events of a preview. `after` has the policy that they lead to.
-pub(crate) async fn for_preview(after: &AuthenticatedRequest, events: &[Event]) -> Vec<String> {
+pub async fn for_preview(after: &AuthenticatedRequest, events: &[Event]) -> Vec<String> {
     let mut warnings = Vec::new();
     let mut grants = Vec::new();
     for event in events {

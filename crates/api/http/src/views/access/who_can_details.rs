@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 /// The most rows of each list.
 const ROWS_MAX: usize = 5_000;
 /// The most objects, grants and users that one search looks at.
-const STEPS_MAX: usize = 200_000;
+const VISITS_MAX: usize = 200_000;
 
 /// Returns a page of the users who have a permission. A customer's user gets no staff accounts.
 pub(crate) fn allowed_users(
@@ -36,7 +36,7 @@ pub(crate) async fn details(
 ) -> dto::WhoCanDetails {
     let all = allowed_users(request, key, scope, Page::ALL);
     let allowed: BTreeSet<UserId> = all.users.iter().map(|it| it.user).collect();
-    let mut search = Search { request, key, scope, steps: 0, is_cut: false };
+    let mut search = Search { request, key, scope, visits: 0, is_cut: false };
     let (denied, hidden): (Vec<_>, Vec<_>) =
         search.denied().into_iter().partition(|it| may_name_denied(request, it));
     let mut inside = search.inside(&allowed);
@@ -110,16 +110,16 @@ struct Search<'a> {
     request: &'a AuthenticatedRequest,
     key: &'a PermissionKey,
     scope: Scope,
-    steps: usize,
+    visits: usize,
     is_cut: bool,
 }
 
 impl<'a> Search<'a> {
-    /// Counts a step. `None` ends the search.
-    fn step(&mut self) -> Option<()> {
-        self.steps += 1;
-        self.is_cut |= self.steps > STEPS_MAX;
-        (self.steps <= STEPS_MAX).then_some(())
+    /// Counts a visited object or user. `None` ends the search.
+    fn count_visit(&mut self) -> Option<()> {
+        self.visits += 1;
+        self.is_cut |= self.visits > VISITS_MAX;
+        (self.visits <= VISITS_MAX).then_some(())
     }
 
     fn push<T>(&mut self, rows: &mut Vec<T>, row: T) -> Option<()> {
@@ -168,7 +168,7 @@ impl<'a> Search<'a> {
         let mut seen = BTreeSet::new();
         for grant in self.grants_on_chain().iter().filter(|grant| denies(grant.effect)) {
             for user in self.users_of(grant.subject) {
-                if self.step().is_none() {
+                if self.count_visit().is_none() {
                     return rows;
                 }
                 if !seen.insert(user) {
@@ -207,7 +207,7 @@ impl<'a> Search<'a> {
             }
         }
         for object in request.policy.subtree(folder) {
-            self.step()?;
+            self.count_visit()?;
             for grant in self.grants_at(Scope::Object(object)) {
                 self.add_users_of(&grant, object, allowed, rows)?;
             }
@@ -228,12 +228,12 @@ impl<'a> Search<'a> {
         }
         let request = self.request;
         for user in self.users_of(grant.subject) {
-            self.step()?;
+            self.count_visit()?;
             if allowed.contains(&user) || !request.policy.user(user).is_some_and(|it| it.is_active()) {
                 continue;
             }
             for object in [top].into_iter().chain(request.policy.subtree(top)) {
-                self.step()?;
+                self.count_visit()?;
                 let scope = Scope::Object(object);
                 let found = self.check(user, scope);
                 if found.how.grants.contains(&grant.id)

@@ -61,7 +61,7 @@ pub fn resolve_subject(request: &AuthenticatedRequest, text: &str) -> Result<Opt
 }
 
 /// Finds the user or group that the parameter `subject` names.
-pub(crate) fn subject(request: &AuthenticatedRequest, text: &str) -> Result<Option<Subject>, Problem> {
+pub fn subject(request: &AuthenticatedRequest, text: &str) -> Result<Option<Subject>, Problem> {
     match SubjectReference::parse(text) {
         Some(SubjectReference::User(name)) => Ok(user(request, "subject", name)?.map(Subject::User)),
         Some(SubjectReference::Group(name)) => Ok(group(request, "subject", name)?.map(Subject::Group)),
@@ -86,7 +86,7 @@ pub(crate) fn role(
 }
 
 /// Returns the object type that a parameter names. Every caller may know the types of the catalog.
-pub(crate) fn object_type(
+pub fn object_type(
     request: &AuthenticatedRequest,
     parameter: Parameter,
 ) -> Result<Option<ObjectType>, Problem> {

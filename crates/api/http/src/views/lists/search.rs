@@ -25,19 +25,18 @@ const CANDIDATES_MAX: usize = 5_000;
 
 pub const TEXT: Parameter =
     Parameter::text("q", "Only entries that contain this text, in any case, with or without accents");
-pub(crate) const SORT_USERS: Parameter =
+pub const SORT_USERS: Parameter =
     SORT.described("The order: `name`, `created` or `changed`. A `-` before it reverses the order");
-pub(crate) const KIND: Parameter =
-    Parameter::one_of("kind", &["person", "service"], "Only accounts of this kind");
-pub(crate) const STATUS: Parameter = Parameter::one_of(
+pub const KIND: Parameter = Parameter::one_of("kind", &["person", "service"], "Only accounts of this kind");
+pub const STATUS: Parameter = Parameter::one_of(
     "status",
     &["active", "invited", "suspended", "awaiting_deletion", "erased"],
     "Only accounts with this status",
 );
-pub(crate) const GROUP: Parameter = Parameter::text("group", "Only members of this group: its id or slug");
-pub(crate) const ADMINISTRATOR: Parameter =
+pub const GROUP: Parameter = Parameter::text("group", "Only members of this group: its id or slug");
+pub const ADMINISTRATOR: Parameter =
     Parameter::flag("administrator", "Only administrators, or only other users");
-pub(crate) const SORT: Parameter = Parameter::text(
+pub const SORT: Parameter = Parameter::text(
     "sort",
     "The order: `name`, `slug`, `created` or `changed`. A `-` before it reverses the order",
 );
@@ -51,7 +50,7 @@ pub(crate) const PARENT: Parameter = Parameter::text(
 pub(crate) const OWNER: Parameter =
     Parameter::text("owner", "Only objects of this owner: the user's id, username or external id");
 
-pub(crate) const ROLE_SCOPE: Parameter = Parameter::one_of(
+pub const ROLE_SCOPE: Parameter = Parameter::one_of(
     "scope",
     &["global", "object"],
     "Only roles that can be granted platform-wide (`global`) or on objects (`object`)",
@@ -68,7 +67,7 @@ struct Search {
 }
 
 /// Returns whether the request searches, sorts or uses one of the given filters. Other lists are in order of creation.
-pub(crate) fn is_requested(request: &AuthenticatedRequest, filters: &[Parameter]) -> bool {
+pub fn is_requested(request: &AuthenticatedRequest, filters: &[Parameter]) -> bool {
     [TEXT, SORT].iter().chain(filters).any(|parameter| request.params.text(*parameter).is_some())
 }
 
@@ -149,7 +148,7 @@ const OBJECTS: SearchTable = SearchTable {
 };
 
 /// Searches groups, among `ids` if given. Returns the ids of one page, and the cursor of the next.
-pub(crate) async fn groups(
+pub async fn groups(
     request: &AuthenticatedRequest,
     page: &PageRequest,
     ids: Option<Vec<Uuid>>,
@@ -159,7 +158,7 @@ pub(crate) async fn groups(
 }
 
 /// Searches roles, among `ids` if given. Returns the ids of one page, and the cursor of the next.
-pub(crate) async fn roles(
+pub async fn roles(
     request: &AuthenticatedRequest,
     page: &PageRequest,
     ids: Option<Vec<Uuid>>,
@@ -311,15 +310,15 @@ fn cursor_row(page: &PageRequest) -> Result<Option<Row>, Problem> {
 const USER_ORDERS: [&str; 3] = ["name", "created", "changed"];
 
 /// One page of a search for users.
-pub(crate) struct FoundUsers<'a> {
-    pub(crate) views: Vec<UserView<'a>>,
-    pub(crate) next: Option<String>,
+pub struct FoundUsers<'a> {
+    pub views: Vec<UserView<'a>>,
+    pub next: Option<String>,
     /// The number of users on all pages.
-    pub(crate) total: u64,
+    pub total: u64,
 }
 
 /// Searches users.
-pub(crate) async fn users<'a>(
+pub async fn users<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
 ) -> Result<FoundUsers<'a>, Problem> {

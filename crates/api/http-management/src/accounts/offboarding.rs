@@ -1,0 +1,207 @@
+//! Many changes for one user at once: the access of a colleague, and the end of all access.
+
+use super::users::{path_user, respond_with_user};
+use charter_api_types as dto;
+use charter_commands::{
+    AddMember, Command, CommandBatch, IssueGrant, OffboardUser,
+    offboarding::{AccountEnd, Belongings},
+};
+use charter_events::{Content, GroupId, Scope, Subject, TokenId, UserId};
+use charter_http::views::access::eligible_access;
+use charter_http_core::{
+    body::Body,
+    config::DELETION_GRACE_MICROSECONDS,
+    describe,
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    response::{ApiResponse, ApiResult},
+    views::{self, UserNames},
+};
+use charter_policy::{ContentView, GrantView, UserStatus};
+
+const LISTED_OBJECTS_MAX: usize = 20;
+const LISTED_ACCOUNTS_MAX: usize = 100;
+
+/// Gives a user the groups and the grants of another.
+///
+/// The user keeps what they have. Ownership, eligibilities, and grants that answer an escalation or an access request
+/// are not copied; denies and ends are. Each step needs its usual permissions, and all are made or none.
+#[describe(operation_id = "copy_access", tag = "users",
+    params(("id" = String, Path, description = "The user's id, username or external id")),
+    request_body = dto::CopyAccessRequest,
+    responses((status = 200, description = "What the user got", body = dto::CopiedAccess)))]
+pub(crate) async fn copy_access(
+    request: AuthenticatedRequest,
+    body: Body<dto::CopyAccessRequest>,
+) -> ApiResult<dto::CopiedAccess> {
+    let user = path_user(&request, "core.user.read")?;
+    let mut access = Access::of_colleague(&request, &body.value.from, "from")?;
+    let policy = &request.policy;
+    access.groups.retain(|group| !policy.is_member(*group, user));
+    access.grants.retain(|new| {
+        !policy
+            .grants_at_for(new.scope, Subject::User(user))
+            .any(|old| copy_of(&old, UserId::UNKNOWN) == *new)
+    });
+    let copied = dto::CopiedAccess { groups: access.groups.len() as u64, grants: access.grants.len() as u64 };
+    let commands = access.commands_for(user);
+    if commands.is_empty() {
+        let meta = request.meta(body.hash).await?;
+        let receipt = request.app.control.acknowledge_unchanged(request.caller.clone(), meta).await?;
+        return Ok(ApiResponse::ok(receipt.last, copied));
+    }
+    let receipt = request.submit(CommandBatch::of(commands), body.hash).await?;
+    Ok(ApiResponse::ok(receipt.last, copied))
+}
+
+/// Groups and grants for a user who may have no id yet.
+#[derive(Default)]
+pub(crate) struct Access {
+    pub(crate) groups: Vec<GroupId>,
+    grants: Vec<IssueGrant>,
+}
+
+impl Access {
+    /// A copy without the denies that the caller can't read would give more than the colleague has. So it is refused.
+    pub(crate) fn of_colleague(
+        request: &AuthenticatedRequest,
+        name: &str,
+        field: &str,
+    ) -> Result<Self, Problem> {
+        for key in ["core.user.read", "core.group.read"] {
+            request.require(key, Scope::Global)?;
+        }
+        let policy = &request.policy;
+        let user = request.find_user(name).ok_or_else(|| Problem::no_such("user", name).with_field(field))?;
+        let is_copied = |grant: &GrantView<'_>| {
+            !grant.is_owner_grant
+                && !grant.has_ended(request.now)
+                && !policy.is_escalation_grant(grant.id)
+                && policy.access_request_of_grant(grant.id).is_none()
+        };
+        let grants: Vec<_> = policy.grants_of(Subject::User(user)).filter(is_copied).collect();
+        if !grants.iter().all(|grant| views::can_see_grant(request, grant)) {
+            return Err(Problem::forbidden("core.grant.read").with_purpose("to copy the grants of this user"));
+        }
+        Ok(Self {
+            groups: policy.joined_groups_of(user).collect(),
+            grants: grants.iter().map(|grant| copy_of(grant, UserId::UNKNOWN)).collect(),
+        })
+    }
+
+    pub(crate) fn commands_for(self, user: UserId) -> Vec<Command> {
+        let members = self.groups.into_iter().map(|group| AddMember { group, user }.into());
+        let subject = Subject::User(user);
+        members.chain(self.grants.into_iter().map(|grant| IssueGrant { subject, ..grant }.into())).collect()
+    }
+}
+
+fn copy_of(grant: &GrantView<'_>, user: UserId) -> IssueGrant {
+    IssueGrant {
+        subject: Subject::User(user),
+        content: match &grant.content {
+            ContentView::Role(role) => Content::Role(*role),
+            ContentView::Keys(keys) => Content::Keys(keys.iter().copied().cloned().collect()),
+        },
+        scope: grant.scope,
+        effect: grant.effect,
+        not_before: grant.not_before,
+        expires_at: grant.expires_at,
+        affects: grant.reach.affects,
+        child_types: grant.reach.child_types,
+    }
+}
+
+/// Lists what an offboarding would take from a user.
+#[describe(operation_id = "user_belongings", tag = "users",
+    params(("id" = String, Path, description = "The user's id, username or external id")),
+    responses((status = 200, description = "What the user has", body = dto::Belongings)))]
+pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::Belongings> {
+    let user = path_user(&request, "core.user.read")?;
+    let policy = &request.policy;
+    let has = Belongings::of(policy, user, request.now);
+    let may = |key| request.has_core_permission(key, Scope::Global);
+    let objects = || has.objects.iter().filter_map(|id| policy.object(*id)).filter(|it| request.can_see(it));
+    let grants = has.grants.iter().filter_map(|id| policy.grant(*id));
+    let eligibilities = has.eligibilities.iter().filter_map(|id| policy.eligibility(*id));
+    let groups =
+        has.groups.iter().filter_map(|id| policy.group(*id)).map(|group| views::group_ref(&request, &group));
+    let mut shown = dto::Belongings {
+        owns_objects: !has.objects.is_empty(),
+        object_count: objects().count() as u64,
+        objects: objects()
+            .take(LISTED_OBJECTS_MAX)
+            .map(|object| views::object_ref(&request, &object))
+            .collect(),
+        groups: may("core.group.read").then(|| groups.collect()),
+        grant_count: grants.filter(|grant| views::can_see_grant(&request, grant)).count() as u64,
+        eligibility_count: eligibilities.filter(|it| eligible_access::can_see(&request, it)).count() as u64,
+        token_count: None,
+        issued_tokens: None,
+        kept_accounts: None,
+    };
+    shown.kept_accounts = Some(kept_accounts(&request, &has.kept_accounts).await);
+    if may("core.user.edit") {
+        shown.token_count = Some(has.tokens.len() as u64);
+        shown.issued_tokens = Some(issued_tokens(&request, &has.issued_tokens).await);
+    }
+    Ok(ApiResponse::ok(policy.version(), shown))
+}
+
+async fn kept_accounts(request: &AuthenticatedRequest, all: &[UserId]) -> dto::KeptAccounts {
+    let is_privileged = |user: UserId| request.policy.is_privileged(user, request.now);
+    let (privileged, ordinary): (Vec<UserId>, Vec<UserId>) =
+        all.iter().partition(|user| is_privileged(**user));
+    let listed: Vec<UserId> = privileged.iter().chain(&ordinary).copied().take(LISTED_ACCOUNTS_MAX).collect();
+    let names = UserNames::of(request, listed.clone()).await;
+    let to_response = |user| dto::KeptAccount { user: names.user(user), privileged: is_privileged(user) };
+    dto::KeptAccounts {
+        count: all.len() as u64,
+        privileged_count: privileged.len() as u64,
+        items: listed.into_iter().map(to_response).collect(),
+    }
+}
+
+async fn issued_tokens(request: &AuthenticatedRequest, ids: &[TokenId]) -> Vec<dto::IssuedToken> {
+    let tokens: Vec<_> = ids.iter().filter_map(|id| request.policy.token(*id)).collect();
+    let names = UserNames::of(request, tokens.iter().map(|token| token.user).collect::<Vec<_>>()).await;
+    let to_response = |token: &charter_policy::TokenView<'_>| dto::IssuedToken {
+        user: names.user(token.user),
+        name: token.name.to_string(),
+        expires_at: token.expires_at,
+    };
+    tokens.iter().map(to_response).collect()
+}
+
+/// Takes everything from a user who leaves.
+///
+/// One command revokes their tokens and those that they issued, withdraws their eligibilities, transfers their objects,
+/// removes them from their groups, revokes their allows, and suspends or deletes the account. Each step needs its usual
+/// permissions, and all are made or none. Their password, and the passwords and invitations that they made for others,
+/// end as far as the caller may end them. `belongings` lists the accounts that they still keep.
+#[describe(operation_id = "offboard_user", tag = "users",
+    params(("id" = String, Path, description = "The user's id, username or external id")),
+    request_body = dto::OffboardRequest,
+    responses((status = 200, description = "The changed user", body = dto::User)))]
+pub(crate) async fn offboard(
+    request: AuthenticatedRequest,
+    body: Body<dto::OffboardRequest>,
+) -> ApiResult<dto::User> {
+    let user = path_user(&request, "core.user.read")?;
+    let dto::OffboardRequest { successor, delete, keep_issued_tokens } = body.value;
+    let find = |name: String| {
+        request.find_user(&name).ok_or_else(|| Problem::no_such("user", &name).with_field("successor"))
+    };
+    let view = request.policy.user(user).ok_or_else(Problem::not_found)?;
+    let account = match (view.status, view.erase_at) {
+        (UserStatus::Invited, _) => AccountEnd::WithdrawInvitation,
+        (UserStatus::AwaitingDeletion, Some(erase_at)) => AccountEnd::Delete(erase_at),
+        _ if delete => AccountEnd::Delete(request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS)),
+        _ => AccountEnd::Suspend,
+    };
+    let successor = successor.map(find).transpose()?;
+    let command = OffboardUser { user, successor, account, keeps_issued_tokens: keep_issued_tokens };
+    let meta = request.meta(body.hash).await?;
+    let receipt = request.app.control.accounts().offboard(request.caller.clone(), command, meta).await?;
+    respond_with_user(&request, receipt.last, user).await
+}

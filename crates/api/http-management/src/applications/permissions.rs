@@ -1,0 +1,184 @@
+//! The routes for the permission catalog.
+
+use crate::{revision::with_revision, views};
+use charter_api_types as dto;
+use charter_commands::{ApplyCatalog, Code, RemoveNamespace};
+use charter_events::{
+    AliasDefinition, DisplayName, Namespace, ObjectType, ObjectTypeDefinition, PermissionDefinition, Scope,
+    names::ANY_TYPE,
+};
+use charter_http::views::lists::filters;
+use charter_http_core::{
+    body::{Body, NoBody},
+    codes, describe,
+    parameter::Parameter,
+    problem::Problem,
+    request_context::{AuthenticatedRequest, PageRequest},
+    response::{ApiResponse, ApiResult},
+};
+use charter_policy::PermissionView;
+
+pub(crate) const SHAPE: Parameter = Parameter::one_of(
+    "shape",
+    &["flat", "tree"],
+    "Whether to return a list or a tree. The default is `flat`, a list",
+);
+pub(crate) const NAMESPACE: Parameter = Parameter::text("namespace", "Only permissions of this namespace");
+pub(crate) const OBJECT_TYPE: Parameter =
+    Parameter::text("object_type", "Only permissions that can be granted on objects of this type");
+pub(crate) const SCOPE: Parameter = Parameter::one_of(
+    "scope",
+    &["global", "object"],
+    "With `object`, only permissions that can be granted on objects",
+);
+
+/// Lists the permissions of the catalog.
+///
+/// `namespace`, `object_type` and `scope` limit the list. An object type that does not exist is refused with 404. A
+/// namespace that does not exist gives an empty list: earlier clients look that way whether it is registered.
+#[describe(operation_id = "list_permissions", tag = "catalog",
+    responses((status = 200, description = "One page of permissions, or the whole tree", body = dto::Permissions)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Permissions> {
+    request.require("core.permission.read", Scope::Global)?;
+    let shape = request.params.one_of(SHAPE)?;
+    let page = request.page_from_query()?;
+    let found = matching(&request)?;
+    let mut response =
+        dto::Permissions { items: None, next: None, tree: None, object_types: object_types(&request) };
+    if shape == Some("tree") {
+        response.tree = Some(tree(&found));
+    } else {
+        let (items, next) = page_of(&found, &page);
+        (response.items, response.next) = (Some(items), next);
+    }
+    Ok(ApiResponse::ok(request.policy.version(), response))
+}
+
+/// Registers the permissions, object types and aliases of a namespace.
+///
+/// The document replaces the earlier one: registered permissions that it leaves out become deprecated. Sending the same
+/// document again changes nothing.
+#[describe(operation_id = "apply_catalog", tag = "catalog",
+    params(("namespace" = String, Path, description = "The namespace")),
+    request_body = dto::CatalogDocument,
+    responses((status = 200, description = "The namespace is registered", body = dto::CatalogApplied)))]
+pub(crate) async fn apply(
+    request: AuthenticatedRequest,
+    body: Body<dto::CatalogDocument>,
+) -> ApiResult<dto::CatalogApplied> {
+    let namespace = path_namespace(&request)?;
+    let Body { value: document, hash } = body;
+    if document.namespace.as_ref().is_some_and(|namespace_in_body| *namespace_in_body != namespace) {
+        let detail = "must be the namespace in the path";
+        return Err(Problem::invalid_member(Code::OutsideNamespace, "namespace", detail));
+    }
+    let command = with_revision(&request, catalog_command(namespace.clone(), document)?)?;
+    let receipt = request.submit(command, hash).await?;
+    let applied = dto::CatalogApplied { namespace, policy_version: receipt.last };
+    Ok(ApiResponse::ok(receipt.last, applied))
+}
+
+/// Removes a namespace that a catalog file registered.
+///
+/// It must have no objects. Roles and allow grants lose its keys and wildcards; denies keep them.
+#[describe(operation_id = "remove_catalog", tag = "catalog",
+    params(("namespace" = String, Path, description = "The namespace")),
+    responses((status = 204, description = "The namespace is removed")))]
+pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
+    let namespace = request.path_param("namespace").parse().map_err(|_| Problem::not_found())?;
+    Ok(ApiResponse::no_content(request.submit(RemoveNamespace { namespace }, body.hash).await?.last))
+}
+
+pub(crate) fn catalog_command(
+    namespace: Namespace,
+    document: dto::CatalogDocument,
+) -> Result<ApplyCatalog, Problem> {
+    let permissions = document.permissions.into_iter().map(permission).collect::<Result<_, _>>()?;
+    let object_types = document.object_types.into_iter().map(object_type).collect();
+    Ok(ApplyCatalog { namespace, permissions, object_types })
+}
+
+fn path_namespace(request: &AuthenticatedRequest) -> Result<Namespace, Problem> {
+    let text = request.path_param("namespace");
+    text.parse().map_err(|error: charter_events::InvalidName| {
+        Problem::invalid_member(codes::INVALID_VALUE, "namespace", error.to_string())
+    })
+}
+
+fn permission(new: dto::CatalogPermission) -> Result<PermissionDefinition, Problem> {
+    let key_as_description = || new.key.as_str().chars().take(128).collect::<String>().parse::<DisplayName>();
+    let description = match new.description {
+        Some(description) => description,
+        None => key_as_description().map_err(|_| Problem::internal())?,
+    };
+    Ok(PermissionDefinition { key: new.key, description, object_types: new.object_types })
+}
+
+fn object_type(new: dto::CatalogObjectType) -> ObjectTypeDefinition {
+    let aliases = new.aliases.into_iter().map(|(alias, key)| AliasDefinition { alias, key }).collect();
+    ObjectTypeDefinition { name: new.name, read: new.read, create: new.create, manage: new.manage, aliases }
+}
+
+fn matching(request: &AuthenticatedRequest) -> Result<Vec<PermissionView<'_>>, Problem> {
+    let namespace = request.params.get::<Namespace>(NAMESPACE)?;
+    // `any` is no type of the catalog, but permissions can name it.
+    let of_type = match request.params.text(OBJECT_TYPE) {
+        Some(ANY_TYPE) => request.params.get::<ObjectType>(OBJECT_TYPE)?,
+        _ => filters::object_type(request, OBJECT_TYPE)?,
+    };
+    let on_objects = request.params.one_of(SCOPE)? == Some("object");
+    let matches = |view: &PermissionView<'_>| {
+        namespace.as_ref().is_none_or(|ns| view.key.is_in(ns))
+            && of_type.as_ref().is_none_or(|of| view.applies_to_type(of))
+            && (!on_objects || !view.object_types.is_empty())
+    };
+    Ok(request.policy.permissions().filter(matches).collect())
+}
+
+fn page_of(found: &[PermissionView<'_>], page: &PageRequest) -> (Vec<dto::Permission>, Option<String>) {
+    let begin = found.partition_point(|view| view.key.as_str() <= page.start.key.as_str());
+    let rest = found.get(begin..).unwrap_or_default();
+    let rows = rest.get(..page.limit).unwrap_or(rest);
+    let next = rows
+        .last()
+        .filter(|_| rest.len() > rows.len())
+        .map(|last| page.next_cursor_by_key(last.key.as_str()));
+    (rows.iter().map(views::permission).collect(), next)
+}
+
+fn tree(found: &[PermissionView<'_>]) -> Vec<dto::NamespaceNode> {
+    found
+        .chunk_by(|a, b| a.key.namespace() == b.key.namespace())
+        .map(|keys| dto::NamespaceNode {
+            namespace: keys.first().map(|view| view.key.namespace().to_owned()).unwrap_or_default(),
+            resources: keys.chunk_by(|a, b| a.key.resource() == b.key.resource()).map(resource).collect(),
+        })
+        .collect()
+}
+
+fn resource(keys: &[PermissionView<'_>]) -> dto::ResourceNode {
+    dto::ResourceNode {
+        resource: keys.first().map(|view| view.key.resource().to_owned()).unwrap_or_default(),
+        permissions: keys.iter().map(views::permission).collect(),
+    }
+}
+
+pub(crate) fn object_types(request: &AuthenticatedRequest) -> Vec<dto::ObjectTypeInfo> {
+    request
+        .policy
+        .object_types()
+        .filter(|view| {
+            request
+                .integration()
+                .is_none_or(|it| view.definition.name.is_folder() || *view.namespace == it.name)
+        })
+        .map(|view| dto::ObjectTypeInfo {
+            name: request.type_name(&view.definition.name),
+            namespace: view.namespace.clone(),
+            read: view.definition.read.clone(),
+            create: view.definition.create.clone(),
+            manage: view.definition.manage.clone(),
+            aliases: view.definition.aliases.iter().map(|a| (a.alias.to_string(), a.key.clone())).collect(),
+        })
+        .collect()
+}

@@ -1,0 +1,12 @@
+//! The audit history, the preview, comparison and undo of changes, and the proofs of the log.
+
+pub(crate) mod audit;
+mod audit_entries;
+mod audit_rows;
+pub(crate) mod diff;
+pub(crate) mod home_history;
+mod inherited_history;
+pub(crate) mod preview;
+pub(crate) mod transparency_log;
+pub(crate) mod undo;
+mod undo_offers;

@@ -1,0 +1,20 @@
+//! The routes for signing in and for managing an installation: accounts, roles and groups, applications, the history,
+//! and the upkeep of the server.
+//!
+//! They are apart from `charter_http`, so that `make run` need not optimise them. Must not decide anything: a handler
+//! parses, calls a use case, and responds.
+
+mod access;
+mod access_table;
+mod accounts;
+mod applications;
+mod first_application;
+mod history;
+mod own_resources;
+mod revision;
+mod sign_in;
+mod upkeep;
+mod views;
+
+pub use access_table::FEATURE;
+pub use views::summary_of_change;
