@@ -14,6 +14,7 @@ const LAYERS: &[&str] = &[
     "crates/acl",
     "crates/deploys",
     "crates/escalation",
+    "crates/oversight",
     "crates/modules",
     "crates/sdk",
     "crates/api",
