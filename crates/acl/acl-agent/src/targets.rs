@@ -5,7 +5,7 @@ use charter_acl::{
     remote::{self, Request},
 };
 use charter_acl_windows::{Credential, Settings, WindowsTarget};
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use charter_replace_file::{Access, replace_file};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -1,7 +1,7 @@
 //! The mapping file: what each right stands for on each type of object.
 
 use charter_acl::Right;
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 

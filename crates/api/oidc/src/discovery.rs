@@ -1,7 +1,7 @@
 //! The provider's metadata (OpenID Connect Discovery, 4.2 and 4.3).
 
 use crate::{abilities::Abilities, error::ProviderFault, issuer::Issuer};
-use charter_json_guard::has_reserved_key;
+use charter_input::has_reserved_key;
 use reqwest::Url;
 use serde::Deserialize;
 

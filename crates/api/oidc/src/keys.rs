@@ -2,7 +2,7 @@
 //! document would let any reader sign tokens.
 
 use crate::error::{ProviderFault, TokenFault};
-use charter_json_guard::has_reserved_key;
+use charter_input::has_reserved_key;
 use jsonwebtoken::{
     Algorithm, DecodingKey,
     jwk::{AlgorithmParameters, EllipticCurve, Jwk, KeyAlgorithm, PublicKeyUse},
@@ -154,7 +154,7 @@ mod tests {
             {"kid": "a"}, 5, null, "x", [],
         ]));
         assert!(all.0.is_empty(), "{all:?}");
-        let nested = json!({"keys": [{charter_json_guard::RESERVED_KEY: "[]"}]}).to_string();
+        let nested = json!({"keys": [{charter_input::RESERVED_KEY: "[]"}]}).to_string();
         for bytes in [&b"{}"[..], b"[]", b"", b"{\"keys\": {}}", nested.as_bytes()] {
             assert_eq!(Keys::parse(bytes).unwrap_err(), ProviderFault::Unreadable("document of keys"));
         }

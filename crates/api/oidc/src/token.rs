@@ -6,7 +6,7 @@ use crate::{
     secret::Secret,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use charter_json_guard::has_reserved_key;
+use charter_input::has_reserved_key;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation, decode, decode_header, errors::ErrorKind};
 use serde::{Deserialize, Deserializer, de::Error};
 use serde_json::{Number, Value};
@@ -383,7 +383,7 @@ mod tests {
     #[test]
     fn token_with_a_document_within_a_text_is_not_read() {
         let plain = json!({"alg": "ES256"});
-        let nested = json!({"alg": "ES256", "more": {charter_json_guard::RESERVED_KEY: "[]"}});
+        let nested = json!({"alg": "ES256", "more": {charter_input::RESERVED_KEY: "[]"}});
         for parts in [[&nested, &plain], [&plain, &nested]] {
             let token = parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".") + ".";
             assert_eq!(parse_header(&token).err(), Some(TokenFault::Malformed));

@@ -2,7 +2,7 @@
 
 use crate::{node::Node, options::Options};
 use anyhow::{Result, bail};
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use charter_module_sdk::{Capabilities, Error, Progress, Runtime, Task, log_error, log_info};
 use charter_read_file::read_small_text;
 use clap::Parser;

@@ -2,7 +2,7 @@
 
 use crate::seeds::{self, Seeds};
 use charter_http_core::body::{parse, parse_large};
-use charter_json_guard::has_reserved_key;
+use charter_input::has_reserved_key;
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -70,7 +70,7 @@ fn shape(json: &[u8]) -> Shape {
 
 pub(crate) fn seeds() -> Seeds {
     let mut texts = seeds::literals("crates/api/http-core/src/body/strict.rs")?;
-    texts.extend(seeds::literals("crates/support/json-guard/src/lib.rs")?);
+    texts.extend(seeds::literals("crates/support/input/src/lib.rs")?);
     texts.extend(seeds::code_blocks("docs/integrate/authzen.md", "json")?);
     texts.extend(seeds::texts("event-schemas/examples", ".json")?);
     Ok(seeds::as_bytes(texts))

@@ -1,6 +1,6 @@
 //! The operator's settings for the host, and a user's settings for one server.
 
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use charter_module_sdk::{Error, Result};
 use charter_read_file::read_small_text;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! Turns what a plugin prints into lines of this process's log. A plugin whose output is not read would block.
 
-use charter_json_guard::has_reserved_key;
+use charter_input::has_reserved_key;
 use serde_json::{Map, Value};
 use std::{
     collections::VecDeque,

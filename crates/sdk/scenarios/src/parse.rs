@@ -1,7 +1,7 @@
 //! Parses scenarios from YAML (one or more documents), JSON (one scenario) or JSON Lines (one scenario in each line).
 
 use crate::{error::ScenarioError, file::Scenario, format::Format, locate::Origin};
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use serde::Deserialize;
 use std::sync::Arc;
 

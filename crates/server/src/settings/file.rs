@@ -6,7 +6,7 @@ use crate::{
     error::{Result, ResultExt, ServerError},
     input::exposed_to_others,
 };
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use clap::Command;
 use std::{fs::File, io::Read, ops::Range, path::Path};
 use toml::{

@@ -16,7 +16,7 @@ use crate::{
     model::{Declaration, Dialect, Location, Set},
     target::Error,
 };
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use std::collections::BTreeMap;
 use tree::{Document, Fault, Position};
 

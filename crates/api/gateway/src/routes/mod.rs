@@ -14,7 +14,7 @@ pub use route::Access;
 pub(crate) use route::Challenge;
 
 use charter_http_core::public_url::PublicUrl;
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use charter_policy::Policy;
 use member::Member;
 use method::is_method;

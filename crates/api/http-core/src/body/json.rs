@@ -2,7 +2,7 @@
 //! unless they contain escapes, and objects are plain lists, so that reading allocates little and hashes nothing.
 
 use crate::problem::Problem;
-use charter_json_guard::{RESERVED_KEY, has_reserved_key};
+use charter_input::{RESERVED_KEY, has_reserved_key};
 use serde::{
     Deserializer,
     de::{self, DeserializeSeed, MapAccess, SeqAccess, Visitor},

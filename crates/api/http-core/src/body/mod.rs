@@ -352,7 +352,7 @@ mod tests {
     fn documents_within_texts() -> String {
         let in_text = |document: String| {
             let escaped = document.replace('\\', "\\u005c").replace('"', "\\u0022");
-            format!("{{\"{}\":\"{escaped}\"}}", charter_json_guard::RESERVED_KEY)
+            format!("{{\"{}\":\"{escaped}\"}}", charter_input::RESERVED_KEY)
         };
         in_text((0..100).fold(String::new(), |inner, _| "[".repeat(120) + &in_text(inner)))
     }

@@ -11,7 +11,7 @@ use crate::{
 };
 use charter_api_types::{CatalogApplied, CatalogDocument, Permissions};
 use charter_events::{Namespace, PermissionKey};
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 

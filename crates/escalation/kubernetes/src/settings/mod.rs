@@ -9,7 +9,7 @@ pub(crate) use target::{BoundRole, Target, scope_text};
 
 use crate::names::OWN_NAMESPACES;
 use anyhow::{Context, ensure};
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;
 

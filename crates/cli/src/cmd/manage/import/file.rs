@@ -7,7 +7,7 @@ use crate::{
     exit::{Failure, Outcome},
 };
 use charter_import_files::{InvalidFile, LINES_MAX, RawLine, read_csv, read_json};
-use charter_invisible_text::with_invisible_character;
+use charter_input::with_invisible_character;
 use serde_json::Value;
 use std::{collections::HashMap, path::Path};
 

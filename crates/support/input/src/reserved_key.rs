@@ -43,7 +43,7 @@ mod tests {
     use super::*;
     use serde_json::{Value, json};
 
-    /// If this fails after an update, the key has another name, or this crate is not needed any more.
+    /// If this fails after an update, the key has another name, or this module is not needed any more.
     #[test]
     fn serde_json_reads_a_document_under_the_reserved_key() {
         let text = json!({RESERVED_KEY: "[1]"}).to_string();

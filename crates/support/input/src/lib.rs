@@ -1,0 +1,7 @@
+//! What the parsers of outside input share. Must not read files, because pure crates depend on this crate.
+
+mod invisible_characters;
+mod reserved_key;
+
+pub use invisible_characters::with_invisible_character;
+pub use reserved_key::{RESERVED_KEY, has_reserved_key};
