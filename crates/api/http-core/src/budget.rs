@@ -17,6 +17,10 @@ use std::{future::poll_fn, task::Poll};
 use tokio::{runtime::Handle, sync::oneshot};
 use tracing::Instrument;
 
+// Work is stopped by unwinding. Without unwinding, the first costly request would end the process.
+#[cfg(panic = "abort")]
+compile_error!("the server's budgets of work need unwinding: remove `panic = \"abort\"` from the profile");
+
 /// A page that is too costly is tried again with at most so many rows.
 const SHORTER_PAGE_ROWS: [usize; 2] = [25, 1];
 

@@ -192,14 +192,18 @@ impl RequestContext {
         SignInOrigin { method, address: self.client_ip, user_agent, proved_at: None }
     }
 
-    /// Returns what is recorded with a command: the request id, the reason, the idempotency key, and the version it
-    /// depends on.
+    /// Lifts the limit of work, and returns what is recorded with a command: the request id, the reason, the
+    /// idempotency key, and the version it depends on.
+    ///
+    /// After this call, the handler is never stopped or restarted, so do all costly reading before it. A preview has no
+    /// effect, and keeps its limit.
     ///
     /// # Errors
     /// 400 with the header's name, if a header is invalid.
-    pub fn meta(&self, body: Hash) -> Result<RequestMeta, Problem> {
+    pub fn begin_command(&self, body: Hash) -> Result<RequestMeta, Problem> {
         if self.preview.is_none() {
-            // A handler that was stopped after its command would send the command again, or report a refusal.
+            // Lift the limit, because a handler that was stopped after its command would send the command again, or
+            // report a refusal.
             work::remove_limit();
         }
         let text = |name: &'static str, bytes_max: usize| match single_header(&self.headers, name)? {
@@ -424,18 +428,21 @@ impl AuthenticatedRequest {
 
     /// Sends a command to the writer. A client that disconnects does not cancel it.
     pub async fn submit(&self, command: impl Into<Command>, body: Hash) -> Result<Receipt, Problem> {
-        let request = Request::new(self.caller.clone(), command.into(), self.meta(body).await?);
+        let request = Request::new(self.caller.clone(), command.into(), self.begin_command(body).await?);
         Ok(self.app.control.submit(request).await?)
     }
 
-    /// Returns what is recorded with a command. Every command of a signed-in user calls this last, after its body was
-    /// read. That may take long, so a credential that was revoked in the meantime is refused here.
+    /// Lifts the limit of work like [`RequestContext::begin_command`], and checks the credential again. Reading the
+    /// body may take long, so a credential that was revoked in the meantime is refused here.
     ///
     /// # Errors
     /// 401, if the credential is no longer valid; 400 with the header's name, if a header is invalid.
-    pub async fn meta(&self, body: Hash) -> Result<RequestMeta, Problem> {
-        let bound =
-            self.app.control.accounts().bind_to_credential(self.context.meta(body)?, &self.authenticated);
+    pub async fn begin_command(&self, body: Hash) -> Result<RequestMeta, Problem> {
+        let bound = self
+            .app
+            .control
+            .accounts()
+            .bind_to_credential(self.context.begin_command(body)?, &self.authenticated);
         bound.await.map_err(|_| Problem::invalid_token())
     }
 

@@ -64,7 +64,7 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     request.require(READ, Scope::Global)?;
     let attributes = attributes(&request)?;
     let new = GroupUpdate::from_message(&request, JsonObject::new(message.members)?)?.into_group()?;
-    let meta = request.meta(message.hash).await?;
+    let meta = request.begin_command(message.hash).await?;
     let receipt = request.app.control.accounts().provision_group(request.caller.clone(), new, meta).await?;
     let id = GroupId::new(receipt.created.ok_or_else(Problem::internal)?);
     let response = group_response(&request.after_version(receipt.last).await?, id, &attributes)?;
@@ -158,7 +158,7 @@ async fn change(
 ) -> ScimResult {
     let attributes = attributes(request)?;
     let group = view.id;
-    let mut meta = request.meta(body).await?;
+    let mut meta = request.begin_command(body).await?;
     // The expected version applies to the change as a whole, not to each of its commands.
     meta.if_match = None;
     let change = GroupChange { expected_version: request.if_match, ..change };

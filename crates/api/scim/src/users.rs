@@ -68,7 +68,7 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     request.require(READ, Scope::Global)?;
     let attributes = attributes(&request)?;
     let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account()?;
-    let meta = request.meta(message.hash).await?;
+    let meta = request.begin_command(message.hash).await?;
     let accounts = request.app.control.accounts();
     let login_name = new.login_name.clone();
     let receipt = accounts.provision_user(request.caller.clone(), new, meta).await?;
@@ -144,7 +144,7 @@ pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {
     let erase_at = request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS);
     let precondition = request.if_match.map(|changed_at| Precondition::Account { user, changed_at });
     let command = ScheduleDeletion { user, erase_at }.into();
-    let submission = Request::new(request.caller.clone(), command, request.meta(body.hash).await?);
+    let submission = Request::new(request.caller.clone(), command, request.begin_command(body.hash).await?);
     let receipt = request.app.control.submit(Request { precondition, ..submission }).await?;
     Ok(ScimResponse::done(receipt.last))
 }
@@ -183,7 +183,7 @@ async fn change(
         acknowledge_unchanged(request, view.changed_at, body).await?;
         return user_response(request, user, &attributes).await;
     };
-    let meta = request.meta(body).await?;
+    let meta = request.begin_command(body).await?;
     let change = AccountChange { expected_version: request.if_match, ..change };
     let receipt =
         request.app.control.accounts().change_account(request.caller.clone(), user, change, meta).await?;
@@ -198,7 +198,7 @@ pub(crate) async fn acknowledge_unchanged(
     body: Hash,
 ) -> Result<(), Problem> {
     let control = &request.app.control;
-    let meta = request.meta(body).await?;
+    let meta = request.begin_command(body).await?;
     let Some(expected) = request.if_match.filter(|expected| *expected != changed_at) else {
         control.acknowledge_unchanged(request.caller.clone(), meta).await?;
         return Ok(());

@@ -100,7 +100,7 @@ pub(crate) async fn add(
             ));
         }
     };
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let added = request
         .app
         .control
@@ -130,7 +130,7 @@ pub(crate) async fn replace_recovery_codes(
     request: AuthenticatedRequest,
     body: NoBody,
 ) -> ApiResult<dto::RecoveryCodes> {
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let replaced =
         request.app.control.accounts().replace_recovery_codes(&request.authenticated, meta).await?;
     let recovery_codes = replaced.codes.iter().map(secret).collect();

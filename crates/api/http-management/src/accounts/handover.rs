@@ -22,7 +22,7 @@ pub(crate) async fn hand_over(
     let dto::HandoverRequest { email, identity, password } = body.value;
     let password = password.map(|password| SecretText::new(password.into_inner()));
     let ways = WaysIn { email, identity: identity.map(Into::into), password };
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let receipt = request.app.control.accounts().hand_over(request.caller.clone(), user, ways, meta).await?;
     respond_with_user(&request, receipt.last, user).await
 }

@@ -1,7 +1,7 @@
 //! Invitations and password resets. Both use one-time links.
 
 use super::offboarding::Access;
-use crate::sign_in::oidc::link_request_meta;
+use crate::sign_in::oidc::begin_link_command;
 use charter_api_types as dto;
 use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, SecretText};
 use charter_events::{Profile, Scope, UserId};
@@ -51,7 +51,7 @@ pub(crate) async fn invite(
             request.caller.clone(),
             profile,
             |user| access.commands_for(user),
-            request.meta(hash).await?,
+            request.begin_command(hash).await?,
         )
         .await?;
     let location = format!("/api/v1/users/{}", invited.user);
@@ -109,7 +109,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     responses((status = 200, description = "The invitation with the new link", body = dto::Invitation)))]
 pub(crate) async fn resend(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::Invitation> {
     let user = path_user(&request, "core.user.create")?;
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let invited = request.app.control.accounts().renew_invitation(request.caller.clone(), user, meta).await?;
     Ok(ApiResponse::ok(invited.receipt.last, to_response(&request, invited).await?))
 }
@@ -123,7 +123,7 @@ pub(crate) async fn resend(request: AuthenticatedRequest, body: NoBody) -> ApiRe
     responses((status = 204, description = "The invitation was withdrawn")))]
 pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let user = path_user(&request, "core.user.delete")?;
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let receipt =
         request.app.control.accounts().withdraw_invitation(request.caller.clone(), user, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
@@ -147,7 +147,7 @@ pub(crate) async fn accept(
     };
     let control = &request.app.control;
     let (id, receipt) =
-        control.accounts().accept_invitation(acceptance, link_request_meta(&request, hash)?).await?;
+        control.accounts().accept_invitation(acceptance, begin_link_command(&request, hash)?).await?;
     let profile = control.accounts().profile(id).await;
     let user = dto::UserRef {
         id,
@@ -183,7 +183,7 @@ pub(crate) async fn reset_password(request: PublicRequest, body: Body<dto::Reset
     let Body { value: input, hash } = body;
     let secret = SecretText::new(input.secret.into_inner());
     let password = SecretText::new(input.password.into_inner());
-    let meta = link_request_meta(&request, hash)?;
+    let meta = begin_link_command(&request, hash)?;
     let (_, receipt) =
         request.app.control.accounts().reset_password_with_link(&secret, &password, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))

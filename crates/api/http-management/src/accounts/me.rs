@@ -70,7 +70,7 @@ pub(crate) async fn change_password(
 ) -> ApiResult<dto::SessionStarted> {
     let current = SecretText::new(body.value.current.expose());
     let new = SecretText::new(body.value.new.expose());
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let changed =
         request.app.control.accounts().change_password(&request.authenticated, &current, &new, meta).await?;
     let version = changed.receipt.last;

@@ -46,7 +46,7 @@ pub(crate) async fn copy_access(
     let copied = dto::CopiedAccess { groups: access.groups.len() as u64, grants: access.grants.len() as u64 };
     let commands = access.commands_for(user);
     if commands.is_empty() {
-        let meta = request.meta(body.hash).await?;
+        let meta = request.begin_command(body.hash).await?;
         let receipt = request.app.control.acknowledge_unchanged(request.caller.clone(), meta).await?;
         return Ok(ApiResponse::ok(receipt.last, copied));
     }
@@ -201,7 +201,7 @@ pub(crate) async fn offboard(
     };
     let successor = successor.map(find).transpose()?;
     let command = OffboardUser { user, successor, account, keeps_issued_tokens: keep_issued_tokens };
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let receipt = request.app.control.accounts().offboard(request.caller.clone(), command, meta).await?;
     respond_with_user(&request, receipt.last, user).await
 }

@@ -23,7 +23,7 @@ pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::Li
 #[describe(operation_id = "end_sessions", tag = "me",
     responses((status = 204, description = "The sessions ended")))]
 pub(crate) async fn end_all_own(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let accounts = request.app.control.accounts();
     let receipt = accounts.end_sessions(request.caller.clone(), request.user, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
@@ -55,7 +55,7 @@ pub(crate) async fn list_for_user(request: AuthenticatedRequest) -> ApiResult<dt
     responses((status = 204, description = "The sessions ended")))]
 pub(crate) async fn end_all_for_user(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let user = path_user(&request)?;
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let receipt = request.app.control.accounts().sign_user_out(request.caller.clone(), user, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
@@ -75,7 +75,7 @@ pub(crate) async fn end_for_user(request: AuthenticatedRequest, body: NoBody) ->
 #[describe(operation_id = "end_all_sessions", tag = "users",
     responses((status = 204, description = "The sessions ended")))]
 pub(crate) async fn end_for_everyone(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let receipt = request.app.control.accounts().sign_everyone_out(&request.authenticated, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
@@ -127,7 +127,7 @@ async fn end(request: &AuthenticatedRequest, user: UserId, session: &str, body: 
     if !accounts.sessions(user).await?.iter().any(|known| known.id == session) {
         return Err(Problem::not_found());
     }
-    let meta = request.meta(body).await?;
+    let meta = request.begin_command(body).await?;
     let receipt = accounts.end_session(request.caller.clone(), user, session, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }

@@ -43,7 +43,7 @@ pub(crate) async fn renew(request: AuthenticatedRequest, body: NoBody) -> ApiRes
         .app
         .control
         .accounts()
-        .renew_token(&request.authenticated, request.meta(body.hash).await?)
+        .renew_token(&request.authenticated, request.begin_command(body.hash).await?)
         .await?;
     let last = renewed.receipt.last;
     Ok(ApiResponse::ok(last, to_response(&request, renewed).await?))
@@ -142,7 +142,7 @@ async fn issue_token(
         .app
         .control
         .accounts()
-        .issue_token(request.caller.clone(), new, request.meta(hash).await?)
+        .issue_token(request.caller.clone(), new, request.begin_command(hash).await?)
         .await?;
     let last = issued.receipt.last;
     let response = to_response(request, issued).await?;
@@ -175,7 +175,7 @@ async fn revoke_token(
         .app
         .control
         .accounts()
-        .revoke_token(request.caller.clone(), token, request.meta(body).await?)
+        .revoke_token(request.caller.clone(), token, request.begin_command(body).await?)
         .await?;
     Ok(ApiResponse::no_content(receipt.last))
 }

@@ -76,7 +76,7 @@ pub(crate) async fn create(
         .app
         .control
         .accounts()
-        .register_user(request.caller.clone(), new, request.meta(hash).await?)
+        .register_user(request.caller.clone(), new, request.begin_command(hash).await?)
         .await?;
     let id = UserId::new(receipt.created.ok_or_else(Problem::internal)?);
     let (user, changed_at) = user_after(&request, receipt.last, id).await?;
@@ -122,7 +122,7 @@ pub(crate) async fn patch(
         .app
         .control
         .accounts()
-        .edit_user(request.caller.clone(), id, patch, request.meta(hash).await?)
+        .edit_user(request.caller.clone(), id, patch, request.begin_command(hash).await?)
         .await?;
     respond_with_user(&request, receipt.last, id).await
 }
@@ -189,7 +189,7 @@ pub(crate) async fn credential_reset(
 ) -> ApiResult<()> {
     let id = path_user(&request, "core.user.edit")?;
     let password = SecretText::new(body.value.password.expose());
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let receipt =
         request.app.control.accounts().reset_password(request.caller.clone(), id, &password, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
@@ -209,7 +209,7 @@ pub(crate) async fn link_identity(
     let id = path_user(&request, "core.user.edit")?;
     let Body { value, hash } = body;
     let caller = request.caller.clone();
-    let meta = request.meta(hash).await?;
+    let meta = request.begin_command(hash).await?;
     let receipt = request.app.control.accounts().set_identity(caller, id, Some(value.into()), meta).await?;
     respond_with_user(&request, receipt.last, id).await
 }
@@ -223,7 +223,7 @@ pub(crate) async fn link_identity(
 pub(crate) async fn unlink_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let id = path_user(&request, "core.user.edit")?;
     let caller = request.caller.clone();
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let receipt = request.app.control.accounts().set_identity(caller, id, None, meta).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
@@ -253,7 +253,7 @@ pub(crate) async fn send_reset_link(
     body: NoBody,
 ) -> ApiResult<dto::ResetLink> {
     let id = path_user(&request, "core.user.edit")?;
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let IssuedResetLink { user, expires_at, link, receipt } =
         request.app.control.accounts().send_reset_link(request.caller.clone(), id, meta).await?;
     let after = request.after_version(receipt.last).await?;

@@ -51,7 +51,7 @@ pub(crate) async fn create(
         acts_for: groups(&request, &acts_for)?,
         quota: with_changes(DEFAULT_QUOTA, quota.unwrap_or_default()),
     };
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let issued = request.app.control.accounts().create_integration(request.caller.clone(), new, meta).await?;
     let service = UserId::new(issued.receipt.created.ok_or_else(Problem::internal)?);
     let after = request

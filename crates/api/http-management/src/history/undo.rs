@@ -22,7 +22,7 @@ pub(crate) async fn undo(
     request: AuthenticatedRequest,
     body: Body<dto::UndoRequest>,
 ) -> ApiResult<dto::UndoResponse> {
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let undone = request.app.control.undo(request.caller.clone(), body.value.offset, meta).await?;
     Ok(ApiResponse::ok(undone.receipt.last, to_response(undone)))
 }

@@ -217,7 +217,7 @@ async fn handle_callback(request: &PublicRequest, attempt: &mut Attempt<'_>) -> 
     if let Some(invited) = browser_flow.invitation {
         let secret = invited.secret();
         let name = invited.display_name;
-        let meta = link_request_meta(request, Hash::new(id))?;
+        let meta = begin_link_command(request, Hash::new(id))?;
         control.accounts().accept_invitation_with_identity(&secret, identity.clone(), name, meta).await?;
     }
     let session = control
@@ -330,8 +330,8 @@ async fn sign_in_by_code(
 
 /// Returns the metadata of a request that is authenticated by a one-time link. It has no idempotency key: anonymous
 /// clients must not share idempotency records, and a link works only once anyway.
-pub(crate) fn link_request_meta(request: &PublicRequest, body: Hash) -> Result<RequestMeta, Problem> {
-    Ok(RequestMeta { idempotency: None, ..request.meta(body)? })
+pub(crate) fn begin_link_command(request: &PublicRequest, body: Hash) -> Result<RequestMeta, Problem> {
+    Ok(RequestMeta { idempotency: None, ..request.begin_command(body)? })
 }
 
 #[cfg(test)]

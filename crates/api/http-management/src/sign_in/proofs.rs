@@ -57,7 +57,7 @@ pub(crate) async fn step_up(
     body: Body<dto::Proof>,
 ) -> ApiResult<dto::SessionStarted> {
     let proof = proof(body.value)?;
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let control = &request.app.control;
     let session = control.accounts().step_up(&request.authenticated, &proof, meta).await;
     let mut attempt = Attempt::new(&request, SignInMethod::Password, Claim::User(request.user));

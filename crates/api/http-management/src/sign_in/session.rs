@@ -102,7 +102,7 @@ pub(crate) async fn sign_out(request: AuthenticatedRequest, body: NoBody) -> Api
         .app
         .control
         .accounts()
-        .sign_out(&request.authenticated, request.meta(body.hash).await?)
+        .sign_out(&request.authenticated, request.begin_command(body.hash).await?)
         .await?
     {
         Some(receipt) => Ok(ApiResponse::no_content(receipt.last).cookie(expired_cookie)),

@@ -42,7 +42,8 @@ pub(crate) async fn first_administrator(
     };
     let code = SecretText::new(input.code.into_inner());
     let password = SecretText::new(input.password.into_inner());
-    let receipt = request.app.control.accounts().setup(&code, profile, password, request.meta(hash)?).await?;
+    let receipt =
+        request.app.control.accounts().setup(&code, profile, password, request.begin_command(hash)?).await?;
     let id = UserId::new(receipt.created.ok_or_else(Problem::internal)?);
     let user = dto::UserRef {
         id,

@@ -21,7 +21,7 @@ use charter_http_core::{
 pub(crate) async fn create(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::Operation> {
     request.require("core.backup.create", Scope::Global)?;
     request.app.control.accounts().require_proof(&request.authenticated, ProofDemand::Backup)?;
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let operation = request.app.control.start_backup(Some(request.user), meta).await?;
     let location = format!("/api/v1/operations/{}", operation.id);
     Ok(ApiResponse::accepted(request.policy.version(), location, views::operation(operation)))

@@ -26,7 +26,8 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ClockSt
     responses((status = 200, description = "Both times afterwards", body = dto::ClockState)))]
 pub(crate) async fn confirm(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::ClockState> {
     let control = &request.app.control;
-    let version = control.confirm_clock(request.caller.clone(), request.meta(body.hash).await?).await?;
+    let version =
+        control.confirm_clock(request.caller.clone(), request.begin_command(body.hash).await?).await?;
     Ok(ApiResponse::ok(version, state(control)))
 }
 

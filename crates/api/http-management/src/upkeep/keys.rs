@@ -57,7 +57,7 @@ pub(crate) async fn rotate(
     if request.preview.is_none() {
         control.accounts().require_proof(&request.authenticated, ProofDemand::Keys)?;
     }
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let receipt = control.keys().rotate(request.caller.clone(), &wanted.keys, overlap, meta).await?;
     Ok(ApiResponse::ok(receipt.last, all_keys(&request).await?))
 }

@@ -116,7 +116,7 @@ pub(crate) async fn skip(
     request.require("core.projection.rebuild", Scope::Global)?;
     let control = &request.app.control;
     let name = request.path_param("name");
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let version = control.projector().skip_event(name, body.value.offset, &request.caller, meta).await?;
     Ok(ApiResponse::ok(version, views::projection(control.projector().projection(name).await?)))
 }

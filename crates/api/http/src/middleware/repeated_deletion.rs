@@ -29,7 +29,7 @@ pub(super) async fn first_response(
     let (parts, body) = std::mem::take(request).into_parts();
     let (bytes, hash) = read_bytes(Request::from_parts(parts.clone(), body)).await?;
     *request = Request::from_parts(parts, Body::from(bytes));
-    let meta = current.meta(hash).await?;
+    let meta = current.begin_command(hash).await?;
     let receipt = current.app.control.earlier_receipt(&current.caller, &meta).await?;
     Ok(receipt.map(|receipt| ApiResponse::<()>::no_content(receipt.last).into_response()))
 }

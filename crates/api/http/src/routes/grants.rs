@@ -155,7 +155,7 @@ pub(crate) async fn batch(
     let revocations = batch.revoke.iter().map(|grant| RevokeGrant { grant: *grant }.into());
     let commands = issues.iter().cloned().map(Command::from).chain(revocations);
     let command = CommandBatch::of(commands.chain(object_changes(&request, &batch)?));
-    let mut meta = request.meta(hash).await?;
+    let mut meta = request.begin_command(hash).await?;
     if let Some(set) = &batch.set {
         let reason = Purpose::ApplySet(set.as_str()).to_reason(meta.reason.as_deref());
         meta.reason = Some(reason.map_err(CommandError::Refused)?);

@@ -134,7 +134,7 @@ async fn switch(
         return Err(Problem::new(codes::OTHER_BUCKET, detail).with_field("bucket"));
     }
     let caller = request.caller.clone();
-    let meta = request.meta(hash).await?;
+    let meta = request.begin_command(hash).await?;
     let asked = SwitchRequest { name: name.clone(), caller, meta, expected_sequence, dry_run };
     let switched = apps.switch(asked, change, permit).await?;
     Ok(ApiResponse::ok(request.app.control.version(), views::result(&name, switched, dry_run)))

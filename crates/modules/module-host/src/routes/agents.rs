@@ -49,7 +49,8 @@ pub(crate) async fn enroll(
         Problem::unavailable()
     })?;
     let command = IssueBootstrapToken { name: name.clone(), token_hash, expires_at };
-    let command = Request::new(request.caller.clone(), command.into(), request.meta(body.hash).await?);
+    let command =
+        Request::new(request.caller.clone(), command.into(), request.begin_command(body.hash).await?);
     let version = request.app.control.submit(Request { returns_secret: true, ..command }).await?.last;
     let after = request.after_version(version).await?;
     let agent = view(after.policy.find_agent(name.as_str()).ok_or_else(Problem::not_found)?, after.now);

@@ -54,7 +54,7 @@ async fn pass_on(context: AuthenticatedRequest, request: Request) -> Result<Resp
     let text = |name: &str| Some((name.to_owned(), context.headers.get(name)?.to_str().ok()?.to_owned()));
     let headers = REQUEST_HEADERS.into_iter().filter_map(text).collect();
     let (body, hash) = if method == "GET" { Default::default() } else { read_bytes(request).await? };
-    let meta = context.meta(hash).await?;
+    let meta = context.begin_command(hash).await?;
     // As for a command: the request may rest on what another server has just granted.
     if method != "GET" && !context.app.control.sync().await {
         return Err(Problem::unavailable());

@@ -90,7 +90,7 @@ async fn require_may_run_program(
     request: &AuthenticatedRequest,
     body: charter_events::Hash,
 ) -> Result<(), Problem> {
-    request.meta(body).await?;
+    request.begin_command(body).await?;
     Ok(request
         .app
         .control

@@ -49,7 +49,7 @@ pub(crate) async fn apply(
         goals.add(item).await.map_err(|problem| in_item(problem, index, item))?;
     }
     let results = Arc::new(OnceLock::new());
-    let meta = request.meta(body.hash).await?;
+    let meta = request.begin_command(body.hash).await?;
     let mut meta = RequestMeta { if_match: None, item_results: Some(Arc::clone(&results)), ..meta };
     let own_preview = (*dry_run && meta.preview.is_none()).then(PreviewSlot::default);
     meta.preview = meta.preview.or_else(|| own_preview.clone());
@@ -95,7 +95,8 @@ pub(crate) async fn put_object(
     let item = ObjectItem { object_type, external_id, name, parent, owner, inherits, home: false };
     let command = ApplyChanges { items: vec![Goal::Object(Goals::new(&request).object(&item)?)] };
     let results = Arc::new(OnceLock::new());
-    let meta = RequestMeta { item_results: Some(Arc::clone(&results)), ..request.meta(body.hash).await? };
+    let meta =
+        RequestMeta { item_results: Some(Arc::clone(&results)), ..request.begin_command(body.hash).await? };
     let submitted =
         request.app.control.submit(Request::new(request.caller.clone(), command.into(), meta)).await;
     let described = ChangeItem { object: Some(item.clone()), ..ChangeItem::default() };
