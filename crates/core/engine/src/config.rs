@@ -91,7 +91,7 @@ impl Default for EngineConfig {
             queue_commands_max: 4_096,
             batch_commands_max: 128,
             backlog_events: 50_000,
-            // The SDKs wait 5 seconds for a response, and must still get the refusal.
+            // Stay below the SDKs' timeout of 5 seconds, so that they get the refusal instead of timing out.
             version_wait: Duration::from_secs(4),
             snapshot_every_events: 50_000,
             snapshot_every: Duration::from_secs(30 * 60),

@@ -27,7 +27,7 @@ impl CredentialCheck {
     /// Whether the user has just proved who they are. Only a session can say so.
     pub fn has_fresh_proof(&self, now: Timestamp) -> bool {
         let proved_at = self.0.origin.as_ref().and_then(|origin| origin.proved_at);
-        // A proof from far in the future was dated by a clock that has been corrected since.
+        // Also reject a proof dated far in the future. Its time came from a wrong clock that has since been corrected.
         let is_fresh = |at: Timestamp| {
             now < at.plus_seconds(FRESH_PROOF_SECONDS) && at < now.plus_seconds(FRESH_PROOF_SECONDS)
         };

@@ -66,7 +66,7 @@ impl CommandError {
             Self::TooManyOwnChanges { .. } => codes::TOO_MANY_OWN_CHANGES,
             Self::QueueFull => codes::QUEUE_FULL,
             Self::PreviewsBusy => codes::OVERLOADED,
-            // No client gets this code, because the preview is taken from its slot.
+            // `Previewed` never reaches a client, because the API responds with the result in the `PreviewSlot`.
             Self::Previewed => codes::INTERNAL,
         }
     }

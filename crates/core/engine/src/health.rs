@@ -219,7 +219,8 @@ impl Health {
             (before, Some(StreamFault { offset })) if before != fault => {
                 tracing::error!(%offset, "the stream differs from the log");
             }
-            // Not logged as solved: the publisher may only have stopped, and logs which it is.
+            // Don't log a cleared fault as resolved, because the fault is also cleared when the publisher stops. The
+            // publisher itself logs which of the two happened.
             _ => {}
         }
         *current = fault;

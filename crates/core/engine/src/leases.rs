@@ -250,12 +250,12 @@ mod tests {
         let waits = || !servers.all_read_all_kinds.load(Ordering::Relaxed);
         servers.record_renewal(vec![own.clone(), old], &config, at(0));
         assert!(waits());
-        // Without an outage, the list of the store counts.
+        // Without an outage, a server that is missing from the store's leases counts as gone at once.
         let before = servers.active();
         servers.record_renewal(vec![own.clone()], &config, at(3));
         assert!(!waits());
         servers.record_renewal(before, &config, at(6));
-        // After an outage, the other server may not have reconnected yet.
+        // After an outage, a missing server counts as active for one more lease period, so that it can reconnect.
         servers.record_renewal(vec![own.clone()], &config, at(20));
         assert!(waits());
         servers.update(vec![own.clone()], at(29));

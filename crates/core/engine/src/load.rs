@@ -186,7 +186,8 @@ pub(crate) async fn fold_until(
         Ok::<(), StoreError>(())
     };
     let read = reading.await;
-    // A later stage works on earlier events, so its error is the first one in the log.
+    // Check the stages' results from last to first. A later stage works on earlier events, so this order reports the
+    // error that comes first in the log.
     let (policy, erased) = finished(applying).await?;
     let folding = Folding { policy, erased, verifier: finished(verifying).await? };
     read?;

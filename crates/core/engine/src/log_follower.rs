@@ -136,7 +136,8 @@ fn report_failure(inner: &EngineState, error: &LoadError) {
         NotReady::Damaged { .. } => NotReady::StoreUnavailable,
         reason => reason,
     };
-    // If the log can't be read, its newest events are unknown here, for whatever reason.
+    // Count the store as failing if it is unreachable. If other servers may write, do so for any read error, because
+    // this server could be missing their newest events.
     if reason == NotReady::StoreUnavailable || inner.config.follow_every.is_some() {
         inner.connectivity.record_failure();
     }
@@ -159,7 +160,8 @@ pub(crate) fn record_unavailability(inner: &EngineState) {
 }
 
 async fn follow(inner: &EngineState) -> Result<(), LoadError> {
-    // Read before the log is polled, because the writer's own commits may overtake the answer.
+    // Load the published state before polling. If it were loaded afterwards, a commit of this server could put it ahead
+    // of the polled head, and the log would seem to have lost events.
     let state = inner.published.load();
     let polled_at = BootInstant::now();
     let polled =
@@ -169,10 +171,12 @@ async fn follow(inner: &EngineState) -> Result<(), LoadError> {
     }
     let head = polled.head;
     if inner.log_follower.is_expected_from_writer(head) {
-        // If the writer has failed or is slow, the events are read here after all.
+        // This server's writer is about to publish these events, so wait briefly for it. A timeout is harmless, because
+        // the code below then reads the events from the store.
         let _ = inner.published.wait_for_version(head.offset, WRITER_WAIT_MAX).await;
     }
-    // What the writer has published meanwhile need not be folded again.
+    // Continue from the newest published state unless it is ahead of the polled head, so that events which the writer
+    // has published meanwhile are not applied again.
     let newest = inner.published.load();
     let state = if newest.head.offset <= head.offset { newest } else { state };
     let folding = folding_if_behind(&state, &head)?.filter(|_| inner.published.version() < head.offset);
@@ -249,7 +253,8 @@ pub(crate) async fn announce(inner: Arc<EngineState>) {
         while committed_head.changed().await.is_ok() {
             let head = *committed_head.borrow_and_update();
             let _ = timeout(inner.config.store_wait, inner.store.notify_head(head)).await;
-            // Each notification is a transaction that wakes every server, and they act on no more than these.
+            // Pause to limit the rate of notifications. Each notification is a transaction that wakes every server, and
+            // the receivers would merge more frequent notifications anyway.
             let is_alone = inner.servers.is_alone();
             sleep(if is_alone { NOTIFICATION_INTERVAL_ALONE } else { NOTIFICATION_INTERVAL_MIN }).await;
         }

@@ -238,7 +238,8 @@ impl Operations {
         if abandoned.is_empty() {
             return Ok(());
         }
-        // Read after the operations, so that a server that runs one of them is listed.
+        // List the servers after the operations. In the other order, a server that started in between would be missing,
+        // and its operation would look abandoned.
         let servers = self.engine.inner.store.active_servers(self.engine.time()).await?;
         if servers.iter().all(|lease| lease.server == self.engine.server_id()) {
             for operation in &abandoned {
@@ -377,7 +378,8 @@ impl Operations {
         target: &str,
         requested_by: Option<UserId>,
     ) -> Operation {
-        // Operations are ordered by this time, so a newer one needs a later time, whatever the clock says.
+        // Make `started_at` later than that of every existing operation, even if the clock went back, because
+        // operations are sorted by it.
         let latest = all.iter().map(|operation| operation.started_at.saturating_add_micros(1)).max();
         let now = self.engine.time();
         Operation {

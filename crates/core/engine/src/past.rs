@@ -47,7 +47,8 @@ impl Engine {
             stop_at(store, &folding, folding.head().offset.get().saturating_add(gap_max), &head).await?
         {
             folding = fold_until(store, folding, &stop, None).await?;
-            // A caller waits for this.
+            // Write the snapshot at normal priority instead of low priority, because a caller is waiting for the
+            // replay.
             snapshots::write_earlier(inner, &state_of(&folding), Priority::Normal).await;
         }
         let base_offset = head.offset.get().saturating_sub(BASE_DISTANCE_EVENTS);
@@ -152,7 +153,7 @@ async fn stop_at(
     let Some(offset) = Offset::new(offset).filter(is_on_the_way) else { return Ok(None) };
     match as_of::last_complete_command(store, end, offset).await {
         Ok(stop) => Ok(stop.filter(|stop| is_on_the_way(&stop.offset))),
-        // The fold reports the first fault of the log, which may be an earlier one.
+        // Ignore the damage here. The replay will report the log's first damaged event, which may be an earlier event.
         Err(StoreError::Damaged(_)) => Ok(None),
         Err(error) => Err(error.into()),
     }

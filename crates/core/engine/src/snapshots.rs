@@ -31,7 +31,7 @@ pub(crate) async fn write_if_newer(inner: &Arc<EngineState>) {
         return;
     }
     let started_at = Instant::now();
-    // Encoding a large policy takes seconds of processor time, so it yields to requests.
+    // Encode at low priority, because a large policy takes seconds of processor time and must not delay requests.
     let Some(body) = encode(&state, Priority::Low).await else { return };
     let bytes = body.len();
     match inner.store.save(snapshot_of(&state, body)).await {

@@ -81,7 +81,8 @@ impl StoreConnectivity {
         let age = |millis| Duration::from_millis(self.millis().saturating_sub(millis));
         let last = self.last_contact_millis.load(Ordering::Relaxed);
         let since = match (self.failing(), self.silence_max) {
-            // No other server writes, so this one had the whole log until the store failed.
+            // With a single server, measure from the first failure instead of the last contact. No other server writes,
+            // so the state was current until the store failed.
             (failing, None) => failing?,
             (Some(_), Some(_)) => last,
             (None, Some(max)) if age(last) > max => last,

@@ -124,7 +124,8 @@ impl SteeredClock {
     fn read(&self, reading: Reading, log: LogTime) {
         self.follow_correction(log.correction);
         self.change(|steering| {
-            // An end of the log from before a correction has the time that was corrected.
+            // Ignore the log's time if it was read before the latest clock correction, because it is still the wrong
+            // time that the correction replaced.
             let is_current = log.correction.get() >= self.correction.load(Ordering::Acquire);
             let has_time = is_current && log.recorded_at != Timestamp::MIN;
             let reading = Reading { log: has_time.then_some(log.recorded_at.as_micros()), ..reading };

@@ -145,7 +145,8 @@ impl PoolState {
     /// Gives free permits to waiting tasks.
     fn start_waiting(self: &Arc<Self>) {
         while let Some(WaitingTask { client, sender, .. }) = self.take_next() {
-            // A permit that no task waits for any more is released when it is dropped here, with the queue unlocked.
+            // If the task has stopped waiting, `send` returns the permit, and dropping the permit releases it.
+            // Releasing locks the queue, so the queue must not be locked here.
             drop(sender.send(BlockingPermit { pool: Arc::clone(self), client }));
         }
     }
@@ -225,7 +226,7 @@ mod tests {
         let next = pool.enqueue(client(3)).unwrap();
         drop(abandoned);
         drop(held);
-        // The permit was sent, and the receiver was dropped before it was read.
+        // Drop `next` after the permit was sent to it but before it is read. The permit must return to the pool.
         drop(next);
         assert!(pool.enqueue(client(4)).unwrap().await.is_some());
         assert_eq!(pool.0.queue().running.total, 0);

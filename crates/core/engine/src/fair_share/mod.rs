@@ -111,7 +111,8 @@ mod tests {
     fn usage_is_the_sum_for_each_client_after_any_steps() {
         let address = |last| ClientKey::address(Some([192, 0, 2, last].into()));
         let clients = [ClientKey::Unidentified, address(1), address(2)];
-        // Each digit to the base of 6 adds to a client, or removes from one.
+        // Try every sequence of six operations, encoded as a base-6 number. The digits 0 to 2 add to the usage of one
+        // of the three clients, and the digits 3 to 5 subtract from it.
         for digits in 0..6_usize.pow(6) {
             let mut usage = Usage::default();
             let mut sums = [0; 3];

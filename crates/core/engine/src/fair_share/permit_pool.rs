@@ -81,7 +81,7 @@ mod tests {
             taken.push(fill(&pool, number));
             assert!(!taken[usize::from(number)].is_empty(), "{number}");
         }
-        // Permits that are released and acquired again are shared evenly.
+        // Let each client repeatedly release one permit and take as many as it can. The shares must even out.
         for _ in 0..600 {
             for (number, usage) in taken.iter_mut().enumerate() {
                 usage.pop();

@@ -37,7 +37,8 @@ pub(super) fn answer(job: Job, result: Result<Accepted, CommandError>) {
     let Job { work, reply, span: _until_answered, permit, costly_turn } = job;
     drop((permit, costly_turn));
     let result = result.map(|accepted| accepted.deliver(work.meta()));
-    // The caller may take a slot out of its `Arc` as soon as it has the answer.
+    // Drop the request before replying, to release its `Arc`s of the result slots. The caller may unwrap such an `Arc`
+    // as soon as it has the reply, and must then be the only owner.
     drop(work);
     match &result {
         Ok(receipt) if receipt.repeated => {
@@ -50,6 +51,6 @@ pub(super) fn answer(job: Job, result: Result<Accepted, CommandError>) {
         Err(_) => metrics::counter!("charter_commands_total", "outcome" => "refused"),
     }
     .increment(1);
-    // If the caller has stopped waiting, the result of the command stays the same.
+    // Ignore a failed send. It only means that the caller has stopped waiting, which does not affect the command.
     let _ = reply.send(result);
 }

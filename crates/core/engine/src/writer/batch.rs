@@ -125,7 +125,8 @@ impl StagedBatch {
                 break;
             }
             let Work::Command(request) = &job.work else { return false };
-            // Deciding these twice would take too long, and an undo reads the log.
+            // Leave costly commands and undos to `decide_under_lock`. A conflict would make the writer decide the
+            // costly command twice, and an undo has to read the log.
             if job.costly_turn.is_some() || matches!(request.command, Command::Undo(_)) {
                 return false;
             }
@@ -186,7 +187,7 @@ impl StagedBatch {
                 self.record(&origin.caller, &origin.meta, &receipt, false);
                 Ok(Accepted::without_details(receipt))
             }
-            // The record was deleted for its age, or lost in a failover.
+            // This is a retry whose idempotency record is gone: the record expired, or was lost in a database failover.
             Work::Repeated(_) => {
                 Err(CommandError::Unavailable { reason: "the first result is gone: try again" })
             }
@@ -207,7 +208,7 @@ impl StagedBatch {
                 return Ok(());
             }
         }
-        // What was staged here can always be read.
+        // Show the undo this batch's earlier events too. Decoding can't fail, because this server just encoded them.
         let _ = undo.observe_stored(&self.batch.events);
         Ok(())
     }
@@ -219,7 +220,7 @@ impl StagedBatch {
         cost: Cost,
     ) -> Result<Accepted, CommandError> {
         let _deciding = tracing::info_span!(target: TRACES, "decide").entered();
-        // A rule that panics is a bug. It must fail this command only, not the writer.
+        // Catch panics, so that a bug in one command's rules fails only that command and does not stop the writer.
         let decided = catch_unwind(AssertUnwindSafe(|| {
             if request
                 .meta
@@ -300,7 +301,7 @@ impl StagedBatch {
             })?;
         }
         self.is_policy_spoiled = false;
-        // A correction of the clock sets the time back for the rest of the batch too.
+        // Take the time from the new head, so that a clock correction also applies to the rest of the batch.
         self.now = chain.head().recorded_at;
         self.chain = chain;
         Ok(events)
@@ -346,7 +347,8 @@ impl StagedBatch {
     pub(super) fn publish(&mut self, inner: &Arc<EngineState>) {
         if !self.batch.events.is_empty() {
             let head = self.chain.head();
-            // A copy shares everything, and costs less than the empty policy that would replace a moved policy.
+            // Clone the policy instead of moving it out. The clone shares all data, so it is cheaper than the empty
+            // policy that `mem::take` would build.
             inner.published.publish(self.policy.clone(), head);
             record_head_metrics(head.offset, 0);
             inner.log_follower.report_commit(head.offset);
@@ -453,7 +455,8 @@ pub(super) fn decide_at(
     now: Timestamp,
 ) -> Result<CommandEvents, Refusal> {
     let mut ids = Uuid::now_v7;
-    // A preview changes nothing, and users want to see it before they are asked for a proof.
+    // Exempt previews from step-up authentication. A preview changes nothing, and users want to see it before they are
+    // asked to prove their identity again.
     let has_fresh_proof = request.meta.preview.is_some()
         || request.meta.credential.as_ref().is_some_and(|credential| credential.has_fresh_proof(now));
     let mut context = Context::new(&request.caller, now, &mut ids, &inner.config.limits)

@@ -43,7 +43,7 @@ pub(super) fn report_failure(inner: &EngineState, failed: &BatchError) -> &'stat
         }
         BatchError::Store(error) => {
             tracing::error!(error = %causes(&error), code = error.code(), "the database did not accept a write");
-            // A refused batch says nothing about whether the store can be reached.
+            // Mark the store as unavailable, unless it answered by rejecting the batch.
             if !matches!(error, StoreError::Refused(_) | StoreError::HeadMoved { .. }) {
                 mark_store_unavailable(inner);
             }

@@ -23,7 +23,8 @@ pub(super) async fn lock_head(
     loop {
         let requested_at = Instant::now();
         match wait_for_store(inner, started_at, inner.store.append_one_batch(&reads)).await {
-            // The store has a shorter timeout for the lock. It stopped waiting, but still answers polls.
+            // The store's own, shorter lock timeout expired while another server held the lock. The store still answers
+            // polls, so retry until `lock_wait` is used up.
             Err(BatchError::Store(StoreError::Unavailable { .. }))
                 if is_lock_contention(inner, requested_at) =>
             {

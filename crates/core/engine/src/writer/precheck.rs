@@ -27,7 +27,8 @@ pub(crate) async fn precheck(
     request: &Request,
 ) -> Result<Option<BlockingPermit>, CommandError> {
     let state = inner.published.load();
-    // The writer passes to the undo what it has not seen, so its cost is not known yet.
+    // Treat an undo that has not seen the newest events as costly. Its real cost is unknown until the writer has passed
+    // those events to it.
     if matches!(&request.command, Command::Undo(undo) if undo.last_observed() < state.policy.version()) {
         return wait_for_turn(inner, request).await.map(Some);
     }

@@ -57,8 +57,8 @@ async fn process_queue(inner: &Arc<EngineState>, jobs: Jobs) {
         pending.fill_batch(inner);
         let replaced = inner.published.policy();
         let rest = write_batch(inner, &mut pending).await;
-        // Freeing what a command has copied takes about as long as to apply it, so the responses go first.
-        // Requests that are ready run meanwhile too, so more commands share the next commit.
+        // Yield before dropping the old policy, so that the responses go out first: freeing it takes about as long as
+        // applying the commands. Yielding also lets ready requests queue their commands for the next commit.
         tokio::task::yield_now().await;
         drop(replaced);
         catch_up_if_requested(inner, &mut pending).await;

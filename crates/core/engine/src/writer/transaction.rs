@@ -70,7 +70,8 @@ impl<'a> Transaction<'a> {
     /// After an error, no command is answered yet.
     pub(super) async fn run(mut self) -> Result<Completed, BatchError> {
         let inner = self.inner;
-        // Before the head is locked, because a server that holds the lock must not wait for anything else.
+        // Refresh the list of running servers before locking the head, because any wait under the lock would block the
+        // other servers' writes.
         inner.servers.refresh(inner.store.as_ref(), &inner.config, inner.time()).await;
         step!(inner, Lock);
         let mut stage = if let Some(stage) = self.append_conditionally().await? {
@@ -125,7 +126,8 @@ impl<'a> Transaction<'a> {
     async fn settle(&mut self, stage: StagedBatch, expected: Head) -> Result<StagedBatch, BatchError> {
         let mut append = self.lock().await?;
         if is_in_log(append.as_mut(), &stage.head()).await? {
-            // A database shows a commit that was interrupted while it waited for a standby. This one waits again.
+            // Commit without any events, to wait for replication. PostgreSQL shows a commit even if its wait for a
+            // standby was interrupted, so the batch may be visible without being durable.
             append.commit().await?;
             return Ok(stage);
         }
@@ -150,7 +152,8 @@ impl<'a> Transaction<'a> {
         let inner = self.inner;
         self.as_of = BootInstant::now();
         let state = follow::catch_up(inner, append.as_mut()).await?;
-        // What came while other servers had the lock would otherwise wait for all of them again.
+        // Add the commands that arrived during the wait for the lock to this batch. Otherwise they would have to wait
+        // for the other servers' writes a second time.
         if inner.config.follow_every.is_some() && !append.is_distant() {
             self.pending.fill_batch(inner);
         }
@@ -165,7 +168,8 @@ impl<'a> Transaction<'a> {
             self.announce(&mut stage);
             commit(inner, append, (stage.events() > 0).then(|| stage.head())).instrument(span).await?;
         } else if stage.acknowledges() {
-            // The answer rests on earlier commits. One that reported an error may be visible without being durable.
+            // Commit although there is nothing to write, to wait until earlier commits are durable. The reply relies on
+            // those commits, and a commit that reported an error may be visible without being durable.
             append.commit().await?;
         } else {
             append.rollback().await?;
@@ -226,7 +230,8 @@ async fn is_committed(inner: &EngineState, staged: &Head) -> Result<bool, BatchE
     let mut append = lock_head(inner, Vec::new(), Instant::now()).await?;
     let is_in_log = is_in_log(append.as_mut(), staged).await?;
     if is_in_log {
-        // A database shows a commit that was interrupted while it waited for a standby. This one waits again.
+        // Commit without any events, to wait for replication. PostgreSQL shows a commit even if its wait for a standby
+        // was interrupted, so the batch may be visible without being durable.
         append.commit().await?;
     } else {
         append.rollback().await?;
