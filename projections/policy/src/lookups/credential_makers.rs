@@ -94,6 +94,7 @@ impl Policy {
     }
 
     /// Returns the [keepers](Self::keepers) of an account.
+    #[deprecated(note = "use `Policy::keepers`")]
     pub fn makers_in_force(&self, user: UserId, now: Timestamp) -> impl Iterator<Item = UserId> {
         self.keepers(user, now).into_iter()
     }
@@ -108,6 +109,7 @@ impl Policy {
     }
 
     /// Returns which users of a subject have a token or a password that another user made.
+    #[deprecated(note = "use `Policy::keepers` for each user of the subject")]
     pub fn users_with_credentials_made_by_others(&self, subject: Subject) -> Vec<UserId> {
         let mut users = self.users_of(subject);
         users.retain(|user| self.credentials_made_by_others(*user).next().is_some());
@@ -115,6 +117,7 @@ impl Policy {
     }
 
     /// The same as [`Self::is_other_person`], for any request.
+    #[deprecated(note = "use `Policy::is_other_person`")]
     pub fn is_independent(
         &self,
         _request: &EscalationRequest,

@@ -302,6 +302,7 @@ impl AccessReview {
     }
 
     /// Whether a membership is one of its items.
+    #[deprecated(note = "search `AccessReview::items` for the membership")]
     pub fn lists_membership(&self, membership: ReviewedMembership) -> bool {
         let order = |item: &ReviewItem| match item.access {
             ReviewedAccess::Membership(listed) => Some(listed),
