@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 
 type Compared = Result<(), DiffBound>;
 
-/// The steps that it costs to note a candidate and evaluate it in two states, without the entries visited.
-const COMPARISON_STEPS: usize = 3;
+/// The cost of noting a candidate and evaluating it in two states, without the entries visited.
+const COST_PER_CANDIDATE: usize = 3;
 
 /// The rows of the result.
 pub(super) struct DiffRows<'r> {
@@ -159,7 +159,7 @@ impl<'p, 'b> UserComparison<'p, 'b> {
             };
             if !is_covered {
                 let scopes = scopes.of(region, self.budget)?;
-                self.budget.spend(scopes.len().saturating_mul(COMPARISON_STEPS))?;
+                self.budget.spend(scopes.len().saturating_mul(COST_PER_CANDIDATE))?;
                 self.pairs.extend(scopes.iter().map(|scope| (scope.to_option().is_some(), *scope, *key)));
             }
         }
@@ -190,7 +190,7 @@ impl<'p, 'b> UserComparison<'p, 'b> {
         let unmerged = self.keys_with(AdministratorOn::One).filter(|_| !self.filter.merges_administrators);
         let keys: Vec<KeyIx> = unmerged.chain(self.keys_with(AdministratorOn::Capped)).collect();
         let scopes = self.known.objects.nodes.len() + 1;
-        self.budget.spend(keys.len().saturating_mul(scopes).saturating_mul(COMPARISON_STEPS))?;
+        self.budget.spend(keys.len().saturating_mul(scopes).saturating_mul(COST_PER_CANDIDATE))?;
         for key in keys {
             self.pairs.push((false, ObjectIx::NONE, key));
             self.pairs.extend((1..scopes).map(|number| (true, ObjectIx(number as u32 - 1), key)));

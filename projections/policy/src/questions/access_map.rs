@@ -28,7 +28,7 @@ pub struct AccessMap<'p> {
     only: Option<&'p PermissionKey>,
     /// The contents of the grants on each scope that a row has passed.
     contents: BTreeMap<ObjectIx, BTreeSet<ContentIx>>,
-    steps: u64,
+    items_read: u64,
 }
 
 /// Permissions that are decided alike on one scope.
@@ -69,7 +69,7 @@ struct KeySignature {
 impl Policy {
     /// Begins a map of one permission, or of all that apply to each scope.
     pub const fn access_map<'p>(&'p self, only: Option<&'p PermissionKey>, now: Timestamp) -> AccessMap<'p> {
-        AccessMap { policy: self, now, only, contents: BTreeMap::new(), steps: 0 }
+        AccessMap { policy: self, now, only, contents: BTreeMap::new(), items_read: 0 }
     }
 }
 
@@ -89,7 +89,7 @@ impl<'p> AccessMap<'p> {
             let Some(example) = policy.registered_permission(known.key).filter(|_| is_wanted) else {
                 continue;
             };
-            self.steps += (contents.len() + ceilings.len()) as u64;
+            self.items_read += (contents.len() + ceilings.len()) as u64;
             // Put keys that a role gives by a wildcard into another class than keys that it lists. A platform-wide
             // wildcard is evaluated before other grants, so the two kinds of keys can get different decisions.
             let is_wildcard = |content: ContentIx| match content.unpack() {
@@ -117,7 +117,7 @@ impl<'p> AccessMap<'p> {
 
     /// Returns how many entries and contents the rows so far have read.
     pub const fn steps(&self) -> u64 {
-        self.steps
+        self.items_read
     }
 
     fn contents_reaching(&mut self, target: Target) -> BTreeSet<ContentIx> {
@@ -126,7 +126,7 @@ impl<'p> AccessMap<'p> {
         let mut all = contents_of(&self.policy.administrators);
         for scope in self.policy.scope_chain(target) {
             let here = self.contents.entry(scope.object).or_insert_with(|| contents_of(scope.entries));
-            self.steps += here.len() as u64;
+            self.items_read += here.len() as u64;
             all.extend(here.iter().copied());
         }
         all
@@ -168,8 +168,8 @@ impl<'p> MapRow<'p> {
         }
     }
 
-    /// Counts the active users who have one of the permissions here. It takes its steps from a budget, and returns
-    /// `None` if that is too small.
+    /// Counts the active users who have one of the permissions here. Subtracts what it reads and evaluates from
+    /// `budget`, and returns `None` if the budget is too small.
     pub fn count_users(&self, budget: &mut u64) -> Option<usize> {
         let mut evaluator = Evaluator::new(self.policy, self.now);
         let mut count = 0;

@@ -20,9 +20,9 @@ use charter_events::{Affects, ObjectId, PermissionKey, Timestamp, UserId};
 use std::ops::ControlFlow;
 
 /// A collection of at most this many grants and objects ends before the scan begins.
-const STEPS_BEFORE_SCAN: u64 = 512;
-/// The steps of a collection that take about as long as one evaluation.
-const STEPS_PER_EVALUATION: u64 = 8;
+const VISITS_BEFORE_SCAN: u64 = 512;
+/// How many grants and objects the collection visits in about the time of one evaluation.
+const VISITS_PER_EVALUATION: u64 = 8;
 
 /// Evaluates objects in order, until it has a page.
 struct Scan<I> {
@@ -30,23 +30,24 @@ struct Scan<I> {
     evaluations: I,
     allowed: Vec<ObjectIx>,
     limit: usize,
-    /// The step of the collection at which the next object is evaluated.
+    /// The value of `collection_visits` at which the next object is evaluated.
     next_turn: u64,
-    collection_steps: u64,
+    collection_visits: u64,
 }
 
 impl<I: Iterator<Item = Option<ObjectIx>>> Scan<I> {
-    /// Counts a step of the collection. Breaks once the scan knows the page, and whether another follows.
+    /// Counts a grant or object that the collection visits. Breaks once the scan knows the page, and whether another
+    /// page follows.
     #[inline]
-    fn count_step(&mut self) -> ControlFlow<()> {
-        self.collection_steps += 1;
-        if self.collection_steps < self.next_turn { ControlFlow::Continue(()) } else { self.take_turn() }
+    fn count_visit(&mut self) -> ControlFlow<()> {
+        self.collection_visits += 1;
+        if self.collection_visits < self.next_turn { ControlFlow::Continue(()) } else { self.take_turn() }
     }
 
     /// Inlined, the evaluator would slow the short loops of the collection.
     #[inline(never)]
     fn take_turn(&mut self) -> ControlFlow<()> {
-        self.next_turn += STEPS_PER_EVALUATION;
+        self.next_turn += VISITS_PER_EVALUATION;
         let Some(evaluated) = self.evaluations.next() else { return ControlFlow::Break(()) };
         self.allowed.extend(evaluated);
         if self.allowed.len() > self.limit { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
@@ -103,11 +104,11 @@ impl Policy {
             evaluations: in_order.map(|object| is_allowed(&object).then_some(object)),
             allowed: Vec::new(),
             limit: page.limit,
-            next_turn: if takes_turns { STEPS_BEFORE_SCAN + STEPS_PER_EVALUATION } else { u64::MAX },
-            collection_steps: 0,
+            next_turn: if takes_turns { VISITS_BEFORE_SCAN + VISITS_PER_EVALUATION } else { u64::MAX },
+            collection_visits: 0,
         };
-        let reached = self.reached_objects(principal, requested, type_ix, now, &mut || scan.count_step());
-        let collection_steps = scan.collection_steps;
+        let reached = self.reached_objects(principal, requested, type_ix, now, &mut || scan.count_visit());
+        let collection_visits = scan.collection_visits;
         let result = match reached {
             ControlFlow::Break(()) => {
                 self.page_of_objects(scan.allowed.into_iter().chain(scan.evaluations.flatten()), page.limit)
@@ -119,7 +120,7 @@ impl Policy {
                 self.page_of_objects(objects.into_iter().filter(is_allowed), page.limit)
             }
         };
-        (result, evaluator.visited + collection_steps)
+        (result, evaluator.visited + collection_visits)
     }
 
     /// Returns the first objects of a list, and where to continue if there are more.
@@ -134,19 +135,19 @@ impl Policy {
     }
 
     /// Returns what the active allow grants of the key, to the user and their groups, reach: in no particular order,
-    /// and maybe twice. Breaks if `step` does, and at a global grant, which reaches all objects.
+    /// and maybe twice. Breaks if `on_visit` does, and at a global grant, which reaches all objects.
     fn reached_objects(
         &self,
         principal: Principal<'_>,
         requested: RequestedPermission<'_>,
         type_ix: TypeIx,
         now: Timestamp,
-        step: &mut impl FnMut() -> ControlFlow<()>,
+        on_visit: &mut impl FnMut() -> ControlFlow<()>,
     ) -> ControlFlow<(), Vec<ObjectIx>> {
         let evaluator = Evaluator::new(self, now);
         let mut scopes = Vec::new();
         self.grants_of_principal(principal).try_for_each(|(subject, grant)| {
-            step()?;
+            on_visit()?;
             if evaluator.might_allow(grant.entry(subject), requested) {
                 let Some(scope) = grant.scope.to_option() else { return ControlFlow::Break(()) };
                 scopes.push((scope, grant.flags));
@@ -161,7 +162,7 @@ impl Policy {
                 objects.push(scope);
             }
             if node.is_folder() {
-                self.collect_below(scope, flags, type_ix, &mut objects, step)?;
+                self.collect_below(scope, flags, type_ix, &mut objects, on_visit)?;
             }
         }
         ControlFlow::Continue(objects)
@@ -175,7 +176,7 @@ impl Policy {
         flags: GrantFlags,
         type_ix: TypeIx,
         objects: &mut Vec<ObjectIx>,
-        step: &mut impl FnMut() -> ControlFlow<()>,
+        on_visit: &mut impl FnMut() -> ControlFlow<()>,
     ) -> ControlFlow<()> {
         let is_recursive = matches!(flags.reach().affects, Affects::All | Affects::ChildrenOnly);
         if flags.reach().affects == Affects::SelfOnly {
@@ -184,7 +185,7 @@ impl Policy {
         let mut pending = vec![folder];
         while let Some(folder) = pending.pop() {
             for child in self.objects.contents(folder) {
-                step()?;
+                on_visit()?;
                 let Some(node) = self.objects.node(child).filter(|node| node.inherits) else { continue };
                 if node.object_type() == type_ix {
                     objects.push(child);

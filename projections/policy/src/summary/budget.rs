@@ -1,8 +1,10 @@
-//! Counts the steps of a comparison, so that it ends at a limit.
+//! Limits the cost of a comparison: the grants, members, scopes and decisions that it examines. Public names such as
+//! `steps_max` call this cost "steps", but it is counted separately from the steps of [`crate::work`].
 
 use crate::work;
 
-/// Work with fewer steps than this is only being tried, and must be stopped instead of getting a partial result.
+/// The smallest reserve, in steps of [`work`]. A caller with a smaller budget is only trying whether the work is cheap.
+/// It gets no reserve, so that its work is stopped instead of returning a partial result.
 const RESERVE_MIN: u64 = 1_000_000;
 
 /// Which limit ended a comparison early.
@@ -14,12 +16,12 @@ pub enum DiffBound {
     Steps,
 }
 
-/// The number of steps taken, and their limit.
+/// The cost of a comparison so far, and its limit.
 #[derive(Debug)]
 pub(crate) struct Budget {
     spent: u64,
     max: u64,
-    /// What a comparison leaves of its caller's budget, so that the part that it has found can still be shown.
+    /// The steps of [`work`] that a comparison leaves to its caller, so that a partial result can still be shown.
     reserve: u64,
 }
 
@@ -40,9 +42,9 @@ impl Budget {
         self.spent
     }
 
-    /// Counts steps. Returns an error if they exceed the limit.
-    pub(crate) fn spend(&mut self, steps: usize) -> Result<(), DiffBound> {
-        self.spent = self.spent.saturating_add(steps as u64);
+    /// Adds to the cost. Returns an error if the cost exceeds its limit, or the caller's reserve is reached.
+    pub(crate) fn spend(&mut self, cost: usize) -> Result<(), DiffBound> {
+        self.spent = self.spent.saturating_add(cost as u64);
         if self.spent > self.max || work::steps_left() < self.reserve {
             Err(DiffBound::Steps)
         } else {

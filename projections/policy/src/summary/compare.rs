@@ -33,7 +33,7 @@ pub(super) struct Outcome {
     pub(super) causes: Vec<CauseIx>,
     /// Whether the user has a platform-wide wildcard in only one state, or a capped wildcard. Then even unchanged
     /// denies, seals and ceilings further down make a difference.
-    pub(super) administers_once: bool,
+    pub(super) wildcard_differs_or_is_capped: bool,
 }
 
 pub(super) struct Comparison<'s, 'p> {
@@ -47,7 +47,8 @@ pub(super) struct Comparison<'s, 'p> {
     /// Whether a grant that matters reaches only some of what is below its scope.
     has_limited_reach: bool,
     has_administrator_grant: bool,
-    steps: u64,
+    /// The cost that has not been charged to the budget yet.
+    uncharged_cost: u64,
 }
 
 impl<'s, 'p> Comparison<'s, 'p> {
@@ -67,7 +68,7 @@ impl<'s, 'p> Comparison<'s, 'p> {
             later_times: BTreeSet::new(),
             has_limited_reach: false,
             has_administrator_grant: false,
-            steps: 0,
+            uncharged_cost: 0,
         };
         split(&mut comparison.parts, &states.lasting_keys);
         PolicyPair::BOTH.into_iter().for_each(|side| comparison.note_grants(side));
@@ -82,7 +83,7 @@ impl<'s, 'p> Comparison<'s, 'p> {
         let Some(principal) = self.states.principal(side, self.user) else { return };
         let policy = self.states.policy(side);
         for ceiling in policy.ceilings_over(self.site.object) {
-            self.steps += 1;
+            self.uncharged_cost += 1;
             split(&mut self.parts, &self.states.keys_of_ceiling(ceiling));
         }
         for entry in addressed_to(&policy.administrators, principal) {
@@ -93,13 +94,13 @@ impl<'s, 'p> Comparison<'s, 'p> {
             self.note_entry(side, entry);
         }
         for scope in self.target(side, 0).into_iter().flat_map(|target| policy.scope_chain(target)) {
-            self.steps += 1;
+            self.uncharged_cost += 1;
             addressed_to(scope.entries, principal).for_each(|entry| self.note_entry(side, entry));
         }
     }
 
     fn note_entry(&mut self, side: Side, entry: Entry) {
-        self.steps += 1 + self.parts.len() as u64 / 8;
+        self.uncharged_cost += 1 + self.parts.len() as u64 / 8;
         let keys = self.states.keys_of(side, entry.content);
         if !self.parts.iter().any(|part| part.overlaps(&keys)) {
             return;
@@ -118,13 +119,17 @@ impl<'s, 'p> Comparison<'s, 'p> {
 
     fn outcome(&mut self, keys: KeySet, budget: &mut Budget) -> Result<Option<Outcome>, DiffBound> {
         let Some(key) = keys.iter().next() else { return Ok(None) };
-        let mut outcome =
-            Outcome { keys, timeline: Timeline::default(), causes: Vec::new(), administers_once: false };
+        let mut outcome = Outcome {
+            keys,
+            timeline: Timeline::default(),
+            causes: Vec::new(),
+            wildcard_differs_or_is_capped: false,
+        };
         let mut time = None;
         loop {
             let difference = self.difference(key, time, &mut outcome);
             outcome.timeline.push(time, difference);
-            budget.spend(usize::try_from(std::mem::take(&mut self.steps)).unwrap_or(usize::MAX))?;
+            budget.spend(usize::try_from(std::mem::take(&mut self.uncharged_cost)).unwrap_or(usize::MAX))?;
             let after = time.map_or(Timestamp::MIN, |time: Timestamp| time.saturating_add_micros(1));
             match self.later_times.range(after..).next() {
                 Some(next) if time != Some(*next) => time = Some(*next),
@@ -138,7 +143,7 @@ impl<'s, 'p> Comparison<'s, 'p> {
         let mut difference = Difference::default();
         if self.has_administrator_grant {
             let [before, after] = PolicyPair::BOTH.map(|side| self.wildcard(side, key, time));
-            outcome.administers_once |= before != after || before == Wildcard::Capped;
+            outcome.wildcard_differs_or_is_capped |= before != after || before == Wildcard::Capped;
             if [before, after] == [Wildcard::Everywhere; 2] && !self.states.every_place {
                 return difference;
             }
@@ -180,7 +185,7 @@ impl<'s, 'p> Comparison<'s, 'p> {
         };
         let mut evaluator = self.evaluator(side, time);
         let evaluation = evaluator.evaluate(principal, requested, target);
-        self.steps += 1 + evaluator.visited / 8;
+        self.uncharged_cost += 1 + evaluator.visited / 8;
         evaluation
     }
 

@@ -36,7 +36,7 @@ pub(super) enum Purpose {
 pub(super) struct Walked {
     pub(super) findings: Vec<Finding>,
     pub(super) regions: Vec<Region>,
-    /// Whether the steps were enough.
+    /// Whether the comparison's budget was enough.
     pub(super) is_complete: bool,
 }
 

@@ -69,7 +69,8 @@ impl Walk<'_, '_> {
         for outcome in outcomes {
             let held = below.held.iter_mut().find(|held| held.keys.overlaps(&outcome.keys));
             let said = held.as_ref().map(|held| self.said_about(held.finding, record)).unwrap_or_default();
-            let stays_watched = outcome.administers_once || (held.is_some() && said == outcome.timeline);
+            let stays_watched =
+                outcome.wildcard_differs_or_is_capped || (held.is_some() && said == outcome.timeline);
             if said != outcome.timeline {
                 if let Some(held) = held {
                     held.keys = held.keys.without(&outcome.keys);

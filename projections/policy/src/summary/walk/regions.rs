@@ -17,7 +17,7 @@ impl Walk<'_, '_> {
     pub(super) fn add_regions_of_class(&mut self, class: &UserClass, site: ComparedScope) -> Visited {
         let Some(user) = class.users.first().copied() else { return Ok(()) };
         for outcome in Comparison::run(self.states, user, site, vec![class.keys.clone()], self.budget)? {
-            if outcome.timeline.is_empty() && !outcome.administers_once {
+            if outcome.timeline.is_empty() && !outcome.wildcard_differs_or_is_capped {
                 continue;
             }
             self.budget.spend(class.users.len())?;
