@@ -204,7 +204,7 @@ impl Apps {
         });
         let receipt = self.control.submit(request.start(switch)?).await?;
         if receipt.repeated {
-            // The writer has not decided it again.
+            // A retry skips the writer's guards, so check the permission here.
             self.sync().await?;
             self.require_may_deploy(&request.caller, &request.name)?;
         }

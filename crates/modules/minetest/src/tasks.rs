@@ -184,7 +184,7 @@ pub(crate) fn invalid_state(detail: impl Into<String>) -> Error {
 
 /// Whether a path below a server's folder belongs to a mod. The files of the console are written at each start.
 pub(crate) fn is_of_a_mod(path: &str) -> bool {
-    // In another case it is another mod, which no start replaces.
+    // Compare case-sensitively: `Charter/` is a different mod, and is not overwritten at startup.
     let is_console = matches!(path.strip_prefix("world/worldmods/charter/"), Some("init.lua" | "mod.conf"));
     let path = path.to_lowercase();
     (path.starts_with("world/worldmods/") || path.starts_with("world/game/")) && !is_console

@@ -214,7 +214,8 @@ impl Bucket {
     pub async fn copy(&self, from: &str, to: &str) -> Result<()> {
         self.require_folder()?;
         if self.folder.is_some() {
-            // `object_store` would make a hard link. That is as old as its source, so a collection would not spare it.
+            // Copy the bytes. `object_store` would make a hard link, which keeps the old modification time, so garbage
+            // collection could delete the copy.
             let source = self.get(from, usize::MAX).await?;
             return self.put(to, source.ok_or_else(|| Error::damaged(from, "it is missing"))?.bytes).await;
         }

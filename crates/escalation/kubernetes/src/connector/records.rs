@@ -211,7 +211,7 @@ async fn delete_job(round: &Round<'_>, stored: &StoredRecord) {
 async fn report(round: &Round<'_>, stored: &StoredRecord) -> anyhow::Result<DirectEscalationReceipt> {
     let record = &stored.record;
     let user = round.charter.user_called(&round.settings, &record.requester).await?;
-    // No text of the user's may get the report refused.
+    // Clean and truncate the reason, so that a user can't make Charter reject the report.
     let reason: String =
         record.reason.replace(char::is_control, " ").chars().take(REASON_CHARS_MAX).collect();
     let report = json!({

@@ -225,7 +225,7 @@ async fn oldest_periods_go_for_their_bytes_and_their_days() {
 }
 
 #[tokio::test]
-async fn what_has_no_room_is_counted_and_is_a_gap() {
+async fn full_decision_log_reports_dropped_decisions_as_a_gap() {
     let site = Site::with(|config| config.decision_log.bytes_max = 100_000).await;
     let bob = site.api.user_without_token("bob").await;
     site.pass(2 * DAY).await;

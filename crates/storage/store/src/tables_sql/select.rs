@@ -87,8 +87,8 @@ pub fn all_rows(dialect: Dialect, table: &TableSpec, number: u32) -> String {
 fn order(table: &TableSpec, by: Option<&Column>, descending: bool) -> String {
     let direction = if descending { "DESC NULLS LAST" } else { "ASC NULLS FIRST" };
     let of = |column: &Column| format!("{} {direction}", quoted(column.name));
-    let repeated = |column: &&Column| by.is_none_or(|by| by.name != column.name);
-    let columns = by.into_iter().chain(table.key_columns().iter().filter(repeated));
+    let is_not_sort_column = |column: &&Column| by.is_none_or(|by| by.name != column.name);
+    let columns = by.into_iter().chain(table.key_columns().iter().filter(is_not_sort_column));
     columns.map(of).collect::<Vec<_>>().join(", ")
 }
 

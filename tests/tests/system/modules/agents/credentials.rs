@@ -373,7 +373,7 @@ async fn agent_gets_only_its_own_work_and_nothing_about_users() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_user_leaves_calls_of_a_node_to_the_others() {
+async fn one_user_cannot_exhaust_a_nodes_call_slots() {
     let fixture = Fixture::new("minetest", 2).await;
     let node = Enrolled::new(&fixture, "eu-1").await;
     // The module runs on the other server, so the user has to be passed on with each call.

@@ -70,7 +70,7 @@ fn usable_tickets(file: &Path, address: &ShareAddress, has_kdc: bool) -> Result<
     let mut tickets =
         parse_ccache(&bytes).map_err(|error| format!("it is not a file of tickets: {error}"))?;
     let holder = format!("{}@{}", holder_of(&tickets), tickets.default_principal.realm);
-    // The history names the user of the address.
+    // Refuse another user's tickets, because the journal records the user in the `smb://` URL.
     if holder.to_lowercase() != format!("{user}@{domain}").to_lowercase() {
         return Err(format!("these are the tickets of {}, not of {user}@{domain}", holder.escape_debug()));
     }

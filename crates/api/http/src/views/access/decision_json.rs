@@ -42,7 +42,7 @@ pub(crate) fn batch_json(
 
 struct Writer {
     text: Vec<u8>,
-    /// All decisions of a batch have the same.
+    /// The version and time last written, reused within a batch.
     last_moment: Option<WrittenMoment>,
 }
 
