@@ -375,6 +375,6 @@ works_mount() { unshare --mount mount -t tmpfs -o size=1m tmpfs "$tools/logs"; }
 tool network-namespaces 'run the tests as root'
 works_network-namespaces() { works_root && unshare --net ip link; }
 
-# independent answers to the decision model and to AuthZEN
+# independent answers to checks (docs/concepts/decisions.md) and to AuthZEN
 tool vectors 'set CHARTER_VECTORS to their folder'
 works_vectors() { [ -d "${CHARTER_VECTORS:-}" ]; }

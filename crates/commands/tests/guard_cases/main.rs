@@ -1,6 +1,6 @@
 //! The cases of the guards. Each case is an attempt to gain permissions that an earlier version of a guard allowed, or
-//! a rule of the decision model. Where possible, a case starts with a control: the same command from a caller who may
-//! send it.
+//! a rule of `docs/concepts/guards.md`. Where possible, a case starts with a control: the same command from a caller
+//! who may send it.
 //!
 //! With the feature `mutants`, every guard is disabled once, and at least one case must fail.
 

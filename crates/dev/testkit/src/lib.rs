@@ -1,8 +1,8 @@
 //! Tools for tests: builders, fixed times and ids, the naive model, workload generators, and the comparison of API
 //! surfaces.
 //!
-//! For tests and benchmarks. Knows the events and the decision model. Must not know the real policy: the model has to
-//! compute its answers independently.
+//! For tests and benchmarks. Knows the events and the rules of `docs/concepts/decisions.md`. Must not know the real
+//! policy: the model has to compute its answers independently.
 #![expect(
     clippy::expect_used,
     clippy::indexing_slicing,

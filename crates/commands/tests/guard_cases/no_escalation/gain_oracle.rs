@@ -156,7 +156,7 @@ impl AcceptedCommand<'_> {
     }
 
     /// Whether the key is held on the target, or on the hypothetical content of a folder between it and the scope that
-    /// now decides. By the decision model, a deny further down does not count against a holder.
+    /// now decides. A deny further down does not count against a holder: see "Edge cases" in `docs/concepts/guards.md`.
     pub(crate) fn covers_gain(
         &self,
         held: impl Fn(Target) -> KeySet,

@@ -1,4 +1,4 @@
-//! Ceilings, word for word as the decision model has them. It knows no ceilings of integrations.
+//! Ceilings, as `docs/administer/ceilings.md` describes them. The model knows no ceilings of integrations.
 
 use super::{Target, World};
 use charter_events::{CeilingId, CeilingSet, GroupId, ObjectId, PermissionKey, Scope, Timestamp, UserId};

@@ -1,4 +1,4 @@
-//! Evaluates checks as the decision model describes them, and answers lists by checking every candidate.
+//! Evaluates checks as `docs/concepts/decisions.md` describes them, and answers lists by checking every candidate.
 
 use super::{Grant, Mutation, World};
 use charter_events::{

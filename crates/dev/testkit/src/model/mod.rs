@@ -1,4 +1,4 @@
-//! The naive model: the decision model of the design on plain lists, implemented as simply as possible.
+//! The naive model: the rules of `docs/concepts/decisions.md` on plain lists, implemented as simply as possible.
 //!
 //! It is slow by design and shares only the value types of the events with the real policy. It even has its own rules
 //! for how a pattern covers a key and how far a grant reaches. If the two disagree, one of them is wrong.
