@@ -32,6 +32,21 @@ async fn every_response_has_version_and_request_id_and_is_uncached() {
 }
 
 #[tokio::test]
+async fn echo_is_repeated_whatever_request_id_a_proxy_has_set() {
+    let api = Api::new().await;
+    for path in ["/user/me", "/users/ghost", "/nothing", "/healthz"] {
+        let call = api.call("GET", path).by(&api.admin).header("charter-echo", "of-the-client");
+        let reply = call.header("x-request-id", "of-the-proxy").send().await;
+        assert_eq!(reply.header("charter-echo"), "of-the-client", "{path}");
+        assert_eq!(reply.header("x-request-id"), "of-the-proxy", "{path}");
+    }
+    let invalid = api.call("GET", "/healthz").header("charter-echo", "not an id").send().await;
+    assert_eq!(invalid.header("charter-echo"), "");
+    let not_sent = api.call("GET", "/healthz").send().await;
+    assert_eq!(not_sent.header("charter-echo"), "");
+}
+
+#[tokio::test]
 async fn change_is_recorded_with_caller_reason_and_request_id() {
     let api = Api::new().await;
     let before = api.head();

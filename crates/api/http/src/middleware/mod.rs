@@ -12,7 +12,7 @@ mod trace;
 mod visits;
 
 pub(crate) use integrations::ACTING_FOR;
-pub(crate) use request::Revalidated;
+pub(crate) use request::{RequestIds, Revalidated};
 pub(crate) use route::{
     previewed, serve_directly_if_possible, served, with_previewed_fallbacks, with_served_fallbacks,
 };

@@ -34,6 +34,8 @@ use tracing::Instrument;
 use uuid::{Builder, Uuid};
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
+/// The response repeats this header, and the SDKs compare it. They can't rely on `X-Request-ID`, which proxies replace.
+const ECHO: HeaderName = HeaderName::from_static("charter-echo");
 /// For how many seconds the store has been unreachable; the header is absent while it is reachable.
 const POLICY_STALE: HeaderName = HeaderName::from_static("policy-stale");
 
@@ -78,8 +80,8 @@ pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     respond: impl FnOnce(Request) -> F,
 ) -> Response {
     let began = Instant::now();
-    let id = request_id(request.headers());
-    let echo = echoed_id(&request).unwrap_or_else(|| id.clone());
+    let ids = RequestIds::of(&request);
+    let id = ids.recorded.clone();
     request.headers_mut().insert(REQUEST_ID, id.clone());
     let span = trace::span(method_label(request.method()), route, request.headers());
     let entry = AccessLogEntry::new(&request, route, client, trace::exported_trace_id(&span), id);
@@ -87,7 +89,7 @@ pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     let responding = pin!(respond(request));
     let mut response =
         respond_in_time(time_limit(app, rule), began, responding).instrument(span.clone()).await;
-    complete_response(app, &mut response, echo);
+    complete_response(app, &mut response, ids);
     if is_scim {
         response = scim::into_scim_error(response);
     }
@@ -101,14 +103,46 @@ pub(super) async fn wrap_request<F: Future<Output = Result<Response, Problem>>>(
     response
 }
 
+/// The headers that tell a client to which request a response belongs.
+pub(crate) struct RequestIds {
+    /// The id that the logs record.
+    recorded: HeaderValue,
+    /// The response's `X-Request-ID`.
+    repeated: HeaderValue,
+    echo: Option<HeaderValue>,
+}
+
+impl RequestIds {
+    pub(crate) fn of(request: &Request) -> Self {
+        let recorded = request_id(request.headers());
+        let repeated = id_as_sent(request).unwrap_or_else(|| recorded.clone());
+        let echo = valid_id(request.headers(), &ECHO);
+        Self { recorded, repeated, echo }
+    }
+
+    pub(crate) fn add_to(self, response: &mut Response) {
+        let headers = response.headers_mut();
+        headers.insert(REQUEST_ID, self.repeated);
+        if let Some(echo) = self.echo {
+            headers.insert(ECHO, echo);
+        }
+    }
+}
+
+/// Returns a header's value if the header was sent once, and has the form of an id.
+fn valid_id(headers: &HeaderMap, name: &HeaderName) -> Option<HeaderValue> {
+    let mut sent = headers.get_all(name).iter();
+    let value = sent.next()?;
+    let is_valid = sent.next().is_none()
+        && (1..=REQUEST_ID_BYTES_MAX).contains(&value.len())
+        && value.as_bytes().iter().all(u8::is_ascii_graphic);
+    is_valid.then(|| value.clone())
+}
+
 /// Returns the caller's id for the request if it is valid, otherwise a new one.
 fn request_id(headers: &HeaderMap) -> HeaderValue {
-    let mut sent = headers.get_all(&REQUEST_ID).iter();
-    if let (Some(value), None) = (sent.next(), sent.next())
-        && (1..=REQUEST_ID_BYTES_MAX).contains(&value.len())
-        && value.as_bytes().iter().all(u8::is_ascii_graphic)
-    {
-        return value.clone();
+    if let Some(id) = valid_id(headers, &REQUEST_ID) {
+        return id;
     }
     let mut text = Uuid::encode_buffer();
     HeaderValue::from_str(new_id().hyphenated().encode_lower(&mut text))
@@ -128,7 +162,7 @@ fn new_id() -> Uuid {
 
 /// Returns the caller's id exactly as it was sent, where a standard requires it in the response. It is used for nothing
 /// else.
-fn echoed_id(request: &Request) -> Option<HeaderValue> {
+fn id_as_sent(request: &Request) -> Option<HeaderValue> {
     if !authzen::is_route(request.uri().path()) {
         return None;
     }
@@ -174,13 +208,13 @@ async fn respond_in_time<F: Future<Output = Result<Response, Problem>>>(
 
 /// Completes a response. Errors become problems. Every response gets the policy version and how stale it is, the
 /// request's id, and headers that restrict what browsers and caches do with it.
-fn complete_response(app: &App, response: &mut Response, id: HeaderValue) {
+fn complete_response(app: &App, response: &mut Response, ids: RequestIds) {
     if response.status().is_client_error() || response.status().is_server_error() {
         ensure_problem(response);
     }
     let caching = if response.extensions().get::<Revalidated>().is_some() { NO_CACHE } else { NO_STORE };
+    ids.add_to(response);
     let headers = response.headers_mut();
-    headers.insert(REQUEST_ID, id);
     if !headers.contains_key(POLICY_VERSION) {
         headers.insert(POLICY_VERSION, HeaderValue::from(app.control.policy().version().get()));
     }

@@ -15,6 +15,7 @@ use uuid::Uuid;
 
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const ACTING_FOR: HeaderName = HeaderName::from_static("charter-acting-for");
+const ECHO: HeaderName = HeaderName::from_static("charter-echo");
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 const POLICY_VERSION_MIN: HeaderName = HeaderName::from_static("policy-version-min");
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
@@ -104,12 +105,14 @@ impl Transport {
         }
         let accepts_stale = request.is_change || self.allows_stale;
         let id = Uuid::new_v4().simple().to_string();
-        let response =
-            self.client.begin(request.header(REQUEST_ID, id.clone())).await.map_err(without_response)?;
+        let request = request.header(ECHO, id.clone()).header(REQUEST_ID, id.clone());
+        let response = self.client.begin(request).await.map_err(without_response)?;
         let status = response.status();
         let metadata = Metadata::of(response.headers());
         let retry_after = retry_after(response.headers());
-        if response.headers().get(REQUEST_ID).is_none_or(|repeated| *repeated != id) {
+        // Servers before 0.5.0 repeat only `X-Request-ID`.
+        let repeated = response.headers().get(ECHO).or_else(|| response.headers().get(REQUEST_ID));
+        if repeated.is_none_or(|repeated| *repeated != id) {
             return Err(Error::response_to_another_request(status, retry_after));
         }
         let body = self.client.read_body(response).await.map_err(without_response)?;
