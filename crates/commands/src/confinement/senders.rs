@@ -83,7 +83,7 @@ pub(super) fn require_within_quota(
         Command::OpenAccessRequest(_) => {
             let unfinished = policy.unfinished_access_requests();
             let waiting = unfinished.filter(|it| it.asked.integration == Some(integration.service)).count();
-            require_room("grants and waiting access requests", usage.grants + waiting as u64, quota.grants)
+            require_room("grants, and as many waiting access requests", waiting as u64, quota.grants)
         }
         _ => Ok(()),
     }

@@ -213,8 +213,9 @@ async fn waiting_requests_of_an_integration_count_against_its_quota_of_grants() 
     let docs = Docs::new().await;
     let usage =
         get(&docs.api, &docs.api.admin, "/integrations/docs").await["usage"]["grants"].as_u64().unwrap();
+    assert!(usage >= 1, "the grants fill the quota, and must still leave room for a request");
     let change = docs.api.call("PATCH", "/integrations/docs").by(&docs.api.admin);
-    change.json(&json!({"quota": {"grants": usage + 1}})).send().await.ok(200);
+    change.json(&json!({"quota": {"grants": 1}})).send().await.ok(200);
     let ask = |object| json!({"object": object, "permissions": ["docs.doc.read"]});
 
     let first = docs.send_for("bob", "POST", "/access-requests", ask("doc:plan")).await.ok(201).body;
