@@ -64,10 +64,13 @@ fn is_about_own_source(verb: &str, matches: &ArgMatches) -> bool {
     }
 }
 
-/// A user who types only a folder expects the restore there, and not in the database of the configuration.
+/// A user who types only a folder expects the restore there, and not in the database of the configuration. A command
+/// that also names its backup is accepted, because scripts for releases before 0.4.0 restore a database in that way.
 fn refuse_folder_beside_database(restore: &ArgMatches) -> Outcome<()> {
     let has_database = restore.get_one::<SecretArg>("database_url").is_some_and(|url| url.given().is_some());
-    if has_database && is_typed(restore, "data") && !is_typed(restore, "database_url") {
+    let names_only_folder =
+        is_typed(restore, "data") && !is_typed(restore, "database_url") && !is_typed(restore, "file");
+    if has_database && names_only_folder {
         return Err(Failure::usage(
             "`--data` names a folder, but this would restore into the configured database",
         )

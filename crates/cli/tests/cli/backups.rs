@@ -108,6 +108,26 @@ fn database_backup_restores_into_another_database() {
 }
 
 #[test]
+fn database_gets_a_named_backup_although_a_data_folder_is_given() {
+    let home = Home::new();
+    assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);
+    home.run("backup --offline --data data").done();
+    let file = only_file(&home.path("data/backups"), "backup");
+    let keys = only_file(&home.path("data/backups"), "keys");
+    let database = Database::fresh("beside").unwrap();
+    let variables = database_variables(&database);
+    home.run_in(&variables, "restore --data there").fails(2, "use `--trial FOLDER`");
+
+    let restore = format!("restore {} --keys {} --data there", file.display(), keys.display());
+    let restored = home.run_in(&variables, &restore).done();
+
+    assert!(restored.stderr.contains("Restoring into the database `"), "{restored:?}");
+    assert!(!home.path("there/charter.db").exists());
+    home.run_in(&variables, &restore).fails(5, "the store is not empty");
+    assert_usable(&home, &home.path("there"), &variables, Some("Grace Hopper"));
+}
+
+#[test]
 fn damaged_or_foreign_backup_is_refused() {
     let home = Home::new();
     assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);

@@ -82,6 +82,7 @@ pub(super) async fn restore_into(
     outdated_passwords: BTreeSet<UserId>,
 ) -> Outcome<Restored> {
     if location.is_shared() {
+        app.out.warn(&format!("Restoring into the database `{location}`."));
         bring_up_to_date(location, &args.owner, |text| app.out.warn(text)).await?;
     }
     let options = Options {
