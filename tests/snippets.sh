@@ -34,7 +34,7 @@ ln -s "$checkout/sdks/typescript" node_modules/charter-sdk
 cat >go.mod <<END
 module example
 go 1.19
-require charter.example/charter v0.4.0
+require charter.example/charter v0.5.0
 replace charter.example/charter => "$checkout/sdks/go"
 END
 

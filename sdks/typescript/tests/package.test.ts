@@ -22,7 +22,7 @@ test("the package installs alone outside the checkout, and runs the README's exa
   t.after(() => rm(folder, { recursive: true }));
   await promisify(execFile)(join(SDK_FOLDER, "check.sh"), ["package", folder]);
   await writeFile(join(folder, "package.json"), '{"type": "module"}');
-  await shell(folder, "npm install --offline --no-audit --no-fund --cache cache ./charter-sdk-0.4.0.tgz");
+  await shell(folder, "npm install --offline --no-audit --no-fund --cache cache ./charter-sdk-0.5.0.tgz");
 
   const installed = await readdir(join(folder, "node_modules"));
   assert.deepEqual(installed.sort(), [".package-lock.json", "charter-sdk"]);
