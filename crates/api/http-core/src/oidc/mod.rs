@@ -5,10 +5,12 @@
 
 mod encrypted_flow;
 mod flow_store;
+mod freshness;
 mod return_to;
 
 pub use encrypted_flow::{BrowserFlow, DeviceFlow, InvitationFlow};
 pub use flow_store::{FlowStore, PollPermission};
+pub use freshness::why_not_fresh;
 pub use return_to::ReturnTo;
 
 use crate::problem::Problem;

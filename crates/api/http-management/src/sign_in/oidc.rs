@@ -6,7 +6,6 @@ use super::{
 };
 use axum::http::Method;
 use charter_api_types as dto;
-use charter_commands::FRESH_PROOF_SECONDS;
 use charter_control::{
     IdentityError, RequestMeta, SecretText, SignInMethod, SignInOrigin, SignedIn, is_invitation_secret,
 };
@@ -18,7 +17,7 @@ use charter_http_core::{
     digest::digest,
     oidc::{
         BrowserFlow, DeviceFlow, InvitationFlow, OidcState, PollPermission, ReturnTo, to_identity,
-        unix_seconds,
+        unix_seconds, why_not_fresh,
     },
     parameter::Parameter,
     problem::Problem,
@@ -39,8 +38,6 @@ error_codes! {
 
 /// The time a user has to complete the sign-in at the identity provider, in seconds.
 const FLOW_SECONDS_MAX: i64 = 600;
-/// A new proof has to stay fresh for this long, and may come from a clock that is this far ahead.
-const PROOF_MARGIN_SECONDS: i64 = 60;
 
 pub(crate) const RETURN_TO: Parameter = Parameter::text(
     "return_to",
@@ -131,17 +128,7 @@ fn wanted_age(request: &PublicRequest) -> Result<SignInAge, Problem> {
 
 /// A provider may ignore the request for a new sign-in. The user then learns why, and keeps the session that they have.
 fn require_fresh(subject: &Subject, now: Timestamp) -> Result<(), Problem> {
-    let cause = match subject.signed_in_at.map(|time| unix_seconds(now).saturating_sub(time)) {
-        None => "its ID token has no `auth_time`. An operator has to turn that claim on at the provider"
-            .to_owned(),
-        Some(age) if age < -PROOF_MARGIN_SECONDS => {
-            "its `auth_time` is in the future. An operator has to compare the clocks".to_owned()
-        }
-        Some(age) if age > i64::from(FRESH_PROOF_SECONDS) - PROOF_MARGIN_SECONDS => {
-            format!("its `auth_time` is {} minutes old. Sign out at the provider, and try again", age / 60)
-        }
-        Some(_) => return Ok(()),
-    };
+    let Some(cause) = why_not_fresh(subject, now) else { return Ok(()) };
     tracing::warn!(cause, "a sign-in at the identity provider is no fresh proof");
     Err(Problem::new(NO_PROOF_FROM_PROVIDER, format!("the identity provider gave no fresh proof: {cause}")))
 }
@@ -328,23 +315,8 @@ async fn sign_in_by_code(
     signed_in.map_err(Problem::from_identity_sign_in)
 }
 
-/// Returns the metadata of a request that is authenticated by a one-time link. It has no idempotency key: anonymous
+/// Begins the command of a request that is authenticated by a one-time link. It has no idempotency key: anonymous
 /// clients must not share idempotency records, and a link works only once anyway.
 pub(crate) fn begin_link_command(request: &PublicRequest, body: Hash) -> Result<RequestMeta, Problem> {
     Ok(RequestMeta { idempotency: None, ..request.begin_command(body)? })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn old_or_future_sign_in_is_no_proof() {
-        let now = Timestamp::from_micros(1_000 * 1_000_000).unwrap();
-        for (signed_in_at, is_proof) in [(1_000, true), (760, true), (759, false), (1_061, false)] {
-            let subject =
-                Subject { issuer: String::new(), subject: String::new(), signed_in_at: Some(signed_in_at) };
-            assert_eq!(require_fresh(&subject, now).is_ok(), is_proof, "{signed_in_at}");
-        }
-    }
 }
