@@ -67,8 +67,13 @@ impl Bug {
     const ALL: [Self; 5] =
         [Self::AnswerEarly, Self::PublishEarly, Self::ForgetKeys, Self::IgnoreVersion, Self::TrustHostClock];
 
-    /// Returns the bug that [`Self::VARIABLE`] names.
+    /// Returns the bug that [`Self::VARIABLE`] names, in a build with the profile `test`.
     pub(crate) fn from_environment() -> Option<Self> {
+        // Ignore the variable in other profiles. `cargo build --release --all-targets` turns on this module too,
+        // through a development dependency, and its program may be taken for a release.
+        if !cfg!(debug_assertions) {
+            return None;
+        }
         let name = std::env::var(Self::VARIABLE).ok()?;
         Self::ALL.into_iter().find(|bug| format!("{bug:?}") == name)
     }
