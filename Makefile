@@ -46,19 +46,25 @@ TOOLS := tests/tools
 SETUP := $(TOOLS)/setup.sh
 export PATH := $(CURDIR)/target/tools/bin:$(PATH)
 BUILT := $(or $(CARGO_TARGET_DIR),target)
-# Every build for tests selects these: another selection has other features, and most crates would compile again.
-# With `mutants`, a test takes each guard out once: some case has to fail without it.
-TESTED := --workspace --exclude charter-bench --features charter-commands/mutants
+# Every build for development selects these packages. Without crates/dev/shared-features among them, dependencies would
+# get other features, and most crates would compile again.
+SELECTED := --workspace --exclude charter-bench
 # The programs that tests start. The actor node and the connector are left to their suites, because Wasmtime and kube
 # take minutes to compile.
-PROGRAMS := charter charter-services charter-agent charter-sdk-driver \
-  $(addprefix charter-module-,acl minetest notes) $(addprefix charter-runtime-,acl minetest)
+MODULE_PROGRAMS := charter-agent $(addprefix charter-module-,acl minetest notes) \
+  $(addprefix charter-runtime-,acl minetest)
+PROGRAMS := charter charter-services charter-sdk-driver $(MODULE_PROGRAMS)
 PROGRAMS_actor-node := charter-actors charter-runtime-actors
 PROGRAMS_connector := charter-kubernetes kubectl-escalate
 # Which of the two to build as well. Once one is built it is kept current, so that no test starts an outdated program.
 WITH ?= $(foreach name,actor-node connector,$(if $(wildcard $(BUILT)/debug/$(firstword $(PROGRAMS_$(name)))),$(name)))
 PROGRAM_TARGETS = $(addprefix --bin ,$(PROGRAMS) $(foreach name,$(WITH),$(PROGRAMS_$(name))))
-TEST_TARGETS = --tests $(addprefix --bench ,$(WITH))
+PACKAGE_actor-node := charter-actors
+PACKAGE_connector := charter-kubernetes
+TESTED = $(SELECTED) $(foreach name,$(filter-out $(WITH),actor-node connector),--exclude $(PACKAGE_$(name)))
+BUILD_TESTED = $(CARGO) build $(FLAGS) --profile test $(TESTED)
+# where `make run` and the targets beside it put their programs
+QUICK := $(BUILT)/quick
 # runs the suites; see crates/dev/suites
 SUITES := $(BUILT)/debug/examples/suites
 # what nextest needs to run the built tests
@@ -68,7 +74,7 @@ TEST_METADATA := $(BUILT)/test-metadata.json
 LONG_RUN = $(MAKE) --no-print-directory tests PROFILE=long NEXTEST_FLAGS=--no-capture \
   FILTER='test(/^$(1)::on_$(if $(filter file,$(origin STORE)),,$(STORE))/)'
 # PostgreSQL and NATS on loopback, around a command or by themselves
-SERVICES := $(CARGO) run --quiet $(FLAGS) --package charter-test-services --
+SERVICES := $(QUICK)/charter-services
 # the same around tests, without a server that is missing, or that the running suite does not have
 SHARED_SERVICES = $(BUILT)/debug/charter-services $(SERVICES_LEFT_OUT) run --
 SERVICES_MISSING = $(notdir $(wildcard $(addprefix target/tools/missing/,postgres nats)))
@@ -87,10 +93,19 @@ CERBOS := target/tools/cerbos/node_modules/@cerbos/cerbos-linux-x64/cerbos-linux
 DASHBOARD := npm --prefix dashboard run --silent
 # runs the cases of all SDKs, for the drivers that follow
 SDK_CASES := python3 sdks/cases/run.py
-CHARTER := $(CARGO) run $(FLAGS) --profile quick --package charter-cli --
+CHARTER := $(QUICK)/charter
 # The selection decides the features, and so what the bills of materials have to list.
 BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
   $(addprefix --package ,$(shell cat crates/cli/deploy/shipped-crates.txt))
+
+# Builds the named programs into $(QUICK). The compiled crates are shared with the tests, but the programs have a folder
+# of their own, because the tests' `charter` obeys seeded bugs.
+define build-programs
+CARGO_BUILD_BUILD_DIR=$(BUILT) $(CARGO) build $(FLAGS) --target-dir $(BUILT)/run $(addprefix --bin ,$(1))
+@mkdir -p $(QUICK)
+@rm -f $(addprefix $(QUICK)/,$(1))
+@ln $(addprefix $(BUILT)/run/debug/,$(1)) $(QUICK)
+endef
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   images package-charts charts lint-packaging example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
@@ -116,10 +131,12 @@ run: need-cargo need-cc need-$(STORE) need-$(BUS) ## build and start the server 
 	@$(MAKE) --no-print-directory $(if $(filter sqlite-none,$(STORE)-$(BUS)),run-sqlite-none,run-with-services)
 
 run-sqlite-none:
+	$(call build-programs,charter)
 	$(CHARTER) serve $(SERVE)
 
 # Both are started on loopback, keep their data in $(SERVICES_FOLDER), and end with the server.
 run-with-services:
+	$(call build-programs,charter charter-services)
 	@echo "The data is kept in $(SERVICES_FOLDER): delete that folder to start with an empty installation."
 	$(if $(filter postgres,$(STORE)),CHARTER_DATA=$${CHARTER_DATA:-$(SERVICES_FOLDER)/charter}) \
 	$(SERVICES) --folder $(SERVICES_FOLDER) $(if $(filter sqlite,$(STORE)),--without-postgres) \
@@ -127,20 +144,20 @@ run-with-services:
 	  bash -c '$(if $(filter postgres,$(STORE)),$(CHARTER) migrate && )exec $(CHARTER) serve $(SERVE)'
 
 minetest: need-cargo need-cc ## build the modules, their runtimes and the agent, beside the program of `make run`
-	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-minetest --package charter-agent \
-	  --package charter-acl-agent
+	$(call build-programs,charter $(MODULE_PROGRAMS))
 
 kubernetes: need-cargo need-cc ## build the connector and `kubectl escalate`, beside the program of `make run`
-	$(CARGO) build $(FLAGS) --profile quick --package charter-cli --package charter-kubernetes
+	$(call build-programs,charter $(PROGRAMS_connector))
 
 actors: need-cargo need-cc ## build the node that runs actors, beside the program of `make run`
-	$(CARGO) build $(FLAGS) --profile quick --package charter-actors
+	$(call build-programs,$(PROGRAMS_actor-node))
 
 services: need-cargo need-cc need-postgres need-nats ## start a throw-away PostgreSQL and NATS; prints their URLs
+	$(call build-programs,charter-services)
 	@$(SERVICES)
 
 example: need-cargo need-cc need-postgres ## start examples/documents, with a throw-away Charter and PostgreSQL
-	$(CARGO) build $(FLAGS) --profile quick --package charter-cli
+	$(call build-programs,charter charter-services)
 	CHARTER_PROGRAM=$(abspath $(BUILT))/quick/charter $(SERVICES) --without-nats run -- \
 	  env -u DATABASE_URL examples/documents/run.sh --port $(PORT)
 
@@ -217,7 +234,7 @@ release-check: ## `make test-long`, an upgrade under load, 200 rounds of faults,
 	for target in $$targets; do $(MAKE) fuzz TARGET=$$target; done
 
 suite-runner: need-cargo need-cc
-	@$(CARGO) build $(FLAGS) $(TESTED) --example suites
+	@$(BUILD_TESTED) --example suites
 
 setup: need-cargo need-cc ## put the tools of all suites into target/tools, without root
 	$(SETUP)
@@ -226,19 +243,19 @@ setup: need-cargo need-cc ## put the tools of all suites into target/tools, with
 
 # With the example, the programs get the same features as in `build`.
 programs:
-	$(CARGO) build $(FLAGS) $(TESTED) $(PROGRAM_TARGETS) --example suites
+	$(BUILD_TESTED) $(PROGRAM_TARGETS) --example suites
 
 build:
-	$(CARGO) build $(FLAGS) $(TESTED) $(PROGRAM_TARGETS) $(TEST_TARGETS)
+	$(BUILD_TESTED) $(PROGRAM_TARGETS) --tests
 
 test-programs:
 	$(CARGO) metadata --locked --format-version 1 --filter-platform host-tuple >$(TEST_METADATA)
-	cargo-nextest nextest list --locked $(TESTED) $(TEST_TARGETS) --list-type binaries-only --message-format json \
+	cargo-nextest nextest list --locked $(TESTED) --tests --list-type binaries-only --message-format json \
 	  >$(TEST_PROGRAMS)
 
-# the same for a machine without nextest
+# the same for the runner of the suites, which asks each test program for its tests
 test-artifacts:
-	$(CARGO) test $(FLAGS) $(TESTED) $(TEST_TARGETS) --no-run --message-format json
+	$(CARGO) test $(FLAGS) $(TESTED) --tests --no-run --message-format json
 
 # what a suite has already done before it runs `tests`
 tests-alone: build
@@ -248,9 +265,9 @@ tests-alone: build
 # Some tests open two thousand connections.
 tests: $(if $(CHARTER_TEST_RECORDS),,tests-alone) test-programs ## run some Rust tests: FILTER='test(/^oidc::/)'
 	ulimit -Sn 4096 2>/dev/null || echo "The limit of open files stays at $$(ulimit -n)."; \
-	$(SHARED_SERVICES) cargo-nextest nextest run --profile $(PROFILE) $(NEXTEST_FLAGS) \
+	$(SHARED_SERVICES) cargo-nextest nextest run --profile $(PROFILE) --run-ignored all $(NEXTEST_FLAGS) \
 	  --cargo-metadata $(TEST_METADATA) --binaries-metadata $(TEST_PROGRAMS) --filterset "$$FILTER"
-tests: export FILTER := $(FILTER)
+tests: export FILTER := $(value FILTER)
 tests: NEXTEST_FLAGS = --test-threads $(TEST_SLOTS)
 tests: TEST_SLOTS = $$((6 * $(or $(JOBS),$$(getconf _NPROCESSORS_ONLN))))
 
@@ -366,8 +383,7 @@ check: need-cargo lint-rust ## without running tests: format, clippy, layers, ti
 lint-rust:
 	$(CARGO) fmt --all --check
 	rustfmt --edition 2024 --check tests/fuzz/main.rs
-	$(CARGO) clippy --quiet $(FLAGS) $(TESTED) --lib --bins --examples --tests --bench actor-node --bench connector \
-	  -- -D warnings
+	$(CARGO) clippy --quiet $(FLAGS) $(SELECTED) --lib --bins --examples --tests -- -D warnings
 
 # The benchmark's peers change the features of other packages, so clippy checks most crates again. This time the guards
 # can't be taken out, as in the product.

@@ -31,7 +31,7 @@ const BESIDE: &[&str] = &["crates/dev", "tests"];
 /// The one exception: `charter bench gen` generates workloads.
 const GENERATOR: Dependency = Dependency { of: "cli", on: "workloads" };
 /// Crates that nothing may depend on, not even tests.
-const NEVER_BELOW: &[&str] = &["bench", "fuzz", "xtask", "tests"];
+const NEVER_BELOW: &[&str] = &["bench", "fuzz", "shared-features", "xtask", "tests"];
 
 struct Dependency {
     of: &'static str,
@@ -201,6 +201,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "takes long: make test SUITE=slow"]
     fn workspace_keeps_to_its_layers() {
         assert_eq!(check_workspace().unwrap(), Vec::<String>::new());
     }

@@ -2,7 +2,7 @@
 //! compat | services`.
 //!
 //! Owns the checks of the whole source tree. Must know nothing of the product but its schemas and its API document.
-//! Each check is also a test, so `cargo nextest run` is enough.
+//! Each check is also a test, so CI needs no further step.
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command prints its results")]
 
@@ -15,6 +15,7 @@ mod metadata;
 mod module_cycles;
 mod openapi;
 mod schemas;
+mod shared_build;
 mod targets;
 mod tidy;
 mod tree;
@@ -32,7 +33,7 @@ struct Cli {
 
 #[derive(Subcommand)]
 enum Task {
-    /// Fail on a dependency against the order of the layers, and on cycles of modules.
+    /// Fail on a dependency against the order of the layers, on cycles of modules, and on crates that compile twice.
     Layers,
     /// Fail on files that break the rules of the house, and list those that grow too long.
     Tidy,
@@ -83,7 +84,7 @@ fn main() -> ExitCode {
 /// Returns success if there are no faults.
 fn run(task: Task) -> anyhow::Result<ExitCode> {
     let passed = match task {
-        Task::Layers => report("layers", &layers::check_workspace()?),
+        Task::Layers => report("layers", &[layers::check_workspace()?, shared_build::check()?].concat()),
         Task::Tidy => {
             let tree = tree::Tree::read()?;
             for file in tidy::long_files(&tree) {

@@ -32,13 +32,7 @@ pub(crate) fn check(tree: &Tree) -> anyhow::Result<Vec<String>> {
     let printed = metadata::cargo(&["metadata", "--format-version=1", "--no-deps"])?;
     let Metadata { packages } = serde_json::from_slice(&printed)?;
     let targets = packages.into_iter().flat_map(|package| package.targets);
-    let mut targets: Vec<_> = targets.filter(|target| target.kind != ["custom-build"]).collect();
-    // A test target that is a link to a library has the library's unit tests, and a suite asks for it by name.
-    let links = targets.iter().filter(|target| target.src_path.is_symlink());
-    let linked: Vec<_> = links.map(|target| target.src_path.canonicalize()).collect::<Result<_, _>>()?;
-    for target in &mut targets {
-        target.test |= linked.contains(&target.src_path.canonicalize()?);
-    }
+    let targets: Vec<_> = targets.filter(|target| target.kind != ["custom-build"]).collect();
     let sources = tree.files.iter().filter(|file| file.path.ends_with(".rs"));
     Ok(sources.filter_map(|file| check_file(file, target_of(&root().join(&file.path), &targets)?)).collect())
 }
