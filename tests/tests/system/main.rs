@@ -1,6 +1,9 @@
 //! End-to-end tests with real server processes, databases and sockets.
+//!
+//! The modules that are only compiled on Linux need `/proc`, `LD_PRELOAD` or network namespaces.
 
 mod access_reviews;
+#[cfg(target_os = "linux")]
 mod account_security;
 #[cfg(test)]
 mod actors;
@@ -12,12 +15,14 @@ mod configuration;
 mod decision_log;
 #[cfg(test)]
 mod deploy_cli;
+#[cfg(target_os = "linux")]
 mod durability;
 mod erasure;
 mod escalation;
 #[cfg(test)]
 mod exported_files;
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod faults;
 mod faults_nats;
 mod faults_postgres;
@@ -32,6 +37,7 @@ mod links_page;
 mod list_filter;
 mod lost_events;
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod modules;
 mod oidc;
 mod one_server;
