@@ -5,16 +5,37 @@
 #
 # A test that asks for a tool which can't be had (`charter_test_services::Tool::require`) writes the tool's name to the
 # file $CHARTER_TEST_LACKS and fails. Where records are kept it then counts as skipped, and the report lists it.
+#
+# Without a terminal, as in CI, a step's output is also kept beside the records. The report takes the names of failed
+# tests from there.
 set -u
 # shellcheck source=tests/tools/environment.sh
 source "${BASH_SOURCE[0]%/*}/environment.sh"
+step=
 if [ "$1" = --step ]; then
+  step=$2
   name="step $2"
   shift 2
 else
   name="$NEXTEST_BINARY_ID $NEXTEST_TEST_NAME"
 fi
 [ -n "${CHARTER_TEST_RECORDS:-}" ] || exec "$@"
+
+# Runs a command, and copies its output to the step's log.
+# shellcheck disable=SC2317 # it is called through "$@"
+with_log() {
+  local log=$CHARTER_TEST_RECORDS.$step.log status _
+  "$@" > >(tee "$log"; : >"$log.done") 2>&1
+  status=$?
+  # Wait at most five seconds for the copy, because a server that the step left behind keeps the output open.
+  for _ in {1..100}; do
+    [ ! -e "$log.done" ] || break
+    sleep 0.05
+  done
+  rm -f "$log.done"
+  return "$status"
+}
+if [ -n "$step" ] && [ ! -t 1 ]; then set -- with_log "$@"; fi
 
 notes=$CHARTER_TEST_RECORDS.$$
 export CHARTER_TEST_LACKS=$notes.lacks

@@ -8,6 +8,7 @@
 
 mod checkout;
 mod ci;
+mod failed_tests;
 mod pattern;
 mod records;
 mod report;

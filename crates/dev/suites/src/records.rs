@@ -1,8 +1,12 @@
 //! The records of a run: a line for each test and each step, as `tests/tools/record.sh` writes them.
 
-use crate::checkout;
+use crate::{checkout, failed_tests};
 use anyhow::{Context, bail};
-use std::{fs, io::Write, path::PathBuf};
+use std::{
+    fs,
+    io::{ErrorKind, Write},
+    path::{Path, PathBuf},
+};
 
 /// The step that compiles the programs and the tests.
 pub(crate) const BUILD_STEP: &str = "build";
@@ -15,14 +19,31 @@ pub(crate) fn file_of(suite: &str) -> PathBuf {
 }
 
 pub(crate) fn read(suite: &str) -> anyhow::Result<Vec<Record>> {
-    let text = fs::read_to_string(file_of(suite)).with_context(|| format!("read the records of {suite}"))?;
-    text.lines().map(Record::parse).collect()
+    read_file(&file_of(suite)).with_context(|| format!("read the records of {suite}"))
+}
+
+fn read_file(file: &Path) -> anyhow::Result<Vec<Record>> {
+    let text = fs::read_to_string(file)?;
+    let mut records = text.lines().map(Record::parse).collect::<anyhow::Result<Vec<_>>>()?;
+    for record in records.iter_mut().filter(|record| record.outcome == Outcome::Failed) {
+        let Some(step) = record.step() else { continue };
+        match fs::read(file.with_extension(format!("{step}.log"))) {
+            // A step that printed to a terminal has no log.
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            output => record.excerpt = failed_tests::excerpt(&String::from_utf8_lossy(&output?)),
+        }
+    }
+    Ok(records)
 }
 
 /// Removes what an earlier run of the suite has recorded.
 pub(crate) fn clear(suite: &str) -> anyhow::Result<()> {
     let file = file_of(suite);
-    fs::create_dir_all(file.parent().context("the records have a folder")?)?;
+    let folder = file.parent().context("the records have a folder")?;
+    if folder.exists() {
+        fs::remove_dir_all(folder)?;
+    }
+    fs::create_dir_all(folder)?;
     fs::write(file, "").with_context(|| format!("clear the records of {suite}"))
 }
 
@@ -51,6 +72,8 @@ pub(crate) struct Record {
     pub(crate) outcome: Outcome,
     pub(crate) seconds: f64,
     pub(crate) processor_seconds: f64,
+    /// For a failed step, the lines of its output that say what has failed.
+    pub(crate) excerpt: Vec<String>,
 }
 
 impl Record {
@@ -71,6 +94,7 @@ impl Record {
             outcome,
             seconds: number(seconds)?,
             processor_seconds: number(processor_seconds)?,
+            excerpt: Vec::new(),
         })
     }
 
@@ -104,5 +128,17 @@ mod tests {
             fs::remove_file(&file).unwrap();
             assert_eq!((status.code(), record.step(), &record.outcome), (Some(code), Some("one"), &outcome));
         }
+    }
+
+    #[test]
+    fn record_of_a_failed_step_names_the_failed_test() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("records");
+        let mut command = Command::new(checkout::root().join("tests/tools/record.sh"));
+        command.args(["--step", "one", "sh", "-c", "echo ok; echo '--- FAIL: TestOne' >&2; exit 3"]);
+        let output = command.env("CHARTER_TEST_RECORDS", &file).output().unwrap();
+        assert_eq!(output.status.code(), Some(3));
+        assert_eq!(output.stdout, b"ok\n--- FAIL: TestOne\n");
+        assert_eq!(read_file(&file).unwrap()[0].excerpt, ["--- FAIL: TestOne"]);
     }
 }

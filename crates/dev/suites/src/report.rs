@@ -33,8 +33,11 @@ impl SuiteRun<'_> {
     pub(crate) fn failures(&self) -> Vec<String> {
         let name = &self.suite.name;
         let failed = self.records.iter().filter(|record| record.outcome == Outcome::Failed);
-        let mut failures: Vec<_> =
-            failed.map(|record| format!("FAILED in {name}: {}", record.name)).collect();
+        let describe = |record: &Record| {
+            let excerpt: String = record.excerpt.iter().map(|line| format!("\n  {line}")).collect();
+            format!("FAILED in {name}: {}{excerpt}", record.name)
+        };
+        let mut failures: Vec<_> = failed.map(describe).collect();
         if !failures.is_empty() || self.was_ended {
             return failures;
         }
@@ -44,7 +47,7 @@ impl SuiteRun<'_> {
                 failures.push(format!("FAILED in {name}: the run stopped before the step {step}"));
             }
         }
-        // After a test is renamed, its pattern would stay in the table and mean nothing.
+        // Report a module that the table names in vain. After a rename, its tests would move to another suite.
         for named in &self.suite.tests {
             if !self.records.iter().any(|record| pattern::matches(named, &record.name)) {
                 failures.push(format!(
