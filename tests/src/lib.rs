@@ -56,20 +56,34 @@ pub async fn eventually(
 }
 
 /// Turns an `async fn name(installation: Installation)` into a test on each database: `name::on_sqlite` and
-/// `name::on_postgres`.
+/// `name::on_postgres`. The test on PostgreSQL belongs to the suite `databases`.
+///
+/// Before the names, `ignore = "REASON"` gives both tests to the suite that the reason names, and
+/// `ignore_on_sqlite = "REASON"` does that only for the test on SQLite.
 #[macro_export]
 macro_rules! on_both_databases {
+    (ignore = $reason:literal, $($name:ident),+ $(,)?) => {
+        $($crate::on_both_databases!(@tests $name, $reason, $reason);)+
+    };
+    (ignore_on_sqlite = $reason:literal, $($name:ident),+ $(,)?) => {
+        $($crate::on_both_databases!(@tests $name, "needs PostgreSQL: make test SUITE=databases", $reason);)+
+    };
     ($($name:ident),+ $(,)?) => {
-        $(mod $name {
+        $($crate::on_both_databases!(@tests $name, "needs PostgreSQL: make test SUITE=databases");)+
+    };
+    (@tests $name:ident, $reason_on_postgres:literal $(, $reason_on_sqlite:literal)?) => {
+        mod $name {
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            $(#[ignore = $reason_on_sqlite])?
             async fn on_sqlite() {
                 super::$name($crate::Installation::new($crate::DatabaseKind::Sqlite).unwrap()).await;
             }
 
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[ignore = $reason_on_postgres]
             async fn on_postgres() {
                 super::$name($crate::Installation::new($crate::DatabaseKind::Postgres).unwrap()).await;
             }
-        })+
+        }
     };
 }

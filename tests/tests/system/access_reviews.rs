@@ -155,6 +155,7 @@ async fn review_ends_in_verified_evidence_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn review_ends_in_verified_evidence_on_two_servers() {
     review_ends_in_verified_evidence(DatabaseKind::Postgres, 2).await;
 }

@@ -207,11 +207,13 @@ async fn check_credentials(database: DatabaseKind) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn accounts_resist_takeover_and_lockout_on_sqlite() {
     check_credentials(DatabaseKind::Sqlite).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn accounts_resist_takeover_and_lockout_on_postgres() {
     check_credentials(DatabaseKind::Postgres).await;
 }

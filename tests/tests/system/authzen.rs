@@ -282,6 +282,7 @@ fn sorted(results: &Value) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the files that CHARTER_VECTORS names: make test"]
 async fn search_suite_gets_expected_results() {
     for scenario_name in [None, Some("authzen search, flat")] {
         let suite_server = SuiteServer::start("search", scenario_name).await;
@@ -292,18 +293,21 @@ async fn search_suite_gets_expected_results() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the files that CHARTER_VECTORS names: make test"]
 async fn identity_provider_suite_gets_expected_results() {
     let suite_server = SuiteServer::start("idp", None).await;
     assert_eq!(suite_server.check_searches("search/resource", "idp-results.json").await, 6);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the files that CHARTER_VECTORS names: make test"]
 async fn gateway_suite_gets_expected_decisions() {
     let suite_server = SuiteServer::start("gateway", None).await;
     assert_eq!(suite_server.check_evaluations("gateway-decisions.json").await, 25);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the files that CHARTER_VECTORS names: make test"]
 async fn todo_suite_gets_expected_decisions() {
     let suite_server = SuiteServer::start("todo", None).await;
     assert_eq!(suite_server.check_evaluations("todo-decisions.json").await, 43);

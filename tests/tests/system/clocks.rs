@@ -59,6 +59,7 @@ async fn confirm(admin: &Caller) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn jumps_of_a_running_server_end_nothing_early_and_prolong_nothing() {
     let clock = SettableClock::new().unwrap();
     let installation = installation_with(&clock);
@@ -87,6 +88,7 @@ async fn jumps_of_a_running_server_end_nothing_early_and_prolong_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn start_with_a_clock_that_is_ahead_erases_no_user_and_can_be_corrected() {
     let clock = SettableClock::new().unwrap();
     let installation = installation_with(&clock);

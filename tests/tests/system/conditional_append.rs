@@ -6,6 +6,7 @@ use reqwest::Method;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn command_takes_effect_once_on_postgres() {
     let postgres = Postgres::start().unwrap();
     let database = postgres.database("charter").unwrap();

@@ -60,6 +60,7 @@ fn row<'a>(rows: &'a [Value], key: &str) -> &'a Value {
 }
 
 #[test]
+#[ignore = "takes long: make test SUITE=slow"]
 fn empty_or_misspelled_key_in_file_prevents_start() {
     let keys = list_options(ConfiguredInstallation::with_file("").command(&["config", "show"]));
     assert!(keys.len() > 15);

@@ -117,6 +117,7 @@ on_both_databases!(
 );
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn decisions_of_all_servers_are_listed_and_published() {
     let nats = charter_test_services::Nats::start().unwrap();
     let installation = Installation::new(DatabaseKind::Postgres).unwrap().with_nats(nats.url());

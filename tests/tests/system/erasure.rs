@@ -364,11 +364,13 @@ async fn check_restored_backup(environment: &Environment, id: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn erasure_leaves_no_name_and_no_key_on_sqlite() {
     check_erasure(DatabaseKind::Sqlite).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn erasure_leaves_no_name_and_no_key_on_postgres() {
     check_erasure(DatabaseKind::Postgres).await;
 }

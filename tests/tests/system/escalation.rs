@@ -87,6 +87,7 @@ fn time(value: &Value) -> Timestamp {
 
 /// The database runs on this host, so the test's clock is the database's.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn nothing_is_allowed_after_the_end_on_servers_an_hour_apart() {
     let installation =
         Installation::new(DatabaseKind::Postgres).unwrap().with_clock_offsets(&["-30m", "+30m"]);
@@ -133,6 +134,7 @@ async fn nothing_is_allowed_after_the_end_on_servers_an_hour_apart() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn open_stream_on_another_server_gets_nothing_after_the_end() {
     let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
     let (nina, lea) = team(&fleet).await;
@@ -172,6 +174,7 @@ async fn open_stream_on_another_server_gets_nothing_after_the_end() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn alarm_reaches_people_and_a_webhook_that_was_down_while_the_server_died() {
     let mail = crate::secret_leaks::MailServer::start().await;
     let (installation, receiver) = with_webhook(DatabaseKind::Postgres, "http").await;
@@ -257,6 +260,7 @@ fn assert_alerts_fire_and_panels_have_data(scraped: &[String]) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs promtool: make test SUITE=protocols"]
 async fn metrics_outlast_a_crash_and_feed_the_dashboard_and_the_alerts() {
     let installation =
         with_webhook(DatabaseKind::Sqlite, "http").await.0.with_env("CHARTER_WEBHOOK_ALLOW_PRIVATE", "true");

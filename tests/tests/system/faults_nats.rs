@@ -29,6 +29,7 @@ async fn stream_of(fleet: &Fleet, nats: &Nats) -> Stream {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn servers_started_without_nats_publish_once_it_is_up() {
     let nats = Nats::start().unwrap();
     nats.stop().unwrap();
@@ -43,6 +44,7 @@ async fn servers_started_without_nats_publish_once_it_is_up() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn foreign_message_is_a_fork_until_the_stream_is_deleted() {
     let (nats, fleet) = two_servers().await;
     let before = run_commands(&fleet, "a").await;
@@ -69,6 +71,7 @@ async fn foreign_message_is_a_fork_until_the_stream_is_deleted() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn two_installations_on_one_nats_have_separate_streams() {
     let nats = Nats::start().unwrap();
     let mut fleets = Vec::new();

@@ -54,6 +54,7 @@ async fn check_stale_responses(admin: &Caller) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn checks_continue_for_a_limited_time_without_database() {
     let (postgres, installation) = separate_postgres();
     let fleet = Fleet::start(installation, 2).await.unwrap();
@@ -86,6 +87,7 @@ async fn checks_continue_for_a_limited_time_without_database() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn head_locked_by_idle_session_blocks_only_commands() {
     const REFUSED_WITHIN: Duration = Duration::from_secs(45);
     let (_postgres, installation) = separate_postgres();
@@ -113,6 +115,7 @@ async fn head_locked_by_idle_session_blocks_only_commands() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn failover_that_loses_events_is_named_and_a_restart_recovers() {
     let (_postgres, installation) = separate_postgres();
     let database = installation.database().unwrap();

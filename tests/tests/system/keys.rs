@@ -292,6 +292,10 @@ async fn wrapped_keys_need_their_wrapping_key_to_serve_or_restore() {
 }
 
 on_both_databases!(
+    ignore_on_sqlite = "needs the programs of the agent and the modules: make test",
     keys_are_replaced_under_running_servers_and_nodes,
+);
+on_both_databases!(
+    ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases",
     nothing_of_a_leaked_backup_works_after_the_procedure,
 );

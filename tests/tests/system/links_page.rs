@@ -19,6 +19,7 @@ fn run_script(prefix: &str, responses: &Value) -> Value {
 }
 
 #[test]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 fn link_secret_leaves_url_and_is_sent_in_the_body_only() {
     let refused = json!({"code": "invalid_link", "detail": "<b>it does not work</b>"}).to_string();
     let short = json!({"code": "invalid_value", "field": "password", "detail": "too short"}).to_string();

@@ -138,6 +138,7 @@ fn filter_selects_the_allowed_rows_on_sqlite() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn filter_selects_the_allowed_rows_on_postgres_also_by_a_policy() {
     let database = Database::fresh("filter").unwrap();
     let mut owner = PgConnection::connect(&database.owner_url).await.unwrap();

@@ -14,7 +14,10 @@ use std::{
 
 const WAIT_SECONDS_MAX: u64 = 60;
 
-on_both_databases!(log_that_lost_its_end_waits_for_the_operator);
+on_both_databases!(
+    ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases",
+    log_that_lost_its_end_waits_for_the_operator,
+);
 
 async fn create_group(admin: &Caller, slug: &str) -> u64 {
     admin.post("/api/v1/groups", &json!({"slug": slug})).await.unwrap().expect(201).unwrap().version.unwrap()
@@ -198,6 +201,7 @@ async fn log_that_lost_its_end_waits_for_the_operator(installation: Installation
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_that_was_unreachable_at_the_start_stops_the_server_later() {
     let nats = Nats::start().unwrap();
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_nats(nats.url());

@@ -86,6 +86,7 @@ async fn signed_in_user(browser: &mut Browser, server: &str) -> Option<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn invitation_accepted_with_provider_links_the_identity() {
     let (_installation, server, _provider) = start_on_sqlite().await;
     let admin = server.set_up().await.unwrap();
@@ -120,6 +121,7 @@ async fn invitation_accepted_with_provider_links_the_identity() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn identity_is_not_matched_by_email_name_or_id() {
     let (_installation, server, _provider) = start_on_sqlite().await;
     let admin = server.set_up().await.unwrap();
@@ -155,6 +157,7 @@ async fn identity_is_not_matched_by_email_name_or_id() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn callback_with_wrong_cookie_state_or_code_is_refused() {
     let (_installation, server, provider) = start_on_sqlite().await;
     let admin = server.set_up().await.unwrap();
@@ -217,6 +220,7 @@ async fn callback_with_wrong_cookie_state_or_code_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn other_sites_can_neither_start_sign_in_nor_be_returned_to() {
     let (_installation, server, _provider) = start_on_sqlite().await;
     server.set_up().await.unwrap();
@@ -249,6 +253,7 @@ async fn other_sites_can_neither_start_sign_in_nor_be_returned_to() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn unreachable_provider_does_not_block_password_sign_in() {
     let (installation, server, mut provider) = start_on_sqlite().await;
     server.set_up().await.unwrap();
@@ -276,6 +281,7 @@ async fn unreachable_provider_does_not_block_password_sign_in() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn callback_works_on_any_server() {
     let ports = [free_port().unwrap(), free_port().unwrap()];
     let public = format!("http://127.0.0.1:{}", ports[0]);
@@ -296,6 +302,7 @@ async fn callback_works_on_any_server() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn command_line_signs_in_with_device_code() {
     let (installation, server, _provider) = start_on_sqlite().await;
     let admin = server.set_up().await.unwrap();
@@ -338,6 +345,7 @@ async fn command_line_signs_in_with_device_code() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn device_flow_limits_polls_and_succeeds_once() {
     let (_installation, server, _provider) = start_on_sqlite().await;
     let admin = server.set_up().await.unwrap();
@@ -384,6 +392,7 @@ async fn device_flow_limits_polls_and_succeeds_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn routes_without_provider_return_oidc_not_configured() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let server = Server::start(&installation).await.unwrap();

@@ -12,6 +12,7 @@ const EXCLUDED_CHECK: &str = "positive_data_acceptance";
 const SHORT_EXAMPLES: &str = "2";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Schemathesis: make test SUITE=api-fuzzing"]
 async fn generated_requests_get_documented_responses() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let server = Server::start(&installation).await.unwrap();

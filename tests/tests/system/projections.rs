@@ -265,9 +265,13 @@ async fn rebuilds_under_load_always_show_consistent_rows(installation: Installat
     installation.verify().unwrap();
 }
 
-on_both_databases!(rebuilds_under_load_always_show_consistent_rows);
+on_both_databases!(
+    ignore = "runs servers under load or faults: make test SUITE=faults",
+    rebuilds_under_load_always_show_consistent_rows,
+);
 
 #[tokio::test]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn command_line_lists_and_rebuilds_projections() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let server = Server::start(&installation).await.unwrap();

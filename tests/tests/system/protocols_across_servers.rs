@@ -62,6 +62,7 @@ async fn create_user(caller: &Caller, name: &str) -> Response {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=protocols"]
 async fn scim_change_on_one_server_is_found_on_the_other() {
     let servers = TwoServers::start().await;
     let created = create_user(&servers.admin_a, "alice@example.com").await;
@@ -104,6 +105,7 @@ async fn scim_change_on_one_server_is_found_on_the_other() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=protocols"]
 async fn name_created_on_two_servers_at_once_exists_once() {
     let servers = TwoServers::start().await;
     for round in 0..20 {
@@ -122,6 +124,7 @@ async fn name_created_on_two_servers_at_once_exists_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=protocols"]
 async fn user_deactivated_on_one_server_is_refused_on_the_other() {
     let servers = TwoServers::start().await;
     let created = create_user(&servers.admin_a, "bob@example.com").await;
@@ -176,6 +179,7 @@ async fn is_allowed(caller: &Caller, earlier: Option<&Response>) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=protocols"]
 async fn authzen_denies_what_was_revoked_on_another_server() {
     let servers = TwoServers::start().await;
     let folder = json!({"type": "folder", "name": "Europe", "external_id": "eu"});

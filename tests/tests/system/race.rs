@@ -140,12 +140,14 @@ async fn race(orders: impl Iterator<Item = u32>, resignations: &[[Resignation; 2
 
 /// The short run takes every fifth order.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn one_administrator_remains_in_every_order_of_steps() {
     assert_eq!(orders().count(), 924);
     race(orders().step_by(short_or_full(5, 1)), &[[Resignation::GiveUpGrant, Resignation::Suspend]]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn one_administrator_remains_after_any_two_resignations() {
     let resignations = [Resignation::GiveUpGrant, Resignation::Suspend, Resignation::RemovePassword];
     let pairs: Vec<[Resignation; 2]> =
@@ -154,6 +156,7 @@ async fn one_administrator_remains_after_any_two_resignations() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn servers_can_write_snapshots_into_the_same_folder() {
     let shared = SharedDatabase::new().await;
     for round in 0..5 {
@@ -177,6 +180,7 @@ async fn servers_can_write_snapshots_into_the_same_folder() {
 const LOCKED: Duration = Duration::from_secs(7);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn head_locked_by_another_server_delays_only_commands() {
     let shared = SharedDatabase::new().await;
     let racers = [shared.racer().await, shared.racer().await];

@@ -119,6 +119,7 @@ async fn rebuilt_projections_equal_updated_ones_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn rebuilt_projections_equal_updated_ones_on_postgres() {
     for seed in 20..22 {
         let database = Database::fresh("history").unwrap();

@@ -264,7 +264,10 @@ async fn tables_kept_beside_restored_log_show_no_lost_rows(installation: Install
 
 on_both_databases!(
     tables_kept_beside_restored_log_show_no_lost_rows,
-    restored_log_is_reported_as_fork_of_the_stream,
     backup_under_load_contains_the_log_up_to_its_head,
-    backup_without_folder_or_permission_is_refused,
+    backup_without_folder_or_permission_is_refused
+);
+on_both_databases!(
+    ignore = "needs NATS: make test SUITE=databases",
+    restored_log_is_reported_as_fork_of_the_stream,
 );

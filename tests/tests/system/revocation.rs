@@ -5,6 +5,7 @@ use charter_tests::{DatabaseKind, Fleet, Installation, eventually};
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn revocation_reaches_the_other_server() {
     let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
     let on_first = fleet.admin(0).unwrap();

@@ -20,4 +20,7 @@ async fn third_party_client_finds_no_error(installation: Installation) {
     server.stop().unwrap();
 }
 
-on_both_databases!(third_party_client_finds_no_error);
+on_both_databases!(
+    ignore = "needs a SCIM client: make test SUITE=protocols",
+    third_party_client_finds_no_error,
+);

@@ -479,7 +479,10 @@ async fn secrets_appear_in_no_response_output_or_file(installation: Installation
     });
 }
 
-on_both_databases!(secrets_appear_in_no_response_output_or_file);
+on_both_databases!(
+    ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases",
+    secrets_appear_in_no_response_output_or_file,
+);
 
 /// The key is valid, truncated, or not that of the certificate. No message and no handshake may show it.
 #[test]

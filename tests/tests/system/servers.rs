@@ -30,6 +30,7 @@ fn hex(bytes: [u8; 32]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn follower_stays_current_without_nats_and_afterwards() {
     let nats = Nats::start().unwrap();
     let installation = Installation::new(DatabaseKind::Postgres).unwrap().with_nats(nats.url());
@@ -53,6 +54,7 @@ async fn follower_stays_current_without_nats_and_afterwards() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn command_repeated_on_another_server_runs_once() {
     let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
     let a = fleet.admin(0).unwrap();
@@ -75,6 +77,7 @@ async fn command_repeated_on_another_server_runs_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn administrators_suspending_each_other_leave_one_active() {
     let fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();
     let mut ada = fleet.admin(0).unwrap();
@@ -125,6 +128,7 @@ async fn administrators_suspending_each_other_leave_one_active() {
 
 /// Several clients accept an invitation at once. Only one succeeds, and the account has only that client's password.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn link_used_on_two_servers_at_once_works_once() {
     const CLIENTS: usize = 6;
     let mut fleet = Fleet::start(Installation::new(DatabaseKind::Postgres).unwrap(), 2).await.unwrap();

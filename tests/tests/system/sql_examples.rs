@@ -38,6 +38,7 @@ async fn create_auditor(database: &charter_test_services::Database) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn auditor_can_read_only_the_views_after_a_rebuild() {
     use sqlx::Connection as _;
     let installation = Installation::new(DatabaseKind::Postgres).unwrap();

@@ -63,6 +63,7 @@ fn installation_with_nats(url: &str) -> Installation {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn unreachable_database_is_named() {
     let port = free_port().unwrap();
     let url = format!("postgres://ann:{SECRET}@127.0.0.1:{port}/charter");
@@ -73,6 +74,7 @@ fn unreachable_database_is_named() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn invalid_database_url_is_refused_and_not_printed() {
     for url in [format!("mysql://ann:{SECRET}@127.0.0.1/charter"), format!("ann:{SECRET}@somewhere")] {
         assert_start_fails(&installation_with_database(&url), &["CHARTER_DATABASE_URL"]);
@@ -80,6 +82,7 @@ fn invalid_database_url_is_refused_and_not_printed() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn wrong_database_password_is_reported() {
     let database = Database::fresh("wrong").unwrap();
     let (_, server) = database.server_url.rsplit_once('@').unwrap();
@@ -91,6 +94,7 @@ fn wrong_database_password_is_reported() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn missing_database_is_named() {
     let database = Database::fresh("missing").unwrap();
     let (server, _) = database.server_url.rsplit_once('/').unwrap();
@@ -101,12 +105,14 @@ fn missing_database_is_named() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn empty_database_requires_migration_by_its_owner() {
     let installation = Installation::unmigrated(Some(Database::fresh("empty").unwrap())).unwrap();
     assert_start_fails(&installation, &["charter migrate", "CHARTER_MIGRATION_URL"]);
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn missing_database_privilege_is_named() {
     let installation = Installation::new(DatabaseKind::Postgres).unwrap();
     let database = installation.database().unwrap();
@@ -115,6 +121,7 @@ fn missing_database_privilege_is_named() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn database_of_newer_build_is_refused() {
     let installation = Installation::new(DatabaseKind::Postgres).unwrap();
     let database = installation.database().unwrap();
@@ -124,6 +131,7 @@ fn database_of_newer_build_is_refused() {
 }
 
 #[test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 fn wrong_nats_password_is_reported() {
     let config = "authorization { user: ann, password: other }".to_owned();
     let nats = Nats::start_with(NatsSettings { config: Some(config), ..NatsSettings::default() }).unwrap();
@@ -134,6 +142,7 @@ fn wrong_nats_password_is_reported() {
 }
 
 #[test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 fn invalid_nats_url_is_refused_and_not_printed() {
     assert_start_fails(
         &installation_with_nats(&format!("https://ann:{SECRET}@127.0.0.1")),
@@ -142,6 +151,7 @@ fn invalid_nats_url_is_refused_and_not_printed() {
 }
 
 #[test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 fn nats_server_without_jetstream_is_reported() {
     let settings = NatsSettings { without_jetstream: true, ..NatsSettings::default() };
     let nats = Nats::start_with(settings).unwrap();
@@ -149,6 +159,7 @@ fn nats_server_without_jetstream_is_reported() {
 }
 
 #[test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 fn missing_nats_permission_is_named() {
     let config = format!(
         "authorization {{ users: [{{ user: ann, password: \"{SECRET}\", \
@@ -184,11 +195,13 @@ fn start_old_nats_server() -> String {
 }
 
 #[test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 fn old_nats_server_is_refused_with_required_version() {
     assert_start_fails(&installation_with_nats(&start_old_nats_server()), &["2.9.10", "2.10"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn unreachable_nats_server_does_not_prevent_start() {
     let url = format!("nats://ann:{SECRET}@127.0.0.1:{}", free_port().unwrap());
     let installation = installation_with_nats(&url);

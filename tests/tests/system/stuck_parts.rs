@@ -42,6 +42,7 @@ async fn wait_for_output(server: &Server, text: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn server_answers_after_sighup_with_stalled_logs_and_during_its_shutdown_delay() {
     let installation = Installation::new(DatabaseKind::Sqlite)
         .unwrap()

@@ -30,6 +30,7 @@ fn remove_member(admin: &Caller, group: &str) -> RequestBuilder {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn change_that_the_standby_lacks_is_not_acknowledged() {
     let primary = Postgres::start().unwrap();
     let database = primary.database("charter").unwrap();

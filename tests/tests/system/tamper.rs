@@ -10,7 +10,10 @@ on_both_databases!(
     changed_log_is_reported_at_first_bad_offset,
     truncated_log_is_found_with_saved_checkpoint,
     server_with_changed_log_serves_no_proof,
-    server_with_changed_log_serves_no_tile,
+    server_with_changed_log_serves_no_tile
+);
+on_both_databases!(
+    ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases",
     checkpoint_is_valid_after_move_to_another_store,
 );
 

@@ -213,6 +213,7 @@ async fn data_folder_of_each_earlier_schema_can_be_used() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn each_earlier_schema_can_be_used_on_postgres() {
     for fixture in [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3, &POSTGRES_4, &POSTGRES_5] {
         let installation = restore_dump(fixture);

@@ -162,6 +162,7 @@ mod tests {
     use charter_test_services::Samba;
 
     #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs Samba: make test SUITE=file-servers"]
     async fn share_is_planned_applied_and_undone_with_the_password_of_the_node() {
         let samba = Samba::start().unwrap();
         let folder = tempfile::tempdir().unwrap();

@@ -123,6 +123,7 @@ fn allowed(home: &Home) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "takes long: make test SUITE=slow"]
 fn plans_foretell_who_gains_and_loses_and_undo_restores_it() {
     let (_data, _server, home) = demo();
     let mut dice = Dice(16);

@@ -15,6 +15,7 @@ fn walkthrough() -> Vec<(&'static str, &'static str)> {
 }
 
 #[test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 fn walkthrough_of_the_manual_works_on_a_share() {
     let samba = Samba::start().unwrap();
     let home = Home::new();
@@ -72,6 +73,7 @@ fn walkthrough_of_the_manual_works_on_a_share() {
 }
 
 #[test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 fn a_file_of_descriptors_is_changed_in_place() {
     let home = Home::new();
     home.file("saved.txt", "temp\r\nD:AI(A;OICIID;FA;;;BA)\r\ntemp\\a.txt\r\nD:AI(A;ID;FA;;;BA)\r\n");
@@ -89,6 +91,7 @@ fn a_file_of_descriptors_is_changed_in_place() {
 }
 
 #[test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 fn a_server_without_ntlm_is_reached_with_kerberos() {
     let kdc = Kdc::start().unwrap();
     let settings = "realm = LAB.TEST\nntlm auth = disabled\nkerberos method = dedicated keytab";
@@ -123,6 +126,7 @@ fn a_server_without_ntlm_is_reached_with_kerberos() {
 }
 
 #[test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 fn a_catalog_that_puppet_compiled_is_planned_and_applied() {
     Tool::PUPPET.require().unwrap();
     let home = Home::new();

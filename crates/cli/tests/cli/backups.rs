@@ -88,6 +88,7 @@ fn folder_backup_restores_with_and_without_names() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn database_backup_restores_into_another_database() {
     let home = Home::new();
     let from = migrated_database(&home);
@@ -108,6 +109,7 @@ fn database_backup_restores_into_another_database() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn database_gets_a_named_backup_although_a_data_folder_is_given() {
     let home = Home::new();
     assert_eq!(start_filled_server(&home.path("data"), &[]).stop("-TERM"), 0);

@@ -104,6 +104,7 @@ fn json_lines(run: &RunResult) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 fn consumer_in_python_resumes_and_trusts_only_the_log() {
     let fixture = Fixture::new();
     let published = fixture.published;

@@ -42,6 +42,7 @@ fn wait_for_lines(home: &Home, command: &str, count: usize) {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn database_is_migrated_once_and_by_its_owner() {
     let home = Home::new();
     let database = Database::fresh("cli").unwrap();
@@ -76,6 +77,7 @@ fn database_is_migrated_once_and_by_its_owner() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn server_with_owner_url_migrates_empty_database() {
     let data = tempfile::tempdir().unwrap();
     let database = Database::fresh("cli").unwrap();
@@ -90,6 +92,7 @@ fn server_with_owner_url_migrates_empty_database() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn servers_on_one_database_share_state() {
     let home = Home::new();
     let database = migrated_database(&home);
@@ -123,6 +126,7 @@ fn servers_on_one_database_share_state() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn administrator_is_recovered_while_servers_run() {
     let home = Home::new();
     let database = migrated_database(&home);
@@ -145,6 +149,7 @@ fn administrator_is_recovered_while_servers_run() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn database_of_newer_build_is_refused() {
     let home = Home::new();
     let database = migrated_database(&home);

@@ -34,6 +34,7 @@ fn examples(home: &Home, path: &[&str]) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "takes long: make test SUITE=slow"]
 fn examples_work_as_printed() {
     let data = tempfile::tempdir().unwrap();
     let server = Server::start(data.path());

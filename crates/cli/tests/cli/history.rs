@@ -125,6 +125,7 @@ fn sqlite_log_is_exported_and_tables_are_rebuilt() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn postgres_log_is_exported_and_tables_are_rebuilt() {
     let database = Database::fresh("history").unwrap();
     let data = tempfile::tempdir().unwrap();

@@ -9,6 +9,7 @@ use std::{
 };
 
 #[test]
+#[ignore = "needs curl: make test"]
 fn printed_example_sends_the_check_that_init_waits_for() {
     charter_test_services::Tool::CURL.require().unwrap();
     let terminal = after_setup();

@@ -21,6 +21,7 @@ fn first_file(page: &Path) -> String {
 }
 
 #[test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 fn installation_works_as_printed() {
     require_program("charter-kubernetes").unwrap();
     let cluster = Kubernetes::start().unwrap();

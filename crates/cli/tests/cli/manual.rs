@@ -23,7 +23,9 @@ pub(crate) fn read_page(name: &str) -> String {
 
 /// Runs a page in a terminal that was prepared for it.
 pub(crate) fn run_page_in(terminal: &Terminal, name: &str) -> String {
-    charter_test_services::Tool::CURL.require().unwrap();
+    if read_page(name).lines().any(|line| line.starts_with("$ ") && line.contains("curl ")) {
+        charter_test_services::Tool::CURL.require().unwrap();
+    }
     save_files(&read_page(name), terminal.folder());
     let printed = terminal.check(&Path::new(DOCS).join(name), terminal.folder());
     assert!(printed.contains("\n$ ") && !printed.contains("[exit "), "{printed}");
@@ -52,6 +54,7 @@ fn guards_refuse_as_printed() {
 }
 
 #[test]
+#[ignore = "needs curl: make test"]
 fn plain_service_asks_as_printed() {
     assert!(run_page("integrate/plain-service.md").contains("\n\"complete\":true\n"));
 }
@@ -77,6 +80,7 @@ fn access_is_managed_as_printed() {
 }
 
 #[test]
+#[ignore = "needs curl: make test"]
 fn question_leads_to_evidence_as_printed() {
     assert!(run_page("audit/investigating.md").contains("\n$ charter system replay check-proof "));
 }
@@ -102,6 +106,7 @@ fn catalog_is_applied_as_printed() {
 }
 
 #[test]
+#[ignore = "needs curl: make test"]
 fn queries_are_answered_as_printed() {
     assert!(run_page("integrate/queries.md").contains("\"results\":"));
 }
@@ -133,6 +138,7 @@ fn group_of_a_home_stays_in_its_folder_as_documented() {
 }
 
 #[test]
+#[ignore = "needs curl: make test"]
 fn integration_shares_for_its_users_as_printed() {
     let terminal = after_setup();
     save_files(&read_page("integrate/first-app.md"), terminal.folder());

@@ -36,6 +36,7 @@ fn start_server(terminal: &Terminal) -> Running {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 fn first_application_guards_shares_and_lists_as_printed() {
     let database = Database::fresh("lists").unwrap();
     let terminal = terminal_with(&database);

@@ -4,6 +4,7 @@ use crate::support::{Home, Server, finish};
 use std::process::Command;
 
 #[test]
+#[ignore = "needs curl: make test"]
 fn manual_is_served_without_sign_in() {
     charter_test_services::Tool::CURL.require().unwrap();
     let home = Home::new();

@@ -80,6 +80,7 @@ fn move_installation(home: &Home, from: &TestStore<'_>, to: &TestStore<'_>, name
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn installation_moves_to_another_store_and_back() {
     let home = Home::new();
     let database = Database::fresh("move").unwrap();
@@ -111,6 +112,7 @@ fn import_over_another_log_is_refused() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn secrets_export_needs_stopped_server_and_new_private_file() {
     let home = Home::new();
     let database = Database::fresh("move").unwrap();
@@ -222,6 +224,7 @@ fn export_from_running_server_imports_unchanged() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn killed_import_continues_when_repeated() {
     let home = Home::new();
     home.run("bench gen --size X --out log").done();

@@ -15,6 +15,7 @@ fn fails_in_one_line(ran: &RunResult, message: &str) {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn unusable_database_is_one_line() {
     let home = Home::new();
     let database = Database::fresh("cli").unwrap();
@@ -54,6 +55,7 @@ fn silent_nats_port_does_not_delay_start() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn missing_privilege_is_named() {
     let home = Home::new();
     let database = Database::fresh("cli").unwrap();
@@ -67,6 +69,7 @@ fn missing_privilege_is_named() {
 }
 
 #[test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 fn misconfigured_bus_is_one_line_and_unreachable_one_passes() {
     let home = Home::new();
     let without = NatsSettings { without_jetstream: true, ..NatsSettings::default() };

@@ -4,6 +4,7 @@ use crate::support::{Home, Server};
 use charter_test_services::Nats;
 
 #[test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 fn stream_contains_whole_log_after_shutdown() {
     let nats = Nats::start().unwrap();
     let url = nats.url();

@@ -227,6 +227,7 @@ fn page_and_transcript(page: &str, transcript: &str) -> String {
 }
 
 #[test]
+#[ignore = "takes long: make test SUITE=slow"]
 fn access_is_kept_in_files() {
     page_and_transcript("acl/acl.md", "acl.md");
     let page = crate::manual::read_page("reference/acl-language.md");
@@ -245,12 +246,14 @@ fn previews_say_who_gains_and_who_loses() {
 }
 
 #[test]
+#[ignore = "takes long: make test SUITE=slow"]
 fn nodes_apply_files_of_access() {
     let page = page_and_transcript("acl/acl-nodes.md", "acl_nodes.md");
     assert!(!page.contains("[exit "), "{page}");
 }
 
 #[test]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 fn walkthroughs_work_as_printed() {
     charter_test_services::Tool::MINETEST.require().unwrap();
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
@@ -282,6 +285,7 @@ fn walkthroughs_work_as_printed() {
 }
 
 #[test]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 fn actor_is_deployed_hardened_and_rolled_back_as_printed() {
     charter_test_services::Tool::CURL.require().unwrap();
     charter_test_services::require_program("charter-actors").unwrap();

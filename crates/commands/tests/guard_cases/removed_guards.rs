@@ -5,6 +5,7 @@ use charter_commands::{Guard, Guards};
 use std::panic::catch_unwind;
 
 #[test]
+#[ignore = "takes long: make test SUITE=slow"]
 fn every_disabled_guard_fails_a_case() {
     let all = crate::all_cases();
     std::panic::set_hook(Box::new(|_| {}));

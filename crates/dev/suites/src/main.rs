@@ -13,7 +13,9 @@ mod pattern;
 mod records;
 mod report;
 mod run;
+mod selection;
 mod table;
+mod test_programs;
 mod without_nextest;
 
 use anyhow::bail;

@@ -12,16 +12,6 @@ pub(crate) fn any_matches(patterns: &[String], text: &str) -> bool {
     patterns.iter().any(|pattern| matches(pattern, text))
 }
 
-/// Returns nextest's filter for the tests that these patterns match. Each has a test program, a space and a test.
-pub(crate) fn nextest_filter<'a>(patterns: impl IntoIterator<Item = &'a String>) -> String {
-    let mut filter = "none()".to_owned();
-    for (program, test) in patterns.into_iter().filter_map(|pattern| pattern.split_once(' ')) {
-        let test = test.trim_end_matches('*');
-        filter += &format!(" | (binary_id(#{program}) & test(#{test}*))");
-    }
-    filter
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,8 +3,9 @@
 use crate::{
     checkout,
     records::{self, BUILD_STEP, Outcome, TESTS_STEP},
+    selection,
     table::{Suite, Table},
-    without_nextest,
+    test_programs, without_nextest,
 };
 use anyhow::Context;
 use std::{process::Command, time::Instant};
@@ -60,13 +61,18 @@ impl Runner<'_> {
     }
 
     fn rust_tests(&self) -> anyhow::Result<()> {
+        let mut build = self.command("make");
+        let built = checkout::output_of(build.args(["--no-print-directory", "--silent", "test-artifacts"]))?;
+        let programs = test_programs::read(&built)?;
+        let selections = programs.iter().map(|program| selection::select(self.table, self.suite, program));
+        let selections = selections.collect::<anyhow::Result<Vec<_>>>()?;
         if !checkout::missing_tools()?.contains_key("nextest") {
             let mut tests = self.make(TESTS_STEP);
-            tests.env("FILTER", self.table.filter(self.suite)).status().context("start make")?;
+            tests.env("FILTER", selection::nextest_filter(&selections)).status().context("start make")?;
             return Ok(());
         }
         let began = Instant::now();
-        let has_passed = without_nextest::run(self.table, self.suite, &|program| self.command(program))?;
+        let has_passed = without_nextest::run(self.suite, &selections, &|program| self.command(program))?;
         let outcome = if has_passed { Outcome::Passed } else { Outcome::Failed };
         records::add_step(&self.suite.name, TESTS_STEP, &outcome, began.elapsed().as_secs_f64())
     }

@@ -1,6 +1,6 @@
-//! The table of suites, and which tests each suite has.
+//! The table of suites, and what each suite needs.
 
-use crate::{checkout, pattern};
+use crate::checkout;
 use anyhow::Context;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,7 +51,15 @@ pub(crate) struct Suite {
 
 impl Suite {
     pub(crate) fn has_rust_tests(&self) -> bool {
-        self.kind == Kind::Basic || !self.tests.is_empty()
+        self.steps.is_empty() || !self.tests.is_empty()
+    }
+
+    /// Returns the command that runs the suite. The reasons of the suite's ignored tests end with this command.
+    pub(crate) fn command(&self) -> String {
+        match self.kind {
+            Kind::Basic => "make test".to_owned(),
+            _ => format!("make test SUITE={}", self.name),
+        }
     }
 }
 
@@ -78,54 +86,16 @@ impl Table {
         let runner = suite.has_rust_tests().then_some("nextest");
         suite.tools.iter().chain(of_steps).map(String::as_str).chain(runner).collect()
     }
-
-    /// Returns whether a suite runs the test of this name.
-    pub(crate) fn has_test(&self, suite: &Suite, test: &str) -> bool {
-        let is_named = suite.kind == Kind::Basic || pattern::any_matches(&suite.tests, test);
-        is_named && !self.taken_from(suite).any(|taken| pattern::matches(taken, test))
-    }
-
-    /// Returns nextest's filter for the tests of a suite.
-    pub(crate) fn filter(&self, suite: &Suite) -> String {
-        let named = match suite.kind {
-            Kind::Basic => "all()".to_owned(),
-            _ => pattern::nextest_filter(&suite.tests),
-        };
-        format!("({named}) - ({})", pattern::nextest_filter(self.taken_from(suite)))
-    }
-
-    /// Returns the patterns of the suites that have the first claim on a test.
-    fn taken_from<'a>(&'a self, suite: &'a Suite) -> impl Iterator<Item = &'a String> {
-        let comes_first = move |other: &&Suite| match suite.kind {
-            Kind::Basic => true,
-            Kind::Long => false,
-            _ => other.name != suite.name,
-        };
-        let claiming = self.suites.iter().take_while(comes_first).filter(|other| other.kind != Kind::Long);
-        claiming.flat_map(|other| &other.tests)
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::pattern;
     use std::{fs, path::Path};
 
     /// Folders with built or downloaded files, which git ignores.
     const IGNORED: [&str; 5] = [".git", "target", "node_modules", "test-results", "__pycache__"];
-
-    fn small_table() -> Table {
-        let text = r#"
-            compile_seconds = 1
-            covered_by_no_suite = []
-            suite = [
-                { name = "basic", kind = "basic" },
-                { name = "full", kind = "long", tests = ["p search::", "p a::"] },
-                { name = "a", tests = ["p a::"] },
-                { name = "databases", kind = "always", tests = ["p *on_postgres"] },
-            ]"#;
-        toml::from_str(text).unwrap()
-    }
 
     fn files_in(folder: &Path) -> Vec<String> {
         let mut files = Vec::new();
@@ -140,29 +110,6 @@ mod tests {
             }
         }
         files
-    }
-
-    #[test]
-    fn test_belongs_to_the_first_suite_that_names_it_and_long_suites_repeat_it() {
-        let table = small_table();
-        for (test, expected) in [
-            ("p other::on_sqlite", vec!["basic"]),
-            ("p other::on_postgres", vec!["databases"]),
-            ("p a::on_postgres", vec!["full", "a"]),
-            ("p search::agrees", vec!["basic", "full"]),
-        ] {
-            let suites = table.suites.iter().filter(|suite| table.has_test(suite, test));
-            assert_eq!(suites.map(|suite| &suite.name).collect::<Vec<_>>(), expected, "{test}");
-        }
-    }
-
-    #[test]
-    fn filter_leaves_out_the_tests_of_earlier_suites() {
-        let table = small_table();
-        let of_a = "(binary_id(#p) & test(#a::*))";
-        let of_databases = "(binary_id(#p) & test(#*on_postgres*))";
-        assert_eq!(table.filter(&table.suites[0]), format!("(all()) - (none() | {of_a} | {of_databases})"));
-        assert_eq!(table.filter(&table.suites[3]), format!("(none() | {of_databases}) - (none() | {of_a})"));
     }
 
     #[test]
@@ -192,8 +139,8 @@ mod tests {
         let targets: BTreeSet<_> = rules.flat_map(|targets| targets.split(' ')).collect();
         for suite in &table.suites {
             assert!(!suite.name.is_empty() && !suite.about.is_empty() && suite.seconds > 0, "{suite:?}");
-            assert!(suite.has_rust_tests() || !suite.steps.is_empty(), "{} runs nothing", suite.name);
-            assert!(suite.tests.iter().all(|test| test.contains(' ')), "{:?}", suite.tests);
+            let is_whole = |tests: &String| tests.ends_with(" *") || tests.ends_with("::");
+            assert!(suite.tests.iter().all(is_whole), "name whole programs or modules: {:?}", suite.tests);
             for tool in table.tools_of(suite) {
                 assert!(tools.contains(&format!("\ntool {tool} ")), "{}: {tool}", suite.name);
             }

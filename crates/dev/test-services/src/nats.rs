@@ -227,6 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "needs NATS: make test SUITE=databases"]
     fn killed_server_restarts_with_its_port_and_folder() {
         let server = Nats::start().unwrap();
         let url = server.url();
@@ -246,6 +247,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs NATS: make test SUITE=databases"]
     fn port_in_use_is_reported() {
         let first = Nats::start().unwrap();
         let folder = tempfile::tempdir().unwrap();
@@ -254,6 +256,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs NATS: make test SUITE=databases"]
     fn configuration_is_applied() {
         let config = "authorization { user: ada, password: secret }".to_owned();
         let server =

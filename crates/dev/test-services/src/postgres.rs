@@ -359,6 +359,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "needs PostgreSQL: make test SUITE=databases"]
     fn committed_data_survives_an_immediate_stop() {
         let server = Postgres::start_durable().unwrap();
         let folder = server.folder.path().to_path_buf();
@@ -376,6 +377,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs PostgreSQL: make test SUITE=databases"]
     fn named_folder_keeps_its_data_and_urls() {
         let folder = tempfile::tempdir().unwrap();
         set_owner(folder.path(), None, 0o755).unwrap();
@@ -394,6 +396,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs PostgreSQL: make test SUITE=databases"]
     fn wrong_password_is_rejected() {
         let server = Postgres::start().unwrap();
         let database = server.database("one").unwrap();

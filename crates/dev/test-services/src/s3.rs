@@ -179,6 +179,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "needs SeaweedFS: make test SUITE=deploys"]
     fn server_refuses_unsigned_requests_and_leaves_nothing_behind() {
         let server = S3::start().unwrap();
         let pid = server.pid();

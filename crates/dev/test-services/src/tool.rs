@@ -96,7 +96,7 @@ fn require_of_suite(needed: &str) -> anyhow::Result<()> {
     let Ok(listed) = std::env::var(SUITE_TOOLS_VARIABLE) else { return Ok(()) };
     ensure!(
         listed.split(' ').any(|name| name == needed),
-        "this test needs `{needed}`: give it to a suite that has `{needed}` in tests/suites.toml"
+        "this test needs `{needed}`: ignore it with the command of a suite that has `{needed}` in tests/suites.toml"
     );
     Ok(())
 }

@@ -76,6 +76,7 @@ async fn assert_gives_no_privilege(
 }
 
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn credential_created_for_another_user_gives_no_privilege() {
     let mut fixture = RouteFixture::new().await;
     let helper = fixture.api.user_without_token("helper").await;

@@ -105,6 +105,7 @@ fn rule_text(row: &RouteRule) -> String {
 
 /// `BLESS=1` rewrites the committed copy; the rules above still apply.
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn rules_and_the_statuses_of_each_caller_match_committed_text() {
     let mut fixture = RouteFixture::new().await;
     let mut table = format!("{:56}{}\n", "", COLUMNS.join(", "));

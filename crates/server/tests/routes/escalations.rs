@@ -173,6 +173,7 @@ async fn undo_of_a_suspension_brings_no_escalation_back() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn two_approvals_at_once_have_one_effect() {
     let api = Api::populated().await;
     for round in 0..10 {

@@ -214,6 +214,7 @@ fn changes_of_access() -> Vec<Change> {
 }
 
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn preview_of_every_change_agrees_with_its_effect() {
     let api = Api::populated().await;
     let admin = api.admin.clone();

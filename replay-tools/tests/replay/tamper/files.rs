@@ -36,6 +36,7 @@ async fn file_and_store_have_the_same_result() {
 }
 
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn each_changed_byte_is_detected_at_its_offset() {
     let file = exported(&log_of(EVENTS).await).await;
     let lines = lines(&file);
@@ -77,6 +78,7 @@ async fn each_changed_bit_is_detected() {
 }
 
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn each_changed_byte_of_the_header_is_detected() {
     let file = exported(&log_of(60).await).await;
     let length = lines(&file)[0].len();

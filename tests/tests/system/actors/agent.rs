@@ -73,6 +73,7 @@ async fn leases(fixture: &Fixture) -> Vec<NodeId> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn agent_runs_the_nodes_of_its_file() {
     let s3 = S3::start().unwrap();
     let fixture = start_fixture(&s3).await;

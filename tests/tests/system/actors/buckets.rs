@@ -76,6 +76,7 @@ impl Site {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn events_that_wait_are_stored_by_one_write_and_answered_after_it() {
     let site = Site::start(None, "").await;
     assert_eq!(site.count("a").await, 0);
@@ -102,6 +103,7 @@ async fn events_that_wait_are_stored_by_one_write_and_answered_after_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn failed_write_is_called_repeatable_only_if_nothing_can_have_happened() {
     let site = Site::start(None, "").await;
     let client = &site.node.client;
@@ -133,6 +135,7 @@ async fn failed_write_is_called_repeatable_only_if_nothing_can_have_happened() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn actors_work_on_a_bucket_that_takes_one_write_a_second_for_a_key() {
     let site = Site::start(Some(Fault::OneWritePerSecond), "").await;
 
@@ -144,6 +147,7 @@ async fn actors_work_on_a_bucket_that_takes_one_write_a_second_for_a_key() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn alarm_of_a_sleeping_actor_rings_although_listings_are_not_sorted() {
     let site = Site::start(Some(Fault::ListsBackwards), "--resident-actors 1").await;
     let app = site.fixture.stored();
@@ -159,6 +163,7 @@ async fn alarm_of_a_sleeping_actor_rings_although_listings_are_not_sorted() {
 }
 
 #[tokio::test]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn long_listing_gives_the_same_entries_in_any_order() {
     for fault in [None, Some(Fault::ListsBackwards)] {
         let (mock, address) = Mock::start(fault).await;

@@ -17,11 +17,13 @@ use crate::deploy_cli::fixture::Fixture;
 use charter_test_services::S3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn every_case_holds_on_a_folder() {
     run_every_case(Fixture::on_folder().await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs SeaweedFS: make test SUITE=deploys"]
 async fn every_case_holds_on_s3() {
     let s3 = S3::start().unwrap();
     run_every_case(Fixture::on_s3(&s3).await).await;

@@ -23,6 +23,7 @@ const MANUAL: &str = include_str!("../../../../docs/reference/metrics.md");
 const COUNTER: &[u8] = include_bytes!("../../../../crates/deploys/actors/examples/counter.wasm");
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn metrics_count_what_happens_and_are_those_of_the_manual() {
     charter_test_services::Tool::PROMTOOL.require().unwrap();
     let fixture = Fixture::on_folder().await;
@@ -70,6 +71,7 @@ async fn starts_from_cache(fixture: &Fixture, cache: &str) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn restarted_node_compiles_nothing_and_trusts_only_a_folder_of_its_own() {
     let fixture = Fixture::on_folder().await;
     fixture.write("counter.wasm", COUNTER);
@@ -103,6 +105,7 @@ async fn restarted_node_compiles_nothing_and_trusts_only_a_folder_of_its_own() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn actor_sees_the_offered_protocols_and_a_client_sees_why_a_message_is_refused() {
     let fixture = Fixture::on_folder().await;
     fixture.deploy("--actor room=x.wasm").await.done();

@@ -71,6 +71,7 @@ async fn allow(fixture: &Fixture, scope: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn each_request_is_decided_by_the_server() {
     let mut game = Game::start().await;
     let fitting = game.token(RESTART).await;
@@ -122,6 +123,7 @@ async fn each_request_is_decided_by_the_server() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn revocation_closes_open_sockets_with_1008() {
     let mut game = Game::start().await;
     let [first, second] = game.nodes.each_ref().map(|node| &node.client);
@@ -156,6 +158,7 @@ async fn revocation_closes_open_sockets_with_1008() {
 
 /// A listener closes a connection 10 seconds after the first bytes of a request head. A frame is no such head.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn socket_stays_open_while_it_is_silent() {
     let fixture = Fixture::on_folder().await;
     fixture.deploy("--actor room=x.wasm").await.done();

@@ -18,6 +18,7 @@ async fn next_message(socket: &mut Socket) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn room_chats_keeps_its_history_and_calls_the_counter() {
     charter_test_services::Tool::COMPONENTIZE.require().unwrap();
     let fixture = Fixture::on_folder().await;

@@ -5,6 +5,7 @@ use crate::deploy_cli::{closed::EMPTY_COMPONENT, fixture::Fixture};
 use charter_tests::{Caller, eventually};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn deploy_waits_for_the_nodes_and_names_one_that_refuses() {
     let fixture = Fixture::on_folder().await;
     let alone = fixture.deploy("--actor room=x.wasm --wait").await.done();
@@ -51,6 +52,7 @@ async fn deploy_waits_for_the_nodes_and_names_one_that_refuses() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn dead_node_is_not_waited_for_and_waiting_needs_the_permission_to_read() {
     let fixture = Fixture::on_folder().await;
     fixture.deploy("--actor room=x.wasm").await.done();

@@ -29,6 +29,7 @@ pub(super) async fn class_that_had_a_rule_returns_only_with_an_explicit_one(fixt
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn class_needs_a_rule_if_the_log_lacks_a_switch_that_may_have_had_it() {
     let fixture = Fixture::on_folder().await;
     fixture.deploy("--actor room=x.wasm").await.done();
@@ -44,6 +45,7 @@ async fn class_needs_a_rule_if_the_log_lacks_a_switch_that_may_have_had_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn rollback_that_brings_back_a_reachable_class_needs_the_flag() {
     let fixture = Fixture::on_folder().await;
     fixture.deploy("--actor room=x.wasm --actor debug=x.wasm").await.done();
@@ -77,6 +79,7 @@ pub(super) async fn component_that_nodes_can_not_run_is_refused_before_the_switc
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn versions_of_one_app_are_limited_in_bytes() {
     let folder = tempfile::tempdir().unwrap();
     let address = folder.path().join("bucket").display().to_string();

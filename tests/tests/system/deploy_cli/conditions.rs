@@ -13,6 +13,7 @@ use std::{
 use tokio::process::Command;
 
 #[tokio::test]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn probe_names_each_fault_and_leaves_nothing_behind() {
     for (fault, expected) in [
         (None, None),
@@ -30,6 +31,7 @@ async fn probe_names_each_fault_and_leaves_nothing_behind() {
 }
 
 #[tokio::test]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn neither_server_nor_node_starts_on_a_bucket_that_ignores_conditions() {
     let (_mock, address) = Mock::start(Some(Fault::IgnoresIfNoneMatch)).await;
     let installation = installation();
@@ -51,6 +53,7 @@ async fn neither_server_nor_node_starts_on_a_bucket_that_ignores_conditions() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn server_that_could_not_probe_starts_and_probes_before_a_deploy() {
     let (mock, address) = Mock::start(Some(Fault::DeniesAll)).await;
     let bucket = open(&address);

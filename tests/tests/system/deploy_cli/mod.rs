@@ -19,6 +19,7 @@ use fixture::Fixture;
 macro_rules! on_both_buckets {
     ($($file:ident::$case:ident),+ $(,)?) => {
         $(#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        #[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
         async fn $case() {
             $file::$case(&Fixture::on_folder().await).await;
         })+
@@ -58,6 +59,7 @@ on_both_buckets!(
 );
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs SeaweedFS: make test SUITE=deploys"]
 async fn every_case_holds_on_s3_with_two_servers() {
     let s3 = S3::start().unwrap();
     wrong_bucket::missing_bucket_is_not_taken_for_an_empty_one(&s3).await;

@@ -99,6 +99,7 @@ pub(super) async fn component_may_be_larger_than_other_bodies(fixture: &Fixture)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn housekeeping_deletes_old_versions_beyond_the_last_ten() {
     let mut fixture = Fixture::on_folder().await;
     let versions = deploy_versions(&fixture, 13).await;

@@ -25,6 +25,7 @@ pub(super) async fn missing_bucket_is_not_taken_for_an_empty_one(s3: &S3) {
 
 /// Opening a bucket sends no request.
 #[test]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 fn half_of_a_source_of_credentials_is_refused() {
     let open = |lines: &str| {
         let credentials = Values::from_file(lines.as_bytes()).unwrap();

@@ -150,4 +150,7 @@ async fn aborted_requests_leave_healthy_server_and_valid_log(installation: Insta
     installation.verify().unwrap();
 }
 
-on_both_databases!(aborted_requests_leave_healthy_server_and_valid_log);
+on_both_databases!(
+    ignore = "runs servers under load or faults: make test SUITE=faults",
+    aborted_requests_leave_healthy_server_and_valid_log,
+);

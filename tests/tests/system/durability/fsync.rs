@@ -48,6 +48,7 @@ async fn response_waits_for_the_disk_sync(database: DatabaseKind) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn database_that_does_not_sync_is_detected() {
     assert_ne!(count_responses_before_sync(ShimmedInstallation::on_postgres(false)).await, 0);
 }
@@ -100,6 +101,7 @@ async fn acknowledged_before_failure(installation: &Installation, commands: usiz
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn sqlite_restarts_without_loss_after_any_failed_sync() {
     const SYNCS: usize = 10;
     for number in 1..=SYNCS {
@@ -125,11 +127,13 @@ macro_rules! on_both {
     ($($name:ident),+ $(,)?) => {
         $(mod $name {
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[ignore = "runs servers under load or faults: make test SUITE=faults"]
             async fn on_sqlite() {
                 super::$name(super::DatabaseKind::Sqlite).await;
             }
 
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            #[ignore = "runs servers under load or faults: make test SUITE=faults"]
             async fn on_postgres() {
                 super::$name(super::DatabaseKind::Postgres).await;
             }

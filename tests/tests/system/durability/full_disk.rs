@@ -23,6 +23,7 @@ async fn refused_within(admin: &Caller, commands: usize) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root: make test SUITE=faults"]
 async fn full_postgres_disk_loses_nothing_and_server_recovers() {
     let disk = SmallDisk::mount(160);
     fs::set_permissions(disk.path(), fs::Permissions::from_mode(0o755)).unwrap();

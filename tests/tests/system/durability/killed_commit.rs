@@ -6,6 +6,7 @@ use reqwest::Method;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn commit_of_a_killed_server_is_synced_before_it_is_acknowledged() {
     let ShimmedInstallation { shim, installation, .. } = ShimmedInstallation::on_sqlite();
     let server = Server::start(&installation).await.unwrap();

@@ -67,6 +67,7 @@ async fn alarm_passes_events_that_wait_for_retry_after() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn old_alarm_is_sent_until_its_escalation_is_reviewed() {
     let (installation, receiver) = with_webhook(DatabaseKind::Sqlite, "http").await;
     let installation = installation.with_env("CHARTER_WEBHOOK_ALLOW_PRIVATE", "true");

@@ -39,6 +39,7 @@ fn firing(series: &[(&str, &str)], minute: u32, alerts: &[&str]) -> Value {
 }
 
 #[test]
+#[ignore = "needs promtool: make test SUITE=protocols"]
 fn break_glass_between_two_scrapes_fires_the_critical_alert() {
     let mut groups = Vec::new();
     // Each has its break-glass before the sample of minute 31.
@@ -57,6 +58,7 @@ fn break_glass_between_two_scrapes_fires_the_critical_alert() {
 
 /// Prometheus renames the metric's `namespace` if the target has one, as every target in Kubernetes does.
 #[test]
+#[ignore = "needs promtool: make test SUITE=protocols"]
 fn alerts_name_each_scope_if_the_target_has_a_namespace() {
     let scopes = ["global", "cluster:prod"];
     let series = scopes.map(|scope| {
@@ -75,6 +77,7 @@ fn alerts_name_each_scope_if_the_target_has_a_namespace() {
 }
 
 #[test]
+#[ignore = "needs promtool: make test SUITE=protocols"]
 fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
     // The alert, its series, and the values of a healthy and of a faulty server.
     let cases = [
@@ -129,6 +132,7 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
 }
 
 #[test]
+#[ignore = "needs promtool: make test SUITE=protocols"]
 fn every_metric_that_the_manual_says_to_alert_on_has_a_rule() {
     let manual = include_str!("../../../../docs/reference/metrics.md");
     let table = manual.split_once("**Alert on these").unwrap().1.split("\n\n").nth(1).unwrap();

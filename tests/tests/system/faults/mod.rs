@@ -36,11 +36,13 @@ use std::time::Instant;
 const COMMANDS_AROUND_A_FAULT: usize = 6;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn on_sqlite() -> anyhow::Result<()> {
     run_all_kinds(DatabaseKind::Sqlite).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn on_postgres() -> anyhow::Result<()> {
     run_all_kinds(DatabaseKind::Postgres).await
 }

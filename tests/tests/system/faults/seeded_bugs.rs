@@ -30,6 +30,7 @@ async fn fixture_on_sqlite() -> Fixture {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=fault-harness"]
 async fn answer_before_the_commit_is_noticed() {
     let outcome = run_with(Bug::AnswerEarly, DatabaseKind::Postgres, Fault::CommitLost).await;
     // The caller may miss the lost change before the judge does.
@@ -37,18 +38,21 @@ async fn answer_before_the_commit_is_noticed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=fault-harness"]
 async fn forgotten_idempotency_key_is_noticed() {
     let outcome = run_with(Bug::ForgetKeys, DatabaseKind::Sqlite, Fault::LateRepeat).await;
     assert_violates(outcome, &[Invariant::EachCommandOnce]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=fault-harness"]
 async fn server_that_misses_a_revocation_is_noticed() {
     let outcome = run_with(Bug::IgnoreVersion, DatabaseKind::Postgres, Fault::Pause).await;
     assert_violates(outcome, &[Invariant::ChangeHolds]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=fault-harness"]
 async fn trust_in_a_wrong_clock_is_noticed() {
     let outcome = run_with(Bug::TrustHostClock, DatabaseKind::Sqlite, Fault::ClockBehind).await;
     assert_violates(outcome, &[Invariant::TimeIsTrue]);
@@ -56,6 +60,7 @@ async fn trust_in_a_wrong_clock_is_noticed() {
 
 /// Without any evidence a server can't know of a loss, like one that ignores the evidence.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=fault-harness"]
 async fn silent_loss_is_noticed() -> anyhow::Result<()> {
     let mut fixture = fixture_on_sqlite().await;
     let _tasks = fixture.load.spawn(1);
@@ -76,6 +81,7 @@ async fn silent_loss_is_noticed() -> anyhow::Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=fault-harness"]
 async fn missing_row_of_a_table_is_noticed() -> anyhow::Result<()> {
     let mut fixture = fixture_on_sqlite().await;
     let mut seen = Seen::start(&fixture).await?;

@@ -31,11 +31,13 @@ const FILES_GROWTH_MAX: u64 = 4;
 const SQLITE_CACHE_BYTES_PER_EVENT_MAX: u64 = 1_024;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn on_sqlite() -> anyhow::Result<()> {
     soak(DatabaseKind::Sqlite).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 async fn on_postgres() -> anyhow::Result<()> {
     soak(DatabaseKind::Postgres).await
 }
@@ -191,6 +193,7 @@ async fn sign_in_and_out(admin: &Caller) -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "runs servers under load or faults: make test SUITE=faults"]
 fn steady_growth_is_noticed_and_a_single_peak_is_not() {
     let is_flat = |kibibytes: fn(u64) -> u64, files: fn(u64) -> u64| {
         let sample =

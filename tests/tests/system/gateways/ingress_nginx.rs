@@ -11,6 +11,7 @@ use charter_tests::{DatabaseKind, Installation, Server};
 use serde_json::json;
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn programs_and_browsers_pass_only_where_they_may() {
     let open_host = "  - {request: GET /private, host: open.example.org, allow: anyone}";
     let (installation, address) = with_routes(Installation::new(DatabaseKind::Sqlite).unwrap(), open_host);

@@ -72,6 +72,7 @@ async fn bearer_token(user: &Caller, permissions: Value) -> String {
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn decisions_at_a_gateway_are_recorded() {
     let installation =
         Installation::new(DatabaseKind::Sqlite).unwrap().with_env("CHARTER_DECISION_DAYS", "1");
@@ -199,26 +200,31 @@ async fn expect_statuses(front: &mut Front, bearer: &str, cookies: &str, narrow:
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn nginx() {
     gateway_enforces("nginx").await;
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn caddy() {
     gateway_enforces("caddy").await;
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn traefik() {
     gateway_enforces("traefik").await;
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn envoy() {
     gateway_enforces("envoy").await;
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn client_behind_envoy_does_not_choose_its_address() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let installation =
@@ -246,6 +252,7 @@ async fn ask(address: &str, secret: &str) -> u16 {
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn token_of_the_provider_counts_for_its_audience_and_a_linked_account() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let (installation, address) = with_routes(installation, "provider_audience: https://app.example");
@@ -278,6 +285,7 @@ async fn token_of_the_provider_counts_for_its_audience_and_a_linked_account() {
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn server_without_its_database_refuses() {
     let postgres = charter_test_services::Postgres::start().unwrap();
     let installation = Installation::in_database(postgres.database("gateway").unwrap()).unwrap();
@@ -290,6 +298,7 @@ async fn server_without_its_database_refuses() {
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn routes_are_checked_at_the_start_and_explained() {
     let new = || Installation::new(DatabaseKind::Sqlite).unwrap();
     for (installation, cause) in [

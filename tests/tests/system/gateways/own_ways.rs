@@ -175,21 +175,25 @@ async fn refusals_are_logged(front: &mut Front, server: &Server, token: &str, us
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn nginx() {
     gateway_serves("nginx").await;
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn caddy() {
     gateway_serves("caddy").await;
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn traefik() {
     gateway_serves("traefik").await;
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn envoy() {
     gateway_serves("envoy").await;
 }

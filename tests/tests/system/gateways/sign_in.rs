@@ -85,6 +85,7 @@ async fn cookie_of(user: &Caller, gateway: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn cookie_counts_at_its_application_alone_and_ends_with_its_session() {
     let (installation, gateway) =
         with_applications(Installation::new(DatabaseKind::Sqlite).unwrap(), BOTH, "");
@@ -132,6 +133,7 @@ async fn cookie_counts_at_its_application_alone_and_ends_with_its_session() {
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn code_is_for_one_listed_host_and_one_browser() {
     let (installation, gateway) =
         with_applications(Installation::new(DatabaseKind::Sqlite).unwrap(), BOTH, "");
@@ -174,6 +176,7 @@ async fn code_is_for_one_listed_host_and_one_browser() {
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn servers_of_one_database_take_a_code_once() {
     let (installation, first) =
         with_applications(Installation::new(DatabaseKind::Postgres).unwrap(), BOTH, "");
@@ -204,6 +207,7 @@ async fn servers_of_one_database_take_a_code_once() {
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn shared_cookie_counts_without_a_list_of_applications() {
     let (installation, gateway) = with_applications(Installation::new(DatabaseKind::Sqlite).unwrap(), "", "");
     let server = Server::start(&installation).await.unwrap();
@@ -221,6 +225,7 @@ async fn shared_cookie_counts_without_a_list_of_applications() {
 }
 
 #[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn refused_browser_is_sent_to_ask_whether_or_not_the_object_exists() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let (installation, gateway) =

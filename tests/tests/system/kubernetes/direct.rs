@@ -28,6 +28,7 @@ fn again_with(stored: &Value, member: &str, value: Value) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn rights_give_only_a_recorded_binding_with_an_end() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     fixture.prints("admin", "charter-kubernetes check", "Users can escalate").await;
@@ -103,6 +104,7 @@ async fn rights_give_only_a_recorded_binding_with_an_end() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn charter_ends_and_reviews_it_and_grants_nothing() {
     let fixture = Fixture::start_with(SETTINGS).await;
     let unreviewed = "charter escalate status --state unreviewed -o name";
@@ -143,6 +145,7 @@ async fn charter_ends_and_reviews_it_and_grants_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn controller_with_wildcards_is_no_direct_user() {
     let fixture = Fixture::start_with(SETTINGS).await;
     let rule = json!({"apiGroups": ["*"], "resources": ["roles", "rolebindings"], "verbs": ["*"]});
@@ -174,6 +177,7 @@ async fn controller_with_wildcards_is_no_direct_user() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn closed_record_that_charter_lacks_is_reported_with_its_true_end() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     fixture.prints("admin", "charter-kubernetes check", "Users can escalate").await;

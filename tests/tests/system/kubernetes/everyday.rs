@@ -28,6 +28,7 @@ fn escalate(flags: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn new_namespace_is_offered_by_its_label() {
     let fixture = Fixture::start_with(&format!("{SETTINGS}{GROUPS}")).await;
     fixture.ok(
@@ -78,6 +79,7 @@ async fn new_namespace_is_offered_by_its_label() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn cluster_wide_roles_are_usable_and_nothing_lasts() {
     let settings = format!(
         "{}during_outages: keep_access\n",
@@ -131,6 +133,7 @@ fn call_alice(fixture: &Fixture, name: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn names_are_those_of_managed_clusters_and_can_require_a_link() {
     let fixture = Fixture::start_with(&format!("{SETTINGS}require_link: true")).await;
     fixture.ok("alice", "charter escalate --to kubernetes-edit --for 1h --reason INC-42");
@@ -180,6 +183,7 @@ async fn serve_proxy(listener: TcpListener, api: String, tunnels: Arc<AtomicUsiz
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn guarded_cluster_works_behind_a_proxy() {
     let mut fixture = Fixture::start_with(&format!("{SETTINGS}job_image: images.example/pause")).await;
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -41,6 +41,7 @@ async fn history_has(fixture: &Fixture, count: usize) {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn charter_is_killed() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     let (_, end) = fixture.escalate(20).await;
@@ -58,6 +59,7 @@ async fn charter_is_killed() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn connector_is_killed() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     let (_, end) = fixture.escalate(18).await;
@@ -69,6 +71,7 @@ async fn connector_is_killed() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn charter_and_the_connector_are_killed() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     let (_, end) = fixture.escalate(18).await;
@@ -89,6 +92,7 @@ async fn charter_and_the_connector_are_killed() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn admission_webhook_is_dead() {
     let fixture = Fixture::start_with(SETTINGS).await;
     let (ids, end) = fixture.escalate(20).await;
@@ -119,6 +123,7 @@ async fn admission_webhook_is_dead() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn revocation_says_whether_the_cluster_has_confirmed_it() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     let (ids, _) = fixture.escalate(600).await;
@@ -139,6 +144,7 @@ async fn revocation_says_whether_the_cluster_has_confirmed_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn administrator_of_the_cluster_ends_access_without_charter() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     fixture.ok("alice", ESCALATE);
@@ -172,6 +178,7 @@ async fn administrator_of_the_cluster_ends_access_without_charter() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn second_connector_takes_over() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     fixture.metric("charter_kubernetes_leader 1").await;
@@ -214,6 +221,7 @@ async fn second_connector_takes_over() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn escalation_right_after_a_dead_webhook_gets_its_job() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     let (ids, _) = fixture.escalate(600).await;

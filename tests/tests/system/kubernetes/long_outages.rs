@@ -21,6 +21,7 @@ async fn outage_of_the_api_server(fixture: &mut Fixture, case: &str, end: Instan
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn connector_ends_access_when_the_api_server_is_back() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     let (_, end) = fixture.escalate(10).await;
@@ -29,6 +30,7 @@ async fn connector_ends_access_when_the_api_server_is_back() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn controllers_end_access_when_the_api_server_is_back() {
     let mut fixture = Fixture::start_with(SETTINGS).await;
     let (_, end) = fixture.escalate(10).await;

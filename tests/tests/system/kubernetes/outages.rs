@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 const ESCALATE: &str = "kubectl escalate --to edit -n payments --duration 1h --reason INC-42";
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn extension_leaves_no_gap() {
     let fixture = Fixture::start().await;
     let (ids, end) = fixture.escalate(12).await;
@@ -21,6 +22,7 @@ async fn extension_leaves_no_gap() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn without_the_connector_access_ends_and_the_record_stays() {
     let mut fixture = Fixture::start().await;
     let (ids, _) = fixture.escalate(600).await;
@@ -48,6 +50,7 @@ async fn without_the_connector_access_ends_and_the_record_stays() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn binding_ends_even_if_its_first_deletion_fails() {
     let mut fixture = Fixture::start().await;
     let rule = json!({"apiGroups": ["*"], "apiVersions": ["*"], "operations": ["DELETE"], "resources": ["rolebindings"]});
@@ -70,6 +73,7 @@ async fn binding_ends_even_if_its_first_deletion_fails() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn without_charter_access_ends_with_its_lease_and_comes_back() {
     let mut fixture = Fixture::start().await;
     fixture.escalate(600).await;
@@ -85,6 +89,7 @@ async fn without_charter_access_ends_with_its_lease_and_comes_back() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn what_happened_while_the_api_server_was_away_counts_when_it_is_back() {
     let mut fixture = Fixture::start().await;
     let (ids, _) = fixture.escalate(600).await;
@@ -97,6 +102,7 @@ async fn what_happened_while_the_api_server_was_away_counts_when_it_is_back() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn without_the_controllers_nothing_begins_and_the_connector_ends_access() {
     let mut fixture = Fixture::start().await;
     let (_, end) = fixture.escalate(10).await;
@@ -112,6 +118,7 @@ async fn without_the_controllers_nothing_begins_and_the_connector_ends_access() 
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn refused_job_is_a_refused_escalation() {
     let mut fixture = Fixture::start().await;
     fixture.connector = None;
@@ -160,11 +167,13 @@ async fn with_wrong_clocks(charter: &str, connector: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn cluster_whose_clock_is_behind_ends_access_on_time() {
     with_wrong_clocks("+1h", "+3h").await;
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn cluster_whose_clock_is_ahead_ends_access_on_time() {
     with_wrong_clocks("-1h", "+0").await;
 }

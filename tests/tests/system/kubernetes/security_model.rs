@@ -14,6 +14,7 @@ fn escalate(flags: &str) -> String {
 
 /// "Requester read from SelfSubjectReview — populated by the API server, never from CLI arguments"
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn tamper_proof_identity() {
     let fixture = Fixture::start().await;
     for flags in FLAGS {
@@ -52,6 +53,7 @@ async fn tamper_proof_identity() {
 
 /// "Reconciler requeues at the exact effective-expiry instant; no polling gap"
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn automatic_expiry() {
     let fixture = Fixture::start().await;
     let (_, end) = fixture.escalate(18).await;
@@ -74,6 +76,7 @@ fn binding(namespace: &str, role: &str, metadata: Value) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn connector_needs_few_rights_no_database_and_no_crd() {
     let mut fixture = Fixture::start().await;
     fixture.escalate(600).await;
@@ -131,6 +134,7 @@ fn least_privilege_operator(fixture: &Fixture) {
 
 /// "Operator clamps any requested expires-at beyond maxDuration (default 24h) on every reconcile"
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn ttl_ceiling() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let mut fixture = Fixture::install(&format!("{SETTINGS}max_duration: 12s"), installation).await;
@@ -150,6 +154,7 @@ async fn ttl_ceiling() {
 
 /// "The TTL/deletion guarantee has no availability dependency on an admission component"
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn no_admission_webhook() {
     let mut fixture = Fixture::start().await;
     fixture.ok("admin", "kubectl delete validatingadmissionpolicies,validatingadmissionpolicybindings --all");
@@ -201,6 +206,7 @@ async fn no_database(fixture: &mut Fixture) {
 
 /// "Every expiry, revocation, and clamp emits a Kubernetes Event; requester and reason are stored as annotations"
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn audit_trail() {
     let fixture = Fixture::start().await;
     fixture.ok("admin", "charter group create on-call; charter group add on-call alice");
@@ -243,6 +249,7 @@ async fn audit_trail() {
 
 /// "kube-escalate enforces no allow-list of who may escalate to what". Here Charter does, within what RBAC allows.
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn rbac_boundary() {
     let fixture = Fixture::start().await;
     assert_eq!(fixture.ok("bob", "kubectl escalate targets"), "You may not escalate to any role.\n");
@@ -269,6 +276,7 @@ async fn rbac_boundary() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn ceiling_on_a_part_of_a_role_removes_its_binding() {
     let fixture = Fixture::start().await;
     for (role, _) in TARGETS {
@@ -282,6 +290,7 @@ async fn ceiling_on_a_part_of_a_role_removes_its_binding() {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn escalated_user_cannot_prolong_their_access() {
     let mut fixture = Fixture::start().await;
     fixture.ok(

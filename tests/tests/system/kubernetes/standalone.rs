@@ -40,6 +40,7 @@ fn endless_binding(name: &str, labels: Value) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn bootstrap_order() {
     Tool::HELM.require().unwrap();
     let mut site = Site::start();
@@ -106,6 +107,7 @@ async fn operator_need_not_run(site: &mut Site) {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn lifecycle() {
     let site = start().await;
     plugin_reads_the_user(&site);
@@ -188,6 +190,7 @@ async fn finalization_tells_expiry_from_revocation(site: &Site) {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn security_model() {
     let mut site = start().await;
     tamper_proof_identity(&site);

@@ -35,6 +35,7 @@ async fn wait_for_names(fixture: &Fixture, expected: &[&str]) {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn existing_bindings_are_taken_over() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let mut fixture = Fixture::install(&format!("{SETTINGS}max_duration: 30s"), installation).await;

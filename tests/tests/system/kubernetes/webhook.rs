@@ -56,6 +56,7 @@ async fn start() -> (Fixture, Background) {
 }
 
 #[tokio::test]
+#[ignore = "needs Kubernetes: make test SUITE=kubernetes"]
 async fn api_server_asks_the_evaluator() {
     let (mut fixture, _webhook) = start().await;
     let becomes = async |fixture: &Fixture, path: &str, expected: bool| {

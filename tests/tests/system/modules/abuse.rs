@@ -3,6 +3,7 @@
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn module_gets_the_verified_caller_and_no_secret() {
     let (fixture, olga) = Fixture::with_server("echo", 2).await;
     for server in 0..2 {
@@ -34,6 +35,7 @@ async fn module_gets_the_verified_caller_and_no_secret() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn every_call_is_limited_by_both_the_user_and_the_module() {
     let (fixture, olga) = Fixture::with_server("echo", 1).await;
     let finn = fixture.user("finn").await;
@@ -123,6 +125,7 @@ async fn assert_other_namespaces_are_refused(fixture: &Fixture) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn only_a_permanent_administrator_makes_a_program_run() {
     let fixture = Fixture::new("echo", 1).await;
     let ran = fixture.folder.path().join("ran");

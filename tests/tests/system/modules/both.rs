@@ -7,11 +7,13 @@ macro_rules! with_both_modules {
     ($($name:ident),+) => {$(
         mod $name {
             #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "runs real modules and agents: make test SUITE=modules"]
             async fn minetest() {
                 super::$name("minetest").await;
             }
 
             #[tokio::test(flavor = "multi_thread")]
+            #[ignore = "runs real modules and agents: make test SUITE=modules"]
             async fn go() {
                 super::$name("echo").await;
             }
@@ -127,6 +129,7 @@ async fn one_of_two_servers_runs_it(module: &'static str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn calls_pass_between_servers_after_their_key_is_replaced() {
     let (fixture, olga) = Fixture::with_server("echo", 2).await;
     let at_other = olga.with_url(&fixture.fleet.server(1).unwrap().url);

@@ -233,6 +233,7 @@ fn assert_all_say(answers: &Value, expected: &Answer, seed: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn each_interface_equals_the_model_under_ceilings() {
     let site = Site::start().await;
     let mut earlier: Vec<Expected> = Vec::new();

@@ -5,6 +5,7 @@ use super::*;
 const UNINSTALL: &str = "/api/v1/modules/echo/uninstall";
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn module_takes_over_a_catalog_and_runs_only_the_installed_bytes() {
     let mut fixture = Fixture::new("echo", 1).await;
     let catalog = json!({"permissions": [{"key": "echo.old.key"}]});
@@ -40,6 +41,7 @@ async fn module_takes_over_a_catalog_and_runs_only_the_installed_bytes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn module_that_hangs_is_restarted() {
     let (fixture, olga) = Fixture::with_server("echo", 1).await;
     charter_test_services::signal(fixture.processes("")[0], "STOP").unwrap();
@@ -54,6 +56,7 @@ async fn module_that_hangs_is_restarted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn uninstallation_needs_a_current_preview_and_survives_a_crash() {
     let (mut fixture, olga) = Fixture::with_server("echo", 1).await;
     let old = fixture.admin.get(UNINSTALL).await.unwrap().version;
@@ -79,6 +82,7 @@ async fn uninstallation_needs_a_current_preview_and_survives_a_crash() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn failed_uninstallation_can_be_abandoned_or_forced() {
     let (fixture, olga) = Fixture::with_server("echo", 1).await;
     fs::write(fixture.data().join("fail"), "").unwrap();

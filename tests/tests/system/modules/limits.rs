@@ -27,6 +27,7 @@ impl Fixture {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn owner_of_a_folder_gets_nothing_of_the_host_by_any_way() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     let mal = fixture.user("mal").await;
@@ -51,6 +52,7 @@ async fn owner_of_a_folder_gets_nothing_of_the_host_by_any_way() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn protected_server_stays_and_the_files_of_a_deleted_one_can_be_removed() {
     let (mut fixture, olga) = Fixture::with_server("minetest", 2).await;
     let folder = fixture.folder_of("survival").await;
@@ -78,6 +80,7 @@ async fn protected_server_stays_and_the_files_of_a_deleted_one_can_be_removed() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn games_stay_within_their_quota_and_the_reserve_and_no_start_waits_for_another() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     let game = charter_test_services::installed("minetestserver").unwrap();

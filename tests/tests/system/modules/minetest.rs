@@ -3,6 +3,7 @@
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn settings_files_and_backups_reach_the_game_within_their_limits() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     use_every_route(&fixture, olga, &fixture.data()).await;
@@ -58,6 +59,7 @@ pub(super) async fn use_every_route(fixture: &Fixture, olga: Caller, data: &Path
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn module_restarts_a_crashed_game_and_stops_a_deleted_one() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
@@ -74,6 +76,7 @@ async fn module_restarts_a_crashed_game_and_stops_a_deleted_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn restore_is_recorded_and_deletes_no_newer_world() {
     let (mut fixture, olga) = Fixture::with_server("minetest", 1).await;
     let restored = Installation::new(DatabaseKind::Sqlite)

@@ -3,6 +3,7 @@
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn rows_have_the_permissions_that_apply_to_them() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     fixture.call(&fixture.admin, "POST servers", json!({"name": "other"}), 201).await;
@@ -17,6 +18,7 @@ async fn rows_have_the_permissions_that_apply_to_them() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn server_is_named_by_its_folder_among_those_that_the_caller_knows() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     fixture.cli("folder create eu");

@@ -4,6 +4,7 @@ use super::*;
 use charter_test_services::{Tool, installed};
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn example_runs_and_a_missing_import_is_named() {
     // It comes with `protoc`.
     Tool::GO.require().unwrap();

@@ -3,6 +3,7 @@
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn module_stays_stopped_until_it_has_its_data() {
     let mut fixture = Fixture::new("notes", 1).await;
     fixture.cli(&format!("module install {}", fixture.program()));

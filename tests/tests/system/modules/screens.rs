@@ -14,6 +14,7 @@ fn program_reading(fixture: &Fixture, file: &Path) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn users_of_a_module_get_the_screens_of_its_program_from_every_server() {
     let (fixture, olga) = Fixture::with_server("echo", 2).await;
     let other = fixture.fleet.admin(1).unwrap();
@@ -34,6 +35,7 @@ async fn users_of_a_module_get_the_screens_of_its_program_from_every_server() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn invalid_screens_prevent_an_installation_and_an_upgrade_but_not_a_start() {
     let mut fixture = Fixture::new("echo", 1).await;
     let file = fixture.folder.path().join("screens.json");
@@ -62,6 +64,7 @@ async fn invalid_screens_prevent_an_installation_and_an_upgrade_but_not_a_start(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn programs_beside_the_server_are_offered_and_can_be_installed() {
     let fixture = Fixture::new("notes", 1).await;
     let shipped = fixture.admin.get("/api/v1/shipped-modules").await.unwrap().expect(200).unwrap();

@@ -17,6 +17,7 @@ async fn sign_in(name: &str, server: &str) -> Browser {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn ordinary_user_needs_no_handover_and_a_new_administrator_needs_one() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let installation = installation.with_env("CHARTER_OIDC_SCIM_EXTERNAL_ID", "true");

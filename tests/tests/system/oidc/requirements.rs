@@ -14,6 +14,7 @@ const LOGINS: [(&str, &str); 4] = [
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn weak_sign_in_gets_no_session_by_invitation_code_or_edited_request() {
     let installation = Installation::new(DatabaseKind::Sqlite)
         .unwrap()

@@ -26,6 +26,7 @@ async fn await_end(browser: &mut Browser, server: &Server) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn sessions_end_on_another_server_too() {
     let installation = Installation::new(DatabaseKind::Postgres).unwrap();
     let (installation, server, provider) = server_and_provider(installation).await.unwrap();
@@ -49,6 +50,7 @@ async fn sessions_end_on_another_server_too() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn only_the_provider_signs_out_and_a_session_by_password_stays() {
     let (_installation, server, provider) = start_on_sqlite().await;
     let identity = json!({"issuer": provider.issuer(), "subject": "boss"});

@@ -14,6 +14,7 @@ async fn begin_enrolment(browser: &mut Browser, server: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn only_a_sign_in_with_a_fresh_auth_time_is_a_proof() {
     let (_installation, server, _provider) = start_on_sqlite().await;
     let admin = server.set_up().await.unwrap();
@@ -48,6 +49,7 @@ async fn only_a_sign_in_with_a_fresh_auth_time_is_a_proof() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn doctor_reads_the_metadata_of_the_provider() {
     let (installation, _server, provider) = start_on_sqlite().await;
     let report = || String::from_utf8(installation.run(&["doctor"]).unwrap().stdout).unwrap();

@@ -160,9 +160,10 @@ async fn old_store_serves_too_and_credentials_are_replaced_in_bulk(old: Installa
 }
 
 on_both_databases!(
+    ignore = "needs NATS: make test SUITE=databases",
     stream_keeps_revoked_access_from_coming_back,
-    old_store_serves_too_and_credentials_are_replaced_in_bulk,
 );
+on_both_databases!(old_store_serves_too_and_credentials_are_replaced_in_bulk);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reopened_review_is_named_and_its_evidence_shows_the_restore() {

@@ -150,6 +150,7 @@ async fn until_result(prometheus: &Caller, query: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs nginx and Prometheus: make test SUITE=operations"]
 async fn example_backs_up_is_watched_and_survives_a_server() {
     Tool::NGINX.require().unwrap();
     Tool::PROMTOOL.require().unwrap();

@@ -42,6 +42,7 @@ async fn scheduled_backups_can_be_restored(with_place: impl Fn(Installation) -> 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn folder_gets_backups() {
     let backups = tempfile::tempdir().unwrap();
     let foreign = backups.path().join(format!("charter-{}-{:020}-0123456789ab.backup", uuid::Uuid::nil(), 1));
@@ -55,6 +56,7 @@ async fn folder_gets_backups() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs SeaweedFS: make test SUITE=operations"]
 async fn bucket_gets_backups() {
     let s3 = S3::start().unwrap();
     scheduled_backups_can_be_restored(|installation| {
@@ -65,6 +67,7 @@ async fn bucket_gets_backups() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_is_trimmed_up_to_the_oldest_backup() {
     let nats = Nats::start().unwrap();
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_nats(nats.url());
@@ -95,6 +98,7 @@ async fn stream_is_trimmed_up_to_the_oldest_backup() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn offline_backup_leaves_no_gap_in_the_decision_log_on_postgres() {
     let backups = tempfile::tempdir().unwrap();
     let installation =

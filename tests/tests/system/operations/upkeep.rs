@@ -30,6 +30,7 @@ async fn kept_tables_can_be_dropped(installation: Installation) {
 on_both_databases!(kept_tables_can_be_dropped,);
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs faketime: make test SUITE=operations"]
 async fn year_later_the_gauges_show_old_keys_and_an_ending_token() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let server = Server::start(&installation).await.unwrap();

@@ -13,7 +13,11 @@ const WRONG_PROOFS_MAX: usize = 10;
 /// Wrong codes are counted for each quarter of an hour.
 const COUNTING_SECONDS: u64 = 900;
 
-on_both_databases!(each_code_works_once_and_none_is_guessed, required_factor_comes_before_all_else);
+on_both_databases!(
+    ignore = "needs oathtool: make test SUITE=databases",
+    each_code_works_once_and_none_is_guessed,
+    required_factor_comes_before_all_else,
+);
 
 async fn each_code_works_once_and_none_is_guessed(installation: Installation) {
     let site = Site::start(installation).await;

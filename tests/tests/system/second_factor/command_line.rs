@@ -72,6 +72,7 @@ async fn site_with(variable: &str, value: &str) -> Site {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn factor_is_added_used_and_removed() {
     let site = site_with("CHARTER_REQUIRE_FACTOR", "administrators").await;
     let cli = Cli::of(&site);
@@ -111,6 +112,7 @@ async fn factor_is_added_used_and_removed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL, NATS or another tool: make test SUITE=databases"]
 async fn command_goes_on_after_a_proof_at_a_terminal_and_says_what_to_do_elsewhere() {
     let site = site_with("CHARTER_STEP_UP", "all").await;
     post(&site.ada, "/users", json!({"username": "robot", "kind": "service"})).await.accepted();
@@ -156,6 +158,7 @@ async fn command_goes_on_after_a_proof_at_a_terminal_and_says_what_to_do_elsewhe
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Node.js: make test SUITE=protocols"]
 async fn user_of_a_provider_steps_up_there_and_stays_the_same_user() {
     let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
     let (installation, server, provider) = server_and_provider(installation).await.unwrap();

@@ -9,7 +9,10 @@ use charter_tests::{ADMIN, Caller, Installation, PASSWORD, on_both_databases};
 use reqwest::Method;
 use serde_json::json;
 
-on_both_databases!(only_administrators_and_the_host_remove_a_factor);
+on_both_databases!(
+    ignore = "needs oathtool: make test SUITE=databases",
+    only_administrators_and_the_host_remove_a_factor,
+);
 
 async fn only_administrators_and_the_host_remove_a_factor(installation: Installation) {
     let mut site = Site::start(installation).await;

@@ -140,6 +140,7 @@ async fn synced_passkey_works_and_copied_passkey_is_reported(installation: Insta
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn unreadable_factor_leaves_the_others_working_on_postgres() {
     let site = Site::start(Installation::new(DatabaseKind::Postgres).unwrap()).await;
     let pia = PasskeyUser::enrol(&site, &site.user("pia").await).await;

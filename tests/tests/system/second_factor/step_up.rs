@@ -9,7 +9,7 @@ use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, PASSWORD, compani
 use reqwest::Method;
 use serde_json::{Value, json};
 
-on_both_databases!(demanded_proof_has_no_way_round);
+on_both_databases!(ignore = "needs oathtool: make test SUITE=databases", demanded_proof_has_no_way_round,);
 
 /// A request that takes a dangerous step.
 #[derive(Debug)]
@@ -198,6 +198,7 @@ impl EscalationUsers {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs oathtool: make test SUITE=databases"]
 async fn without_the_options_only_an_eligibility_demands_a_proof() {
     let folder = tempfile::tempdir().unwrap();
     let site = start(Installation::new(DatabaseKind::Sqlite).unwrap(), &folder).await;

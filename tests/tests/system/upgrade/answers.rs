@@ -82,6 +82,7 @@ async fn data_folder_has_its_content() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn database_has_its_content_on_postgres() {
     for fixture in [&POSTGRES_4, &POSTGRES_5] {
         check_answers(&UpgradedServer::on_postgres(fixture).await, ANSWERS).await;

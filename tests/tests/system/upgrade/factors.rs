@@ -64,6 +64,7 @@ async fn passkey_and_codes_sign_in_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn passkey_and_codes_sign_in_on_postgres() {
     check_factors(&UpgradedServer::on_postgres(&POSTGRES_5).await, &POSTGRES_5).await;
 }

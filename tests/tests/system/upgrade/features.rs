@@ -114,6 +114,7 @@ async fn apply_on_objects_is_undone() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs faketime: make test SUITE=databases"]
 async fn agent_connects_with_its_folder_and_modules_keep_their_data() {
     for fixture in FIXTURES {
         let upgraded = UpgradedServer::soon_after(fixture).await;
@@ -146,6 +147,7 @@ async fn agent_connects_with_its_folder_and_modules_keep_their_data() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs faketime: make test SUITE=databases"]
 async fn active_escalation_counts_and_its_extension_is_approved() {
     for fixture in FIXTURES {
         let upgraded = UpgradedServer::soon_after(fixture).await;
@@ -160,6 +162,7 @@ async fn active_escalation_counts_and_its_extension_is_approved() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn node_runs_the_app_of_the_bucket_with_its_state() {
     for fixture in FIXTURES {
         run_the_app(&UpgradedServer::on_sqlite(fixture).await).await;

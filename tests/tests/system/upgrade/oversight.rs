@@ -91,6 +91,7 @@ async fn decisions_evidence_keys_and_integration_work_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn decisions_evidence_keys_and_integration_work_on_postgres() {
     check_features(&UpgradedServer::on_postgres(&POSTGRES_5).await, &POSTGRES_5).await;
 }
@@ -115,6 +116,7 @@ fn wrapped_keys_do_not_open_with_another_wrapping_key() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs faketime: make test SUITE=databases"]
 async fn pending_request_and_open_review_are_answered_at_their_time() {
     let upgraded = UpgradedServer::soon_after(&SQLITE_5).await;
     let request = upgraded.run("request ls --to-answer -o name");
@@ -131,6 +133,7 @@ async fn pending_request_and_open_review_are_answered_at_their_time() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs faketime: make test SUITE=databases"]
 async fn sign_ins_are_listed_at_their_time() {
     let upgraded = UpgradedServer::soon_after(&SQLITE_5).await;
 

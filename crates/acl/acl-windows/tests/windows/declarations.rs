@@ -17,6 +17,7 @@ const FILE: &str = "/temp/tempfile.txt";
 const FOLDER: &str = "/temp/items_dir";
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_plan_names_people_and_touches_only_what_is_declared() {
     let lab = Lab::start().await;
     lab.setup.set("/temp", sddl("O:bobD:AI(A;;FR;;;SY)(D;;SD;;;BG)(A;OICIID;FA;;;BA)")).await;
@@ -49,6 +50,7 @@ async fn a_plan_names_people_and_touches_only_what_is_declared() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn an_explicit_allow_wins_over_an_inherited_deny() {
     let lab = Lab::start().await;
     let declared = set([acl(FILE, [allow("tim", &[Read, Execute])]), acl("/temp", [deny("tim", &[Modify])])]);
@@ -58,6 +60,7 @@ async fn an_explicit_allow_wins_over_an_inherited_deny() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn absent_and_purge_leave_inherited_entries() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -86,6 +89,7 @@ async fn absent_and_purge_leave_inherited_entries() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn dialects_differ_in_write_deny_order_and_protection() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -109,6 +113,7 @@ async fn dialects_differ_in_write_deny_order_and_protection() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn list_does_not_allow_reading_files() {
     let lab = Lab::start().await;
     apply(&mut lab.target().await, &set([acl("/temp", [allow("tim", &[List])])])).await;
@@ -117,6 +122,7 @@ async fn list_does_not_allow_reading_files() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn names_in_other_scripts_and_long_paths_work() {
     let lab = Lab::start().await;
     let mut paths = vec!["/temp/Отчёты 📁".to_owned()];
@@ -139,6 +145,7 @@ async fn names_in_other_scripts_and_long_paths_work() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_file_of_accounts_adds_the_members_of_a_domain() {
     let lab = Lab::start().await;
     lab.samba.net(&["groupmap", "addmem", "S-1-5-21-1-2-3-2001", "S-1-5-21-9-9-9-700"]).unwrap();
@@ -164,6 +171,7 @@ async fn a_file_of_accounts_adds_the_members_of_a_domain() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn what_is_pulled_only_needs_adopting() {
     let lab = Lab::start().await;
     let entries = "D:PAI(D;OI;SD;;;bob)(A;OICI;FA;;;BA)(A;CINPIO;0x1200a9;;;staff)(A;OICIIO;FA;;;CO)";
@@ -190,6 +198,7 @@ async fn what_is_pulled_only_needs_adopting() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn only_an_owner_and_only_what_is_inherited_can_be_declared() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -205,6 +214,7 @@ async fn only_an_owner_and_only_what_is_inherited_can_be_declared() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn resources_of_the_puppet_module_for_one_path_are_joined() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;

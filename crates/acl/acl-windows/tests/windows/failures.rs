@@ -21,6 +21,7 @@ use std::{
 };
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn wrong_declarations_are_refused_with_their_place() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -57,6 +58,7 @@ async fn wrong_declarations_are_refused_with_their_place() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn wrong_addresses_and_passwords_are_explained() {
     for text in ["smb://host/share", "smb://u@host", "smb://u@host/share/folder", "smb://u:secret@host/share"]
     {
@@ -73,6 +75,7 @@ async fn wrong_addresses_and_passwords_are_explained() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn links_are_neither_changed_nor_followed() {
     let lab = Lab::start().await;
     lab.create(&["/secret", "/secret/key.txt"]).await;
@@ -101,6 +104,7 @@ async fn links_are_neither_changed_nor_followed() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_file_with_two_names_is_changed_once() {
     let lab = Lab::start().await;
     let folder = lab.samba.shared_folder();
@@ -113,6 +117,7 @@ async fn a_file_with_two_names_is_changed_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_plan_is_refused_when_the_state_has_moved() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -140,6 +145,7 @@ async fn a_plan_is_refused_when_the_state_has_moved() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_lockout_is_predicted_and_refused() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -156,6 +162,7 @@ async fn a_lockout_is_predicted_and_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_user_who_may_change_only_a_part_changes_nothing() {
     let lab = Lab::start().await;
     let for_folders =
@@ -175,6 +182,7 @@ async fn a_user_who_may_change_only_a_part_changes_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_server_that_stores_something_else_is_noticed() {
     let lab = Lab::start().await;
     let mut target = lab.target_at(&lab.samba.address("admin", "posix")).await;
@@ -216,6 +224,7 @@ pub(crate) fn proxy(server: u16, closes: impl Fn() -> bool + Clone + Send + 'sta
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn after_a_lost_connection_the_plan_resumes_or_is_undone_or_replaced() {
     let lab = Lab::start().await;
     let writes_left = Arc::new(AtomicI32::new(0));

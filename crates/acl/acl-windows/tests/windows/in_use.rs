@@ -22,6 +22,7 @@ fn everyone_may_read() -> Set {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_plan_and_its_undo_survive_files_that_come_go_and_are_replaced() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -46,6 +47,7 @@ async fn a_plan_and_its_undo_survive_files_that_come_go_and_are_replaced() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn an_apply_passes_over_what_is_deleted_while_it_writes_and_resumes_with_new_files() {
     let lab = Lab::start().await;
     let doomed = lab.samba.shared_folder().join("temp/tempfile.txt");
@@ -89,6 +91,7 @@ async fn an_apply_passes_over_what_is_deleted_while_it_writes_and_resumes_with_n
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn what_no_reviewer_could_expect_still_voids_the_plan() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;

@@ -28,6 +28,7 @@ const FLAG_TABLE: [(Affects, ChildTypes, [&str; 5]); 13] = [
 
 /// These rows include the eight examples of inheritance in ARM-16.
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn every_strategy_reaches_existing_and_new_objects_alike() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -61,6 +62,7 @@ async fn every_strategy_reaches_existing_and_new_objects_alike() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn no_propagate_alone_is_the_same_as_self_only() {
     let lab = Lab::start().await;
     lab.setup.set("/temp", sddl("D:AI(A;NP;FR;;;tim)(A;OICIID;FA;;;BA)")).await;
@@ -73,6 +75,7 @@ async fn no_propagate_alone_is_the_same_as_self_only() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn random_trees_inherit_and_grant_as_computed() {
     let lab = Lab::start().await;
     let mut clients = Vec::new();

@@ -14,6 +14,7 @@ use std::{
 };
 
 #[test]
+#[ignore = "needs Samba or its test data: make test SUITE=file-servers"]
 fn access_and_both_forms_agree_with_samba() {
     Tool::SAMBA.require().unwrap();
     let mut input = tempfile::tempfile().unwrap();
@@ -64,6 +65,7 @@ fn domain() -> Sid {
 }
 
 #[test]
+#[ignore = "needs Samba or its test data: make test SUITE=file-servers"]
 fn sddl_gives_the_bytes_that_windows_gives() {
     let mut total = 0;
     let mut padded = 0;
@@ -86,6 +88,7 @@ fn sddl_gives_the_bytes_that_windows_gives() {
 }
 
 #[test]
+#[ignore = "needs Samba or its test data: make test SUITE=file-servers"]
 fn sddl_is_accepted_and_printed_as_by_windows() {
     let print = |text: &str| Descriptor::from_sddl(text, Some(&domain()))?.to_sddl(Some(&domain()));
     for name in ["canonical", "non_canonical", "windows_is_less_fussy", "should_fail", "windows_is_weird"] {
@@ -100,6 +103,7 @@ fn sddl_is_accepted_and_printed_as_by_windows() {
 }
 
 #[test]
+#[ignore = "needs Samba or its test data: make test SUITE=file-servers"]
 fn conditions_survive_in_both_forms() {
     let json = vectors("short-conditional-and-resource-aces-successes.json");
     let cases: BTreeMap<String, Vec<u8>> = serde_json::from_str(&json).unwrap();

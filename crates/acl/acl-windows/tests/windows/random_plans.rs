@@ -64,6 +64,7 @@ fn predicted(plan: &Plan, user: &str, path: &str) -> [u32; 2] {
 
 /// Each tree gets two plans of one set, so the second one also removes what the first one managed. Both are undone.
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn plans_predict_what_the_server_grants() {
     let lab = Lab::start().await;
     // On this share no random deny can lock the administrator out.

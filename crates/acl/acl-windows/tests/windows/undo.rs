@@ -7,6 +7,7 @@ use crate::{
 use charter_acl::{Declaration, Right, Target};
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn undo_also_reaches_what_was_created_since() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -35,6 +36,7 @@ async fn undo_also_reaches_what_was_created_since() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_direct_change_is_drift_and_no_undo_overrides_it() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;
@@ -54,6 +56,7 @@ async fn a_direct_change_is_drift_and_no_undo_overrides_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_deleted_path_is_forgotten() {
     let lab = Lab::start().await;
     let mut target = lab.target().await;

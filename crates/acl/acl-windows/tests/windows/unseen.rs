@@ -8,6 +8,7 @@ use charter_acl::{Right::Read, Target, WarningKind};
 use std::fs;
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn an_object_is_opened_by_the_name_that_the_server_lists() {
     let lab = Lab::start().await;
     let temp = lab.samba.shared_folder().join("temp");
@@ -30,6 +31,7 @@ async fn an_object_is_opened_by_the_name_that_the_server_lists() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_listed_object_that_does_not_open_is_named() {
     let lab = Lab::start().await;
     let temp = lab.samba.shared_folder().join("temp");
@@ -45,6 +47,7 @@ async fn a_listed_object_that_does_not_open_is_named() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_share_that_hides_what_is_unreadable_never_confirms_the_files() {
     let lab = Lab::start().await;
     let declared = set([acl("/temp", [allow("tim", &[Read])])]);
@@ -67,6 +70,7 @@ async fn a_share_that_hides_what_is_unreadable_never_confirms_the_files() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn a_folder_with_several_pages_of_children_is_listed_to_its_end() {
     let lab = Lab::start().await;
     let paths: Vec<_> = (0..150).map(|number| format!("/temp/items_dir/{number:0200}.txt")).collect();
@@ -77,6 +81,7 @@ async fn a_folder_with_several_pages_of_children_is_listed_to_its_end() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba: make test SUITE=file-servers"]
 async fn what_cannot_be_read_is_passed_over_and_named() {
     let lab = Lab::start().await;
     lab.create(&["/temp/bob", "/temp/tim"]).await;

@@ -22,6 +22,7 @@ const DEPLOY_COMMANDS: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 fn output_of_earlier_builds_exists_with_an_actor_node() {
     let host = Home::new();
     let bucket = host.path("bucket").display().to_string();

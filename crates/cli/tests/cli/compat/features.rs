@@ -122,6 +122,7 @@ fn describe_escalations(surface: &mut Surface, server: &Server, ada: &Home) {
 }
 
 #[tokio::test]
+#[ignore = "needs the programs of the agent and the modules: make test"]
 async fn output_of_earlier_builds_exists() {
     let host = Home::new();
     let server = Server::start_with(&host.path("data"), &[("CHARTER_AGENT_LISTEN", "127.0.0.1:0")]);

@@ -114,21 +114,25 @@ fn assert_programs_compatible(file: &str, programs: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs the programs of the agent and the modules: make test"]
 fn verbs_and_flags_of_the_agent_exist() {
     assert_programs_compatible("program-agent.txt", &["charter-agent"]);
 }
 
 #[test]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 fn verbs_and_flags_of_the_actor_node_exist() {
     assert_programs_compatible("program-actor-node.txt", &["charter-actors"]);
 }
 
 #[test]
+#[ignore = "needs the connector: make test SUITE=kubernetes"]
 fn verbs_and_flags_of_the_kubernetes_programs_exist() {
     assert_programs_compatible("programs-kubernetes.txt", &["charter-kubernetes", "kubectl-escalate"]);
 }
 
 #[test]
+#[ignore = "needs the connector: make test SUITE=kubernetes"]
 fn hidden_flag_of_the_kubernetes_plug_in_is_accepted() {
     let help = help_of("kubectl-escalate targets --operator-namespace kube-escalate");
     assert!(help.contains("Usage: kubectl escalate targets"), "{help}");

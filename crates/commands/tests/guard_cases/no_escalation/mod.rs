@@ -78,6 +78,7 @@ impl Statistics {
 /// 120,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`. A quarter as many follow in worlds with ceilings, and
 /// another quarter in worlds with homes.
 #[test]
+#[ignore = "takes long: make test SUITE=slow"]
 #[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
 fn random_commands_never_escalate_permissions() {
     let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 10_000 } else { 1_200 };

@@ -25,6 +25,7 @@ const COMMANDS_PER_WORLD: usize = 100;
 
 /// 10,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`.
 #[test]
+#[ignore = "takes long: make test SUITE=slow"]
 fn no_human_acts_as_another_against_the_invariants() {
     let mut accepted = BTreeMap::<&str, usize>::new();
     for seed in 0..short_or_full(100, 10_000) {

@@ -147,6 +147,7 @@ async fn inactive_account_is_refused_like_unknown_identity() {
 }
 
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn password_guessing_does_not_limit_identity_sign_in() {
     let (fixture, root) = set_up().await;
     let alice = create_user(&fixture, &root, "alice").await;

@@ -196,6 +196,7 @@ async fn link_is_returned_without_mail_server_or_address() {
 }
 
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn concurrent_uses_of_a_link_succeed_once() {
     let (fixture, mail_server, root) =
         set_up_with_mail(|config| config.accounts.sign_in = generous_limits()).await;

@@ -73,6 +73,7 @@ async fn assert_one_is_left(order: u32, removals: [Removal; 2], config: Config) 
 }
 
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn racing_servers_leave_one_administrator_in_every_order() {
     assert_eq!(orders().count(), 924);
     for order in orders() {
@@ -82,6 +83,7 @@ async fn racing_servers_leave_one_administrator_in_every_order() {
 }
 
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn racing_servers_that_follow_leave_one_administrator() {
     let often = Duration::from_millis(1);
     for order in orders() {

@@ -22,6 +22,7 @@ macro_rules! cases {
         }
 
         #[tokio::test(flavor = "multi_thread")]
+        #[ignore = "needs SeaweedFS: make test SUITE=deploys"]
         async fn every_case_holds_on_s3() {
             let server = charter_test_services::S3::start().unwrap();
             $(

@@ -17,6 +17,7 @@ pub(crate) fn open(server: &S3, port: u16, prefix: &str) -> App {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs SeaweedFS: make test SUITE=deploys"]
 async fn everything_holds_on_s3() {
     let server = S3::start().unwrap();
     buckets::run_on_s3(&server).await;

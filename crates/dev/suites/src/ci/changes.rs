@@ -156,6 +156,7 @@ pub(super) mod tests {
     }
 
     #[test]
+    #[ignore = "needs git: make test SUITE=ci"]
     fn changes_since_a_commit_have_their_age() {
         let scratch = Scratch::new();
         let green = scratch.commit("a/file", "1");
@@ -172,6 +173,7 @@ pub(super) mod tests {
     }
 
     #[test]
+    #[ignore = "needs git: make test SUITE=ci"]
     fn without_a_known_commit_the_last_50_commits_count() {
         let scratch = Scratch::new();
         scratch.commit("old/file", "1");
@@ -187,6 +189,7 @@ pub(super) mod tests {
     }
 
     #[test]
+    #[ignore = "needs git: make test SUITE=ci"]
     fn changed_package_counts_as_a_change_of_the_crates_that_are_built_from_it() {
         let scratch = Scratch::new();
         for name in ["node", "server"] {

@@ -151,6 +151,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs git: make test SUITE=ci"]
     fn suite_of_the_newest_change_follows_those_that_always_run() {
         for (file, expected) in [
             ("crates/escalation/kubernetes/src/connector/plan.rs", "kubernetes"),
@@ -166,6 +167,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs git: make test SUITE=ci"]
     fn suite_that_failed_comes_before_the_changed_suites() {
         let history = History { failed: ["file-servers".to_owned()].into(), ..History::default() };
         let order = order_after_change_of("crates/deploys/actors/src/node.rs", &history);
@@ -173,6 +175,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "needs git: make test SUITE=ci"]
     fn estimates_are_scaled_by_the_compile_time_or_with_a_kept_build_by_the_tests() {
         let text = r#"
             compile_seconds = 1000

@@ -21,6 +21,7 @@ async fn prepare(url: &str, store: &MemoryStore, bytes_max: u64) -> Result<(), B
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn account_that_requires_a_size_limit_gets_a_stream_that_deletes_nothing() {
     let nats = server(
         "accounts { A { jetstream { max_bytes_required: true }, users: [{ user: a, password: p }] } }",
@@ -48,6 +49,7 @@ async fn account_that_requires_a_size_limit_gets_a_stream_that_deletes_nothing()
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn server_with_a_short_duplicate_window_takes_the_stream() {
     let nats = server("jetstream { limits { duplicate_window: \"1m\" } }");
     let store = log_of(5).await;
@@ -69,6 +71,7 @@ fn jwt(kind: &str, issuer: &KeyPair, subject: &KeyPair, expires: u64) -> String 
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn renewed_credentials_are_read_without_a_restart() {
     let operator = KeyPair::new_operator();
     let account = KeyPair::new_account();
@@ -104,6 +107,7 @@ async fn renewed_credentials_are_read_without_a_restart() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn decisions_reach_a_stream_that_has_reserved_most_of_the_storage() {
     let config = Some("jetstream { max_file_store: 100MB }".to_owned());
     let nats = Nats::start_with(NatsSettings { config, ..NatsSettings::default() }).unwrap();

@@ -50,6 +50,7 @@ fn start_servers(program: Option<&Path>) -> Vec<Nats> {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn cluster_keeps_the_whole_log_when_servers_fail() {
     let servers = cluster(None).await;
     let config = three_replicas(&servers).await;
@@ -118,11 +119,13 @@ async fn publishing_survives_changes_of_leader(program: Option<&Path>) {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn publishing_survives_changes_of_leader_on_the_newest_version() {
     publishing_survives_changes_of_leader(None).await;
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn publishing_survives_changes_of_leader_on_the_oldest_version() {
     charter_test_services::Tool::OLDEST_NATS.require().unwrap();
     let program = charter_test_services::installed("oldest-nats-server").unwrap();
@@ -130,6 +133,7 @@ async fn publishing_survives_changes_of_leader_on_the_oldest_version() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn replicas_of_an_existing_stream_are_raised_and_never_lowered() {
     let servers = cluster(None).await;
     let config = three_replicas(&servers).await;

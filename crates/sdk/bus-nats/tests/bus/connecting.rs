@@ -18,6 +18,7 @@ async fn connect_error(config: &NatsConfig) -> BusError {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn unreachable_server_is_reported_as_temporary() {
     // A port that was free just before.
     let port = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
@@ -32,6 +33,7 @@ async fn unreachable_server_is_reported_as_temporary() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn wrong_credentials_are_reported() {
     let nats = start_server("authorization { user: ann, password: right }");
     for url in [nats.url_as("ann", "hidden"), nats.url_as("bob", "hidden"), nats.url()] {
@@ -48,6 +50,7 @@ async fn wrong_credentials_are_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn unreadable_credentials_file_is_reported() {
     let nats = Nats::start().unwrap();
     let folder = tempfile::tempdir().unwrap();
@@ -64,6 +67,7 @@ async fn unreadable_credentials_file_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn server_without_jetstream_is_reported() {
     let settings = NatsSettings { without_jetstream: true, ..NatsSettings::default() };
     let nats = Nats::start_with(settings).unwrap();
@@ -75,6 +79,7 @@ async fn server_without_jetstream_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn account_without_jetstream_is_reported() {
     let nats = start_server("accounts { A { users: [{ user: ann, password: right }] } }");
 
@@ -84,6 +89,7 @@ async fn account_without_jetstream_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn server_with_small_max_payload_is_reported() {
     let nats = start_server("max_payload: 65536");
 
@@ -93,6 +99,7 @@ async fn server_with_small_max_payload_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn tls_url_of_a_plain_server_is_rejected() {
     let nats = Nats::start().unwrap();
 
@@ -102,6 +109,7 @@ async fn tls_url_of_a_plain_server_is_rejected() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn server_that_is_too_old_is_reported_with_its_version() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let port = listener.local_addr().unwrap().port();

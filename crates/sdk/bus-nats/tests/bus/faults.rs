@@ -8,6 +8,7 @@ use std::{path::Path, sync::Arc, time::Duration};
 use tokio::sync::watch;
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn publishing_resumes_after_the_server_is_killed() {
     let nats = Nats::start().unwrap();
     let store = log_of(0).await;
@@ -27,6 +28,7 @@ async fn publishing_resumes_after_the_server_is_killed() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn outage_longer_than_the_duplicate_window_loses_nothing() {
     let nats = Nats::start().unwrap();
     let store = log_of(0).await;
@@ -50,6 +52,7 @@ async fn outage_longer_than_the_duplicate_window_loses_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn deleted_stream_is_recreated_with_the_whole_log() {
     let nats = Nats::start().unwrap();
     let store = log_of(300).await;
@@ -72,6 +75,7 @@ async fn deleted_stream_is_recreated_with_the_whole_log() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_restored_from_an_old_copy_is_completed() {
     let nats = Nats::start().unwrap();
     let store = log_of(200).await;
@@ -96,6 +100,7 @@ async fn stream_restored_from_an_old_copy_is_completed() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn fork_raises_an_alarm_and_stops_publishing() {
     let nats = Nats::start().unwrap();
     let theirs = log_of(40).await;
@@ -129,6 +134,7 @@ async fn fork_raises_an_alarm_and_stops_publishing() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_longer_than_the_log_is_a_fork() {
     let nats = Nats::start().unwrap();
     let newer = log_of(30).await;
@@ -148,6 +154,7 @@ async fn stream_longer_than_the_log_is_a_fork() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn foreign_message_on_the_stream_is_a_fork() {
     let nats = Nats::start().unwrap();
     let store = log_of(10).await;
@@ -174,6 +181,7 @@ async fn foreign_message_on_the_stream_is_a_fork() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn fork_is_found_after_a_store_outage() {
     let nats = Nats::start().unwrap();
     let store = log_of(10).await;
@@ -204,6 +212,7 @@ async fn fork_is_found_after_a_store_outage() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn two_histories_published_at_once_raise_an_alarm() {
     let nats = Nats::start().unwrap();
     let stores = [log_of(50).await, log_of(50).await];
@@ -233,6 +242,7 @@ async fn two_histories_published_at_once_raise_an_alarm() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn unavailable_store_is_retried() {
     let nats = Nats::start().unwrap();
     let store = log_of(10).await;

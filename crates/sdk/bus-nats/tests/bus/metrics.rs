@@ -18,6 +18,7 @@ async fn until_value(handle: &PrometheusHandle, name: &str, expected: f64) {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn publish_lag_grows_while_nats_is_down() {
     // All tasks of a test run on one thread, so the local recorder is enough.
     let recorder = PrometheusBuilder::new().build_recorder();
@@ -45,6 +46,7 @@ async fn publish_lag_grows_while_nats_is_down() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn lag_before_the_first_connection_is_unknown() {
     let recorder = PrometheusBuilder::new().build_recorder();
     let handle = recorder.handle();
@@ -70,6 +72,7 @@ async fn lag_before_the_first_connection_is_unknown() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn fork_and_gap_are_recorded() {
     let recorder = PrometheusBuilder::new().build_recorder();
     let handle = recorder.handle();
@@ -104,6 +107,7 @@ async fn fork_and_gap_are_recorded() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn server_that_does_not_lead_reports_the_lag_and_a_hole() {
     let recorder = PrometheusBuilder::new().build_recorder();
     let handle = recorder.handle();

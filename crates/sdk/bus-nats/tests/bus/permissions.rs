@@ -58,6 +58,7 @@ async fn prepared(nats: &Nats) -> Result<(), BusError> {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn documented_permissions_suffice_for_a_publisher() {
     let nats = server(&publisher_permissions(), "_INBOX.>");
     let admin = nats.url_as("admin", "admin");
@@ -73,6 +74,7 @@ async fn documented_permissions_suffice_for_a_publisher() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn missing_permission_to_create_the_stream_is_reported() {
     let stream = stream_name(LOG);
     for (missing, named) in [
@@ -88,6 +90,7 @@ async fn missing_permission_to_create_the_stream_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn missing_permission_to_update_the_stream_is_reported() {
     let permission = format!("$JS.API.STREAM.UPDATE.{}", stream_name(LOG));
     let nats = server(&without(&permission), "_INBOX.>");
@@ -102,6 +105,7 @@ async fn missing_permission_to_update_the_stream_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn missing_permission_to_read_messages_is_reported() {
     let permission = format!("$JS.API.STREAM.MSG.GET.{}", stream_name(LOG));
     let nats = server(&without(&permission), "_INBOX.>");
@@ -114,6 +118,7 @@ async fn missing_permission_to_read_messages_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn missing_inbox_permission_is_reported() {
     let error = prepared(&server(&publisher_permissions(), "nothing")).await.unwrap_err();
     let expected = "_INBOX.>";
@@ -124,6 +129,7 @@ async fn missing_inbox_permission_is_reported() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn publishing_resumes_when_a_permission_is_restored() {
     let nats = server(&publisher_permissions(), "_INBOX.>");
     let admin = nats.url_as("admin", "admin");
@@ -150,6 +156,7 @@ async fn publishing_resumes_when_a_permission_is_restored() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn documented_permissions_suffice_for_a_consumer() {
     let nats = server(&consumer_permissions(), "_INBOX.>");
     let store = log_of(100).await;

@@ -9,6 +9,7 @@ use std::{sync::Arc, time::Duration};
 use tokio::sync::watch;
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_equals_the_log() {
     let nats = Nats::start().unwrap();
     let store = log_of(1_000).await;
@@ -25,6 +26,7 @@ async fn stream_equals_the_log() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_is_stored_in_files_and_denies_deletion() {
     let nats = Nats::start().unwrap();
     let store = log_of(3).await;
@@ -47,6 +49,7 @@ async fn stream_is_stored_in_files_and_denies_deletion() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn restarted_publisher_continues_after_the_last_message() {
     let nats = Nats::start().unwrap();
     let store = log_of(100).await;
@@ -64,6 +67,7 @@ async fn restarted_publisher_continues_after_the_last_message() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn second_server_takes_over_publishing() {
     let nats = Nats::start().unwrap();
     let store = log_of(10).await;
@@ -81,6 +85,7 @@ async fn second_server_takes_over_publishing() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn two_leading_publishers_do_no_harm() {
     let nats = Nats::start().unwrap();
     // Two separate stores with the same log: each grants its own leadership.
@@ -108,6 +113,7 @@ async fn two_leading_publishers_do_no_harm() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn events_are_published_once_nats_is_reachable() {
     let folder = tempfile::tempdir().unwrap();
     let nats = Nats::start_in(folder.path(), None).unwrap();
@@ -127,6 +133,7 @@ async fn events_are_published_once_nats_is_reachable() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn prepare_creates_the_stream_and_publishes_nothing() {
     let nats = Nats::start().unwrap();
     let store = log_of(5).await;
@@ -140,6 +147,7 @@ async fn prepare_creates_the_stream_and_publishes_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn changed_stream_settings_are_reset() {
     let nats = Nats::start().unwrap();
     let store = log_of(20).await;
@@ -164,6 +172,7 @@ async fn changed_stream_settings_are_reset() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn changed_stream_settings_are_reset_under_load() {
     let nats = Nats::start().unwrap();
     let store = log_of(20).await;
@@ -188,6 +197,7 @@ async fn changed_stream_settings_are_reset_under_load() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn existing_stream_gets_the_required_settings() {
     let nats = Nats::start().unwrap();
     let store = log_of(20).await;
@@ -209,6 +219,7 @@ async fn existing_stream_gets_the_required_settings() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_with_unchangeable_wrong_settings_is_rejected() {
     let config = || async_nats::jetstream::stream::Config {
         name: stream_name(LOG),

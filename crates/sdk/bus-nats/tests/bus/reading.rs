@@ -30,6 +30,7 @@ pub(crate) async fn empty_source() -> Arc<Source> {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn existing_and_new_events_are_read_in_order() {
     let nats = Nats::start().unwrap();
     let store = log_of(500).await;
@@ -51,6 +52,7 @@ async fn existing_and_new_events_are_read_in_order() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn consumer_starts_after_its_position() {
     let nats = Nats::start().unwrap();
     let store = log_of(100).await;
@@ -65,6 +67,7 @@ async fn consumer_starts_after_its_position() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn cancelled_reads_lose_no_events() {
     let nats = Nats::start().unwrap();
     let store = log_of(300).await;
@@ -94,6 +97,7 @@ async fn cancelled_reads_lose_no_events() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn duplicate_messages_are_read_once() {
     let nats = Nats::start().unwrap();
     let store = log_of(40).await;
@@ -112,6 +116,7 @@ async fn duplicate_messages_are_read_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn deleted_messages_are_read_from_the_source() {
     let nats = Nats::start().unwrap();
     let store = log_of(500).await;
@@ -131,6 +136,7 @@ async fn deleted_messages_are_read_from_the_source() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn events_before_the_stream_are_read_from_the_source() {
     let nats = Nats::start().unwrap();
     let store = log_of(300).await;
@@ -147,6 +153,7 @@ async fn events_before_the_stream_are_read_from_the_source() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn unavailable_source_is_retried() {
     let nats = Nats::start().unwrap();
     let store = log_of(60).await;
@@ -165,6 +172,7 @@ async fn unavailable_source_is_retried() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn source_is_read_while_nats_is_down() {
     let folder = tempfile::tempdir().unwrap();
     let nats = Nats::start_in(folder.path(), None).unwrap();
@@ -206,6 +214,7 @@ pub(crate) async fn consumer_returns_to_the_stream(
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn missing_stream_does_not_block_reading() {
     let nats = Nats::start().unwrap();
     let store = log_of(80).await;
@@ -223,6 +232,7 @@ async fn missing_stream_does_not_block_reading() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn reading_continues_after_the_stream_is_recreated() {
     let nats = Nats::start().unwrap();
     let store = log_of(100).await;
@@ -240,6 +250,7 @@ async fn reading_continues_after_the_stream_is_recreated() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stuck_publisher_does_not_block_reading() {
     let nats = Nats::start().unwrap();
     let store = log_of(30).await;
@@ -258,6 +269,7 @@ async fn stuck_publisher_does_not_block_reading() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn recreated_stream_is_read_without_the_source() {
     let nats = Nats::start().unwrap();
     let store = log_of(60).await;
@@ -278,6 +290,7 @@ async fn recreated_stream_is_read_without_the_source() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn missing_stream_is_retried_with_growing_pauses() {
     let nats = Nats::start().unwrap();
     let store = log_of(10).await;

@@ -11,6 +11,7 @@ use charter_test_services::Nats;
 use std::{sync::Arc, time::Duration};
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_of_another_history_is_ignored() {
     let nats = Nats::start().unwrap();
     let ours = log_of(20).await;
@@ -32,6 +33,7 @@ async fn stream_of_another_history_is_ignored() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn fork_is_found_when_the_stream_is_silent() {
     let nats = Nats::start().unwrap();
     let bus = bus(&nats.url()).await;
@@ -67,6 +69,7 @@ async fn until_failed(consumer: &mut Consumer) -> ConsumerError {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn history_confirmed_by_the_source_is_a_fork() {
     let nats = Nats::start().unwrap();
     let ours = log_of(20).await;
@@ -89,6 +92,7 @@ async fn history_confirmed_by_the_source_is_a_fork() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn changed_event_is_read_from_the_source() {
     let store = log_of(10).await;
     let events = events_of(&store).await;
@@ -130,6 +134,7 @@ impl EventSource for TamperedSource {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn changed_event_in_the_source_ends_reading() {
     let nats = Nats::start().unwrap();
     let store = log_of(10).await;
@@ -147,6 +152,7 @@ async fn changed_event_in_the_source_ends_reading() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn invalid_message_is_skipped_until_the_stream_is_recreated() {
     let nats = Nats::start().unwrap();
     let store = log_of(5).await;

@@ -68,6 +68,7 @@ impl NatsFixture {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_delivers_all_events() {
     let fixture = NatsFixture::new(LONG).await;
     fixture.source(Source::Nats).await;
@@ -81,6 +82,7 @@ async fn stream_delivers_all_events() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn log_is_followed_over_http_while_nats_is_down() {
     let fixture = NatsFixture::new(SOON * 20).await;
     let mut rng = Rng::new(12);
@@ -113,6 +115,7 @@ async fn register_user(control: &ControlPlane) -> Offset {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn stream_is_followed_while_the_server_is_down() {
     for hangs in [false, true] {
         let fixture = NatsFixture::with(|config| {
@@ -141,6 +144,7 @@ async fn stream_is_followed_while_the_server_is_down() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn log_is_followed_over_http_between_nats_retries() {
     let fixture = NatsFixture::with(|config| {
         config.check_every = LONG;

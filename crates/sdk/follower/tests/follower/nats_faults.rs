@@ -44,6 +44,7 @@ fn unknown_user() -> Event {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn foreign_messages_on_the_stream_do_not_stop_following() {
     for what in ["no event", "another history", "an unknown event", "a contradiction"] {
         let fixture =
@@ -75,6 +76,7 @@ async fn foreign_messages_on_the_stream_do_not_stop_following() {
 }
 
 #[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
 async fn forged_event_on_the_stream_is_never_confirmed() {
     let fixture = NatsFixture::with(|config| {
         config.check_every = SOON * 5;

@@ -29,6 +29,7 @@ async fn batch_that_starts_again_is_answered_and_recorded_once() {
 }
 
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn list_continues_in_shorter_pages_and_a_single_revocation_is_accepted() {
     let api = Api::populated().await;
     let maze = Maze { owner: "mal", levels: 80 };

@@ -78,6 +78,7 @@ async fn send_all(meter: &Meter, maze: Maze) -> Findings {
 
 /// `BLESS=1` rewrites the committed statuses. They show whether a request gets as far as its costly part.
 #[test]
+#[ignore = "takes long: make test SUITE=work"]
 fn every_route_stays_within_the_allowances_in_a_hostile_world() {
     let findings = Meter::run(async |meter| send_all(meter, Maze { owner: "olga", levels: 60 }).await);
     assert_eq!(findings.too_costly, [""; 0]);

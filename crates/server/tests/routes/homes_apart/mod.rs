@@ -82,6 +82,7 @@ fn routes() -> Vec<&'static RouteRule> {
 
 /// 4 pairs of worlds, and 40 pairs with `CHARTER_TEST_FULL=1`.
 #[tokio::test]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn customer_gets_the_same_responses_whatever_another_customer_does() {
     let pairs = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 40 } else { 4 };
     let mut never_accepted: BTreeSet<_> = routes().iter().map(|row| [row.method, row.path]).collect();

@@ -7,6 +7,7 @@ use charter_store_postgres::{Access, PostgresStore, migrate};
 use std::sync::{Arc, Mutex};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn store_with_server_role_conforms() {
     let database = Mutex::new(None);
     conformance::run_all(|| async {
@@ -23,6 +24,7 @@ async fn store_with_server_role_conforms() {
 const LONG: [&str; 4] = ["10,000", "64 writers", "a future cancelled", "1,000 random"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn store_with_owner_role_conforms() {
     for case in conformance::CASES
         .iter()

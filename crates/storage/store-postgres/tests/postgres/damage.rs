@@ -113,6 +113,7 @@ impl Damaged {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn flipped_byte_in_any_column_is_reported_at_its_offset() {
     let mut log = log_of(30).await;
     let mut flipped = 0;
@@ -129,6 +130,7 @@ async fn flipped_byte_in_any_column_is_reported_at_its_offset() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn added_or_removed_text_is_reported_at_its_offset() {
     let mut log = log_of(12).await;
     for column in ["request_id", "reason", "actor_id"] {
@@ -144,6 +146,7 @@ async fn added_or_removed_text_is_reported_at_its_offset() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn changed_rows_and_head_are_reported_at_first_bad_offset() {
     let log = log_of(200).await;
     log.db.sql(
@@ -187,6 +190,7 @@ async fn changed_rows_and_head_are_reported_at_first_bad_offset() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn invalid_column_values_are_reported_as_unreadable_events() {
     for sql in [
         "ALTER TABLE log.events ALTER COLUMN payload DROP NOT NULL; \

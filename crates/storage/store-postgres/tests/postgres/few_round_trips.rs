@@ -47,6 +47,7 @@ fn keyed_batch(head: Head, text: &str) -> Batch {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn conditional_append_writes_all_or_nothing() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -85,6 +86,7 @@ async fn conditional_append_writes_all_or_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn conditional_append_loses_against_the_holder_of_the_lock() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -107,6 +109,7 @@ async fn conditional_append_loses_against_the_holder_of_the_lock() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn distant_server_sends_one_request_while_it_holds_the_lock() {
     let db = Db::fresh().await;
     let near = db.server().await;

@@ -23,6 +23,7 @@ fn is_unavailable(error: &StoreError) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn terminated_idle_connections_are_replaced() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -36,6 +37,7 @@ async fn terminated_idle_connections_are_replaced() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn append_after_lost_connection_stores_nothing() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -63,6 +65,7 @@ async fn append_after_lost_connection_stores_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn append_never_continues_on_another_connection() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -79,6 +82,7 @@ async fn append_never_continues_on_another_connection() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn append_times_out_while_another_session_locks_the_head() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -95,6 +99,7 @@ async fn append_times_out_while_another_session_locks_the_head() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn database_restart_loses_nothing_acknowledged() {
     let server = Arc::new(Postgres::start_durable().unwrap());
     let db = Db::on(server.database("charter").unwrap()).migrated().await;
@@ -132,6 +137,7 @@ async fn database_restart_loses_nothing_acknowledged() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn slow_append_is_kept_alive_and_hung_server_loses_the_head() {
     let db = Db::fresh().await;
     let (proxy, stopped) = behind_proxy(&db).await;
@@ -158,6 +164,7 @@ async fn slow_append_is_kept_alive_and_hung_server_loses_the_head() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn empty_appends_leave_no_dead_version_of_the_head() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -175,6 +182,7 @@ async fn empty_appends_leave_no_dead_version_of_the_head() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn locked_credentials_table_does_not_block_reading_the_head() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -205,6 +213,7 @@ async fn behind_proxy(db: &Db) -> (Proxy, Arc<PostgresStore>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn vanished_database_makes_polls_and_appends_time_out() {
     let db = Db::fresh().await;
     let (proxy, store) = behind_proxy(&db).await;
@@ -235,6 +244,7 @@ async fn vanished_database_makes_polls_and_appends_time_out() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn unanswered_commit_is_resolved_by_the_next_head() {
     let db = Db::fresh().await;
     let (proxy, store) = behind_proxy(&db).await;
@@ -260,6 +270,7 @@ async fn unanswered_commit_is_resolved_by_the_next_head() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn dropped_append_leaves_no_open_transaction() {
     let db = Db::fresh().await;
     let store = db.server().await;

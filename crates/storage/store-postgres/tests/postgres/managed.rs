@@ -21,6 +21,7 @@ async fn set_read_only(db: &Db, value: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn read_only_database_gets_no_events_until_it_is_writable_again() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -36,6 +37,7 @@ async fn read_only_database_gets_no_events_until_it_is_writable_again() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn private_certificate_authority_is_named_with_sslrootcert() {
     let postgres = Postgres::start().unwrap();
     let db = Db::on(postgres.database("charter").unwrap()).migrated().await;
@@ -61,6 +63,7 @@ async fn private_certificate_authority_is_named_with_sslrootcert() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn documented_setup_needs_no_superuser() {
     let postgres = Postgres::start().unwrap();
     postgres.sql("CREATE ROLE customer LOGIN CREATEDB CREATEROLE PASSWORD 'p'").unwrap();

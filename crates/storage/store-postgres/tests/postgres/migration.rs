@@ -6,6 +6,7 @@ use charter_store_postgres::{Access, Migrated, PostgresStore, SCHEMA_VERSION, mi
 use std::{collections::BTreeSet, fs, path::Path, sync::Arc, time::Duration};
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn repeated_migration_keeps_log_id_and_keys() {
     let db = Db::empty();
     let role = Some(db.database.server_role.as_str());
@@ -26,6 +27,7 @@ async fn repeated_migration_keeps_log_id_and_keys() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn concurrent_migrations_create_one_schema() {
     let db = Db::empty();
     let tasks: Vec<_> = (0..6)
@@ -57,6 +59,7 @@ async fn start(db: &Db) -> Result<(), StoreError> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn concurrent_first_starts_all_succeed() {
     for _ in 0..5 {
         let db = Arc::new(Db::empty());
@@ -76,6 +79,7 @@ async fn concurrent_first_starts_all_succeed() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn failed_migration_leaves_nothing() {
     let db = Db::empty();
     migrate(&db.owner_url(), Some("nobody")).await.unwrap_err();
@@ -84,6 +88,7 @@ async fn failed_migration_leaves_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn migration_without_privilege_is_refused() {
     let db = Db::empty();
     let message = migrate(&db.server_url(), None).await.unwrap_err().to_string();
@@ -96,6 +101,7 @@ async fn migration_without_privilege_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn schemas_created_by_an_administrator_are_used() {
     let db = Db::empty();
     let owner = db.database.server_role.replace("_server", "_owner");
@@ -109,6 +115,7 @@ async fn schemas_created_by_an_administrator_are_used() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn foreign_and_newer_schemas_are_refused_unchanged() {
     let db = Db::empty();
     db.sql("CREATE SCHEMA log; CREATE TABLE log.lines (line text)");
@@ -132,6 +139,7 @@ async fn foreign_and_newer_schemas_are_refused_unchanged() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 fn migrations_of_both_databases_have_the_same_names() {
     let migrations = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../migrations");
     let names = |database: &str| -> BTreeSet<_> {

@@ -18,6 +18,7 @@ fn password(url: &str) -> &str {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn wrong_address_is_reported_in_one_line_without_password() {
     let db = Db::fresh().await;
     let url = &db.database.server_url;
@@ -51,6 +52,7 @@ async fn wrong_address_is_reported_in_one_line_without_password() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn connection_limit_error_says_what_to_raise() {
     let db = Db::fresh().await;
     db.sql(&format!("ALTER ROLE {} CONNECTION LIMIT 0", db.database.server_role));
@@ -61,6 +63,7 @@ async fn connection_limit_error_says_what_to_raise() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn later_error_has_its_cause_but_not_the_password() {
     let db = Db::fresh().await;
     let url = &db.database.server_url;
@@ -78,6 +81,7 @@ async fn later_error_has_its_cause_but_not_the_password() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn database_with_another_encoding_is_refused() {
     let db = Db::fresh().await;
     let name = format!("{}_latin", db.database.name);
@@ -89,6 +93,7 @@ async fn database_with_another_encoding_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn events_remain_after_reopening() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -103,6 +108,7 @@ async fn events_remain_after_reopening() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn closing_rolls_back_the_open_append_and_refuses_others() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -116,6 +122,7 @@ async fn closing_rolls_back_the_open_append_and_refuses_others() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn closing_does_not_wait_for_a_lock_of_another_session() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -132,6 +139,7 @@ async fn closing_does_not_wait_for_a_lock_of_another_session() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn read_only_store_reads_beside_a_server_and_refuses_writes() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -146,6 +154,7 @@ async fn read_only_store_reads_beside_a_server_and_refuses_writes() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn snapshots_are_in_the_folder_and_read_only_store_saves_none() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -169,6 +178,7 @@ async fn snapshots_are_in_the_folder_and_read_only_store_saves_none() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn commit_is_durable_despite_role_settings() {
     let db = Db::fresh().await;
     // This trigger refuses a new head from a session that does not wait for the disk.
@@ -189,6 +199,7 @@ async fn commit_is_durable_despite_role_settings() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn damaged_ends_of_the_log_stop_a_server_but_not_a_tool() {
     let db = Db::fresh().await;
     fill(&*db.server().await, 300).await;
@@ -222,6 +233,7 @@ async fn damaged_ends_of_the_log_stop_a_server_but_not_a_tool() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn unreadable_row_ends_the_page_before_it() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -236,6 +248,7 @@ async fn unreadable_row_ends_the_page_before_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn address_is_displayed_with_database_but_without_password() {
     let database = Database::fresh("store").unwrap();
     let url: SecretUrl = database.owner_url.parse().unwrap();

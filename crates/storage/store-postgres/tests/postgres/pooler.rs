@@ -14,6 +14,7 @@ const REQUIRE_LIMITS: &str = "CREATE FUNCTION log.require_limits() RETURNS trigg
      CREATE TRIGGER require_limits BEFORE INSERT ON log.events EXECUTE FUNCTION log.require_limits()";
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn pooler_with_a_session_for_each_connection_keeps_limits_locks_and_notifications() {
     let db = Db::fresh().await;
     db.sql(REQUIRE_LIMITS);
@@ -31,6 +32,7 @@ async fn pooler_with_a_session_for_each_connection_keeps_limits_locks_and_notifi
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn pooler_that_shares_sessions_is_refused_by_name() {
     let db = Db::fresh().await;
     let pooler = PgBouncer::start(&db.database.server_url).unwrap();

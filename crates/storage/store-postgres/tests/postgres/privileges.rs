@@ -15,6 +15,7 @@ const CHANGES: [&str; 6] = [
 ];
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn server_role_can_not_change_or_delete_events() {
     let db = Db::fresh().await;
     append(&*db.server().await).await.unwrap();
@@ -34,6 +35,7 @@ async fn server_role_can_not_change_or_delete_events() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn owner_role_can_not_change_or_delete_events() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -52,6 +54,7 @@ async fn owner_role_can_not_change_or_delete_events() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn missing_privilege_is_reported_with_its_grant_statement() {
     let db = Db::fresh().await;
     let role = &db.database.server_role;
@@ -84,6 +87,7 @@ async fn missing_privilege_is_reported_with_its_grant_statement() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn role_with_forbidden_privilege_is_refused_until_migration() {
     let db = Db::fresh().await;
     let role = &db.database.server_role;
@@ -106,6 +110,7 @@ async fn role_with_forbidden_privilege_is_refused_until_migration() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn installation_keys_change_only_without_users() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -121,6 +126,7 @@ async fn installation_keys_change_only_without_users() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn server_role_creates_and_uses_tables_in_the_tables_schema() {
     let db = Db::fresh().await;
     let server = &db.database.server_url;
@@ -134,6 +140,7 @@ async fn server_role_creates_and_uses_tables_in_the_tables_schema() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn read_only_store_needs_only_read_privileges_on_the_log() {
     let db = Db::fresh().await;
     append(&*db.server().await).await.unwrap();

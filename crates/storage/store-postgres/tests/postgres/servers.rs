@@ -26,6 +26,7 @@ fn lease(server: u128) -> Lease {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn leadership_passes_on_when_its_connection_ends() {
     let db = Db::fresh().await;
     let one = db.server().await;
@@ -42,6 +43,7 @@ async fn leadership_passes_on_when_its_connection_ends() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn leadership_passes_on_from_a_silent_server_and_stays_with_an_idle_one() {
     let db = Db::fresh().await;
     let (proxy, url) = proxy_to(&db.database.server_url).await;
@@ -67,6 +69,7 @@ async fn leadership_passes_on_from_a_silent_server_and_stays_with_an_idle_one() 
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn leadership_is_separate_for_each_database() {
     let here = Db::fresh().await;
     let there = Db::fresh().await;
@@ -77,6 +80,7 @@ async fn leadership_is_separate_for_each_database() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn leases_use_the_clock_of_the_database() {
     let db = Db::fresh().await;
     let one = db.server().await;
@@ -103,6 +107,7 @@ async fn leases_use_the_clock_of_the_database() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn concurrently_renewed_leases_are_all_listed() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -123,6 +128,7 @@ async fn concurrently_renewed_leases_are_all_listed() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn append_of_one_server_notifies_the_other() {
     let db = Db::fresh().await;
     let one = db.server().await;
@@ -139,6 +145,7 @@ async fn append_of_one_server_notifies_the_other() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn blocked_notification_does_not_delay_appends() {
     let server = Postgres::start_durable().unwrap();
     let db = Db::on(server.database("charter").unwrap()).migrated().await;
@@ -172,6 +179,7 @@ async fn blocked_notification_does_not_delay_appends() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn concurrent_appends_of_two_servers_form_one_chain() {
     const EACH: usize = 60;
     let db = Db::fresh().await;
@@ -207,6 +215,7 @@ async fn concurrent_appends_of_two_servers_form_one_chain() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn append_begins_at_the_head_that_another_server_moved() {
     let db = Db::fresh().await;
     let one = db.server().await;
@@ -220,6 +229,7 @@ async fn append_begins_at_the_head_that_another_server_moved() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn append_waits_for_the_append_of_another_server() {
     let db = Db::fresh().await;
     let one = db.server().await;
@@ -235,6 +245,7 @@ async fn append_waits_for_the_append_of_another_server() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn secret_change_waits_for_the_append_of_another_server() {
     let db = Db::fresh().await;
     let one = db.server().await;

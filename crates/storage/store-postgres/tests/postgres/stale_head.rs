@@ -16,6 +16,7 @@ fn move_the_head_with_each_insert(db: &Db, change: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn append_with_a_concurrently_moved_head_stores_nothing() {
     for change in ["head = head + 1", "head_hash = sha256('')"] {
         let db = Db::fresh().await;

@@ -38,6 +38,7 @@ fn standby_of(primary: &Postgres, folder: &Path) -> Postgres {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn standby_in_place_of_the_primary_is_refused() {
     let primary = Postgres::start().unwrap();
     let db = Db::on(primary.database("charter").unwrap()).migrated().await;

@@ -53,6 +53,7 @@ async fn build_generation(store: &PostgresStore, spec: &'static Spec, value: Val
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn grant_on_a_view_survives_a_rebuild() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -73,6 +74,7 @@ async fn grant_on_a_view_survives_a_rebuild() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn view_switches_between_versions_with_other_columns() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -92,6 +94,7 @@ async fn view_switches_between_versions_with_other_columns() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn activation_blocked_by_a_dependent_view_names_it() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -108,6 +111,7 @@ async fn activation_blocked_by_a_dependent_view_names_it() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn retired_tables_with_a_dependent_view_are_not_read() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -124,6 +128,7 @@ async fn retired_tables_with_a_dependent_view_are_not_read() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn read_only_store_without_tables_creates_none() {
     let db = Db::fresh().await;
     let tool = db.reader().await;
@@ -136,6 +141,7 @@ async fn read_only_store_without_tables_creates_none() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn removed_bookkeeping_tables_are_created_again() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -146,6 +152,7 @@ async fn removed_bookkeeping_tables_are_created_again() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn terminated_table_connections_are_replaced() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -164,6 +171,7 @@ async fn terminated_table_connections_are_replaced() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn work_on_tables_does_not_delay_appends() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -185,6 +193,7 @@ async fn work_on_tables_does_not_delay_appends() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn search_among_a_million_ids_succeeds() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -196,6 +205,7 @@ async fn search_among_a_million_ids_succeeds() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn text_too_long_for_an_index_is_refused_as_a_row() {
     let db = Db::fresh().await;
     let store = db.server().await;
@@ -213,6 +223,7 @@ async fn text_too_long_for_an_index_is_refused_as_a_row() {
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn slow_searches_do_not_block_generations_and_operations() {
     let db = Db::fresh().await;
     let store = db.server().await;

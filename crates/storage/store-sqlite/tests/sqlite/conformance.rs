@@ -9,6 +9,7 @@ use std::{
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn sqlite_store_conforms() {
     let root = tempfile::tempdir().unwrap();
     let made = AtomicUsize::new(0);

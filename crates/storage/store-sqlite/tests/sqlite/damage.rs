@@ -106,6 +106,7 @@ impl Damaged {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn every_flipped_byte_of_50_events_is_reported_at_its_offset() {
     let log = log_of(50).await;
     let mut flipped = 0;

@@ -34,6 +34,7 @@ async fn append(store: &dyn LogStore) -> Result<u64, StoreError> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root: make test SUITE=faults"]
 async fn full_disk_loses_nothing_acknowledged_and_recovers() {
     let dir = tempfile::tempdir().unwrap();
     let file_system = SmallFileSystem::mount(dir.path());

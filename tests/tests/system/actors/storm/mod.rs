@@ -49,6 +49,7 @@ const REQUIRED_WITH_PROXIES: [&str; 3] =
     ["request: unavailable", "deploy: bucket_unavailable", "event: completed by the system"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs SeaweedFS: make test SUITE=deploys"]
 async fn every_answer_belongs_to_one_version_on_s3() {
     let s3 = S3::start().unwrap();
     let proxies = vec![proxy_to(&s3).await, proxy_to(&s3).await];
@@ -62,6 +63,7 @@ async fn every_answer_belongs_to_one_version_on_s3() {
 
 /// A folder has no outages here, because nothing can stand between it and its users.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "tests deploys with buckets or actor nodes: make test SUITE=deploys"]
 async fn every_answer_belongs_to_one_version_on_a_folder() {
     let fixture = Fixture::on_folder().await;
     let buckets = [fixture.address.clone(), fixture.address.clone()];

@@ -128,16 +128,19 @@ async fn one_credential_for_200_uses(servers: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn token_gives_one_credential_on_sqlite() {
     one_credential_for_200_uses(1).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn token_gives_one_credential_on_two_servers() {
     one_credential_for_200_uses(2).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn restore_revives_no_token_and_no_certificate() {
     let mut fixture = Fixture::new("minetest", 1).await;
     let kept = Enrolled::new(&fixture, "kept").await;
@@ -165,6 +168,7 @@ async fn restore_revives_no_token_and_no_certificate() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn stalled_handshakes_keep_no_agent_out_and_are_cut() {
     let fixture = Fixture::new("minetest", 1).await;
     let address = &fixture.agent_addresses()[0];
@@ -206,6 +210,7 @@ async fn stalled_handshakes_keep_no_agent_out_and_are_cut() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn revocation_cuts_one_agent_off_from_every_server() {
     let fixture = Fixture::new("minetest", 2).await;
     let lost = Enrolled::new(&fixture, "lost").await;
@@ -242,6 +247,7 @@ async fn revocation_cuts_one_agent_off_from_every_server() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn only_a_certificate_of_the_installation_is_a_credential() {
     let fixture = Fixture::new("minetest", 1).await;
     let mut agent = Enrolled::new(&fixture, "eu-1").await;
@@ -288,6 +294,7 @@ async fn only_a_certificate_of_the_installation_is_a_credential() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn parallel_rotations_have_one_successor_and_raise_the_alarm() {
     let fixture = Fixture::new("minetest", 2).await;
     let agent = Enrolled::new(&fixture, "eu-1").await;
@@ -314,6 +321,7 @@ async fn parallel_rotations_have_one_successor_and_raise_the_alarm() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn agent_gets_only_its_own_work_and_nothing_about_users() {
     let fixture = Fixture::new("minetest", 1).await;
     let own = Enrolled::new(&fixture, "eu-1").await;
@@ -373,6 +381,7 @@ async fn agent_gets_only_its_own_work_and_nothing_about_users() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn one_user_cannot_exhaust_a_nodes_call_slots() {
     let fixture = Fixture::new("minetest", 2).await;
     let node = Enrolled::new(&fixture, "eu-1").await;

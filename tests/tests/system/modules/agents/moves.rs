@@ -24,6 +24,7 @@ impl Fixture {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn server_moves_with_its_world_settings_and_backups() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     let first = Node::connected("eu-1", &fixture).await;
@@ -62,6 +63,7 @@ async fn server_moves_with_its_world_settings_and_backups() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn interrupted_move_leaves_the_server_running_where_it_was() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     let node = Node::connected("eu-1", &fixture).await;
@@ -84,6 +86,7 @@ async fn interrupted_move_leaves_the_server_running_where_it_was() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn downloaded_backup_brings_a_world_back_after_the_loss_of_its_node() {
     let fixture = Fixture::new("minetest", 1).await;
     let lost = Node::connected("eu-1", &fixture).await;

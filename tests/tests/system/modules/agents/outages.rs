@@ -99,6 +99,7 @@ impl Story {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
     charter_test_services::Tool::NETWORK_NAMESPACES.require().unwrap();
     let mut story = Story::begin().await;

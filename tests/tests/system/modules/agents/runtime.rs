@@ -13,6 +13,7 @@ async fn with_node(servers: usize, host_settings: &str) -> (Fixture, Node, Calle
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn every_route_reaches_a_node_through_another_server() {
     let (fixture, node, olga) = with_node(2, "mods = false").await;
     let nodes = fixture.call(&fixture.admin, "GET nodes", Value::Null, 200).await;
@@ -34,6 +35,7 @@ async fn every_route_reaches_a_node_through_another_server() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn game_runs_its_mod_within_limits_and_is_restarted_as_its_policy_says() {
     let (fixture, mut node, olga) = with_node(1, "memory_mib = 512\nfile_mib = 64").await;
     fixture
@@ -88,6 +90,7 @@ async fn game_runs_its_mod_within_limits_and_is_restarted_as_its_policy_says() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn node_keeps_its_servers_when_enrolled_again_but_not_when_removed() {
     let (fixture, node, olga) = with_node(1, "").await;
     let identity = || fs::read(node.folder.join("identity.json")).unwrap();
@@ -116,6 +119,7 @@ async fn node_keeps_its_servers_when_enrolled_again_but_not_when_removed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn agent_with_a_wrong_clock_enrolls_and_rotates() {
     let fixture = Fixture::new("minetest", 1).await;
 
@@ -136,6 +140,7 @@ async fn agent_with_a_wrong_clock_enrolls_and_rotates() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn module_reaches_no_runtime_and_no_job_of_another_module() {
     let (mut fixture, _node, _) = with_node(1, "").await;
     fixture.module = "echo";

@@ -3,6 +3,7 @@
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn game_outlives_its_agent_but_not_its_lease() {
     let fixture = Fixture::new("minetest", 1).await;
     let mut node = Node::connected("eu-1", &fixture).await;
@@ -35,6 +36,7 @@ async fn game_outlives_its_agent_but_not_its_lease() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn uninstallation_names_what_it_cannot_reach_and_what_it_leaves() {
     let mut fixture = Fixture::new("minetest", 2).await;
     let mut node = Node::connected("eu-1", &fixture).await;
@@ -64,6 +66,7 @@ async fn uninstallation_names_what_it_cannot_reach_and_what_it_leaves() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "runs real modules and agents: make test SUITE=modules"]
 async fn new_servers_go_to_nodes_and_are_found_there_after_a_loss() {
     let (fixture, olga) = Fixture::with_server("minetest", 1).await;
     let mut file_server = Node::named("files", &fixture, "", "");

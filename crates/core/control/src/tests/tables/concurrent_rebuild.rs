@@ -155,6 +155,7 @@ async fn assert_generations_equal(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn readers_see_increasing_versions_during_random_requests() {
     for seed in 1..=8 {
         run_stress_test(seed).await;
