@@ -1,8 +1,10 @@
-//! Reference scenarios from outside the repository. The naive model and the policy must both give every expected
-//! answer. `CHARTER_VECTORS` is the directory of the `.jsonl` files.
+//! Reference scenarios, whose answers come from other evaluators. The naive model and the policy must both give every
+//! expected answer. The project's own files are in `tests/decisions/vectors`, and `CHARTER_VECTORS` names a folder with
+//! further files.
 #![expect(
     clippy::unwrap_used,
     clippy::panic,
+    clippy::print_stdout,
     clippy::indexing_slicing,
     clippy::disallowed_methods,
     reason = "a test"
@@ -14,7 +16,12 @@ use charter_testkit::model::{Coverage, Reason, State, World};
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};
 
-fn files() -> Vec<PathBuf> {
+fn own_files() -> Vec<PathBuf> {
+    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../../tests/decisions/vectors");
+    vec![folder.join("decisions.jsonl"), folder.join("ceilings.jsonl")]
+}
+
+fn outside_files() -> Vec<PathBuf> {
     charter_test_services::Tool::VECTORS.require().unwrap();
     let directory = PathBuf::from(std::env::var_os("CHARTER_VECTORS").unwrap());
     let folders = [directory.join("ceilings"), directory].into_iter().filter(|folder| folder.exists());
@@ -35,7 +42,23 @@ fn scenarios(path: &PathBuf) -> (Vec<Scenario>, Vec<Value>) {
 
 #[test]
 fn policy_gives_every_expected_answer() {
-    for path in files() {
+    assert_answers_of_policy(own_files());
+}
+
+#[test]
+fn naive_model_gives_every_expected_answer() {
+    assert_answers_of_naive_model(own_files());
+}
+
+#[test]
+#[ignore = "needs the files that CHARTER_VECTORS names: make test"]
+fn policy_and_naive_model_give_the_answers_from_outside() {
+    assert_answers_of_policy(outside_files());
+    assert_answers_of_naive_model(outside_files());
+}
+
+fn assert_answers_of_policy(files: Vec<PathBuf>) {
+    for path in files {
         let mut question_count = 0;
         for scenario in scenarios(&path).0 {
             let report = run(&scenario);
@@ -46,9 +69,8 @@ fn policy_gives_every_expected_answer() {
     }
 }
 
-#[test]
-fn naive_model_gives_every_expected_answer() {
-    for path in files() {
+fn assert_answers_of_naive_model(files: Vec<PathBuf>) {
+    for path in files {
         let (scenarios, raw) = scenarios(&path);
         let question_count: usize =
             scenarios.iter().zip(&raw).map(|(scenario, raw)| ExpectedAnswers::of(scenario, raw).all()).sum();
