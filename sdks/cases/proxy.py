@@ -17,6 +17,7 @@ from server import WAIT_SECONDS_MAX, Response, Server
 Fault = str | dict[str, Any]
 
 HEADERS_OF_ONE_CONNECTION = {"connection", "content-length", "host", "keep-alive", "transfer-encoding"}
+ID_HEADERS = ("charter-echo", "x-request-id")
 
 
 @dataclass
@@ -79,7 +80,7 @@ class Handler(BaseHTTPRequestHandler):
     do_GET = do_POST = do_PATCH = do_PUT = do_DELETE = serve
 
     def response_with(self, fault: Fault, request: Request, body: bytes) -> Response:
-        echo = {"x-request-id": request.headers.get("x-request-id", "")}
+        echo = {name: request.headers.get(name, "") for name in ID_HEADERS}
         if fault == "previous":
             return self.server.previous_response
         if fault == "rate_limit":
@@ -92,13 +93,17 @@ class Handler(BaseHTTPRequestHandler):
             headers = {"content-type": "text/html" if "text" in fault else kind, **echo, **headers_of(fault)}
             return Response(fault["status"], headers, content.encode() + b" " * fault.get("spaces", 0))
         passed = {name: value for name, value in request.headers.items() if name not in HEADERS_OF_ONE_CONNECTION}
+        if fault == "own_id":
+            passed["x-request-id"] = "of-the-proxy"
+        if fault == "no_echo":
+            del passed["charter-echo"]
         path = re.sub(r"\blimit=\d+", "limit=1", self.path) if fault == "one_row" else self.path
         response = self.server.upstream.send(self.command, path, passed, body)
         if isinstance(fault, dict) and "members" in fault:
             response.body = json.dumps(json.loads(response.body) | fault["members"]).encode()
         elif isinstance(fault, dict):
             response.headers.update(headers_of(fault))
-        elif fault not in ("pass", "lose", "cut", "drip", "one_row"):
+        elif fault not in ("pass", "lose", "cut", "drip", "one_row", "own_id", "no_echo"):
             raise ValueError(f"there is no fault `{fault}`")
         return response
 

@@ -14,7 +14,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from proxy import Proxy, Request, proxy_of
+from proxy import ID_HEADERS, Proxy, Request, proxy_of
 from server import FOLDER, started
 
 Json = dict[str, Any]
@@ -132,8 +132,9 @@ def check_requests(step: Json, requests: list[Request]) -> None:
     if "keys" in step:
         keys = {request.headers.get("idempotency-key") for request in requests}
         expect("the number of idempotency keys", 0 if None in keys else len(keys), step["keys"])
-    ids = {request.headers.get("x-request-id") for request in requests} - {None}
-    expect("the number of different request ids", len(ids), len(requests))
+    for header in ID_HEADERS:
+        ids = {request.headers.get(header) for request in requests} - {None}
+        expect(f"the number of different ids in `{header}`", len(ids), len(requests))
     for request in requests:
         for name, expected in step.get("sent", {}).items():
             expect(f"the header `{name}`", request.headers.get(name), expected)

@@ -17,6 +17,7 @@ import (
 const (
 	bodyBytesMax = 64 << 20
 	firstPause   = 100 * time.Millisecond
+	echo         = "Charter-Echo"
 	requestID    = "X-Request-ID"
 )
 
@@ -123,6 +124,7 @@ func (t *transport) attempt(ctx context.Context, call call, header http.Header, 
 	request.GetBody = nil
 	request.Header = header.Clone()
 	id := hex.EncodeToString(randomBytes(16))
+	request.Header.Set(echo, id)
 	request.Header.Set(requestID, id)
 	if version := t.version.Load(); version > 0 {
 		request.Header.Set("Policy-Version-Min", strconv.FormatUint(version, 10))
@@ -132,15 +134,24 @@ func (t *transport) attempt(ctx context.Context, call call, header http.Header, 
 		return unreachable(err)
 	}
 	defer response.Body.Close()
-	if response.Header.Get(requestID) != id {
+	if repeatedID(response) != id {
 		return responseToAnotherRequest(response)
 	}
 	return t.receive(call, response)
 }
 
+// repeatedID returns the id of the request that a response answers. Servers before 0.5.0 repeat only X-Request-ID.
+func repeatedID(response *http.Response) string {
+	if values := response.Header.Values(echo); len(values) > 0 {
+		return values[0]
+	}
+	return response.Header.Get(requestID)
+}
+
 func responseToAnotherRequest(response *http.Response) *Error {
-	failure := badResponse(fmt.Sprintf("the response has the status %d, but not the %s of the request: "+
-		"a proxy has responded in Charter's place, or does not pass that header unchanged", response.StatusCode, requestID))
+	failure := badResponse(fmt.Sprintf("the response has the status %d, but not the request's %s "+
+		"(%s with servers before 0.5.0): a proxy has responded in Charter's place, "+
+		"or does not pass that header unchanged", response.StatusCode, echo, requestID))
 	if response.StatusCode/100 != 2 {
 		failure.Status = response.StatusCode
 		failure.RetryAfter = retryAfter(response)

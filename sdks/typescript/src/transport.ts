@@ -10,6 +10,7 @@ const BODY_BYTES_MAX = 64 * 1024 * 1024;
 const FIRST_PAUSE_MS = 100;
 const RETRIES_MAX = 100;
 const HOUR_MS = 3_600_000;
+const ECHO = "Charter-Echo";
 const REQUEST_ID = "X-Request-ID";
 const CONTENT_TOO_LARGE = 413;
 
@@ -94,6 +95,7 @@ export class Transport {
   async #exchange(path: string, request: RequestInit): Promise<{ response: Response; json: unknown }> {
     const id = crypto.randomUUID().replaceAll("-", "");
     const headers = new Headers(request.headers);
+    headers.set(ECHO, id);
     headers.set(REQUEST_ID, id);
     // A browser's `fetch` refuses to be called as a method of another object.
     const send = this.#fetch;
@@ -106,7 +108,9 @@ export class Transport {
         redirect: "manual",
         signal: timeout.signal,
       });
-      if (response.headers.get(REQUEST_ID) !== id) {
+      // Servers before 0.5.0 repeat only `X-Request-ID`.
+      const repeated = response.headers.get(ECHO) ?? response.headers.get(REQUEST_ID);
+      if (repeated !== id) {
         await response.body?.cancel();
         throw responseToAnotherRequest(response);
       }
@@ -123,7 +127,8 @@ export class Transport {
 
 function responseToAnotherRequest(response: Response): UnavailableError {
   const detail =
-    `the response has the status ${response.status}, but not the ${REQUEST_ID} of the request: ` +
+    `the response has the status ${response.status}, but not the request's ${ECHO} ` +
+    `(${REQUEST_ID} with servers before 0.5.0): ` +
     "a proxy has responded in Charter's place, or does not pass that header unchanged";
   return badResponse(detail, response.ok ? {} : { status: response.status, retryAfter: secondsToWait(response) });
 }

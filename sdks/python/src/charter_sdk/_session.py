@@ -23,6 +23,7 @@ T = TypeVar("T")
 
 BODY_BYTES_MAX = 64 * 1024 * 1024
 FIRST_PAUSE_SECONDS = 0.1
+ECHO = "Charter-Echo"
 REQUEST_ID = "X-Request-ID"
 
 
@@ -63,12 +64,14 @@ class Session:
             self.version = max(self.version, version)
 
     def request(self, call: Call[T], acting_for: str | None) -> httpx.Request:
+        request_id = uuid4().hex
         headers = {
             "Authorization": f"Bearer {self.token}",
             "Accept": "application/json",
             "Accept-Encoding": "identity",
             "User-Agent": "charter-sdk-python",
-            REQUEST_ID: uuid4().hex,
+            ECHO: request_id,
+            REQUEST_ID: request_id,
             **call.headers,
         }
         if self.version:
@@ -113,9 +116,12 @@ class Session:
 
 def require_response_to(request: httpx.Request, response: httpx.Response) -> None:
     """Refuses the response to another request. Its body is not read, so its connection is not used again."""
-    if response.headers.get(REQUEST_ID) != request.headers[REQUEST_ID]:
+    # Servers before 0.5.0 repeat only `X-Request-ID`.
+    repeated = response.headers.get(ECHO, response.headers.get(REQUEST_ID))
+    if repeated != request.headers[ECHO]:
         error = _replies.bad_response(
-            f"the response has the status {response.status_code}, but not the {REQUEST_ID} of the request: "
+            f"the response has the status {response.status_code}, but not the request's {ECHO} "
+            f"({REQUEST_ID} with servers before 0.5.0): "
             "a proxy has responded in Charter's place, or does not pass that header unchanged"
         )
         add_status(error, response)
