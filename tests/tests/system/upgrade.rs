@@ -3,10 +3,12 @@
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
 mod answers;
+mod delegation;
 mod factors;
 mod features;
 mod one_time_code;
 mod oversight;
+mod scheduled_backups;
 mod upgraded_server;
 
 use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, PASSWORD, Server};
@@ -102,6 +104,22 @@ const POSTGRES_5: Fixture = Fixture {
     state_digest: "4d29f3879827527de6eb8441c5a018058a0dc1a455b65ee605a11acfad03186a",
 };
 
+/// Written by c6ca00b, with the features that release 0.4.0 added. Its schema is still 5.
+const SQLITE_0_4: Fixture = Fixture {
+    folder: "sqlite-5-0.4.0",
+    head: 213,
+    head_hash: "ce5660554e431e77ee9cc595873c8f02a6cea092da0f503214f68cdbff6cf5eb",
+    state_digest: "3d06d4194fe6b00d5f6a0d9536744d4f4bfb9f55afb2ff48e968c4cc4c107f0a",
+};
+
+/// Written by the same build as `SQLITE_0_4`, on PostgreSQL.
+const POSTGRES_0_4: Fixture = Fixture {
+    folder: "postgres-5-0.4.0",
+    head: 213,
+    head_hash: "6697560514274c58496d7092f766395edf3ecb78062dd1470c81600dd733ac31",
+    state_digest: "e94cb0d23f862897e6b0728918eb42a186e5a9d58512fe6fcb226a6a6e7aab55",
+};
+
 impl Fixture {
     fn path(&self, file: &str) -> PathBuf {
         PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(self.folder).join(file)
@@ -159,7 +177,7 @@ fn check_log_and_state(installation: &Installation, fixture: &Fixture) {
     assert_eq!(found, (&expected.0, &expected.1, &expected.2));
     let doctor = installation.run_ok(&["doctor"]).unwrap();
     // The snapshot of a recent build is used for as long as the code that folds events stays the same.
-    let is_recent = [SQLITE_4.folder, SQLITE_5.folder].contains(&fixture.folder);
+    let is_recent = [SQLITE_4.folder, SQLITE_5.folder, SQLITE_0_4.folder].contains(&fixture.folder);
     assert!(is_recent || doctor.contains("without a snapshot"), "{doctor}");
     assert!(doctor.contains(fixture.state_digest) && !doctor.contains("WRONG"), "{doctor}");
 }
@@ -200,7 +218,7 @@ async fn check_server(installation: &Installation, fixture: &Fixture) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn data_folder_of_each_earlier_schema_can_be_used() {
-    for fixture in [&SQLITE_1, &SQLITE_2, &SQLITE_3, &SQLITE_4, &SQLITE_5] {
+    for fixture in [&SQLITE_1, &SQLITE_2, &SQLITE_3, &SQLITE_4, &SQLITE_5, &SQLITE_0_4] {
         let installation = copy_data_folder(fixture);
 
         check_log_and_state(&installation, fixture);
@@ -215,7 +233,7 @@ async fn data_folder_of_each_earlier_schema_can_be_used() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn each_earlier_schema_can_be_used_on_postgres() {
-    for fixture in [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3, &POSTGRES_4, &POSTGRES_5] {
+    for fixture in [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3, &POSTGRES_4, &POSTGRES_5, &POSTGRES_0_4] {
         let installation = restore_dump(fixture);
 
         // The roles are those of this PostgreSQL cluster, so `migrate` has to grant the server its privileges.

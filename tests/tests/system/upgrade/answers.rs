@@ -11,7 +11,7 @@ use std::fs;
 
 /// Members of the recorded answers that change when a grant or an escalation in the fixture expires.
 const CHANGING_WITH_TIME: &[&str] = &["grant_count", "undoable"];
-const ANSWERS: &str = "answers.jsonl";
+pub(super) const ANSWERS: &str = "answers.jsonl";
 /// The explanations of recorded decisions. They are apart from the other answers, because no backup has them.
 pub(super) const DECISIONS: &str = "audit/decisions.jsonl";
 
