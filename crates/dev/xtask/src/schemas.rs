@@ -1,6 +1,6 @@
 //! `event-schemas/`: one JSON Schema for each version of each event type, and `index.json`.
 //!
-//! The schemas come from the registry. The schema of a frozen version is kept under `frozen/` and never written again.
+//! The schemas come from the registry. The schema of a frozen version is kept under `frozen/`, as last released.
 //! The registry's current schema may only add optional members to it.
 
 use crate::{compat::schema, tree::root};
@@ -19,7 +19,7 @@ use std::{
 pub(crate) enum Task {
     /// No additional work.
     Write,
-    /// Freezes every version that is not frozen yet.
+    /// Freezes every version, including the optional members that a frozen version has gained.
     Freeze,
 }
 
@@ -110,9 +110,7 @@ pub(crate) fn write(task: Task) -> anyhow::Result<Vec<String>> {
     }
     if task == Task::Freeze {
         for (file, text) in files()?.into_iter().filter(|(file, _)| file != "index.json") {
-            if !frozen_path(&file).exists() {
-                put(&frozen_path(&file), &text)?;
-            }
+            put(&frozen_path(&file), &text)?;
         }
     }
     let files = files()?;
