@@ -74,6 +74,16 @@ fn interfaces() -> anyhow::Result<Vec<Interface>> {
             why: "programs use it",
         },
         Interface {
+            file: "follower-exports.txt",
+            now: rust_items::follower_exports(&tree)?,
+            why: "programs reach it through the follower",
+        },
+        Interface {
+            file: "exhaustive-types.txt",
+            now: rust_items::exhaustive_types(&tree)?,
+            why: "a program that lists all variants or fields would no longer compile",
+        },
+        Interface {
             file: "chart-charter.txt",
             now: charts::surface(&tree, "crates/cli/deploy/chart")?,
             why: "people's files of values rely on it",

@@ -17,6 +17,7 @@ mod bus;
 mod follower;
 mod questions;
 mod since_7371cec;
+mod since_c6ca00b;
 
 fn is_value<T: Clone + std::fmt::Debug + Send + Sync + 'static>() {}
 

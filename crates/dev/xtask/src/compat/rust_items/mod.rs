@@ -1,49 +1,94 @@
 //! The public items of the crates that programs outside this workspace build on, read from their source: each by the
 //! path that users write, with its signature, members and traits. What a macro writes has only its name.
 
+mod exhaustive;
 mod modules;
+mod reachable;
 mod signatures;
 
 use crate::tree::Tree;
 use charter_testkit::Surface;
 use modules::{Definition, Implementation, Modules, is_public};
+use reachable::reachable_items;
 use signatures::{bounds_text, path_text, signature_text, type_text};
 use syn::{Attribute, Fields, ImplItem, Item, ItemImpl, ItemTrait, Signature, TraitItem};
 
+#[derive(Clone, Copy)]
 pub(super) struct Library {
     /// Its name in a `use`.
     name: &'static str,
     folder: &'static str,
 }
 
+const HTTP_CLIENT: Library = Library { name: "charter_client", folder: "crates/sdk/client" };
+const FOLLOWER: Library = Library { name: "charter_follower", folder: "crates/sdk/follower" };
+const POLICY: Library = Library { name: "charter_policy", folder: "projections/policy" };
+const EVENTS: Library = Library { name: "charter_events", folder: "crates/events" };
+
 /// The Rust SDK. The client exports the second crate as its `types`.
-pub(super) const CLIENT: &[Library] = &[
-    Library { name: "charter_client", folder: "crates/sdk/client" },
-    Library { name: "charter_api_types", folder: "crates/api/api-types" },
-];
+pub(super) const CLIENT: &[Library] =
+    &[HTTP_CLIENT, Library { name: "charter_api_types", folder: "crates/api/api-types" }];
 
 pub(super) const OTHER_LIBRARIES: &[Library] = &[
     Library { name: "charter_bus_nats", folder: "crates/sdk/bus-nats" },
-    Library { name: "charter_follower", folder: "crates/sdk/follower" },
+    FOLLOWER,
     Library { name: "charter_import_files", folder: "crates/sdk/import-files" },
     Library { name: "charter_module_screens", folder: "crates/modules/module-screens" },
     Library { name: "charter_module_sdk", folder: "crates/modules/module-sdk" },
     Library { name: "charter_scenarios", folder: "crates/sdk/scenarios" },
 ];
 
+/// A name that a public module offers.
+#[derive(Default)]
+struct PublicItem {
+    name: String,
+    /// The item with its members, methods and traits.
+    offers: Surface,
+    /// What a program has to list when it matches or builds the item.
+    exhaustive_uses: Surface,
+}
+
 /// Returns the public items of some crates.
 pub(super) fn surface(tree: &Tree, libraries: &[Library]) -> anyhow::Result<Surface> {
-    let mut surface = Surface::default();
+    Ok(merged(public_items(tree, libraries)?.iter().map(|item| &item.offers)))
+}
+
+/// Returns the items of `policy` and `events` that the follower exports, or that their signatures lead to.
+pub(super) fn follower_exports(tree: &Tree) -> anyhow::Result<Surface> {
+    let follower = public_items(tree, &[FOLLOWER])?;
+    let exported = reachable_items(&follower, public_items(tree, &[POLICY, EVENTS])?);
+    Ok(merged(exported.iter().map(|item| &item.offers)))
+}
+
+/// Returns the types that must not gain a variant or a field.
+///
+/// Three kinds of type are left out, because every new feature adds to them: the bodies of the API, the events, and
+/// the views of the state that only the methods of `Policy` lead to.
+pub(super) fn exhaustive_types(tree: &Tree) -> anyhow::Result<Surface> {
+    let mut of_policy = public_items(tree, &[POLICY])?;
+    of_policy.retain(|item| item.name != "Policy");
+    let mut items = reachable_items(&public_items(tree, &[FOLLOWER])?, of_policy);
+    items.extend(public_items(tree, &[HTTP_CLIENT])?);
+    items.extend(public_items(tree, OTHER_LIBRARIES)?);
+    Ok(merged(items.iter().map(|item| &item.exhaustive_uses)))
+}
+
+fn merged<'a>(parts: impl Iterator<Item = &'a Surface>) -> Surface {
+    Surface::parse(&parts.map(Surface::to_string).collect::<String>())
+}
+
+fn public_items(tree: &Tree, libraries: &[Library]) -> anyhow::Result<Vec<PublicItem>> {
+    let mut items = Vec::new();
     for library in libraries {
         let modules = Modules::parse(tree, library.folder)?;
-        let mut describer = Describer { surface: &mut surface, modules: &modules, impls: modules.impls() };
+        let mut describer = Describer { items: &mut items, modules: &modules, impls: modules.impls() };
         describer.add_module(library.name, &[])?;
     }
-    Ok(surface)
+    Ok(items)
 }
 
 struct Describer<'a> {
-    surface: &'a mut Surface,
+    items: &'a mut Vec<PublicItem>,
     modules: &'a Modules,
     impls: Vec<Implementation<'a>>,
 }
@@ -53,39 +98,47 @@ impl Describer<'_> {
         let modules = self.modules;
         for binding in modules.bindings(module).iter().filter(|binding| binding.is_public) {
             let path = format!("{path}::{}", binding.name);
-            self.surface.offer(&path);
+            let mut item = PublicItem { name: binding.name.clone(), ..PublicItem::default() };
+            item.offers.offer(&path);
             if let Some(definition) = modules.definition(module, binding) {
-                self.add_item(&path, &definition)?;
+                self.add_item(&mut item.offers, &path, &definition)?;
+                item.exhaustive_uses = exhaustive::uses_of(&path, definition.item);
             }
+            self.items.push(item);
         }
         Ok(())
     }
 
-    fn add_item(&mut self, path: &str, definition: &Definition<'_>) -> syn::Result<()> {
+    fn add_item(
+        &mut self,
+        surface: &mut Surface,
+        path: &str,
+        definition: &Definition<'_>,
+    ) -> syn::Result<()> {
         match definition.item {
             Item::Mod(child) => {
                 self.add_module(path, &[definition.module.as_slice(), &[child.ident.to_string()]].concat())?;
             }
-            Item::Fn(function) => add_function(self.surface, path, &function.sig),
-            Item::Const(constant) => self.surface.offer_with(path, &type_text(&constant.ty)),
-            Item::Static(value) => self.surface.offer_with(path, &type_text(&value.ty)),
-            Item::Trait(described) => add_trait(self.surface, path, described),
+            Item::Fn(function) => add_function(surface, path, &function.sig),
+            Item::Const(constant) => surface.offer_with(path, &type_text(&constant.ty)),
+            Item::Static(value) => surface.offer_with(path, &type_text(&value.ty)),
+            Item::Trait(described) => add_trait(surface, path, described),
             Item::Struct(described) => {
-                add_attributes(self.surface, path, &described.attrs)?;
-                add_fields(self.surface, path, &described.fields, |field| is_public(&field.vis));
+                add_attributes(surface, path, &described.attrs)?;
+                add_fields(surface, path, &described.fields, |field| is_public(&field.vis));
             }
             Item::Enum(described) => {
-                add_attributes(self.surface, path, &described.attrs)?;
+                add_attributes(surface, path, &described.attrs)?;
                 for variant in &described.variants {
                     let path = format!("{path}::{}", variant.ident);
-                    self.surface.offer(&path);
-                    add_fields(self.surface, &path, &variant.fields, |_| true);
+                    surface.offer(&path);
+                    add_fields(surface, &path, &variant.fields, |_| true);
                 }
             }
             _ => {}
         }
         for implementation in self.impls.iter().filter(|found| std::ptr::eq(found.of, definition.item)) {
-            add_impl(self.surface, path, implementation.block);
+            add_impl(surface, path, implementation.block);
         }
         Ok(())
     }
@@ -198,6 +251,15 @@ sdk::proofs::Prover: !fn prove
 sdk::proofs::Prover::prove: fn(&Self)
 ";
         assert_eq!(surface_of(SOURCE).to_string(), expected);
+    }
+
+    #[test]
+    fn changed_type_of_a_parameter_is_reported() {
+        let signature = "async fn(&Self,&str) -> Result<bool,Error>";
+        assert_eq!(
+            breaks("user: &str", "user: String"),
+            [format!("`sdk::Client::can` no longer has `{signature}`: programs use it")]
+        );
     }
 
     #[test]
