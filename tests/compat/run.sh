@@ -32,6 +32,11 @@ choose() {
       tests='binary_id(charter-cli::cli) & test(/^(compat::(output|features|deploys|oversight)|follow)::/)'
       tests+=$tests_of_companions
       ;;
+    c6ca00b)
+      programs=(charter charter-{agent,actors} charter-module-{acl,minetest} charter-runtime-{acl,actors,minetest})
+      tests='binary_id(charter-cli::cli) & test(/^(compat::(output|features|deploys|oversight|delegation)|follow)::/)'
+      tests+=$tests_of_companions
+      ;;
     *)
       echo "no compatibility is promised with '$1'" >&2
       exit 2
@@ -72,7 +77,7 @@ run_tests() {
   echo "$commit works with this server: ${programs[*]}"
 }
 
-[ $# -gt 0 ] || set -- 90bed61 7371cec 5e98c12
+[ $# -gt 0 ] || set -- 90bed61 7371cec 5e98c12 c6ca00b
 for commit in "$@"; do
   choose "$commit"
   build_if_missing "$commit" "$PWD/target/earlier/$commit"

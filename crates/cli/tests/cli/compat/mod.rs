@@ -1,6 +1,7 @@
 //! What the programs take and print stays compatible with earlier builds, which `tests/compat` describes.
 
 mod background;
+mod delegation;
 mod deploys;
 mod features;
 mod other_programs;
