@@ -31,7 +31,9 @@ async fn check_home(upgraded: &UpgradedServer) {
     assert!(is_allowed(&upgraded.ada, "grace", "minecraft.server.restart", "server:survival").await);
     upgraded.run("group create eu/later");
 
-    let outside = json!({"effect": "allow", "subject": "group:eu/on-call", "role": "eu/restarter", "scope": "folder:us"});
+    let outside = json!({
+        "effect": "allow", "subject": "group:eu/on-call", "role": "eu/restarter", "scope": "folder:us",
+    });
     post(&upgraded.ada, "/grants", outside).await.refused(409, "outside_home");
 }
 
@@ -54,7 +56,11 @@ async fn check_keepers(upgraded: &UpgradedServer) {
     assert!(upgraded.server.sign_in("handed", "known to the help desk").await.is_err());
     upgraded.server.sign_in("handed", PASSWORD).await.unwrap();
 
-    let promotion = |subject: &str| json!({"effect": "allow", "subject": subject, "role": "administrator", "scope": "global"});
+    let promotion = |subject: &str| {
+        json!({
+            "effect": "allow", "subject": subject, "role": "administrator", "scope": "global",
+        })
+    };
     post(&upgraded.ada, "/grants", promotion("user:kept")).await.refused(409, "identity_not_confirmed");
     post(&upgraded.ada, "/grants", promotion("user:handed")).await.accepted();
 }
