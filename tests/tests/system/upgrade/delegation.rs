@@ -86,6 +86,7 @@ async fn ceilings_homes_customers_and_handover_act_on_postgres() {
 
 /// This also shows that the other tests of the fixture don't depend on today's date.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs faketime: make test SUITE=databases"]
 async fn quarterly_review_is_repeated_years_later() {
     let installation = copy_data_folder(&SQLITE_0_4).with_clock_offsets(&["+12y"]);
     let upgraded = UpgradedServer::start(installation, Files::of(&SQLITE_0_4)).await;
