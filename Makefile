@@ -192,7 +192,7 @@ bench: need-cargo need-cc ## measure against the goals and the peers; writes tar
 	$(if $(BENCH),,$(MAKE) --no-print-directory bench-actors && cat target/bench/actors.md >> target/bench/report.md)
 
 bench-writes: PARTS := commands,servers,replay,http,decision-log
-bench-writes: need-cargo need-cc ## measure commands, replay and checks at size M, without the long link of `bench`
+bench-writes: need-cargo need-cc ## measure commands, replay and checks at size M, without the long build of `bench`
 	$(CARGO) build $(FLAGS) --profile measure --package charter-cli --package charter-bench
 	$(BUILT)/measure/charter-bench --sizes M $(or $(BENCH),--repeats 3 --only $(PARTS))
 
