@@ -5,8 +5,9 @@
 
 use crate::{CommandEvents, Context, Guard, Refusal, authorize::require_system, command::Decide};
 use charter_events::{
-    AccessRequestId, AccessRequestLapsed, ClockCorrected, Content, Event, LapseCause, ObjectId,
-    PermissionKey, RoleId, UserId,
+    AccessRequestEvent, AccessRequestId, AccessRequestLapsed, Area, CatalogEvent, ClockCorrected, Content,
+    Event, FeatureEvent, LapseCause, ObjectEvent, ObjectId, PermissionKey, RoleEvent, RoleId, UserEvent,
+    UserId,
 };
 use charter_policy::{AccessRequest, Policy};
 use std::collections::BTreeSet;
@@ -53,6 +54,16 @@ pub(crate) fn lapse_dependent_requests(before: &Policy, events: &mut Vec<Event>,
     events.extend(lapses);
 }
 
+const fn finished_request(event: FeatureEvent<'_>) -> Option<AccessRequestId> {
+    let FeatureEvent::AccessRequest(event) = event else { return None };
+    match event {
+        AccessRequestEvent::Granted(e) => Some(e.request),
+        AccessRequestEvent::Withdrawn(e) => Some(e.request),
+        AccessRequestEvent::Lapsed(e) => Some(e.request),
+        AccessRequestEvent::Opened(_) | AccessRequestEvent::Declined(_) => None,
+    }
+}
+
 fn lapsed(request: &AccessRequest, cause: LapseCause) -> Event {
     AccessRequestLapsed { request: request.id(), cause }.into()
 }
@@ -71,21 +82,51 @@ struct Changes<'e> {
 }
 
 impl<'e> Changes<'e> {
+    #[deny(clippy::wildcard_enum_match_arm)]
     fn note(&mut self, before: &Policy, event: &'e Event) {
-        match event {
-            Event::RolePermissionsChanged(e) if !e.added.is_empty() => self.grown_roles.extend([e.role]),
-            Event::PermissionsRegistered(e) => {
+        match event.area() {
+            Area::Role(RoleEvent::PermissionsChanged(e)) if !e.added.is_empty() => {
+                self.grown_roles.extend([e.role])
+            }
+            Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => {
                 let keys = e.permissions.iter().map(|permission| &permission.key);
                 self.new_keys.extend(keys.filter(|key| before.permission(key.as_str()).is_none()));
             }
-            Event::RoleDeleted(e) => self.deleted_roles.extend([e.role]),
-            Event::ObjectDeleted(e) => self.deleted_objects.extend([e.object]),
-            Event::UserSuspended(e) => self.inactive_users.extend([e.user]),
-            Event::UserDeletionScheduled(e) => self.inactive_users.extend([e.user]),
-            Event::AccessRequestGranted(e) => self.finished.extend([e.request]),
-            Event::AccessRequestWithdrawn(e) => self.finished.extend([e.request]),
-            Event::AccessRequestLapsed(e) => self.finished.extend([e.request]),
-            _ => {}
+            Area::Role(RoleEvent::Deleted(e)) => self.deleted_roles.extend([e.role]),
+            Area::Object(ObjectEvent::Deleted(e)) => self.deleted_objects.extend([e.object]),
+            Area::User(UserEvent::Suspended(e)) => self.inactive_users.extend([e.user]),
+            Area::User(UserEvent::DeletionScheduled(e)) => self.inactive_users.extend([e.user]),
+            Area::Feature(event) => self.finished.extend(finished_request(event)),
+            Area::Catalog(
+                CatalogEvent::PermissionsDeprecated(_)
+                | CatalogEvent::PermissionsRemoved(_)
+                | CatalogEvent::ObjectTypesRegistered(_)
+                | CatalogEvent::ObjectTypesRemoved(_),
+            )
+            | Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_) | RoleEvent::PermissionsChanged(_))
+            | Area::Object(
+                ObjectEvent::Created(_)
+                | ObjectEvent::Renamed(_)
+                | ObjectEvent::Moved(_)
+                | ObjectEvent::Transferred(_)
+                | ObjectEvent::InheritanceChanged(_),
+            )
+            | Area::User(
+                UserEvent::Invited(_)
+                | UserEvent::Registered(_)
+                | UserEvent::ProfileChanged(_)
+                | UserEvent::Reactivated(_)
+                | UserEvent::DeletionCancelled(_)
+                | UserEvent::Erased(_),
+            )
+            | Area::Installation(_)
+            | Area::Group(_)
+            | Area::Grant(_)
+            | Area::Credential(_)
+            | Area::Operations(_)
+            | Area::History(_)
+            | Area::Ceiling(_)
+            | Area::Escalation(_) => {}
         }
     }
 

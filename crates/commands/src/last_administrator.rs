@@ -7,7 +7,10 @@ use crate::{
     Context, Guard,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, EventMeta, GrantId, Pattern, Scope, UserId};
+use charter_events::{
+    Area, CeilingEvent, CredentialEvent, Event, EventMeta, GrantEvent, GrantId, GroupEvent, Pattern,
+    RoleEvent, Scope, UserEvent, UserId,
+};
 use charter_policy::{Policy, work};
 
 /// What it costs to apply an event to a copy of the policy.
@@ -70,20 +73,51 @@ pub(crate) fn apply_events(staged: &mut Policy, events: &[Event], ctx: &Context<
 
 /// Whether an event could remove an administrator. This includes more events than necessary; all others need no further
 /// check.
+#[deny(clippy::wildcard_enum_match_arm)]
 fn may_remove_administrator(policy: &Policy, event: &Event) -> bool {
-    match event {
-        Event::UserSuspended(_)
-        | Event::UserDeletionScheduled(_)
-        | Event::UserErased(_)
-        | Event::UserProfileChanged(_)
-        | Event::RoleDeleted(_)
-        | Event::GroupMemberRemoved(_)
-        | Event::GroupDeleted(_)
-        | Event::CredentialPasswordChanged(_) => true,
-        Event::RolePermissionsChanged(change) => change.removed.iter().any(Pattern::is_wildcard),
-        Event::GrantRevoked(revoked) => is_global(policy, revoked.grant),
-        Event::GrantEnded(ended) => is_global(policy, ended.grant),
-        _ => false,
+    match event.area() {
+        Area::User(UserEvent::Suspended(_))
+        | Area::User(UserEvent::DeletionScheduled(_))
+        | Area::User(UserEvent::Erased(_))
+        | Area::User(UserEvent::ProfileChanged(_))
+        | Area::Role(RoleEvent::Deleted(_))
+        | Area::Group(GroupEvent::MemberRemoved(_))
+        | Area::Group(GroupEvent::Deleted(_))
+        | Area::Credential(CredentialEvent::PasswordChanged(_)) => true,
+        Area::Role(RoleEvent::PermissionsChanged(change)) => change.removed.iter().any(Pattern::is_wildcard),
+        Area::Grant(GrantEvent::Revoked(revoked)) => is_global(policy, revoked.grant),
+        Area::Grant(GrantEvent::Ended(ended)) => is_global(policy, ended.grant),
+        Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_))
+        | Area::Group(
+            GroupEvent::Created(_)
+            | GroupEvent::Renamed(_)
+            | GroupEvent::SlugChanged(_)
+            | GroupEvent::ExternalIdChanged(_)
+            | GroupEvent::MemberAdded(_)
+            | GroupEvent::BuiltInCreated(_),
+        )
+        | Area::Grant(GrantEvent::Issued(_) | GrantEvent::Expired(_) | GrantEvent::KeysRemoved(_))
+        | Area::User(
+            UserEvent::Invited(_)
+            | UserEvent::Registered(_)
+            | UserEvent::Reactivated(_)
+            | UserEvent::DeletionCancelled(_),
+        )
+        | Area::Credential(
+            CredentialEvent::TokenIssued(_)
+            | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenRevoked(_)
+            | CredentialEvent::SessionEnded(_)
+            | CredentialEvent::SessionsEnded(_),
+        )
+        | Area::Ceiling(CeilingEvent::Set(_) | CeilingEvent::Removed(_))
+        | Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::Object(_)
+        | Area::Operations(_)
+        | Area::History(_)
+        | Area::Escalation(_)
+        | Area::Feature(_) => false,
     }
 }
 

@@ -8,7 +8,9 @@ use crate::{
     proof_demand::{ProofDemand, needs_proof, own_factors_refusal},
 };
 use charter_events::{
-    CeilingSet, Content, Effect, Eligibility, EscalationId, Event, Pattern, Scope, Subject,
+    AgentEvent, Area, CeilingEvent, CeilingSet, Content, Effect, Eligibility, EscalationEvent, EscalationId,
+    Event, FactorEvent, FeatureEvent, GrantEvent, GroupEvent, ModuleEvent, Pattern, RoleEvent, Scope,
+    Subject, Timestamp, UserEvent,
 };
 use charter_policy::{Caller, GrantView, Policy, privileged_keys_in};
 use std::collections::BTreeSet;
@@ -36,37 +38,127 @@ pub(crate) fn require_demanded_proof(
     })
 }
 
+#[deny(clippy::wildcard_enum_match_arm)]
 fn refusal_for_event(
     policy: &Policy,
     event: &Event,
     caller: &Caller,
     demands: &BTreeSet<ProofDemand>,
 ) -> Option<Refusal> {
+    match event.area() {
+        Area::Escalation(event) => refusal_for_escalation(policy, event, demands),
+        Area::Feature(event) => refusal_for_feature(event, caller, demands),
+        // `passes_privilege_on` judges the events that change access or credentials.
+        Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::Role(_)
+        | Area::Group(_)
+        | Area::Grant(_)
+        | Area::Object(_)
+        | Area::User(_)
+        | Area::Credential(_)
+        | Area::Operations(_)
+        | Area::History(_)
+        | Area::Ceiling(_) => None,
+    }
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn refusal_for_escalation(
+    policy: &Policy,
+    event: EscalationEvent<'_>,
+    demands: &BTreeSet<ProofDemand>,
+) -> Option<Refusal> {
     let demanded = |demand: ProofDemand| demands.contains(&demand).then(|| demand.refusal());
     let demands_proof =
         |id: EscalationId| policy.escalation(id).is_some_and(|known| known.request.rules.requires_proof);
     match event {
-        Event::EscalationRequested(e) if e.request.rules.requires_proof => {
+        EscalationEvent::Requested(e) if e.request.rules.requires_proof => {
             Some(needs_proof("to ask for this role"))
         }
-        Event::EscalationApproved(e) if demands_proof(e.escalation) => {
+        EscalationEvent::Approved(e) if demands_proof(e.escalation) => {
             Some(needs_proof("to approve this request"))
         }
-        Event::EscalationActivated(e) if demands_proof(e.escalation) => {
+        EscalationEvent::Activated(e) if demands_proof(e.escalation) => {
             Some(needs_proof("to activate this role"))
         }
-        Event::FactorAdded(_) => Some(own_factors_refusal()),
-        Event::FactorRemoved(e) if caller.user() == Some(e.user) => Some(own_factors_refusal()),
-        Event::FactorRemoved(_) => demanded(ProofDemand::Weakening),
-        Event::EligibilityGiven(e) => {
+        EscalationEvent::EligibilityGiven(e) => {
             demanded(ProofDemand::Weakening).filter(|_| avoids_a_demand(policy, &e.eligibility))
         }
-        Event::EligibilityWithdrawn(e) if policy.eligibility(e.eligibility)?.rules.requires_proof => {
+        EscalationEvent::EligibilityWithdrawn(e)
+            if policy.eligibility(e.eligibility)?.rules.requires_proof =>
+        {
             demanded(ProofDemand::Weakening)
         }
-        Event::ModuleInstalled(_) | Event::ModuleUpgraded(_) => demanded(ProofDemand::Module),
-        Event::AgentBootstrapIssued(_) => demanded(ProofDemand::Node),
-        _ => None,
+        EscalationEvent::Requested(_)
+        | EscalationEvent::Clamped(_)
+        | EscalationEvent::Denied(_)
+        | EscalationEvent::Approved(_)
+        | EscalationEvent::Activated(_)
+        | EscalationEvent::AlarmRaised(_)
+        | EscalationEvent::Extended(_)
+        | EscalationEvent::Revoked(_)
+        | EscalationEvent::Cancelled(_)
+        | EscalationEvent::Expired(_)
+        | EscalationEvent::Reviewed(_)
+        | EscalationEvent::EligibilityWithdrawn(_)
+        | EscalationEvent::Notified(_)
+        | EscalationEvent::DirectReported(_)
+        | EscalationEvent::DirectEnded(_)
+        | EscalationEvent::EndConfirmed(_)
+        | EscalationEvent::ClusterLinked(_) => None,
+    }
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn refusal_for_feature(
+    event: FeatureEvent<'_>,
+    caller: &Caller,
+    demands: &BTreeSet<ProofDemand>,
+) -> Option<Refusal> {
+    let demanded = |demand: ProofDemand| demands.contains(&demand).then(|| demand.refusal());
+    match event {
+        FeatureEvent::Factor(FactorEvent::Added(_)) => Some(own_factors_refusal()),
+        FeatureEvent::Factor(FactorEvent::Removed(e)) if caller.user() == Some(e.user) => {
+            Some(own_factors_refusal())
+        }
+        FeatureEvent::Factor(FactorEvent::Removed(_)) => demanded(ProofDemand::Weakening),
+        FeatureEvent::Module(ModuleEvent::Installed(_)) | FeatureEvent::Module(ModuleEvent::Upgraded(_)) => {
+            demanded(ProofDemand::Module)
+        }
+        FeatureEvent::Agent(AgentEvent::BootstrapIssued(_)) => demanded(ProofDemand::Node),
+        FeatureEvent::Module(
+            ModuleEvent::Assigned(_)
+            | ModuleEvent::Connected(_)
+            | ModuleEvent::Disconnected(_)
+            | ModuleEvent::Acted(_)
+            | ModuleEvent::UninstallRequested(_)
+            | ModuleEvent::UninstallRefused(_)
+            | ModuleEvent::UninstallAbandoned(_)
+            | ModuleEvent::DataDeleted(_)
+            | ModuleEvent::Uninstalled(_),
+        )
+        | FeatureEvent::Agent(
+            AgentEvent::Enrolled(_)
+            | AgentEvent::RotationRequested(_)
+            | AgentEvent::CredentialRotated(_)
+            | AgentEvent::SupersededCredentialUsed(_)
+            | AgentEvent::Connected(_)
+            | AgentEvent::JobQueued(_)
+            | AgentEvent::JobStarted(_)
+            | AgentEvent::JobProgressed(_)
+            | AgentEvent::JobFinished(_)
+            | AgentEvent::Disconnected(_)
+            | AgentEvent::FleetSuspended(_)
+            | AgentEvent::BootstrapRevoked(_)
+            | AgentEvent::CredentialRevoked(_)
+            | AgentEvent::Removed(_),
+        )
+        | FeatureEvent::App(_)
+        | FeatureEvent::Integration(_)
+        | FeatureEvent::AccessRequest(_)
+        | FeatureEvent::AccessReview(_)
+        | FeatureEvent::Home(_) => None,
     }
 }
 
@@ -80,33 +172,70 @@ fn avoids_a_demand(policy: &Policy, given: &Eligibility) -> bool {
 /// sign in to it for a fresh proof.
 fn passes_privilege_on(policy: &Policy, command: &Command, events: &[Event], ctx: &Context<'_>) -> bool {
     let is_privileged = |user| policy.is_privileged(user, ctx.now);
+    events.iter().any(|event| puts_privilege_in_force(policy, event, ctx.now))
+        || !subjects_given_privileges(policy, events, ctx.now).is_empty()
+        || opened_accounts(policy, command, events, ctx.caller).into_iter().any(is_privileged)
+}
+
+/// Whether an event makes a privileged permission usable, for example by lifting a suspension, a deny or a ceiling.
+#[deny(clippy::wildcard_enum_match_arm)]
+fn puts_privilege_in_force(policy: &Policy, event: &Event, now: Timestamp) -> bool {
+    let is_privileged = |user| policy.is_privileged(user, now);
     let denies_privilege = |grant: GrantView<'_>| {
-        grant.effect == Effect::Deny
-            && !grant.has_ended(ctx.now)
-            && !policy.privileged_keys_of(&grant).is_empty()
+        grant.effect == Effect::Deny && !grant.has_ended(now) && !policy.privileged_keys_of(&grant).is_empty()
     };
-    let caps_privilege = |ceiling: CeilingSet| {
-        let keys = items(ceiling.permissions.iter().flatten());
-        ceiling.scope == Scope::Global && keys.iter().flat_map(privileged_keys_in).next().is_some()
-    };
-    let puts_privilege_in_force = |event: &Event| match event {
-        Event::UserReactivated(e) => is_privileged(e.user),
-        Event::UserDeletionCancelled(e) => is_privileged(e.user),
-        Event::GrantRevoked(e) => policy.grant(e.grant).is_some_and(denies_privilege),
-        Event::GrantEnded(e) => policy.grant(e.grant).is_some_and(denies_privilege),
-        Event::GroupMemberRemoved(e) => {
+    match event.area() {
+        Area::User(UserEvent::Reactivated(e)) => is_privileged(e.user),
+        Area::User(UserEvent::DeletionCancelled(e)) => is_privileged(e.user),
+        Area::Grant(GrantEvent::Revoked(e)) => policy.grant(e.grant).is_some_and(denies_privilege),
+        Area::Grant(GrantEvent::Ended(e)) => policy.grant(e.grant).is_some_and(denies_privilege),
+        Area::Group(GroupEvent::MemberRemoved(e)) => {
             policy.grants_at_for(Scope::Global, Subject::Group(e.group)).any(denies_privilege)
                 || policy.ceilings_binding(e.group).any(caps_privilege)
         }
-        Event::GroupMemberAdded(e) => policy.ceilings_excepting(e.group).any(caps_privilege),
-        Event::CeilingSet(e) => policy.ceiling(e.ceiling).is_some_and(caps_privilege),
-        Event::CeilingRemoved(e) => policy.ceiling(e.ceiling).is_some_and(caps_privilege),
-        Event::GrantIssued(e) => e.scope == Scope::Global && has_privileged_wildcard(policy, &e.content),
-        _ => false,
-    };
-    events.iter().any(puts_privilege_in_force)
-        || !subjects_given_privileges(policy, events, ctx.now).is_empty()
-        || opened_accounts(policy, command, events, ctx.caller).into_iter().any(is_privileged)
+        Area::Group(GroupEvent::MemberAdded(e)) => policy.ceilings_excepting(e.group).any(caps_privilege),
+        Area::Ceiling(CeilingEvent::Set(e)) => policy.ceiling(e.ceiling).is_some_and(caps_privilege),
+        Area::Ceiling(CeilingEvent::Removed(e)) => policy.ceiling(e.ceiling).is_some_and(caps_privilege),
+        Area::Grant(GrantEvent::Issued(e)) => {
+            e.scope == Scope::Global && has_privileged_wildcard(policy, &e.content)
+        }
+        Area::Role(
+            RoleEvent::Created(_)
+            | RoleEvent::Renamed(_)
+            | RoleEvent::PermissionsChanged(_)
+            | RoleEvent::Deleted(_),
+        )
+        | Area::Group(
+            GroupEvent::Created(_)
+            | GroupEvent::Renamed(_)
+            | GroupEvent::SlugChanged(_)
+            | GroupEvent::ExternalIdChanged(_)
+            | GroupEvent::Deleted(_)
+            | GroupEvent::BuiltInCreated(_),
+        )
+        | Area::Grant(GrantEvent::Expired(_) | GrantEvent::KeysRemoved(_))
+        | Area::User(
+            UserEvent::Invited(_)
+            | UserEvent::Registered(_)
+            | UserEvent::ProfileChanged(_)
+            | UserEvent::Suspended(_)
+            | UserEvent::DeletionScheduled(_)
+            | UserEvent::Erased(_),
+        )
+        | Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::Object(_)
+        | Area::Credential(_)
+        | Area::Operations(_)
+        | Area::History(_)
+        | Area::Escalation(_)
+        | Area::Feature(_) => false,
+    }
+}
+
+fn caps_privilege(ceiling: CeilingSet) -> bool {
+    let keys = items(ceiling.permissions.iter().flatten());
+    ceiling.scope == Scope::Global && keys.iter().flat_map(privileged_keys_in).next().is_some()
 }
 
 /// Using an eligibility is no gain, but an escalation to a role with such a wildcard still needs a proof.

@@ -7,8 +7,9 @@
 use super::folders;
 use crate::{Code, Command, Context, Guard, Refusal, delegation::require_administrator};
 use charter_events::{
-    Area, Content, Eligibility, Event, GrantIssued, GroupMemberAdded, ProfileField, Scope, Slug, Subject,
-    UserId, UserKind, UserProfileChanged,
+    Area, CeilingEvent, Content, CredentialEvent, Eligibility, EscalationEvent, Event, FeatureEvent,
+    GrantEvent, GrantIssued, GroupEvent, GroupMemberAdded, ModuleEvent, ProfileField, RoleEvent, Scope, Slug,
+    Subject, UserEvent, UserId, UserKind, UserProfileChanged,
 };
 use charter_policy::{Integration, Policy, RequiredDuration};
 
@@ -20,17 +21,93 @@ pub(super) fn require_respected(policy: &Policy, events: &[Event], ctx: &Context
         }
         require_name_free(policy, event, ctx)?;
         require_may_change_service(policy, event, ctx)?;
-        ctx.guard(Guard::IntegrationResourcesStayInside, || match event {
-            Event::GrantIssued(e) => require_grant_inside(policy, e, events),
-            Event::GroupMemberAdded(e) => require_group_fits(policy, e),
-            Event::EligibilityGiven(e) => require_no_part_in(policy, &e.eligibility),
-            Event::UserProfileChanged(e) if opens_account(e) => require_no_own_user(policy, e.user),
-            Event::CredentialPasswordChanged(e) if e.has_password => require_no_own_user(policy, e.user),
-            Event::CredentialTokenIssued(e) => require_no_own_user(policy, e.user),
-            _ => Ok(()),
-        })?;
+        ctx.guard(Guard::IntegrationResourcesStayInside, || require_resources_inside(policy, event, events))?;
     }
     Ok(())
+}
+
+/// Refuses an event that uses a user, group or role of an integration outside that integration.
+#[deny(clippy::wildcard_enum_match_arm)]
+fn require_resources_inside(policy: &Policy, event: &Event, events: &[Event]) -> Result<(), Refusal> {
+    match event.area() {
+        Area::Grant(GrantEvent::Issued(e)) => require_grant_inside(policy, e, events),
+        Area::Group(GroupEvent::MemberAdded(e)) => require_group_fits(policy, e),
+        Area::User(UserEvent::ProfileChanged(e)) if opens_account(e) => require_no_own_user(policy, e.user),
+        Area::Credential(CredentialEvent::PasswordChanged(e)) if e.has_password => {
+            require_no_own_user(policy, e.user)
+        }
+        Area::Credential(CredentialEvent::TokenIssued(e)) => require_no_own_user(policy, e.user),
+        Area::Escalation(event) => require_no_part_in_escalation(policy, event),
+        Area::Role(
+            RoleEvent::Created(_)
+            | RoleEvent::Renamed(_)
+            | RoleEvent::PermissionsChanged(_)
+            | RoleEvent::Deleted(_),
+        )
+        | Area::Group(
+            GroupEvent::Created(_)
+            | GroupEvent::Renamed(_)
+            | GroupEvent::SlugChanged(_)
+            | GroupEvent::ExternalIdChanged(_)
+            | GroupEvent::MemberRemoved(_)
+            | GroupEvent::Deleted(_)
+            | GroupEvent::BuiltInCreated(_),
+        )
+        | Area::Grant(
+            GrantEvent::Revoked(_)
+            | GrantEvent::Ended(_)
+            | GrantEvent::Expired(_)
+            | GrantEvent::KeysRemoved(_),
+        )
+        | Area::User(
+            UserEvent::Invited(_)
+            | UserEvent::Registered(_)
+            | UserEvent::ProfileChanged(_)
+            | UserEvent::Suspended(_)
+            | UserEvent::Reactivated(_)
+            | UserEvent::DeletionScheduled(_)
+            | UserEvent::DeletionCancelled(_)
+            | UserEvent::Erased(_),
+        )
+        | Area::Credential(
+            CredentialEvent::PasswordChanged(_)
+            | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenRevoked(_)
+            | CredentialEvent::SessionEnded(_)
+            | CredentialEvent::SessionsEnded(_),
+        )
+        | Area::Ceiling(CeilingEvent::Set(_) | CeilingEvent::Removed(_))
+        | Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::Object(_)
+        | Area::Operations(_)
+        | Area::History(_)
+        | Area::Feature(_) => Ok(()),
+    }
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn require_no_part_in_escalation(policy: &Policy, event: EscalationEvent<'_>) -> Result<(), Refusal> {
+    match event {
+        EscalationEvent::EligibilityGiven(e) => require_no_part_in(policy, &e.eligibility),
+        EscalationEvent::Requested(_)
+        | EscalationEvent::Clamped(_)
+        | EscalationEvent::Denied(_)
+        | EscalationEvent::Approved(_)
+        | EscalationEvent::Activated(_)
+        | EscalationEvent::AlarmRaised(_)
+        | EscalationEvent::Extended(_)
+        | EscalationEvent::Revoked(_)
+        | EscalationEvent::Cancelled(_)
+        | EscalationEvent::Expired(_)
+        | EscalationEvent::Reviewed(_)
+        | EscalationEvent::EligibilityWithdrawn(_)
+        | EscalationEvent::Notified(_)
+        | EscalationEvent::DirectReported(_)
+        | EscalationEvent::DirectEnded(_)
+        | EscalationEvent::EndConfirmed(_)
+        | EscalationEvent::ClusterLinked(_) => Ok(()),
+    }
 }
 
 /// Judges what events don't tell: a reset link writes none, and other commands revoke tokens as a consequence.
@@ -62,6 +139,7 @@ fn is_same(one: &Integration, other: Option<&Integration>) -> bool {
 }
 
 /// A module can't have the namespace of an integration, and no other caller takes a slug from its space.
+#[deny(clippy::wildcard_enum_match_arm)]
 fn require_name_free(policy: &Policy, event: &Event, ctx: &Context<'_>) -> Result<(), Refusal> {
     let require_slug = |slug: &Slug, owner: Option<&Integration>| match policy
         .integrations()
@@ -73,26 +151,96 @@ fn require_name_free(policy: &Policy, event: &Event, ctx: &Context<'_>) -> Resul
         }
         None => Ok(()),
     };
-    match event {
-        Event::GroupCreated(e) => require_slug(&e.slug, policy.integration_of_caller(ctx.caller)),
-        Event::RoleCreated(e) => require_slug(&e.slug, policy.integration_of_caller(ctx.caller)),
-        Event::GroupSlugChanged(e) => require_slug(&e.slug, policy.integration_of_group(e.group)),
-        Event::ModuleInstalled(e) if policy.integration(e.module.as_str()).is_some() => {
+    match event.area() {
+        Area::Group(GroupEvent::Created(e)) => {
+            require_slug(&e.slug, policy.integration_of_caller(ctx.caller))
+        }
+        Area::Role(RoleEvent::Created(e)) => require_slug(&e.slug, policy.integration_of_caller(ctx.caller)),
+        Area::Group(GroupEvent::SlugChanged(e)) => {
+            require_slug(&e.slug, policy.integration_of_group(e.group))
+        }
+        Area::Feature(FeatureEvent::Module(ModuleEvent::Installed(e)))
+            if policy.integration(e.module.as_str()).is_some() =>
+        {
             Err(Refusal::new(Code::InUse, format!("the namespace `{}` belongs to an integration", e.module)))
         }
-        _ => Ok(()),
+        Area::Role(RoleEvent::Renamed(_) | RoleEvent::PermissionsChanged(_) | RoleEvent::Deleted(_))
+        | Area::Group(
+            GroupEvent::Renamed(_)
+            | GroupEvent::ExternalIdChanged(_)
+            | GroupEvent::MemberAdded(_)
+            | GroupEvent::MemberRemoved(_)
+            | GroupEvent::Deleted(_)
+            | GroupEvent::BuiltInCreated(_),
+        )
+        | Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::Grant(_)
+        | Area::Object(_)
+        | Area::User(_)
+        | Area::Credential(_)
+        | Area::Operations(_)
+        | Area::History(_)
+        | Area::Ceiling(_)
+        | Area::Escalation(_)
+        | Area::Feature(
+            FeatureEvent::Module(
+                ModuleEvent::Installed(_)
+                | ModuleEvent::Upgraded(_)
+                | ModuleEvent::Assigned(_)
+                | ModuleEvent::Connected(_)
+                | ModuleEvent::Disconnected(_)
+                | ModuleEvent::Acted(_)
+                | ModuleEvent::UninstallRequested(_)
+                | ModuleEvent::UninstallRefused(_)
+                | ModuleEvent::UninstallAbandoned(_)
+                | ModuleEvent::DataDeleted(_)
+                | ModuleEvent::Uninstalled(_),
+            )
+            | FeatureEvent::Agent(_)
+            | FeatureEvent::App(_)
+            | FeatureEvent::Integration(_)
+            | FeatureEvent::AccessRequest(_)
+            | FeatureEvent::Factor(_)
+            | FeatureEvent::AccessReview(_)
+            | FeatureEvent::Home(_),
+        ) => Ok(()),
     }
 }
 
 /// The service has no grants, so the guards that compare what a caller holds would let every help desk pass.
+#[deny(clippy::wildcard_enum_match_arm)]
 fn require_may_change_service(policy: &Policy, event: &Event, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let (user, ends_service) = match event {
-        Event::UserProfileChanged(e) => (e.user, e.kind != UserKind::Service),
-        Event::UserDeletionScheduled(e) => (e.user, true),
-        Event::UserSuspended(e) => (e.user, false),
-        Event::UserReactivated(e) => (e.user, false),
-        Event::CredentialTokenIssued(e) => (e.user, false),
-        _ => return Ok(()),
+    let (user, ends_service) = match event.area() {
+        Area::User(UserEvent::ProfileChanged(e)) => (e.user, e.kind != UserKind::Service),
+        Area::User(UserEvent::DeletionScheduled(e)) => (e.user, true),
+        Area::User(UserEvent::Suspended(e)) => (e.user, false),
+        Area::User(UserEvent::Reactivated(e)) => (e.user, false),
+        Area::Credential(CredentialEvent::TokenIssued(e)) => (e.user, false),
+        Area::User(
+            UserEvent::Invited(_)
+            | UserEvent::Registered(_)
+            | UserEvent::DeletionCancelled(_)
+            | UserEvent::Erased(_),
+        )
+        | Area::Credential(
+            CredentialEvent::PasswordChanged(_)
+            | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenRevoked(_)
+            | CredentialEvent::SessionEnded(_)
+            | CredentialEvent::SessionsEnded(_),
+        )
+        | Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::Role(_)
+        | Area::Group(_)
+        | Area::Grant(_)
+        | Area::Object(_)
+        | Area::Operations(_)
+        | Area::History(_)
+        | Area::Ceiling(_)
+        | Area::Escalation(_)
+        | Area::Feature(_) => return Ok(()),
     };
     let Some(integration) = policy.integration_of_service(user) else { return Ok(()) };
     let name = &integration.name;

@@ -7,8 +7,9 @@ use crate::{
     user_budgets::UserBudgets,
 };
 use charter_events::{
-    Actor, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationRevoked, Event, GrantId,
-    GrantRevoked, ProfileField, Scope, UserId,
+    Actor, Area, CeilingEvent, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationEvent,
+    EscalationRevoked, Event, GrantEvent, GrantId, GrantRevoked, GroupEvent, ObjectEvent, ProfileField,
+    RoleEvent, Scope, UserEvent, UserId,
 };
 use charter_policy::{Caller, Escalation, EscalationState, GrantView, Policy, RequiredDuration};
 use std::collections::BTreeSet;
@@ -166,6 +167,7 @@ const fn deleted(event: &Event) -> Option<Uuid> {
     }
 }
 
+#[deny(clippy::wildcard_enum_match_arm)]
 fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
     // A user who made themselves eligible keeps the escalation only while other grants give them its role. So while
     // such an escalation is open, every event that could take a role away needs a check.
@@ -174,22 +176,73 @@ fn may_remove_basis(before: &Policy, events: &[Event]) -> bool {
     let has_one_below_folder = || {
         before.unfinished_escalations().any(|escalation| escalation.eligible_on != escalation.request.scope)
     };
-    events.iter().any(|event| match event {
-        Event::GrantRevoked(e) => before.is_escalation_grant(e.grant) || has_self_given(),
-        Event::GrantIssued(e) if e.effect == Effect::Deny => has_self_given() || has_one_below_folder(),
-        Event::GroupMemberAdded(_) | Event::ObjectMoved(_) | Event::ObjectInheritanceChanged(_) => {
+    events.iter().any(|event| match event.area() {
+        Area::Grant(GrantEvent::Revoked(e)) => before.is_escalation_grant(e.grant) || has_self_given(),
+        Area::Grant(GrantEvent::Issued(e)) if e.effect == Effect::Deny => {
             has_self_given() || has_one_below_folder()
         }
-        Event::CeilingSet(_) => has_self_given(),
-        Event::GrantEnded(_)
-        | Event::UserSuspended(_)
-        | Event::UserDeletionScheduled(_)
-        | Event::GroupMemberRemoved(_)
-        | Event::RolePermissionsChanged(_)
-        | Event::EligibilityWithdrawn(_)
-        | Event::EscalationRevoked(_) => true,
-        event => deleted(event).is_some(),
+        Area::Group(GroupEvent::MemberAdded(_))
+        | Area::Object(ObjectEvent::Moved(_))
+        | Area::Object(ObjectEvent::InheritanceChanged(_)) => has_self_given() || has_one_below_folder(),
+        Area::Ceiling(CeilingEvent::Set(_)) => has_self_given(),
+        Area::Grant(GrantEvent::Ended(_))
+        | Area::User(UserEvent::Suspended(_))
+        | Area::User(UserEvent::DeletionScheduled(_))
+        | Area::Group(GroupEvent::MemberRemoved(_))
+        | Area::Role(RoleEvent::PermissionsChanged(_))
+        | Area::Role(RoleEvent::Deleted(_))
+        | Area::Group(GroupEvent::Deleted(_))
+        | Area::Object(ObjectEvent::Deleted(_))
+        | Area::User(UserEvent::Erased(_)) => true,
+        Area::Escalation(event) => is_withdrawal_or_revocation(event),
+        Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_))
+        | Area::Group(
+            GroupEvent::Created(_)
+            | GroupEvent::Renamed(_)
+            | GroupEvent::SlugChanged(_)
+            | GroupEvent::ExternalIdChanged(_)
+            | GroupEvent::BuiltInCreated(_),
+        )
+        | Area::Grant(GrantEvent::Issued(_) | GrantEvent::Expired(_) | GrantEvent::KeysRemoved(_))
+        | Area::Object(ObjectEvent::Created(_) | ObjectEvent::Renamed(_) | ObjectEvent::Transferred(_))
+        | Area::User(
+            UserEvent::Invited(_)
+            | UserEvent::Registered(_)
+            | UserEvent::ProfileChanged(_)
+            | UserEvent::Reactivated(_)
+            | UserEvent::DeletionCancelled(_),
+        )
+        | Area::Ceiling(CeilingEvent::Removed(_))
+        | Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::Credential(_)
+        | Area::Operations(_)
+        | Area::History(_)
+        | Area::Feature(_) => false,
     })
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn is_withdrawal_or_revocation(event: EscalationEvent<'_>) -> bool {
+    match event {
+        EscalationEvent::EligibilityWithdrawn(_) | EscalationEvent::Revoked(_) => true,
+        EscalationEvent::EligibilityGiven(_)
+        | EscalationEvent::Requested(_)
+        | EscalationEvent::Clamped(_)
+        | EscalationEvent::Denied(_)
+        | EscalationEvent::Approved(_)
+        | EscalationEvent::Activated(_)
+        | EscalationEvent::AlarmRaised(_)
+        | EscalationEvent::Extended(_)
+        | EscalationEvent::Cancelled(_)
+        | EscalationEvent::Expired(_)
+        | EscalationEvent::Reviewed(_)
+        | EscalationEvent::Notified(_)
+        | EscalationEvent::DirectReported(_)
+        | EscalationEvent::DirectEnded(_)
+        | EscalationEvent::EndConfirmed(_)
+        | EscalationEvent::ClusterLinked(_) => false,
+    }
 }
 
 fn is_self_given(policy: &Policy, escalation: &Escalation) -> bool {

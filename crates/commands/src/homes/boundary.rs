@@ -7,7 +7,11 @@ use crate::{
     Code, Refusal,
     delegation::{home_of_subject, uses_of_scope},
 };
-use charter_events::{CeilingSet, Content, Event, GroupId, ObjectId, ObjectMoved, Scope};
+use charter_events::{
+    AccessRequestEvent, Area, CeilingEvent, CeilingSet, Content, EscalationEvent, Event, FeatureEvent,
+    GrantEvent, GroupEvent, GroupId, HomeEvent, IntegrationEvent, ObjectEvent, ObjectId, ObjectMoved,
+    RoleEvent, Scope,
+};
 use charter_policy::{ContentView, GrantView, Policy};
 
 /// Judges the events of one command without steps.
@@ -18,36 +22,130 @@ pub(crate) fn require_homes_respected(policy: &Policy, events: &[Event]) -> Resu
     events.iter().try_for_each(|event| require_respected_by(policy, event))
 }
 
+#[deny(clippy::wildcard_enum_match_arm)]
 fn require_respected_by(policy: &Policy, event: &Event) -> Result<(), Refusal> {
-    let require_groups = |field, groups: &[GroupId], scope| {
-        groups.iter().try_for_each(|group| require_inside(policy, field, policy.home_of_group(*group), scope))
-    };
-    let require_content = |content: &Content, scope| match content {
-        Content::Role(role) => require_inside(policy, "role", policy.home_of_role(*role), scope),
-        Content::Keys(_) => Ok(()),
-    };
-    match event {
-        Event::GrantIssued(e) => {
+    match event.area() {
+        Area::Grant(GrantEvent::Issued(e)) => {
             require_inside(policy, "subject", home_of_subject(policy, e.subject), e.scope)?;
-            require_content(&e.content, e.scope)
+            require_content(policy, &e.content, e.scope)
         }
-        Event::EligibilityGiven(e) => {
+        Area::Ceiling(CeilingEvent::Set(e)) => {
+            require_groups(policy, "binds", e.binds.as_deref().unwrap_or_default(), e.scope)?;
+            require_groups(policy, "excepts", &e.excepts, e.scope)
+        }
+        Area::Object(ObjectEvent::Moved(e)) => require_nothing_carried_out(policy, e),
+        Area::Escalation(event) => require_respected_by_escalation(policy, event),
+        Area::Feature(event) => require_respected_by_feature(policy, event),
+        Area::Role(
+            RoleEvent::Created(_)
+            | RoleEvent::Renamed(_)
+            | RoleEvent::PermissionsChanged(_)
+            | RoleEvent::Deleted(_),
+        )
+        | Area::Group(
+            GroupEvent::Created(_)
+            | GroupEvent::Renamed(_)
+            | GroupEvent::SlugChanged(_)
+            | GroupEvent::ExternalIdChanged(_)
+            | GroupEvent::MemberAdded(_)
+            | GroupEvent::MemberRemoved(_)
+            | GroupEvent::Deleted(_)
+            | GroupEvent::BuiltInCreated(_),
+        )
+        | Area::Grant(
+            GrantEvent::Revoked(_)
+            | GrantEvent::Ended(_)
+            | GrantEvent::Expired(_)
+            | GrantEvent::KeysRemoved(_),
+        )
+        | Area::Object(
+            ObjectEvent::Created(_)
+            | ObjectEvent::Renamed(_)
+            | ObjectEvent::Transferred(_)
+            | ObjectEvent::InheritanceChanged(_)
+            | ObjectEvent::Deleted(_),
+        )
+        | Area::Ceiling(CeilingEvent::Removed(_))
+        | Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::User(_)
+        | Area::Credential(_)
+        | Area::Operations(_)
+        | Area::History(_) => Ok(()),
+    }
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn require_respected_by_escalation(policy: &Policy, event: EscalationEvent<'_>) -> Result<(), Refusal> {
+    match event {
+        EscalationEvent::EligibilityGiven(e) => {
             let given = &e.eligibility;
             require_inside(policy, "subject", home_of_subject(policy, given.subject), given.scope)?;
-            require_content(&Content::Role(given.role), given.scope)?;
-            require_groups("approvers", given.rules.approvers.as_slice(), given.scope)
+            require_content(policy, &Content::Role(given.role), given.scope)?;
+            require_groups(policy, "approvers", given.rules.approvers.as_slice(), given.scope)
         }
-        Event::CeilingSet(e) => {
-            require_groups("binds", e.binds.as_deref().unwrap_or_default(), e.scope)?;
-            require_groups("excepts", &e.excepts, e.scope)
+        EscalationEvent::Requested(_)
+        | EscalationEvent::Clamped(_)
+        | EscalationEvent::Denied(_)
+        | EscalationEvent::Approved(_)
+        | EscalationEvent::Activated(_)
+        | EscalationEvent::AlarmRaised(_)
+        | EscalationEvent::Extended(_)
+        | EscalationEvent::Revoked(_)
+        | EscalationEvent::Cancelled(_)
+        | EscalationEvent::Expired(_)
+        | EscalationEvent::Reviewed(_)
+        | EscalationEvent::EligibilityWithdrawn(_)
+        | EscalationEvent::Notified(_)
+        | EscalationEvent::DirectReported(_)
+        | EscalationEvent::DirectEnded(_)
+        | EscalationEvent::EndConfirmed(_)
+        | EscalationEvent::ClusterLinked(_) => Ok(()),
+    }
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn require_respected_by_feature(policy: &Policy, event: FeatureEvent<'_>) -> Result<(), Refusal> {
+    match event {
+        FeatureEvent::AccessRequest(AccessRequestEvent::Opened(e)) if !e.is_hidden => {
+            e.object.map_or(Ok(()), |object| require_content(policy, &e.content, Scope::Object(object)))
         }
-        Event::AccessRequestOpened(e) if !e.is_hidden => {
-            e.object.map_or(Ok(()), |object| require_content(&e.content, Scope::Object(object)))
+        FeatureEvent::Integration(IntegrationEvent::Created(e)) => {
+            require_groups(policy, "acts_for", &e.acts_for, Scope::Global)
         }
-        Event::IntegrationCreated(e) => require_groups("acts_for", &e.acts_for, Scope::Global),
-        Event::IntegrationChanged(e) => require_groups("acts_for", &e.acts_for, Scope::Global),
-        Event::ObjectMoved(e) => require_nothing_carried_out(policy, e),
-        _ => Ok(()),
+        FeatureEvent::Integration(IntegrationEvent::Changed(e)) => {
+            require_groups(policy, "acts_for", &e.acts_for, Scope::Global)
+        }
+        FeatureEvent::Integration(
+            IntegrationEvent::ResourceAdded(_)
+            | IntegrationEvent::Acted(_)
+            | IntegrationEvent::RemovalStarted(_)
+            | IntegrationEvent::Removed(_),
+        )
+        | FeatureEvent::AccessRequest(
+            AccessRequestEvent::Opened(_)
+            | AccessRequestEvent::Granted(_)
+            | AccessRequestEvent::Declined(_)
+            | AccessRequestEvent::Withdrawn(_)
+            | AccessRequestEvent::Lapsed(_),
+        )
+        | FeatureEvent::Home(HomeEvent::Declared(_))
+        | FeatureEvent::Module(_)
+        | FeatureEvent::Agent(_)
+        | FeatureEvent::App(_)
+        | FeatureEvent::Factor(_)
+        | FeatureEvent::AccessReview(_) => Ok(()),
+    }
+}
+
+fn require_groups(policy: &Policy, field: &str, groups: &[GroupId], scope: Scope) -> Result<(), Refusal> {
+    groups.iter().try_for_each(|group| require_inside(policy, field, policy.home_of_group(*group), scope))
+}
+
+fn require_content(policy: &Policy, content: &Content, scope: Scope) -> Result<(), Refusal> {
+    match content {
+        Content::Role(role) => require_inside(policy, "role", policy.home_of_role(*role), scope),
+        Content::Keys(_) => Ok(()),
     }
 }
 

@@ -5,7 +5,10 @@ use crate::{
     delegation::{items, uses_of_role},
     last_administrator::policy_after,
 };
-use charter_events::{Content, Effect, Event, GrantId, Pattern, RoleId, Scope, Subject, Timestamp, UserId};
+use charter_events::{
+    Area, Content, Effect, EscalationEvent, Event, GrantEvent, GrantId, GroupEvent, Pattern, RoleEvent,
+    RoleId, Scope, Subject, Timestamp, UserId,
+};
 use charter_policy::{Caller, Policy, Privilege, potential_grants, privileged_keys_in};
 use std::collections::BTreeSet;
 
@@ -49,6 +52,7 @@ fn needs_handover(user: UserId, caller: &Caller) -> Refusal {
 
 /// Returns the users and groups to whom the events of one step give a privileged permission, which they may have had
 /// already. The grant of an escalation is left out, because its eligibility was the gain.
+#[deny(clippy::wildcard_enum_match_arm)]
 pub(crate) fn subjects_given_privileges(
     before: &Policy,
     events: &[Event],
@@ -56,32 +60,89 @@ pub(crate) fn subjects_given_privileges(
 ) -> BTreeSet<Subject> {
     let mut subjects = BTreeSet::new();
     for event in events {
-        match event {
-            Event::GrantIssued(e) if e.scope == Scope::Global && e.effect == Effect::Allow => {
+        match event.area() {
+            Area::Grant(GrantEvent::Issued(e)) if e.scope == Scope::Global && e.effect == Effect::Allow => {
                 let is_privileged = match &e.content {
                     Content::Role(role) => is_privileged_role(before, *role),
                     Content::Keys(keys) => has_privileged_key(&items(keys)),
                 };
                 subjects.extend((is_privileged && !begins_escalation(events, e.grant)).then_some(e.subject));
             }
-            Event::EligibilityGiven(e) => {
-                let grants = potential_grants(&e.eligibility);
-                let privileged = grants.filter(|grant| !before.privileged_keys_of(grant).is_empty());
-                subjects.extend(privileged.map(|grant| grant.subject));
-            }
-            Event::GroupMemberAdded(e) if !before.privileges_of(Subject::Group(e.group), now).is_empty() => {
+            Area::Group(GroupEvent::MemberAdded(e))
+                if !before.privileges_of(Subject::Group(e.group), now).is_empty() =>
+            {
                 subjects.insert(Subject::User(e.user));
             }
-            Event::RolePermissionsChanged(e) if has_privileged_key(&e.added) => {
+            Area::Role(RoleEvent::PermissionsChanged(e)) if has_privileged_key(&e.added) => {
                 let grants = uses_of_role(before, e.role);
                 let platform_wide =
                     grants.filter(|grant| grant.scope == Scope::Global && !grant.has_ended(now));
                 subjects.extend(platform_wide.map(|grant| grant.subject));
             }
-            _ => {}
+            Area::Escalation(event) => subjects.extend(subjects_made_eligible(before, event)),
+            Area::Role(
+                RoleEvent::Created(_)
+                | RoleEvent::Renamed(_)
+                | RoleEvent::PermissionsChanged(_)
+                | RoleEvent::Deleted(_),
+            )
+            | Area::Group(
+                GroupEvent::Created(_)
+                | GroupEvent::Renamed(_)
+                | GroupEvent::SlugChanged(_)
+                | GroupEvent::ExternalIdChanged(_)
+                | GroupEvent::MemberAdded(_)
+                | GroupEvent::MemberRemoved(_)
+                | GroupEvent::Deleted(_)
+                | GroupEvent::BuiltInCreated(_),
+            )
+            | Area::Grant(
+                GrantEvent::Issued(_)
+                | GrantEvent::Revoked(_)
+                | GrantEvent::Ended(_)
+                | GrantEvent::Expired(_)
+                | GrantEvent::KeysRemoved(_),
+            )
+            | Area::Installation(_)
+            | Area::Catalog(_)
+            | Area::Object(_)
+            | Area::User(_)
+            | Area::Credential(_)
+            | Area::Operations(_)
+            | Area::History(_)
+            | Area::Ceiling(_)
+            | Area::Feature(_) => {}
         }
     }
     subjects
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn subjects_made_eligible(before: &Policy, event: EscalationEvent<'_>) -> Vec<Subject> {
+    match event {
+        EscalationEvent::EligibilityGiven(e) => {
+            let grants = potential_grants(&e.eligibility);
+            let privileged = grants.filter(|grant| !before.privileged_keys_of(grant).is_empty());
+            privileged.map(|grant| grant.subject).collect()
+        }
+        EscalationEvent::Requested(_)
+        | EscalationEvent::Clamped(_)
+        | EscalationEvent::Denied(_)
+        | EscalationEvent::Approved(_)
+        | EscalationEvent::Activated(_)
+        | EscalationEvent::AlarmRaised(_)
+        | EscalationEvent::Extended(_)
+        | EscalationEvent::Revoked(_)
+        | EscalationEvent::Cancelled(_)
+        | EscalationEvent::Expired(_)
+        | EscalationEvent::Reviewed(_)
+        | EscalationEvent::EligibilityWithdrawn(_)
+        | EscalationEvent::Notified(_)
+        | EscalationEvent::DirectReported(_)
+        | EscalationEvent::DirectEnded(_)
+        | EscalationEvent::EndConfirmed(_)
+        | EscalationEvent::ClusterLinked(_) => Vec::new(),
+    }
 }
 
 fn begins_escalation(events: &[Event], grant: GrantId) -> bool {

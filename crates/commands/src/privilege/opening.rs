@@ -1,7 +1,10 @@
 //! Which accounts a command opens to its caller, and who may open a privileged account.
 
 use crate::{Code, Command, Context, Guard, Refusal};
-use charter_events::{Event, ProfileField, Timestamp, UserId, UserKind, UserProfileChanged};
+use charter_events::{
+    Area, CredentialEvent, Event, FactorEvent, FeatureEvent, ProfileField, Timestamp, UserEvent, UserId,
+    UserKind, UserProfileChanged,
+};
 use charter_policy::{Caller, Policy, UserStatus};
 
 /// The control plane is trusted, because access to the host is access to everything.
@@ -40,13 +43,54 @@ pub(crate) fn opened_accounts(
         Command::RenewInvitation(command) => Some(command.user),
         _ => None,
     };
-    let opened = events.iter().filter_map(|event| match event {
-        Event::CredentialPasswordChanged(e) if e.has_password => Some(e.user),
-        Event::CredentialTokenIssued(e) => Some(e.user),
-        Event::UserProfileChanged(e) if sets_way_in(policy, e) => Some(e.user),
-        _ => None,
-    });
+    let opened = events.iter().filter_map(|event| account_opened_by(policy, event));
     opened.chain(with_link).filter(|user| caller.user() != Some(*user)).collect()
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn account_opened_by(policy: &Policy, event: &Event) -> Option<UserId> {
+    match event.area() {
+        Area::Credential(CredentialEvent::PasswordChanged(e)) if e.has_password => Some(e.user),
+        Area::Credential(CredentialEvent::TokenIssued(e)) => Some(e.user),
+        Area::User(UserEvent::ProfileChanged(e)) if sets_way_in(policy, e) => Some(e.user),
+        Area::User(
+            UserEvent::Invited(_)
+            | UserEvent::Registered(_)
+            | UserEvent::ProfileChanged(_)
+            | UserEvent::Suspended(_)
+            | UserEvent::Reactivated(_)
+            | UserEvent::DeletionScheduled(_)
+            | UserEvent::DeletionCancelled(_)
+            | UserEvent::Erased(_),
+        )
+        | Area::Credential(
+            CredentialEvent::PasswordChanged(_)
+            | CredentialEvent::TokenRenewed(_)
+            | CredentialEvent::TokenRevoked(_)
+            | CredentialEvent::SessionEnded(_)
+            | CredentialEvent::SessionsEnded(_),
+        )
+        | Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::Role(_)
+        | Area::Group(_)
+        | Area::Grant(_)
+        | Area::Object(_)
+        | Area::Operations(_)
+        | Area::History(_)
+        | Area::Ceiling(_)
+        | Area::Escalation(_)
+        | Area::Feature(
+            FeatureEvent::Factor(FactorEvent::Added(_) | FactorEvent::Removed(_))
+            | FeatureEvent::Module(_)
+            | FeatureEvent::Agent(_)
+            | FeatureEvent::App(_)
+            | FeatureEvent::Integration(_)
+            | FeatureEvent::AccessRequest(_)
+            | FeatureEvent::AccessReview(_)
+            | FeatureEvent::Home(_),
+        ) => None,
+    }
 }
 
 fn sets_way_in(policy: &Policy, change: &UserProfileChanged) -> bool {
