@@ -1,95 +1,28 @@
 //! The catalog of the control plane itself: its permissions, its object types, and the roles of new installations.
 //!
-//! It is declared only here. It enters the log when an installation is created, and at start when the revision of this
-//! build is higher than the logged one.
+//! The permissions come from [`CorePermission`]. The catalog enters the log when an installation is created, and at
+//! start when the revision of this build is higher than the logged one.
 
 use crate::refusal::{Code, Refusal};
 use charter_events::{
-    AliasDefinition, ObjectType, ObjectTypeDefinition, Pattern, PermissionDefinition, PermissionKey,
-    RoleScope, SeededRole,
+    AliasDefinition, CorePermission, GrantableOn, ObjectType, ObjectTypeDefinition, Pattern,
+    PermissionDefinition, RoleScope, SeededRole,
 };
 use std::str::FromStr;
 
 pub use charter_policy::PRIVILEGED_KEYS;
 
-/// The revision of this catalog. Raise it by one with every change below, so that an older build never overwrites a
-/// newer catalog.
+/// The revision of this catalog. Raise it by one with every change below or in [`CorePermission`], so that an older
+/// build never overwrites a newer catalog.
 pub const REVISION: u32 = 8;
 
-/// The scopes besides the platform where a key can be granted directly.
-#[derive(Clone, Copy)]
-enum On {
-    /// The key can be granted on the platform only.
-    Platform,
-    /// The key can be granted on objects of every type.
-    Any,
-    /// The key can be granted on folders.
-    Folder,
-    /// The key can be granted on apps, and so on folders.
-    App,
-    /// The key can be granted on sets of access control lists, and so on folders.
-    AclSet,
-}
-
-#[rustfmt::skip]
-const PERMISSIONS: &[(&str, On, &str)] = &[
-    ("core.acl.apply", On::AclSet, "Apply sets of access control lists"),
-    ("core.acl.manage", On::AclSet, "Create, rename and delete the objects of sets"),
-    ("core.acl.read", On::AclSet, "See the objects of sets"),
-    ("core.agent.enroll", On::Platform, "Enroll agents"),
-    ("core.agent.read", On::Platform, "See agents"),
-    ("core.agent.revoke", On::Platform, "Revoke agents' credentials"),
-    ("core.app.create", On::Platform, "Create apps by deploying them"),
-    ("core.app.deploy", On::App, "Deploy and roll back apps, and collect their old versions"),
-    ("core.app.manage", On::App, "Rename and delete the objects of apps"),
-    ("core.app.read", On::App, "See apps, their versions and their nodes"),
-    ("core.audit.read", On::Any, "Read the recorded history"),
-    ("core.backup.create", On::Platform, "Take backups"),
-    ("core.clock.confirm", On::Platform, "Confirm that the clock is right"),
-    ("core.decision.read", On::Any, "Check what other users may do"),
-    ("core.escalation.approve", On::Any, "Approve escalations"),
-    ("core.escalation.configure", On::Any, "Set who may escalate to what"),
-    ("core.escalation.read", On::Any, "See escalations"),
-    ("core.escalation.report", On::Any, "Report what a cluster has of escalations"),
-    ("core.escalation.revoke", On::Any, "End escalations early"),
-    ("core.folder.create", On::Folder, "Create folders"),
-    ("core.folder.manage", On::Folder, "Rename and delete folders"),
-    ("core.folder.read", On::Folder, "See folders"),
-    ("core.grant.manage", On::Any, "Grant and revoke access, up to your own"),
-    ("core.grant.read", On::Any, "See who has which access"),
-    ("core.group.create", On::Folder, "Create groups"),
-    ("core.group.delete", On::Folder, "Delete groups"),
-    ("core.group.edit", On::Folder, "Rename groups"),
-    ("core.group.manage", On::Folder, "Add and remove members of groups"),
-    ("core.group.read", On::Folder, "See groups and their members"),
-    ("core.module.install", On::Platform, "Install modules and register their permissions"),
-    ("core.module.read", On::Platform, "See modules"),
-    ("core.module.uninstall", On::Platform, "Uninstall modules and remove their permissions"),
-    ("core.object.move", On::Any, "Move objects to other folders"),
-    ("core.object.transfer", On::Any, "Give objects to other owners"),
-    ("core.permission.read", On::Platform, "See the catalog of permissions"),
-    ("core.projection.read", On::Platform, "See the state of projections"),
-    ("core.projection.rebuild", On::Platform, "Rebuild projections"),
-    ("core.role.create", On::Folder, "Create roles"),
-    ("core.role.delete", On::Folder, "Delete roles"),
-    ("core.role.edit", On::Folder, "Rename roles and change their permissions"),
-    ("core.role.read", On::Folder, "See roles"),
-    ("core.user.create", On::Platform, "Create and invite users"),
-    ("core.user.delete", On::Platform, "Delete and restore users"),
-    ("core.user.edit", On::Platform, "Edit users and reset their credentials"),
-    ("core.user.protected", On::Platform, "Count as a privileged account. It allows nothing"),
-    ("core.user.read", On::Platform, "See users"),
-    ("core.user.suspend", On::Platform, "Suspend and reactivate users"),
-    ("core.user.vouch", On::Platform, "Open privileged accounts and hand them over, as an administrator can"),
-];
-
 /// The permissions of the operator besides those to read.
-const OPERATOR_PERMISSIONS: &[&str] = &[
-    "core.folder.create",
-    "core.folder.manage",
-    "core.object.move",
-    "core.object.transfer",
-    "core.projection.rebuild",
+const OPERATOR_PERMISSIONS: &[CorePermission] = &[
+    CorePermission::FolderCreate,
+    CorePermission::FolderManage,
+    CorePermission::ObjectMove,
+    CorePermission::ObjectTransfer,
+    CorePermission::ProjectionRebuild,
 ];
 
 /// The initial definition of a built-in role.
@@ -110,21 +43,21 @@ pub struct SeededDefinition {
 /// Returns the permissions of `core`, sorted by key.
 ///
 /// # Errors
-/// Returns no error while the table above is well-formed, which a test checks.
+/// Returns no error while the table of [`CorePermission`] is well-formed, which a test checks.
 pub fn permissions() -> Result<Vec<PermissionDefinition>, Refusal> {
-    PERMISSIONS
+    CorePermission::ALL
         .iter()
-        .map(|(key, on, description)| {
-            let object_types = match on {
-                On::Platform => Vec::new(),
-                On::Any => vec![parse_constant(charter_events::names::ANY_TYPE)?],
-                On::Folder => vec![ObjectType::folder()],
-                On::App => vec![parse_constant(charter_events::names::APP)?],
-                On::AclSet => vec![parse_constant(charter_events::names::ACL_SET)?],
+        .map(|permission| {
+            let object_types = match permission.grantable_on() {
+                GrantableOn::Platform => Vec::new(),
+                GrantableOn::Any => vec![parse_constant(charter_events::names::ANY_TYPE)?],
+                GrantableOn::Folder => vec![ObjectType::folder()],
+                GrantableOn::App => vec![parse_constant(charter_events::names::APP)?],
+                GrantableOn::AclSet => vec![parse_constant(charter_events::names::ACL_SET)?],
             };
             Ok(PermissionDefinition {
-                key: parse_constant(key)?,
-                description: parse_constant(description)?,
+                key: permission.key().clone(),
+                description: parse_constant(permission.description())?,
                 object_types,
             })
         })
@@ -135,9 +68,9 @@ pub fn permissions() -> Result<Vec<PermissionDefinition>, Refusal> {
 pub(crate) fn app_type() -> Result<ObjectTypeDefinition, Refusal> {
     Ok(ObjectTypeDefinition {
         name: parse_constant(charter_events::names::APP)?,
-        read: parse_constant("core.app.read")?,
-        create: parse_constant("core.app.create")?,
-        manage: parse_constant("core.app.manage")?,
+        read: CorePermission::AppRead.key().clone(),
+        create: CorePermission::AppCreate.key().clone(),
+        manage: CorePermission::AppManage.key().clone(),
         aliases: Vec::new(),
     })
 }
@@ -146,9 +79,9 @@ pub(crate) fn app_type() -> Result<ObjectTypeDefinition, Refusal> {
 pub(crate) fn acl_set_type() -> Result<ObjectTypeDefinition, Refusal> {
     Ok(ObjectTypeDefinition {
         name: parse_constant(charter_events::names::ACL_SET)?,
-        read: parse_constant("core.acl.read")?,
-        create: parse_constant("core.acl.manage")?,
-        manage: parse_constant("core.acl.manage")?,
+        read: CorePermission::AclRead.key().clone(),
+        create: CorePermission::AclManage.key().clone(),
+        manage: CorePermission::AclManage.key().clone(),
         aliases: Vec::new(),
     })
 }
@@ -158,30 +91,32 @@ pub(crate) fn acl_set_type() -> Result<ObjectTypeDefinition, Refusal> {
 /// # Errors
 /// Returns no error while its keys are well-formed.
 pub fn folder_type() -> Result<ObjectTypeDefinition, Refusal> {
-    let key = |action: &str| parse_constant::<PermissionKey>(&format!("core.folder.{action}"));
-    let alias =
-        |alias: &str, action: &str| Ok(AliasDefinition { alias: parse_constant(alias)?, key: key(action)? });
+    let alias = |alias: &str, permission: CorePermission| {
+        Ok(AliasDefinition { alias: parse_constant(alias)?, key: permission.key().clone() })
+    };
     Ok(ObjectTypeDefinition {
         name: ObjectType::folder(),
-        read: key("read")?,
-        create: key("create")?,
-        manage: key("manage")?,
-        aliases: vec![alias("edit", "manage")?, alias("view", "read")?],
+        read: CorePermission::FolderRead.key().clone(),
+        create: CorePermission::FolderCreate.key().clone(),
+        manage: CorePermission::FolderManage.key().clone(),
+        aliases: vec![
+            alias("edit", CorePermission::FolderManage)?,
+            alias("view", CorePermission::FolderRead)?,
+        ],
     })
 }
 
 /// Returns the roles of every new installation.
 ///
 /// # Errors
-/// Returns no error while the table above is well-formed.
+/// Returns no error.
 pub fn seeded_roles() -> Result<Vec<SeededDefinition>, Refusal> {
-    let reads = |key: &&str| key.ends_with(".read");
-    let keys = || PERMISSIONS.iter().map(|(key, ..)| *key);
-    let patterns = |wanted: &dyn Fn(&&str) -> bool| {
-        keys().filter(wanted).map(parse_constant).collect::<Result<Vec<_>, _>>()
-    };
-    let viewer = patterns(&|key| reads(key))?;
-    let operator = patterns(&|key| reads(key) || OPERATOR_PERMISSIONS.contains(key))?;
+    let all_permissions = CorePermission::ALL.iter().copied();
+    let reads = |permission: &CorePermission| permission.key().action() == "read";
+    let operates =
+        |permission: &CorePermission| reads(permission) || OPERATOR_PERMISSIONS.contains(permission);
+    let viewer = all_permissions.clone().filter(reads).map(Pattern::from).collect();
+    let operator = all_permissions.filter(operates).map(Pattern::from).collect();
     let role =
         |seeded, slug, name, scope, permissions| SeededDefinition { seeded, slug, name, scope, permissions };
     let all = || vec![Pattern::all()];
@@ -215,8 +150,18 @@ mod tests {
             ["agent", "backup", "clock", "escalation", "grant", "group", "module", "role", "user"];
         let changes_one =
             |key: &&str| resources.contains(&key.split('.').nth(1).unwrap()) && !key.ends_with(".read");
-        let expected: Vec<&str> = PERMISSIONS.iter().map(|(key, ..)| *key).filter(changes_one).collect();
+        let expected: Vec<&str> =
+            CorePermission::ALL.iter().map(|it| it.as_str()).filter(changes_one).collect();
         assert_eq!(PRIVILEGED_KEYS, expected);
+    }
+
+    #[test]
+    fn each_core_permission_has_a_valid_key_that_matches_its_name() {
+        for permission in CorePermission::ALL {
+            let key: charter_events::PermissionKey = permission.as_str().parse().unwrap();
+            assert_eq!(&key, permission.key());
+            assert_eq!(format!("{permission:?}").to_lowercase(), [key.resource(), key.action()].concat());
+        }
     }
 
     #[test]

@@ -42,6 +42,11 @@ fn segments(text: &str) -> Option<[&str; 3]> {
 }
 
 impl PermissionKey {
+    /// Skips the validation. A test of the core catalog parses every key that is made in this way.
+    pub(crate) const fn from_static(text: &'static str) -> Self {
+        Self(SmolStr::new_static(text))
+    }
+
     /// Returns the key as text.
     #[inline]
     pub fn as_str(&self) -> &str {

@@ -7,6 +7,7 @@
 
 pub mod access;
 pub mod areas;
+mod core_permission;
 pub mod envelope;
 mod home_slugs;
 pub mod identity;
@@ -25,6 +26,7 @@ pub mod users;
 pub use access::{Affects, ChildTypes, Content, Effect, Reach, RoleScope, Scope, Subject};
 // The registry names what it exports, so a new area changes no other file.
 pub use areas::*;
+pub use core_permission::{CorePermission, GrantableOn};
 pub use envelope::{CommandMeta, EventMeta, Head, StoredEvent};
 pub use home_slugs::{QualifiedSlug, SlugInHome};
 pub use identity::{Identity, InvalidIssuer, InvalidSubject, IssuedSubject, Issuer};
