@@ -8,7 +8,7 @@ use crate::{
     ceilings::capped_allows::require_uncapped_allows,
     confinement::{decide_confined, has_steps, record_of_acting},
     context::require_event_limit,
-    escalations::{end_dependent_escalations, end_escalations_at_handover},
+    escalations::end_dependent_escalations,
     factors::require_no_way_past_factors,
     homes::boundary::require_homes_respected,
     last_administrator::require_lasting_administrator,
@@ -58,7 +58,6 @@ fn decide_with_consequences(
         require_no_way_past_factors(policy, &decided.events, ctx)?;
         require_trusted_opener(policy, command, &decided.events, ctx)?;
         require_confirmed_gainers(policy, &decided.events, ctx)?;
-        end_escalations_at_handover(policy, &mut decided.events, ctx)?;
     }
     end_dependent_escalations(policy, &mut decided.events, ctx)?;
     lapse_dependent_requests(policy, &mut decided.events, ctx);

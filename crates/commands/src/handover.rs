@@ -8,11 +8,12 @@
 //! account; `invalid_credential` if a person would have no way in; every refusal of the commands that it consists of.
 
 use crate::{
-    ChangePassword, Code, Command, CommandEvents, Context, EditUser, FactorChoice, Refusal, RemoveFactors,
+    ChangePassword, Code, CommandEvents, Context, EditUser, FactorChoice, Refusal, RemoveFactors,
     RevokeToken,
     authorize::require_global,
     command::Decide,
     delegation::require_administrator,
+    escalations::early_ends_of,
     privilege::is_trusted_caller,
     users::{find_existing_user, invalid_state},
 };
@@ -45,12 +46,13 @@ impl Decide for HandOver {
         let profile = self.profile.as_ref().or(user.profile).ok_or_else(|| invalid_state(&user))?;
         self.require_way_in(&user, profile)?;
 
-        let mut events = Vec::new();
-        for step in self.steps(policy, profile) {
-            events.extend(step.decide(policy, ctx)?.events);
-        }
+        let mut events = self.replace_ways_in(policy, profile, ctx)?;
         events.retain(|event| !matches!(event, Event::CredentialSessionsEnded(_)));
         events.push(CredentialSessionsEnded { user: user.id }.into());
+        // End the account's escalations, because a keeper may have requested them and passed their permissions on.
+        if ctx.caller.user().is_some() {
+            events.extend(early_ends_of(policy, user.id, "its requester's account was handed over", ctx));
+        }
         let ended_credentials = policy.tokens_of(user.id).count() + usize::from(user.has_password);
         Ok(CommandEvents { ended_credentials, ..CommandEvents::new(events) })
     }
@@ -68,19 +70,28 @@ impl HandOver {
         Ok(())
     }
 
-    /// The fold recognises a handover by this order: see [`Policy::is_handover`].
-    fn steps(&self, policy: &Policy, profile: &SealedProfile) -> Vec<Command> {
+    /// Ends all credentials, and then sets the address and the identity in one event. [`Policy::is_handover`]
+    /// recognises a handover by this order.
+    fn replace_ways_in(
+        &self,
+        policy: &Policy,
+        profile: &SealedProfile,
+        ctx: &mut Context<'_>,
+    ) -> Result<Vec<Event>, Refusal> {
         let user = self.user;
-        let mut steps: Vec<Command> =
-            policy.tokens_of(user).map(|token| RevokeToken { token: token.id }.into()).collect();
-        steps.push(RemoveFactors { user, which: FactorChoice::All }.into());
-        steps.push(ChangePassword { user, has_password: false }.into());
-        let changed = vec![ProfileField::Email, ProfileField::Identity];
-        steps.push(EditUser { user, kind: None, profile: Some(profile.clone()), changed }.into());
-        if self.has_password {
-            steps.push(ChangePassword { user, has_password: true }.into());
+        let mut events = Vec::new();
+        for token in policy.tokens_of(user) {
+            events.extend(RevokeToken { token: token.id }.decide(policy, ctx)?.events);
         }
-        steps
+        events.extend(RemoveFactors { user, which: FactorChoice::All }.decide(policy, ctx)?.events);
+        events.extend(ChangePassword { user, has_password: false }.decide(policy, ctx)?.events);
+        let changed = vec![ProfileField::Email, ProfileField::Identity];
+        let edit = EditUser { user, kind: None, profile: Some(profile.clone()), changed };
+        events.extend(edit.decide_unsplit(policy, ctx)?.events);
+        if self.has_password {
+            events.extend(ChangePassword { user, has_password: true }.decide(policy, ctx)?.events);
+        }
+        Ok(events)
     }
 }
 

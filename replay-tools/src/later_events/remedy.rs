@@ -8,7 +8,7 @@ use charter_commands::{
 use charter_events::{
     Area, CeilingEvent, CeilingSet, Effect, EndedBy, EscalationEvent, Event, GrantEvent, GrantId,
     GrantIssued, GroupEvent, GroupId, ObjectEvent, ProfileField, RoleEvent, Scope, Subject, Timestamp,
-    UserEvent, UserId, UserKind, UserProfileChanged,
+    UserEvent, UserId, UserKind,
 };
 use charter_policy::{Policy, UserStatus};
 
@@ -38,16 +38,11 @@ pub(super) const fn is_judged_last(event: &Event) -> bool {
         || matches!(event.area(), Area::Escalation(_))
 }
 
-/// A handover has no event of its own. [`Policy::is_handover`] needs the state before the event, which is lost.
-pub(super) fn may_be_handover(change: &UserProfileChanged) -> bool {
-    [ProfileField::Email, ProfileField::Identity].iter().all(|field| change.changed.contains(field))
-}
-
 /// Returns what an operator has to do even though the event's command was repeated.
 pub(super) fn remainder(policy: &Policy, event: &Event) -> Option<&'static str> {
     match event {
         Event::UserDeletionScheduled(_) => Some(DELETE_AGAIN),
-        Event::UserProfileChanged(changed) if may_be_handover(changed) => Some(HAND_OVER_AGAIN),
+        Event::UserProfileChanged(changed) if changed.sets_address_and_identity() => Some(HAND_OVER_AGAIN),
         Event::RolePermissionsChanged(changed) if !changed.added.is_empty() => {
             let is_denied = policy.grants_of_role(changed.role).any(|grant| grant.effect == Effect::Deny);
             is_denied
@@ -206,7 +201,10 @@ fn of_user(policy: &Policy, event: UserEvent<'_>) -> Remedy {
         UserEvent::Suspended(suspended) => suspension(suspended.user),
         UserEvent::DeletionScheduled(scheduled) => suspension(scheduled.user),
         UserEvent::Erased(erased) => while_it_exists(is_present(erased.user), Remedy::ByHand(DELETE_AGAIN)),
-        UserEvent::ProfileChanged(changed) if may_be_handover(changed) => of_handover(policy, changed.user),
+        // Treat every such event as a handover. `Policy::is_handover` needs the state before the event, which is lost.
+        UserEvent::ProfileChanged(changed) if changed.sets_address_and_identity() => {
+            of_handover(policy, changed.user)
+        }
         // The kind decides whether the grants to all people reach the account.
         UserEvent::ProfileChanged(changed)
             if is_present(changed.user)

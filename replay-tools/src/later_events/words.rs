@@ -1,6 +1,5 @@
 //! Says what a later event did. The names are those of the backup, or of the later event that created a thing.
 
-use super::remedy::may_be_handover;
 use charter_events::{
     Content, Effect, Event, ExternalId, GrantId, GroupId, ObjectId, Pattern, RoleId, Scope, SealedProfile,
     SlugInHome, StoredEvent, Subject, UserId, names::FOLDER,
@@ -122,7 +121,7 @@ impl<'a> Words<'a> {
         let (action, user) = match event {
             Event::UserInvited(it) => ("Invited", it.user),
             Event::UserRegistered(it) => ("Registered", it.user),
-            Event::UserProfileChanged(it) if may_be_handover(it) => {
+            Event::UserProfileChanged(it) if it.sets_address_and_identity() => {
                 ("Handed over the account, or set both the address and the identity, of", it.user)
             }
             Event::UserProfileChanged(it) => ("Changed the profile of", it.user),

@@ -8,8 +8,8 @@ use crate::{
 };
 use charter_events::{
     Actor, Area, CeilingEvent, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationEvent,
-    EscalationRevoked, Event, GrantEvent, GrantId, GrantRevoked, GroupEvent, ObjectEvent, ProfileField,
-    RoleEvent, Scope, UserEvent, UserId,
+    EscalationRevoked, Event, GrantEvent, GrantId, GrantRevoked, GroupEvent, ObjectEvent, RoleEvent, Scope,
+    UserEvent, UserId,
 };
 use charter_policy::{Caller, Escalation, EscalationState, GrantView, Policy, RequiredDuration};
 use std::collections::BTreeSet;
@@ -89,34 +89,8 @@ pub(crate) fn end_escalations_of(
     Ok(events)
 }
 
-/// A keeper may have requested an escalation in the account's name, and passed its permissions on. Like the fold, this
-/// recognises a handover by its events, because an edit can be a handover too.
-pub(crate) fn end_escalations_at_handover(
-    before: &Policy,
-    events: &mut Vec<Event>,
-    ctx: &Context<'_>,
-) -> Result<(), Refusal> {
-    let relinked = events.iter().enumerate().rev().find_map(|(index, event)| match event {
-        Event::UserProfileChanged(e) if e.changed.contains(&ProfileField::Identity) => Some((index, e)),
-        _ => None,
-    });
-    let Some((index, change)) = relinked else { return Ok(()) };
-    let user = change.user;
-    let is_by_other = ctx.caller.user().is_some_and(|caller| caller != user);
-    if !is_by_other || !before.unfinished_escalations().any(|escalation| escalation.request.user == user) {
-        return Ok(());
-    }
-    let (earlier, rest) = events.split_at(index);
-    let mut policy = before.clone();
-    apply_events(&mut policy, earlier, ctx)?;
-    if policy.is_handover(change) {
-        apply_events(&mut policy, rest, ctx)?;
-        events.extend(early_ends_of(&policy, user, "its requester's account was handed over", ctx));
-    }
-    Ok(())
-}
-
-fn early_ends_of(policy: &Policy, user: UserId, reason: &str, ctx: &Context<'_>) -> Vec<Event> {
+/// Returns the events that end all open escalations of a user.
+pub(crate) fn early_ends_of(policy: &Policy, user: UserId, reason: &str, ctx: &Context<'_>) -> Vec<Event> {
     let unfinished = policy.unfinished_escalations().filter(|escalation| escalation.request.user == user);
     let open = unfinished.filter(|escalation| escalation.state(ctx.now).is_open());
     open.map(|escalation| early_end(escalation, ctx, reason.to_owned())).collect()

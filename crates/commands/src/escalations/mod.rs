@@ -15,8 +15,7 @@ mod request;
 pub use act::{ActOnEscalation, EscalationAction};
 pub use confirm_end::{ConfirmEscalationEnd, may_report_on};
 pub(crate) use consequences::{
-    early_end, end_dependent_escalations, end_escalations_at_handover, end_escalations_of,
-    require_few_derived,
+    early_end, early_ends_of, end_dependent_escalations, end_escalations_of, require_few_derived,
 };
 pub use eligibility::{GiveEligibility, WithdrawEligibility};
 pub use link_cluster::LinkCluster;

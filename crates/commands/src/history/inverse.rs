@@ -123,6 +123,23 @@ pub(super) enum Inverse {
     },
 }
 
+impl Inverse {
+    /// Merges the next inverse into this inverse if both belong to one edit of a profile, so that one edit restores the
+    /// profile. Returns whether they were merged.
+    pub(super) fn absorb(&mut self, next: &Self) -> bool {
+        let Self::Profile { user, kind, profile, changed } = self else { return false };
+        let Self::Profile { user: next_user, kind: next_kind, profile: next_profile, changed: more } = next
+        else {
+            return false;
+        };
+        let is_same_edit = user == next_user && kind == next_kind && profile == next_profile;
+        if is_same_edit {
+            changed.extend(more);
+        }
+        is_same_edit
+    }
+}
+
 /// Whether one event is undone together with its command.
 pub(super) enum Undoability {
     /// The event is undone by this change.

@@ -5,8 +5,8 @@
 
 use super::inverse::Inverse;
 use charter_events::{
-    Area, CeilingEvent, Event, GrantEvent, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, ProfileField,
-    RoleEvent, RoleId, Scope, Slug, Subject, UserEvent, UserId,
+    Area, CeilingEvent, Event, GrantEvent, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, RoleEvent,
+    RoleId, Scope, Slug, Subject, UserEvent, UserId,
 };
 use std::collections::BTreeSet;
 
@@ -152,9 +152,7 @@ impl LaterChanges {
                 // changed them back.
                 let kind_again = kind.before != kind.after && e.kind != kind.after;
                 // A handover decides the address and the identity again, even if both stay.
-                let is_restated = [ProfileField::Email, ProfileField::Identity]
-                    .iter()
-                    .all(|field| e.changed.contains(field));
+                let is_restated = e.sets_address_and_identity();
                 kind_again || is_restated || (profile.before != profile.after && e.profile != profile.after)
             }
             (Inverse::DeletionScheduled { erase_at, .. }, Event::UserDeletionScheduled(e)) => {

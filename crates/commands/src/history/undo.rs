@@ -74,7 +74,7 @@ impl Undo {
     /// Returns [`NotUndoable`] if one of the events can never be undone.
     pub fn of(before: &Policy, first: Offset, events: &[Event]) -> Result<Self, NotUndoable> {
         let effects = CommandEffects::of(before, events);
-        let mut inverses = Vec::new();
+        let mut inverses: Vec<UndoableEvent> = Vec::new();
         let mut impossible = Vec::new();
         let mut not_undone = Vec::new();
         let mut last = first;
@@ -84,6 +84,9 @@ impl Undo {
             let type_name = event.type_name();
             match effects.undoability(before, event) {
                 Undoability::Undo(inverse) => {
+                    if inverses.last_mut().is_some_and(|previous| previous.inverse.absorb(&inverse)) {
+                        continue;
+                    }
                     inverses.push(UndoableEvent {
                         offset,
                         type_name,

@@ -76,13 +76,15 @@ cases! {
     }
 
     fn edit_cancels_a_request_only_if_it_counts_as_a_handover() {
-        for (has_password, state) in [(true, "pending"), (false, "cancelled")] {
+        for has_password in [true, false] {
             let mut w = world(rules());
             let id = w.request(ask(60));
             w.ok("root", ChangePassword { user: user("a"), has_password });
             let changed = vec![ProfileField::Email, ProfileField::Identity];
             w.ok("root", EditUser { changed, ..crate::commands::edit("a", ids::profile("a")) });
-            assert_eq!(w.state(id), state);
+            assert_eq!(w.state(id), "pending");
+            w.ok("root", crate::commands::hand_over("a"));
+            assert_eq!(w.state(id), "cancelled");
         }
     }
 

@@ -208,6 +208,20 @@ cases! {
         w.refused("root", corrected.undo(), Code::NotUndoable);
     }
 
+    fn edit_of_address_and_identity_keeps_the_keepers_and_can_be_undone() {
+        let mut w = taken_over(Way::OwnIdentity);
+        let both = EditUser { changed: vec![ProfileField::Email], ..link(NEW, Some("of carol")) };
+        let edited = execute(&mut w, "root", both);
+        assert_eq!(w.policy.keepers(user(NEW), w.now), [user("a"), user("root")].into());
+        assert_eq!(edited.undo().commands(&w.policy, w.now).unwrap().len(), 1);
+
+        let undone = w.ok("root", edited.undo());
+        let types: Vec<_> = undone.events.iter().map(|event| event.type_name()).collect();
+        assert_eq!(types, ["user.profile_changed", "user.profile_changed", "credential.sessions_ended"]);
+        assert_eq!(w.policy.user(user(NEW)).unwrap().profile, Some(&known_as(NEW, Some("of a"))));
+        w.refused("root", promotion(), Code::IdentityNotConfirmed);
+    }
+
     fn administrator_steps_down_only_after_their_successor_has_an_own_password() {
         let mut w = World::with(|h| h.administrator("b"));
         w.ok("root", reset("b"));

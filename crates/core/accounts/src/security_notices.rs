@@ -87,7 +87,8 @@ fn security_changes(before: &Policy, event: &Event) -> Vec<(UserId, SecurityChan
             let has = |field| changed.changed.contains(&field);
             let address = has(ProfileField::Email).then_some(SecurityChange::Address);
             let earlier = before.user(changed.user).and_then(|user| user.profile?.identity);
-            let identity = (earlier != changed.profile.identity).then_some(identity);
+            let is_relinked = has(ProfileField::Identity) && earlier != changed.profile.identity;
+            let identity = is_relinked.then_some(identity);
             address.into_iter().chain(identity).map(|change| (changed.user, change)).collect()
         }
         Event::CredentialTokenIssued(issued) => {

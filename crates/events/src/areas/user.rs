@@ -87,3 +87,11 @@ payload! {
         user: UserId,
     }
 }
+
+impl UserProfileChanged {
+    /// Whether this one event sets both the address and the identity, as every handover does. An ordinary edit of both
+    /// writes two events, but wrote only one up to release 0.4.0.
+    pub fn sets_address_and_identity(&self) -> bool {
+        self.changed.contains(&ProfileField::Email) && self.changed.contains(&ProfileField::Identity)
+    }
+}

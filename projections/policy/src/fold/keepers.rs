@@ -33,7 +33,7 @@ impl Fold<'_> {
 
     pub(super) fn note_profile(&mut self, user: UserIx, change: &UserProfileChanged) {
         let other = self.actor_other_than(user);
-        if other.is_some() && self.policy.is_handover(change) {
+        if self.policy.is_handover_by(&self.meta.actor, change) {
             self.change_openers(user, |openers| *openers = Openers::default());
             self.policy.escalations.unlink_user(change.user);
         }

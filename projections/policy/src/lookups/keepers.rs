@@ -2,7 +2,7 @@
 //! account asks these queries.
 
 use crate::{Caller, Policy, RequiredDuration, containers::index::UserIx, state::keepers::Openers};
-use charter_events::{Pattern, ProfileField, Reach, Scope, Timestamp, UserId, UserProfileChanged};
+use charter_events::{Actor, Pattern, Reach, Scope, Timestamp, UserId, UserProfileChanged};
 use std::collections::BTreeSet;
 
 const VOUCH: &str = "core.user.vouch";
@@ -57,10 +57,17 @@ impl Policy {
     /// Whether a change by another user would leave no earlier way into an account: it sets the address and the
     /// identity together, while the account has no password, token or factor.
     pub fn is_handover(&self, change: &UserProfileChanged) -> bool {
-        [ProfileField::Email, ProfileField::Identity].iter().all(|field| change.changed.contains(field))
+        change.sets_address_and_identity()
             && self.user(change.user).is_some_and(|user| !user.has_password)
             && self.tokens_of(change.user).next().is_none()
             && !self.has_factor(change.user)
+    }
+
+    /// Whether an actor hands an account over with this change. Ask the policy just before the event, because the
+    /// earlier events of the same command end the account's credentials.
+    pub fn is_handover_by(&self, actor: &Actor, change: &UserProfileChanged) -> bool {
+        let (Actor::User(user) | Actor::Service(user)) = actor else { return false };
+        *user != change.user && self.user_ix(*user).is_some() && self.is_handover(change)
     }
 
     /// Whether a privileged account has a temporary password from a user who is not trusted. It does not sign in.
