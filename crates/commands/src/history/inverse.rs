@@ -3,10 +3,10 @@
 use super::not_undoable::NotUndoableReason;
 use crate::{CreateGroup, CreateRole, IssueGrant};
 use charter_events::{
-    Area, CeilingEvent, CeilingSet, Content, CredentialEvent, DisplayName, EligibilityId, EndedBy, Event,
-    ExternalId, FeatureEvent, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId, IntegrationEvent,
-    ObjectEvent, ObjectId, Pattern, ProfileField, RoleEvent, RoleId, Scope, SealedProfile, SeededRole, Slug,
-    Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
+    Actor, Area, CeilingEvent, CeilingSet, Content, CredentialEvent, DisplayName, EligibilityId, EndedBy,
+    Event, EventMeta, ExternalId, FeatureEvent, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId,
+    IntegrationEvent, ObjectEvent, ObjectId, Offset, Pattern, ProfileField, RoleEvent, RoleId, Scope,
+    SealedProfile, SeededRole, Slug, Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
 };
 use charter_policy::{ContentView, GrantView, Policy, features::undo_advice};
 use std::collections::{BTreeMap, BTreeSet};
@@ -176,11 +176,13 @@ pub(super) struct CommandEffects {
     changes_access: bool,
     /// The grants that may have rested on an escalation which the command revoked.
     resting: BTreeSet<Uuid>,
+    /// The accounts that the command handed over.
+    handed_over: BTreeSet<UserId>,
 }
 
 impl CommandEffects {
     pub(super) fn of(before: &Policy, events: &[Event]) -> Self {
-        let mut effects = Self::default();
+        let mut effects = Self { handed_over: accounts_handed_over(before, events), ..Self::default() };
         for event in events {
             effects.changes_access |= matches!(
                 event.area(),
@@ -239,6 +241,31 @@ impl CommandEffects {
     }
 }
 
+/// Replays a command to find its handovers. The state before the command does not show them, because a handover first
+/// ends the account's credentials.
+fn accounts_handed_over(before: &Policy, events: &[Event]) -> BTreeSet<UserId> {
+    let mut accounts = BTreeSet::new();
+    let is_candidate =
+        |event: &Event| matches!(event, Event::UserProfileChanged(e) if e.sets_address_and_identity());
+    if !events.iter().any(is_candidate) {
+        return accounts;
+    }
+    let mut policy = before.clone();
+    // If the replay fails, every later candidate counts as a handover, so that the undo is refused.
+    let mut has_failed = false;
+    for event in events {
+        if let Event::UserProfileChanged(change) = event
+            && (policy.is_handover(change) || (has_failed && is_candidate(event)))
+        {
+            accounts.insert(change.user);
+        }
+        let offset = policy.version().plus(1).unwrap_or(Offset::MAX);
+        let meta = EventMeta { offset, recorded_at: policy.recorded_at(), actor: Actor::System };
+        has_failed = has_failed || policy.apply(&meta, event).is_err();
+    }
+    accounts
+}
+
 fn is_owner_role(policy: &Policy, role: RoleId) -> bool {
     policy.seeded_role(SeededRole::Owner) == Some(role)
 }
@@ -266,6 +293,10 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Grant(GrantEvent::Ended(ended)) => ended_grant(before, ended.grant, &ended.by)?,
         Area::Grant(GrantEvent::Expired(_)) => Undoability::Impossible(NotUndoableReason::Passed),
         Area::Object(event) => object_undoability(before, event)?,
+        // Refuse a handover: the earlier address and identity would return without the keepers who had set them.
+        Area::User(UserEvent::ProfileChanged(changed)) if effects.handed_over.contains(&changed.user) => {
+            Undoability::Impossible(NotUndoableReason::Handover)
+        }
         Area::User(event) => user_undoability(before, event)?,
         // An offboarding also ends credentials, and so did a grant before release 0.4.0. They are not restored, but the
         // rest of the command can be undone.
@@ -473,10 +504,6 @@ fn user_undoability(before: &Policy, event: UserEvent<'_>) -> Option<Undoability
             return Some(Undoability::Impossible(NotUndoableReason::Account));
         }
         UserEvent::Erased(_) => return Some(Undoability::Impossible(NotUndoableReason::Erased)),
-        // The earlier address and identity would return, but not the keepers who had set them.
-        UserEvent::ProfileChanged(changed) if before.is_handover(changed) => {
-            return Some(Undoability::Impossible(NotUndoableReason::Secret));
-        }
         UserEvent::ProfileChanged(changed) => {
             let user = before.user(changed.user)?;
             Inverse::Profile {

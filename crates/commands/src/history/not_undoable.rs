@@ -33,6 +33,9 @@ pub enum NotUndoableReason {
     /// The event set or removed a password, or revoked a token.
     #[error("an old password or token can't be restored: set or issue a new one")]
     Secret,
+    /// The event handed an account over.
+    #[error("a handover can't be undone: set the address or the identity again")]
+    Handover,
     /// The event ended sessions.
     #[error("an ended session can't be restored: sign in again")]
     Session,
@@ -76,7 +79,7 @@ impl NotUndoableReason {
             Self::Integration => "integration",
             Self::Deleted => "deleted",
             Self::Erased => "erased",
-            Self::Secret => "secret",
+            Self::Secret | Self::Handover => "secret",
             Self::Session => "session",
             Self::Account => "account",
             Self::Record => "record",

@@ -222,6 +222,16 @@ cases! {
         w.refused("root", promotion(), Code::IdentityNotConfirmed);
     }
 
+    fn handover_that_ends_a_token_and_an_escalation_cannot_be_undone() {
+        let mut w = taken_over(Way::OwnIdentity);
+        plant_token(&mut w);
+        w.given(|h| h.role("fixer", "both", ["srv.server.start"]).group("leads", []));
+        w.ok("root", GiveEligibility { subject: Subject::User(user(NEW)), ..give("fixer", unattended()) });
+        w.ok(NEW, ask(600));
+        let handover = execute(&mut w, "root", hand_over(NEW));
+        assert_eq!(handover.permanent_reasons(), [NotUndoableReason::Handover]);
+    }
+
     fn administrator_steps_down_only_after_their_successor_has_an_own_password() {
         let mut w = World::with(|h| h.administrator("b"));
         w.ok("root", reset("b"));

@@ -17,20 +17,13 @@ impl Run {
             if self.rights.is_trusted(human) {
                 continue;
             }
-            let policy = self.world.policy.clone();
-            let rights = self.rights.clone();
-            let secrets = self.secrets.clone();
-            let story_length = self.story.len();
-
-            self.grow(human);
-            if self.leave_groups(human) {
-                self.grow(human);
-            }
-
-            self.world.policy = policy;
-            self.rights = rights;
-            self.secrets = secrets;
-            self.story.truncate(story_length);
+            self.on_copy(|run| {
+                run.grow(human);
+                run.try_undoing_handovers();
+                if run.leave_groups(human) {
+                    run.grow(human);
+                }
+            });
         }
     }
 

@@ -113,6 +113,26 @@ impl Secrets {
             Command::SendResetLink(it) if it.show_link => self.learn(actor, it.user, Kind::ShownLink),
             _ => {}
         }
+        self.excuse_trusted_humans(after);
+    }
+
+    /// Gives the addresses and identities that an undo restores back to the humans who owned them earlier.
+    pub(super) fn return_to_owners(&mut self, events: &[Event], earlier: &[Secret], after: &Rights) {
+        for event in events {
+            let Event::UserProfileChanged(e) = event else { continue };
+            for (field, kind) in
+                [(ProfileField::Email, Kind::Mailbox), (ProfileField::Identity, Kind::Identity)]
+            {
+                if e.changed.contains(&field) {
+                    self.end(e.user, kind);
+                    self.all.extend(earlier.iter().filter(|it| it.account == e.user && it.kind == kind));
+                }
+            }
+        }
+        self.excuse_trusted_humans(after);
+    }
+
+    fn excuse_trusted_humans(&mut self, after: &Rights) {
         for secret in &mut self.all {
             secret.is_excused |= secret.is_foreign() && after.is_trusted(secret.human);
         }

@@ -4,22 +4,26 @@
 //! sessions, and forget no secret. They send random commands ([`turns`]). After each accepted command, every human who
 //! is not trusted tries on a copy of the world all that they can do alone ([`alone`]). The [`invariants`] judge each
 //! step by a naive model ([`rights`]), and ask the product nothing but to decide commands and to list belongings.
+//! An administrator also sends [`undos`].
 
 mod alone;
 mod humans;
 mod invariants;
 mod rights;
 mod turns;
+mod undos;
 
 pub(crate) use invariants::Harm;
 
-use crate::fixture::World;
+use crate::{fixture::World, undo::LoggedCommand};
 use charter_commands::{Command, offboarding::Belongings};
+use charter_events::Offset;
 use charter_testkit::{Rng, ids, short_or_full};
 use humans::{Actor, Secrets};
 use invariants::Step;
 use rights::Rights;
 use std::collections::BTreeMap;
+use undos::SentCommand;
 
 const COMMANDS_PER_WORLD: usize = 100;
 
@@ -53,6 +57,8 @@ pub(crate) struct Run {
     secrets: Secrets,
     /// The accepted commands so far.
     story: Vec<(Actor, Command)>,
+    /// What an undo needs to know about each command of the story.
+    sent: Vec<SentCommand>,
     rng: Rng,
     created_count: u128,
 }
@@ -64,10 +70,27 @@ pub(crate) fn search(seed: u64) -> Run {
             run.let_each_human_try_alone();
         }
     }
+    run.try_each_undo();
     run
 }
 
 impl Run {
+    /// Runs an attempt, and then resets the world. Only the findings remain.
+    fn on_copy(&mut self, attempt: impl FnOnce(&mut Self)) {
+        let policy = self.world.policy.clone();
+        let rights = self.rights.clone();
+        let secrets = self.secrets.clone();
+        let story_length = self.story.len();
+
+        attempt(self);
+
+        self.world.policy = policy;
+        self.rights = rights;
+        self.secrets = secrets;
+        self.story.truncate(story_length);
+        self.sent.truncate(story_length);
+    }
+
     /// Returns whether the command changed anything.
     fn send(&mut self, actor: &Actor, command: impl Into<Command>) -> bool {
         let command = command.into();
@@ -77,6 +100,9 @@ impl Run {
         if decided.events.is_empty() {
             return false;
         }
+        let first = self.world.policy.version().plus(1).unwrap_or(Offset::MAX);
+        let logged =
+            LoggedCommand { before: self.world.policy.clone(), first, events: decided.events.clone() };
         let attribution = caller.attribution(&self.world.policy);
         decided.events.iter().for_each(|event| self.world.apply_by(event, &attribution));
 
@@ -84,6 +110,11 @@ impl Run {
         let secrets_before = self.secrets.clone();
         self.rights.apply(actor, &decided.events, self.world.now);
         self.secrets.apply(actor, &command, &decided.events, &self.rights);
+        if let Command::Undo(undo) = &command
+            && let Some(undone) = self.sent.iter().find(|sent| sent.logged.first == undo.first())
+        {
+            self.secrets.return_to_owners(&decided.events, &undone.secrets_before, &self.rights);
+        }
         let named_accounts = match &command {
             Command::OffboardUser(it) => {
                 Belongings::of(&self.world.policy, it.user, self.world.now).kept_accounts
@@ -103,6 +134,7 @@ impl Run {
         };
         let harms = step.harms();
         self.story.push((*actor, command));
+        self.sent.push(SentCommand { logged, secrets_before: secrets_before.all });
         for harm in harms {
             self.findings.entry(harm).or_insert_with(|| told(&self.story));
         }

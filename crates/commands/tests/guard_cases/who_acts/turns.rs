@@ -60,6 +60,7 @@ impl Run {
             rights: Rights::of(world.log(), world.now),
             secrets: Secrets { all: Vec::new(), has_mail: rng.percent(60) },
             story: Vec::new(),
+            sent: Vec::new(),
             created_count: 0,
             world,
             rng,
