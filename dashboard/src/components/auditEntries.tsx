@@ -138,6 +138,7 @@ function sentenceOf(entry: AuditEntry, hasActor: boolean): Text | undefined {
   if (isAboutApp(entry) && !hasActor) return "{actor} found another version of {app} in the bucket";
   // A direct escalation has no role of Charter's, and perhaps no user, so its summary says more.
   if (after.direct === true) return undefined;
+  if (after.handover === true) return "{actor} handed over the account of {user}";
   // The server records a setup and an accepted invitation, and neither is its own doing.
   if (entry.type === "user.registered" && (!hasActor || authorOf(entry)?.id === entry.user?.id))
     return "{user} got an active account";
@@ -209,6 +210,7 @@ export function Values({ entry }: { entry: AuditEntry }) {
     if (isAboutApp(entry)) return name === "summary" || name === "app";
     if (entry.type.startsWith("operations.backup") && (name === "hash" || name === "digest")) return true;
     if (entry.type.startsWith("factor.")) return name === "summary" || name === "kind";
+    if (after.handover === true) return name === "summary" || name === "handover";
     if (name === "summary") return !SENTENCES[entry.type];
     return entry.type === "grant.issued" && (name === "effect" || name === "permissions");
   };

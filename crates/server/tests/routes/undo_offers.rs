@@ -129,3 +129,21 @@ async fn undo_of_a_ceiling_is_offered_only_to_an_administrator() {
         assert_eq!(page["items"][0]["undoable"], is_offered);
     }
 }
+
+#[tokio::test]
+async fn history_names_a_handover_and_offers_no_undo_for_it() {
+    let api = Api::populated().await;
+    api.user_without_token("bob").await;
+    let requests = r#"
+PATCH /users/bob {"display_name": "Robert"}
+POST /users/bob/handover {"password": "another good one"}
+"#;
+    for (request, is_handover) in requests.trim().lines().zip([false, true]) {
+        assert_offers_agree(&api, &api.admin, request).await;
+        let page = api.admin("GET", "/audit?type=user.profile_changed", Value::Null).await.ok(200).body;
+        let entry = &page["items"][0];
+        assert_eq!(entry["new"]["handover"] == true, is_handover);
+        assert_eq!(entry["new"]["summary"] == "handed over the account", is_handover);
+        assert_eq!(entry["undoable"], !is_handover);
+    }
+}

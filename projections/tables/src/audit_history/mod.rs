@@ -35,7 +35,7 @@ pub struct AuditHistory;
 pub static AUDIT_HISTORY: Spec = Spec {
     name: "audit_history",
     about: "The history: who changed what, when and why.",
-    version: 4,
+    version: 5,
     tables: tables::TABLES,
 };
 
@@ -52,6 +52,7 @@ impl Projection for AuditHistory {
     ) -> Result<(), ApplyError> {
         let row = entry_of(Entry::new(before), recorded.event)?
             .through(recorded)
+            .mark_handover(recorded)
             .in_home(recorded.event)
             .row(recorded.stored);
         out.insert(tables::AUDIT_ENTRIES, tables::KEY_COLUMNS, row);

@@ -1,9 +1,12 @@
 //! Audit entries for users, groups and credentials. For a profile they list which members changed, never their values.
 
 use super::entry::Entry;
-use crate::{column_values::missing, projection::ApplyError};
+use crate::{
+    column_values::missing,
+    projection::{ApplyError, RecordedEvent},
+};
 use charter_events::{
-    CredentialPasswordChanged, CredentialTokenIssued, CredentialTokenRevoked, ExternalId,
+    CredentialPasswordChanged, CredentialTokenIssued, CredentialTokenRevoked, Event, ExternalId,
     GroupBuiltInCreated, GroupCreated, GroupExternalIdChanged, GroupId, GroupRenamed, GroupSlugChanged,
     Pattern, ProfileField, TokenId, UserDeletionScheduled, UserId, UserInvited, UserProfileChanged,
     UserRegistered,
@@ -35,6 +38,17 @@ impl<'a> Entry<'a> {
         } else {
             entry.old_value("kind", kind.as_str()).new_value("kind", e.kind.as_str())
         })
+    }
+
+    /// Marks the change of a profile that hands the account over. Readers of the history lack the earlier policy, so
+    /// they can't recognise a handover themselves.
+    pub(super) fn mark_handover(self, recorded: RecordedEvent<'_>) -> Self {
+        let Event::UserProfileChanged(change) = recorded.event else { return self };
+        if !self.before.is_handover_by(&recorded.stored.command.actor, change) {
+            return self;
+        }
+        let summary = "handed over the account";
+        self.new_value("handover", true).new_value("summary", summary).search_term(summary)
     }
 
     pub(super) fn status_changed(self, id: UserId, to: &str) -> Result<Self, ApplyError> {
