@@ -1,14 +1,17 @@
 //! Reads the state before a command to find what undoing its events restores.
 
-use super::not_undoable::NotUndoableReason;
+use super::{
+    never_undoable::{Never, changes_access, never_undoable},
+    not_undoable::NotUndoableReason,
+};
 use crate::{CreateGroup, CreateRole, IssueGrant};
 use charter_events::{
     Actor, Area, CeilingEvent, CeilingSet, Content, CredentialEvent, DisplayName, EligibilityId, EndedBy,
-    Event, EventMeta, ExternalId, FeatureEvent, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId,
-    IntegrationEvent, ObjectEvent, ObjectId, Offset, Pattern, ProfileField, RoleEvent, RoleId, Scope,
-    SealedProfile, SeededRole, Slug, Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
+    Event, EventMeta, ExternalId, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId, ObjectEvent,
+    ObjectId, Offset, Pattern, ProfileField, RoleEvent, RoleId, Scope, SealedProfile, SeededRole, Slug,
+    Subject, Timestamp, TokenId, UserEvent, UserId, UserKind,
 };
-use charter_policy::{ContentView, GrantView, Policy, features::undo_advice};
+use charter_policy::{ContentView, GrantView, Policy};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -184,15 +187,7 @@ impl CommandEffects {
     pub(super) fn of(before: &Policy, events: &[Event]) -> Self {
         let mut effects = Self { handed_over: accounts_handed_over(before, events), ..Self::default() };
         for event in events {
-            effects.changes_access |= matches!(
-                event.area(),
-                Area::Role(_)
-                    | Area::Group(_)
-                    | Area::Grant(_)
-                    | Area::Object(_)
-                    | Area::Escalation(_)
-                    | Area::User(UserEvent::Suspended(_) | UserEvent::DeletionScheduled(_))
-            );
+            effects.changes_access |= changes_access(event);
             match event {
                 Event::RoleCreated(created) => drop(effects.created.insert(created.role.as_uuid())),
                 Event::GroupCreated(created) => drop(effects.created.insert(created.group.as_uuid())),
@@ -237,7 +232,12 @@ impl CommandEffects {
 
     /// Returns what undoing one event of the command restores.
     pub(super) fn undoability(&self, before: &Policy, event: &Event) -> Undoability {
-        undoability_of(self, before, event).unwrap_or(Undoability::Impossible(NotUndoableReason::Gone))
+        match never_undoable(event, self.changes_access) {
+            Some(Never::EventStays(reason)) => Undoability::NotUndone(reason),
+            Some(Never::CommandStays(reason)) => Undoability::Impossible(reason),
+            None => undoability_of(self, before, event)
+                .unwrap_or(Undoability::Impossible(NotUndoableReason::Gone)),
+        }
     }
 }
 
@@ -270,13 +270,10 @@ fn is_owner_role(policy: &Policy, role: RoleId) -> bool {
     policy.seeded_role(SeededRole::Owner) == Some(role)
 }
 
-/// Returns `None` if the state before the command does not contain the target. The log refuses such events.
+/// Returns `None` if the state before the command does not contain the target. Also returns `None` for the events that
+/// [`never_undoable`] has ruled out already.
 fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> Option<Undoability> {
     Some(match event.area() {
-        Area::Installation(_) => Undoability::Impossible(NotUndoableReason::Beginning),
-        Area::Catalog(_) | Area::Grant(GrantEvent::KeysRemoved(_)) => {
-            Undoability::Impossible(NotUndoableReason::Catalog)
-        }
         _ if deletes_from_integration(before, event) => {
             Undoability::Impossible(NotUndoableReason::Integration)
         }
@@ -291,47 +288,23 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         }
         Area::Grant(GrantEvent::Revoked(revoked)) => removed_grant(before, revoked.grant)?,
         Area::Grant(GrantEvent::Ended(ended)) => ended_grant(before, ended.grant, &ended.by)?,
-        Area::Grant(GrantEvent::Expired(_)) => Undoability::Impossible(NotUndoableReason::Passed),
         Area::Object(event) => object_undoability(before, event)?,
         // Refuse a handover: the earlier address and identity would return without the keepers who had set them.
         Area::User(UserEvent::ProfileChanged(changed)) if effects.handed_over.contains(&changed.user) => {
             Undoability::Impossible(NotUndoableReason::Handover)
         }
         Area::User(event) => user_undoability(before, event)?,
-        // An offboarding also ends credentials, and so did a grant before release 0.4.0. They are not restored, but the
-        // rest of the command can be undone.
-        Area::Credential(CredentialEvent::PasswordChanged(_) | CredentialEvent::TokenRevoked(_))
-            if effects.changes_access =>
-        {
-            Undoability::NotUndone(NotUndoableReason::Secret)
-        }
-        Area::Credential(
-            CredentialEvent::PasswordChanged(_)
-            | CredentialEvent::TokenRenewed(_)
-            | CredentialEvent::TokenRevoked(_),
-        ) => Undoability::Impossible(NotUndoableReason::Secret),
         Area::Credential(CredentialEvent::TokenIssued(issued)) => {
             Undoability::Undo(Inverse::TokenIssued { token: issued.token })
         }
-        Area::Credential(CredentialEvent::SessionEnded(_) | CredentialEvent::SessionsEnded(_)) => {
-            Undoability::NotUndone(NotUndoableReason::Session)
-        }
         Area::Ceiling(event) => Undoability::Undo(ceiling_inverse(before, event)?),
-        Area::Operations(_) => Undoability::Impossible(NotUndoableReason::Record),
-        Area::History(_)
-        | Area::Feature(FeatureEvent::Integration(
-            IntegrationEvent::Acted(_) | IntegrationEvent::ResourceAdded(_),
-        )) => Undoability::WithAnother,
-        // A lapse must not keep the change of a role from being undone, nor an answer its grant or revocation.
-        Area::Feature(event @ (FeatureEvent::AccessRequest(_) | FeatureEvent::AccessReview(_))) => {
-            Undoability::NotUndone(
-                undo_advice(event).map_or(NotUndoableReason::Record, NotUndoableReason::Feature),
-            )
-        }
-        Area::Feature(event) => Undoability::Impossible(
-            undo_advice(event).map_or(NotUndoableReason::Record, NotUndoableReason::Feature),
-        ),
-        Area::Escalation(_) => Undoability::NotUndone(NotUndoableReason::Escalation),
+        Area::History(_) | Area::Feature(_) => Undoability::WithAnother,
+        Area::Installation(_)
+        | Area::Catalog(_)
+        | Area::Grant(GrantEvent::Expired(_) | GrantEvent::KeysRemoved(_))
+        | Area::Credential(_)
+        | Area::Operations(_)
+        | Area::Escalation(_) => return None,
     })
 }
 
@@ -443,9 +416,7 @@ fn ended_grant(before: &Policy, grant: GrantId, by: &EndedBy) -> Option<Undoabil
         // The transfer back issues the old owner's grant again.
         EndedBy::Transfer(_) if before.grant(grant)?.is_owner_grant => Some(Undoability::WithAnother),
         EndedBy::Transfer(_) => removed_grant(before, grant),
-        EndedBy::Object(_) => Some(Undoability::Impossible(NotUndoableReason::Deleted)),
-        EndedBy::User(_) => Some(Undoability::Impossible(NotUndoableReason::Erased)),
-        EndedBy::Namespace(_) => Some(Undoability::Impossible(NotUndoableReason::Catalog)),
+        EndedBy::Object(_) | EndedBy::User(_) | EndedBy::Namespace(_) => None,
     }
 }
 
@@ -494,16 +465,13 @@ fn object_undoability(before: &Policy, event: ObjectEvent<'_>) -> Option<Undoabi
         ObjectEvent::InheritanceChanged(changed) => {
             Undoability::Undo(Inverse::Inheritance { object: changed.object, after: changed.inherits })
         }
-        ObjectEvent::Deleted(_) => Undoability::Impossible(NotUndoableReason::Deleted),
+        ObjectEvent::Deleted(_) => return None,
     })
 }
 
 fn user_undoability(before: &Policy, event: UserEvent<'_>) -> Option<Undoability> {
     Some(Undoability::Undo(match event {
-        UserEvent::Invited(_) | UserEvent::Registered(_) => {
-            return Some(Undoability::Impossible(NotUndoableReason::Account));
-        }
-        UserEvent::Erased(_) => return Some(Undoability::Impossible(NotUndoableReason::Erased)),
+        UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::Erased(_) => return None,
         UserEvent::ProfileChanged(changed) => {
             let user = before.user(changed.user)?;
             Inverse::Profile {

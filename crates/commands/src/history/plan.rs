@@ -165,8 +165,13 @@ impl UndoContext<'_> {
         changed_at: Offset,
         mut grants: impl Iterator<Item = GrantView<'g>>,
     ) -> bool {
-        (self.first..=self.last).contains(&changed_at)
-            && grants.all(|grant| self.effects.issued.contains_key(&grant.id))
+        let command = self.first..=self.last;
+        // An offer does not know all events of the command, so it recognises the command's grants by their offsets.
+        let is_own = |grant: GrantView<'_>| {
+            self.effects.issued.contains_key(&grant.id) || command.contains(&grant.changed_at)
+        };
+        command.contains(&changed_at)
+            && grants.all(is_own)
             && self.policy.eligibilities_naming(id).all(|it| self.effects.given.contains(&it.id))
     }
 

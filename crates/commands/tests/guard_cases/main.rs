@@ -55,6 +55,7 @@ mod tokens_of_services;
 mod transfer;
 mod undo;
 mod undo_later_changes;
+mod undo_offers;
 mod undo_restores;
 mod visibility;
 mod who_acts;

@@ -18,7 +18,11 @@ pub(super) fn entry<'a>(mut entry: Entry<'a>, event: CeilingEvent<'_>) -> Entry<
         entry = entry.new_list(name, items.iter().map(String::as_str));
     }
     let summary = format!("{} the ceiling {}", if new.is_some() { "set" } else { "removed" }, known.slug);
-    entry.scope(known.scope).search_term(&summary).new_value("summary", summary)
+    entry
+        .scope(known.scope)
+        .name("ceiling", known.slug.as_str())
+        .search_term(&summary)
+        .new_value("summary", summary)
 }
 
 /// `*` stands for all permissions, and for everyone.

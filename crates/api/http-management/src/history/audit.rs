@@ -113,7 +113,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
         None => read_page(&request, &page, &selection).await?,
     };
     let mut items = entries(&request, &found.rows, may_read_all).await;
-    undo_offers::mark(&request, &mut items);
+    undo_offers::mark(&request, &found.rows, &mut items).await?;
     let next = found.continues_before.map(|offset| page.next_cursor(Position::new(offset)));
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
 }

@@ -58,6 +58,10 @@ impl<'a> Cells<'a> {
         }
     }
 
+    pub(crate) fn offset(&self) -> Option<Offset> {
+        Offset::new(u64::try_from(self.int("event_offset")?).ok()?)
+    }
+
     pub(crate) fn json(&self, column: &str) -> Option<Map<String, Json>> {
         serde_json::from_str(self.text(column)?).ok()
     }
@@ -88,7 +92,7 @@ fn entry(
     let recorded = cells.text("reason").map(RecordedReason::parse).filter(|reason| reason.purpose.is_some());
     let purpose = recorded.and_then(|reason| reason.purpose);
     Some(dto::AuditEntry {
-        offset: Offset::new(u64::try_from(cells.int("event_offset")?).ok()?)?,
+        offset: cells.offset()?,
         command_id: CommandId::new(cells.id("command_id")?),
         command_index: u32::try_from(cells.int("command_index")?).ok()?,
         recorded_at: Timestamp::from_micros(cells.int("recorded_at")?)?,
