@@ -103,7 +103,7 @@ fn only_takes_away(policy: &Policy, command: &Command) -> bool {
 fn is_list_of_revocations(policy: &Policy, command: &Command) -> bool {
     let revokes = |step: &Command| matches!(step, Command::RevokeGrant(_)) && only_takes_away(policy, step);
     match command {
-        Command::CommandBatch(batch) => batch.steps.iter().all(|step| step.command().is_some_and(revokes)),
+        Command::CommandBatch(batch) => batch.subcommands.iter().all(|it| it.command().is_some_and(revokes)),
         Command::ApplyChanges(changes) => changes.items.iter().all(|goal| goal.only_removes_allows()),
         Command::AnswerAccessReview(answers) => answers.keep.is_empty(),
         _ => false,

@@ -8,11 +8,10 @@
 use crate::{
     AddMember, Command, CommandEvents, Context, SetGroupExternalId,
     command::Decide,
-    confinement::has_steps,
     context::require_event_limit,
     groups::CreateGroup,
-    last_administrator::apply_events,
     refusal::{Code, Refusal},
+    staging::apply_events,
 };
 use charter_events::{Event, ExternalId, GroupId, UserId};
 use charter_policy::{Policy, work};
@@ -23,26 +22,24 @@ pub const BATCH_COMMANDS_MAX: usize = 1_000;
 
 /// One change of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum BatchStep {
+pub enum Subcommand {
     /// A command on what has an id already.
     Command(Box<Command>),
-    /// Adds a member to the group that an earlier step created.
+    /// Adds a member to the group that an earlier subcommand created.
     JoinCreatedGroup(UserId),
-    /// Sets the external id of the group that an earlier step created.
+    /// Sets the external id of the group that an earlier subcommand created.
     IdentifyCreatedGroup(ExternalId),
 }
 
-impl BatchStep {
+impl Subcommand {
     pub(crate) fn command(&self) -> Option<&Command> {
         match self {
             Self::Command(command) => Some(command),
             Self::JoinCreatedGroup(_) | Self::IdentifyCreatedGroup(_) => None,
         }
     }
-}
 
-impl BatchStep {
-    /// Creates the step for a command.
+    /// Creates the subcommand for a command.
     pub fn of(command: impl Into<Command>) -> Self {
         Self::Command(Box::new(command.into()))
     }
@@ -59,27 +56,34 @@ impl BatchStep {
     }
 }
 
+impl Command {
+    /// Whether all events of this command come from subcommands, each of which passes through [`crate::decide`].
+    pub(crate) const fn consists_of_subcommands(&self) -> bool {
+        matches!(self, Self::CommandBatch(_) | Self::ApplyChanges(_) | Self::Undo(_))
+    }
+}
+
 /// Several commands that are all accepted or none.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommandBatch {
     /// The changes, in the order of their decisions.
-    pub steps: Vec<BatchStep>,
+    pub subcommands: Vec<Subcommand>,
 }
 
 impl Decide for CommandBatch {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        if self.steps.is_empty() {
+        if self.subcommands.is_empty() {
             return Err(Refusal::new(Code::Empty, "the request contains no changes"));
         }
-        if self.steps.len() > BATCH_COMMANDS_MAX {
+        if self.subcommands.len() > BATCH_COMMANDS_MAX {
             let detail = format!("one request can make at most {BATCH_COMMANDS_MAX} changes");
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
         let mut created = None;
         let mut staged = StagedPolicy::new(policy);
-        for step in &self.steps {
-            let command = &step.to_command(created)?;
-            if has_steps(command) || matches!(command, Command::OffboardUser(_)) {
+        for subcommand in &self.subcommands {
+            let command = &subcommand.to_command(created)?;
+            if command.consists_of_subcommands() || matches!(command, Command::OffboardUser(_)) {
                 let detail = format!("`{}` can't be combined with other changes", command.name());
                 return Err(Refusal::new(Code::InvalidState, detail));
             }
@@ -95,7 +99,7 @@ impl Decide for CommandBatch {
 impl CommandBatch {
     /// Creates a batch of commands.
     pub fn of(commands: impl IntoIterator<Item = Command>) -> Self {
-        Self { steps: commands.into_iter().map(BatchStep::of).collect() }
+        Self { subcommands: commands.into_iter().map(Subcommand::of).collect() }
     }
 
     /// Returns one command that creates a group with its external id and its members.
@@ -103,10 +107,10 @@ impl CommandBatch {
         if external_id.is_none() && members.is_empty() {
             return create.into();
         }
-        let mut steps = vec![BatchStep::of(create)];
-        steps.extend(external_id.map(BatchStep::IdentifyCreatedGroup));
-        steps.extend(members.iter().copied().map(BatchStep::JoinCreatedGroup));
-        Self { steps }.into()
+        let mut subcommands = vec![Subcommand::of(create)];
+        subcommands.extend(external_id.map(Subcommand::IdentifyCreatedGroup));
+        subcommands.extend(members.iter().copied().map(Subcommand::JoinCreatedGroup));
+        Self { subcommands }.into()
     }
 }
 

@@ -40,8 +40,8 @@ pub struct Context<'a> {
     pub purpose: Option<Purpose<'a>>,
     /// Whether the caller has just proved who they are.
     pub has_fresh_proof: bool,
-    /// Whether the command is a step of another one.
-    pub(crate) is_step: bool,
+    /// Whether the command is a subcommand of another command.
+    pub(crate) is_subcommand: bool,
     /// Disabled guards. Tests use them to prove that a test covers each guard; the product has no such switch.
     #[cfg(feature = "mutants")]
     pub disabled_guards: crate::Guards,
@@ -58,7 +58,7 @@ impl<'a> Context<'a> {
             if_match: None,
             purpose: None,
             has_fresh_proof: false,
-            is_step: false,
+            is_subcommand: false,
             #[cfg(feature = "mutants")]
             disabled_guards: crate::Guards::NONE,
         }
@@ -95,7 +95,7 @@ impl<'a> Context<'a> {
             if_match: None,
             purpose: None,
             has_fresh_proof: self.has_fresh_proof,
-            is_step: true,
+            is_subcommand: true,
             #[cfg(feature = "mutants")]
             disabled_guards: self.disabled_guards,
         }

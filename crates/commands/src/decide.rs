@@ -1,30 +1,36 @@
 //! The only entry point: decides a command, then applies the rules for all commands to its events.
+//!
+//! A batch, a list of goals and an undo consist of subcommands. Each subcommand passes through all phases, on the
+//! policy that the earlier subcommands left. The outer command then skips the rules that need that policy.
 
 use crate::{
-    Command, CommandEvents, Context, Guard,
-    access_request_lapses::lapse_dependent_requests,
-    agents::end_work_of_revoked_tokens,
+    Command, CommandEvents, Context, Guard, Refusal,
     allowance::{steps_for, too_costly},
-    ceilings::capped_allows::require_uncapped_allows,
-    confinement::{decide_confined, has_steps, record_of_acting},
-    context::require_event_limit,
-    escalations::end_dependent_escalations,
-    factors::require_no_way_past_factors,
-    homes::boundary::require_homes_respected,
-    last_administrator::require_lasting_administrator,
-    privilege::{require_confirmed_gainers, require_trusted_opener},
-    purpose::require_purpose,
-    refusal::{Code, Refusal},
-    step_up::require_demanded_proof,
+    consequences::{
+        access_requests::lapse_dependent_requests, agent_work::end_work_of_revoked_tokens,
+        escalations::end_dependent_escalations,
+    },
+    rules::{
+        active_caller::require_active_caller,
+        capped_allows::require_uncapped_allows,
+        confinement::{decide_confined, record_of_acting},
+        factor_protection::require_no_way_past_factors,
+        home_boundary::require_homes_respected,
+        last_administrator::require_lasting_administrator,
+        privilege::{require_confirmed_gainers, require_trusted_opener},
+        purpose::require_purpose,
+        size_limits::require_within_limits,
+        step_up::require_demanded_proof,
+    },
 };
-use charter_events::{Area, Content, Event, GrantIssued};
+use charter_events::Event;
 use charter_policy::{
     Policy,
     work::{self, OutOfSteps},
 };
 
-/// What a command costs besides its reads of the policy, also as a step of another command.
-const STEPS_OF_COMMAND: u64 = 200;
+/// The steps of work that each command and each subcommand costs besides its reads of the policy.
+const BASE_WORK_STEPS: u64 = 200;
 
 /// Decides a command against a policy.
 ///
@@ -34,16 +40,16 @@ const STEPS_OF_COMMAND: u64 = 200;
 /// # Errors
 /// Returns a [`Refusal`] with a stable code. The file of each command lists its codes.
 pub fn decide(policy: &Policy, command: &Command, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-    work::count(STEPS_OF_COMMAND);
-    if ctx.is_step {
-        return decide_with_consequences(policy, command, ctx);
+    work::count(BASE_WORK_STEPS);
+    // A subcommand gets no budget of its own, because it spends the budget of the outer command.
+    if ctx.is_subcommand {
+        return decide_in_phases(policy, command, ctx);
     }
     let steps = steps_for(policy, command, ctx);
-    work::within(steps, || decide_with_consequences(policy, command, ctx))
-        .map_err(|OutOfSteps| too_costly())?
+    work::within(steps, || decide_in_phases(policy, command, ctx)).map_err(|OutOfSteps| too_costly())?
 }
 
-fn decide_with_consequences(
+fn decide_in_phases(
     policy: &Policy,
     command: &Command,
     ctx: &mut Context<'_>,
@@ -51,76 +57,69 @@ fn decide_with_consequences(
     require_active_caller(policy, ctx)?;
     let stated_purpose = require_purpose(policy, command, ctx)?;
     let mut decided = decide_confined(policy, command, ctx)?;
-    // Each step of a command with steps has passed here, on the policy that the steps before it left.
-    let is_one_step = !has_steps(command);
-    if is_one_step {
-        ctx.guard(Guard::StaysInHome, || require_homes_respected(policy, &decided.events))?;
-        require_no_way_past_factors(policy, &decided.events, ctx)?;
-        require_trusted_opener(policy, command, &decided.events, ctx)?;
-        require_confirmed_gainers(policy, &decided.events, ctx)?;
-    }
-    end_dependent_escalations(policy, &mut decided.events, ctx)?;
-    lapse_dependent_requests(policy, &mut decided.events, ctx);
-    end_work_of_revoked_tokens(policy, &mut decided.events, ctx)?;
-    if !decided.events.is_empty() {
-        decided.events.splice(0..0, record_of_acting(ctx).into_iter().chain(stated_purpose));
-    }
-    require_within_limits(&decided.events, ctx)?;
-    require_lasting_administrator(policy, &decided.events, ctx)?;
-    if !ctx.is_step {
-        require_uncapped_allows(policy, command, &decided, ctx)?;
-    }
-    // Last, so that no caller is asked for a proof in vain.
-    if is_one_step {
-        require_demanded_proof(policy, command, &decided.events, ctx)?;
-    }
+    check_own_events(policy, command, &decided.events, ctx)?;
+    add_consequences(policy, &mut decided.events, ctx)?;
+    prepend_origin(&mut decided.events, stated_purpose, ctx);
+    check_outcome(policy, command, &decided, ctx)?;
+    check_fresh_proof(policy, command, &decided.events, ctx)?;
     Ok(decided)
 }
 
-/// Credentials are cached for the duration of one look-up and can outlive a suspension, so the account itself is
-/// checked here.
-fn require_active_caller(policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
-    ctx.guard(Guard::ActiveCaller, || match ctx.caller.user() {
-        Some(id) if !policy.user(id).is_some_and(|user| user.is_active()) => {
-            Err(Refusal::new(Code::InactiveCaller, "your account is not active"))
-        }
-        _ => Ok(()),
-    })
-}
-
-fn require_within_limits(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
-    require_event_limit(ctx, events.len())?;
-    for event in events.iter().filter(|event| may_be_large(event)) {
-        let bytes = event.encode().map_or(usize::MAX, |payload| payload.len());
-        if bytes > ctx.limits.payload_bytes {
-            let what = format!("bytes in one `{}`, not {bytes}", event.type_name());
-            return Err(Refusal::new(
-                Code::LimitExceeded,
-                format!("at most {} {what}", ctx.limits.payload_bytes),
-            ));
-        }
+/// Judges what the command itself changes, before its consequences are added.
+fn check_own_events(
+    policy: &Policy,
+    command: &Command,
+    events: &[Event],
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    if command.consists_of_subcommands() {
+        return Ok(());
     }
-    Ok(())
+    ctx.guard(Guard::StaysInHome, || require_homes_respected(policy, events))?;
+    require_no_way_past_factors(policy, events, ctx)?;
+    require_trusted_opener(policy, command, events, ctx)?;
+    require_confirmed_gainers(policy, events, ctx)
 }
 
-/// Events with only small, bounded members can't reach the limit. Encoding them just to measure them would make large
-/// cascades slow. The events of features are always measured.
-const fn may_be_large(event: &Event) -> bool {
-    matches!(
-        event,
-        Event::RoleCreated(_)
-            | Event::RolePermissionsChanged(_)
-            | Event::GrantIssued(GrantIssued { content: Content::Keys(_), .. })
-            | Event::GrantKeysRemoved(_)
-            | Event::CeilingSet(_)
-            | Event::PermissionsRegistered(_)
-            | Event::PermissionsDeprecated(_)
-            | Event::PermissionsRemoved(_)
-            | Event::ObjectTypesRegistered(_)
-            | Event::ObjectTypesRemoved(_)
-            | Event::CredentialTokenIssued(_)
-            | Event::UserInvited(_)
-            | Event::UserRegistered(_)
-            | Event::UserProfileChanged(_)
-    ) || matches!(event.area(), Area::Feature(_))
+/// Ends the escalations, access requests and work of agents whose basis the command removes.
+fn add_consequences(policy: &Policy, events: &mut Vec<Event>, ctx: &Context<'_>) -> Result<(), Refusal> {
+    end_dependent_escalations(policy, events, ctx)?;
+    lapse_dependent_requests(policy, events, ctx);
+    end_work_of_revoked_tokens(policy, events, ctx)
+}
+
+/// Records which integration sent the command and what the command is for, unless the command changes nothing.
+fn prepend_origin(events: &mut Vec<Event>, stated_purpose: Option<Event>, ctx: &Context<'_>) {
+    if !events.is_empty() {
+        events.splice(0..0, record_of_acting(ctx).into_iter().chain(stated_purpose));
+    }
+}
+
+/// Judges all events together, including the consequences.
+fn check_outcome(
+    policy: &Policy,
+    command: &Command,
+    decided: &CommandEvents,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    require_within_limits(&decided.events, ctx)?;
+    require_lasting_administrator(policy, &decided.events, ctx)?;
+    // Check ceilings only for the outer command, because a later subcommand may put the user into an excepted group.
+    if ctx.is_subcommand {
+        return Ok(());
+    }
+    require_uncapped_allows(policy, command, decided, ctx)
+}
+
+/// Runs last, so that a caller is not asked for a proof when another rule refuses the command anyway.
+fn check_fresh_proof(
+    policy: &Policy,
+    command: &Command,
+    events: &[Event],
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    if command.consists_of_subcommands() {
+        return Ok(());
+    }
+    require_demanded_proof(policy, command, events, ctx)
 }

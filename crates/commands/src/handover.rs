@@ -12,9 +12,9 @@ use crate::{
     RevokeToken,
     authorize::require_global,
     command::Decide,
+    consequences::escalations::early_ends_of,
     delegation::require_administrator,
-    escalations::early_ends_of,
-    privilege::is_trusted_caller,
+    rules::privilege::is_trusted_caller,
     users::{find_existing_user, invalid_state},
 };
 use charter_events::{CredentialSessionsEnded, Event, ProfileField, SealedProfile, UserId, UserKind};

@@ -8,7 +8,6 @@
 //! The list at the end of this file has one line for each command. [`Command`], the dispatch and the export follow from
 //! it.
 
-mod access_request_lapses;
 pub mod access_requests;
 pub mod access_reviews;
 pub mod agents;
@@ -21,12 +20,13 @@ pub mod catalog;
 pub mod ceilings;
 pub mod changes;
 mod command;
-mod confinement;
+mod consequences;
 mod context;
 pub mod core_catalog;
 pub mod credentials;
 mod decide;
 mod delegation;
+mod eligibility_reach;
 pub mod escalations;
 mod factor_removals;
 pub mod factors;
@@ -40,27 +40,25 @@ pub mod homes;
 pub mod installation;
 pub mod integrations;
 mod item_result;
-mod last_administrator;
 mod limits;
 pub mod modules;
 pub mod objects;
 pub mod offboarding;
 pub mod operations;
-mod privilege;
 mod proof_demand;
-mod purpose;
 mod recorded_reason;
 mod refusal;
 mod reserved;
 pub mod roles;
-mod step_up;
+mod rules;
+mod staging;
 mod user_budgets;
 pub mod users;
 
 pub use agents::{AGENTS_MAX, AgentReport};
 pub use allowance::{Allowance, CHEAP_COMMAND_STEPS, CHEAP_QUERY_STEPS};
 pub use apps::PlannedSwitch;
-pub use batch::{BATCH_COMMANDS_MAX, BatchStep};
+pub use batch::{BATCH_COMMANDS_MAX, Subcommand};
 pub use context::{CommandEvents, Context, Ids};
 pub use decide::decide;
 pub use escalations::{EscalationAction, EscalationPlan, EscalationTarget, effective_rules, may_report_on};
@@ -73,10 +71,10 @@ pub use integrations::{ACTS_FOR_GROUPS_MAX, DEFAULT_QUOTA, INTEGRATIONS_MAX};
 pub use limits::Limits;
 pub use modules::{MODULES_MAX, ModuleReport, UninstallPlan, module_with_files_of, require_may_install};
 pub use operations::CLOCK_TOLERANCE_MICROS;
-pub use privilege::is_link_usable;
 pub use proof_demand::{FRESH_PROOF_SECONDS, ProofDemand, own_factors_refusal};
 pub use recorded_reason::{Purpose, RecordedReason, Undoes};
 pub use refusal::{Class, Code, REFUSALS, Refusal};
+pub use rules::privilege::is_link_usable;
 
 use charter_policy::Policy;
 use command::commands;
@@ -126,7 +124,7 @@ commands! {
     "access_request.grant" access_requests::GrantAccessRequest;
     "access_request.decline" access_requests::DeclineAccessRequest;
     "access_request.withdraw" access_requests::WithdrawAccessRequest;
-    "access_request.lapse" access_request_lapses::LapseAccessRequests;
+    "access_request.lapse" access_requests::LapseAccessRequests;
     "access_review.start" access_reviews::StartAccessReview;
     "access_review.answer" access_reviews::AnswerAccessReview;
     "access_review.change" access_reviews::ChangeAccessReview;

@@ -5,6 +5,9 @@ use crate::ProofDemand;
 use charter_events::Timestamp;
 use std::collections::BTreeSet;
 
+pub(crate) const MINUTE_MICROS: i64 = 60 * 1_000_000;
+pub(crate) const DAY_MICROS: i64 = 24 * 60 * MINUTE_MICROS;
+
 /// Limits on the content of a command and on the state that it creates. The defaults are the documented values.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Limits {

@@ -1,12 +1,12 @@
-//! Takes everything from a user who leaves, in one command. Each step is an ordinary command with every guard, and all
-//! are accepted or none. Denies stay, because they give nothing.
+//! Takes everything from a user who leaves, in one command. Each subcommand is an ordinary command with every guard,
+//! and all are accepted or none. Denies stay, because they give nothing.
 //!
 //! Passwords and invitations are the exception: each ends if the caller may end it, and holds nothing up otherwise. A
 //! leaver could block their offboarding by setting a colleague's password. They remain a keeper of such accounts.
 //!
 //! Refusals: `forbidden` without `core.user.read` and the permission for the account's end; `not_found`;
 //! `invalid_state` for the caller's own account, or as successor; `owns_objects` without a successor; `limit_exceeded`;
-//! every refusal of a step.
+//! every refusal of a subcommand.
 
 use crate::{
     Allowance, ChangePassword, Code, Command, CommandEvents, Context, EndSessions, Guard, Refusal,
@@ -15,7 +15,7 @@ use crate::{
     authorize::require_global,
     batch::StagedPolicy,
     command::Decide,
-    escalations::end_escalations_of,
+    consequences::escalations::end_escalations_of,
     users::{find_user, require_owns_nothing},
 };
 use charter_events::{
@@ -24,7 +24,7 @@ use charter_events::{
 use charter_policy::{Policy, UserStatus, work};
 
 /// The most objects, grants, memberships, eligibilities and tokens of one offboarding.
-pub const OFFBOARDING_STEPS_MAX: usize = 10_000;
+pub const OFFBOARDING_SUBCOMMANDS_MAX: usize = 10_000;
 
 /// What becomes of the account of a user who leaves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -117,11 +117,11 @@ impl Decide for OffboardUser {
             has =
                 Belongings { tokens: has.tokens, issued_tokens: has.issued_tokens, ..Belongings::default() };
         }
-        let steps = self.steps(has);
-        if steps.len() > OFFBOARDING_STEPS_MAX && !is_lock_out {
+        let subcommands = self.subcommands(has);
+        if subcommands.len() > OFFBOARDING_SUBCOMMANDS_MAX && !is_lock_out {
             let detail = format!(
-                "this user has more than {OFFBOARDING_STEPS_MAX} objects, grants, groups and tokens: suspend them, \
-                 and transfer or revoke some first"
+                "this user has more than {OFFBOARDING_SUBCOMMANDS_MAX} objects, grants, groups and tokens: \
+                 suspend them, and transfer or revoke some first"
             );
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
@@ -129,9 +129,9 @@ impl Decide for OffboardUser {
         // End all of the user's escalations at once, which is cheaper. Otherwise the subcommands below would end them
         // one by one, and each would repeat the search for dependent grants.
         staged.add(end_escalations_of(policy, self.user, "its requester was offboarded", ctx)?, ctx)?;
-        for step in steps.iter().chain([&self.end_of_account()]) {
-            if has_target(staged.policy(), step) {
-                staged.decide_next(step, ctx).map_err(|refusal| in_step(step, refusal))?;
+        for subcommand in subcommands.iter().chain([&self.end_of_account()]) {
+            if has_target(staged.policy(), subcommand) {
+                staged.decide_next(subcommand, ctx).map_err(|refusal| in_subcommand(subcommand, refusal))?;
             }
         }
         if ctx.is_guard_enabled(Guard::OffboardingEndsWaysIn) {
@@ -172,37 +172,44 @@ impl OffboardUser {
     /// they were shown stop working with their account.
     fn end_ways_in(&self, staged: &mut StagedPolicy, ctx: &mut Context<'_>) -> Result<(), Refusal> {
         let policy = staged.policy();
-        let mut steps: Vec<Command> = vec![ChangePassword { user: self.user, has_password: false }.into()];
+        let mut subcommands: Vec<Command> =
+            vec![ChangePassword { user: self.user, has_password: false }.into()];
         for account in policy.users() {
             let user = account.id;
             if policy.password_set_by(user) == Some(self.user) {
-                steps.push(ChangePassword { user, has_password: false }.into());
+                subcommands.push(ChangePassword { user, has_password: false }.into());
             } else if account.status == UserStatus::Invited && policy.links_made_by(user) == Some(self.user) {
-                steps.push(EndSessions { user }.into());
+                subcommands.push(EndSessions { user }.into());
             }
         }
         // Give these subcommands a separate work budget, and skip those that exceed it. Otherwise the leaver could
         // block their own offboarding by making the subcommands expensive to check.
         let last_step = work::steps_taken() + Allowance::Large.command_steps() / 2;
-        for step in steps.iter().take(OFFBOARDING_STEPS_MAX) {
-            staged.decide_next_unless_refused(step, last_step.saturating_sub(work::steps_taken()), ctx)?;
+        for subcommand in subcommands.iter().take(OFFBOARDING_SUBCOMMANDS_MAX) {
+            staged.decide_next_unless_refused(
+                subcommand,
+                last_step.saturating_sub(work::steps_taken()),
+                ctx,
+            )?;
         }
         Ok(())
     }
 
-    fn steps(&self, has: Belongings) -> Vec<Command> {
+    fn subcommands(&self, has: Belongings) -> Vec<Command> {
         let issued_tokens = if self.keeps_issued_tokens { Vec::new() } else { has.issued_tokens };
-        let mut steps: Vec<Command> = Vec::new();
-        steps.extend(has.tokens.into_iter().chain(issued_tokens).map(|token| RevokeToken { token }.into()));
-        steps.extend(
+        let mut subcommands: Vec<Command> = Vec::new();
+        subcommands
+            .extend(has.tokens.into_iter().chain(issued_tokens).map(|token| RevokeToken { token }.into()));
+        subcommands.extend(
             has.eligibilities.into_iter().map(|eligibility| WithdrawEligibility { eligibility }.into()),
         );
         if let Some(owner) = self.successor {
-            steps.extend(has.objects.into_iter().map(|object| TransferObject { object, owner }.into()));
+            subcommands.extend(has.objects.into_iter().map(|object| TransferObject { object, owner }.into()));
         }
-        steps.extend(has.groups.into_iter().map(|group| RemoveMember { group, user: self.user }.into()));
-        steps.extend(has.grants.into_iter().map(|grant| RevokeGrant { grant }.into()));
-        steps
+        subcommands
+            .extend(has.groups.into_iter().map(|group| RemoveMember { group, user: self.user }.into()));
+        subcommands.extend(has.grants.into_iter().map(|grant| RevokeGrant { grant }.into()));
+        subcommands
     }
 
     fn end_of_account(&self) -> Command {
@@ -215,17 +222,17 @@ impl OffboardUser {
     }
 }
 
-/// An earlier step may have ended a grant, with the escalation that it rested on.
-fn has_target(policy: &Policy, step: &Command) -> bool {
-    match step {
+/// An earlier subcommand may have ended a grant, with the escalation that it rested on.
+fn has_target(policy: &Policy, subcommand: &Command) -> bool {
+    match subcommand {
         Command::RevokeGrant(it) => policy.grant(it.grant).is_some(),
         _ => true,
     }
 }
 
-/// A step names what the caller did not, so its refusal says what it was for.
-fn in_step(step: &Command, refusal: Refusal) -> Refusal {
-    let what = match step {
+/// A subcommand names what the caller did not, so its refusal says what it was for.
+fn in_subcommand(subcommand: &Command, refusal: Refusal) -> Refusal {
+    let what = match subcommand {
         Command::RevokeToken(_) => "revoke one of the tokens",
         Command::WithdrawEligibility(_) => "withdraw one of their eligibilities",
         Command::TransferObject(_) => "transfer one of their objects",

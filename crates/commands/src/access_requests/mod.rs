@@ -3,10 +3,12 @@
 //! Nothing that a requester is told may differ between an object that they can't see and one that does not exist.
 
 mod answer;
+mod lapse;
 mod open;
 mod withdraw;
 
 pub use answer::{DeclineAccessRequest, GrantAccessRequest};
+pub use lapse::LapseAccessRequests;
 pub use open::{ACCESS_REQUEST_PENDING_SECONDS, ACCESS_REQUEST_SECONDS_MAX, OpenAccessRequest};
 pub use withdraw::WithdrawAccessRequest;
 

@@ -6,7 +6,7 @@
 use super::{DAY_SECONDS, calling_administrator, find, require_open, reviewers::Assignment, revocation};
 use crate::{
     CommandEvents, Context, Guard, Refusal, authorize::require_system, batch::StagedPolicy,
-    catalog::chunks::chunks, command::Decide, last_administrator::policy_after,
+    catalog::chunks::chunks, command::Decide, staging::policy_after,
 };
 use charter_events::{
     AccessReviewCeilingsListed, AccessReviewClosed, AccessReviewId, AccessReviewSettled, CeilingSet, Effect,

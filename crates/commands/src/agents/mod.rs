@@ -5,7 +5,6 @@ mod enroll;
 mod jobs;
 mod report;
 mod revoke;
-mod revoked_tokens;
 
 pub use cancel_job::CancelJob;
 pub use enroll::{AGENTS_MAX, EnrollAgent, IssueBootstrapToken, RequestRotation};
@@ -13,14 +12,13 @@ pub use jobs::{EndQueuedJobs, QueueJob};
 pub use report::{AgentReport, DisconnectAgent, RecordSupersededUse, ReportAgent};
 pub use revoke::RevokeAgent;
 pub(crate) use revoke::revocation;
-pub(crate) use revoked_tokens::end_work_of_revoked_tokens;
 
-use crate::{Code, Refusal};
+use crate::{
+    Code, Refusal,
+    limits::{DAY_MICROS, MINUTE_MICROS},
+};
 use charter_events::{AgentCertificate, AgentId};
 use charter_policy::{Agent, Policy};
-
-const MINUTE_MICROS: i64 = 60 * 1_000_000;
-const DAY_MICROS: i64 = 24 * 60 * MINUTE_MICROS;
 
 fn existing(policy: &Policy, id: AgentId) -> Result<&Agent, Refusal> {
     policy.agent(id).ok_or_else(|| Refusal::not_found("agent"))

@@ -1,6 +1,5 @@
 //! Ceilings: the commands that set and remove them, and the guards that keep other commands from getting round them.
 
-pub(crate) mod capped_allows;
 pub(crate) mod guards;
 mod remove;
 mod set;

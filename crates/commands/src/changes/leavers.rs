@@ -21,11 +21,11 @@ impl StagedChanges<'_, '_> {
         if !self.policy().is_home(home) {
             return Err(Refusal::not_found("home"));
         }
-        let steps = steps_of(self.policy(), leaver, home);
-        self.count_following_changes("user", steps.len())?;
-        let had_anything = !steps.is_empty();
-        for step in steps {
-            match &step {
+        let subcommands = subcommands_of(self.policy(), leaver, home);
+        self.count_following_changes("user", subcommands.len())?;
+        let had_anything = !subcommands.is_empty();
+        for subcommand in subcommands {
+            match &subcommand {
                 Command::TransferObject(_) if leaver.heir == leaver.user => {
                     return Err(Refusal::for_field(
                         Code::InvalidState,
@@ -33,18 +33,18 @@ impl StagedChanges<'_, '_> {
                         "the heir must be another user",
                     ));
                 }
-                Command::TransferObject(_) => self.send_for("heir", step)?,
+                Command::TransferObject(_) => self.send_for("heir", subcommand)?,
                 // Skip a grant that is already gone. An earlier command of this loop may have ended an escalation,
                 // which also revokes the grants that depend on the escalation.
                 Command::RevokeGrant(it) if self.policy().grant(it.grant).is_none() => {}
-                _ => self.send_for("user", step)?,
+                _ => self.send_for("user", subcommand)?,
             }
         }
         Ok(ItemResult::gone(had_anything))
     }
 }
 
-fn steps_of(policy: &Policy, leaver: &Leaver, home: ObjectId) -> Vec<Command> {
+fn subcommands_of(policy: &Policy, leaver: &Leaver, home: ObjectId) -> Vec<Command> {
     let user = leaver.user;
     let is_inside = |scope| policy.is_within(scope, Scope::Object(home));
     let objects = policy.owned_objects(user).filter(|object| is_inside(Scope::Object(*object)));
@@ -53,9 +53,9 @@ fn steps_of(policy: &Policy, leaver: &Leaver, home: ObjectId) -> Vec<Command> {
         .filter(|grant| grant.effect == Effect::Allow && !grant.is_owner_grant && is_inside(grant.scope));
     let groups = policy.joined_groups_of(user).filter(|group| is_inside(policy.scope_of_group(*group)));
 
-    let mut steps: Vec<Command> = Vec::new();
-    steps.extend(objects.map(|object| TransferObject { object, owner: leaver.heir }.into()));
-    steps.extend(allows.map(|grant| RevokeGrant { grant: grant.id }.into()));
-    steps.extend(groups.map(|group| RemoveMember { group, user }.into()));
-    steps
+    let mut subcommands: Vec<Command> = Vec::new();
+    subcommands.extend(objects.map(|object| TransferObject { object, owner: leaver.heir }.into()));
+    subcommands.extend(allows.map(|grant| RevokeGrant { grant: grant.id }.into()));
+    subcommands.extend(groups.map(|group| RemoveMember { group, user }.into()));
+    subcommands
 }

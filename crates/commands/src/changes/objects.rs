@@ -63,8 +63,8 @@ impl StagedChanges<'_, '_> {
         if let Some(owner) = goal.owner.filter(|owner| Some(*owner) != self.ctx.caller.user()) {
             self.give_new_object(object, owner)?;
         }
-        let steps = self.staged.events.split_off(first_event);
-        let merged = as_one_creation(steps, &self.existing(object)?);
+        let events = self.staged.events.split_off(first_event);
+        let merged = as_one_creation(events, &self.existing(object)?);
         self.staged.events.extend(merged);
         if goal.is_home {
             self.send_for("home", DeclareHome { folder: object })?;
@@ -109,7 +109,7 @@ impl StagedChanges<'_, '_> {
     }
 
     /// An application also mirrors the objects of its suspended users. It may reactivate and suspend those users, so
-    /// the guards judge these steps, and the log gets none of them.
+    /// the guards judge these subcommands, and the log gets none of them.
     fn give_new_object(&mut self, object: ObjectId, owner: UserId) -> Result<(), Refusal> {
         let is_suspended = self.policy().user(owner).is_some_and(|user| user.status == UserStatus::Suspended);
         if !(is_suspended && self.is_own_user(owner)) {
@@ -177,15 +177,16 @@ impl StagedChanges<'_, '_> {
 }
 
 /// Replaces the events that create an object, turn its inheritance off and transfer it by those that create it as it
-/// is then. The guards have judged each step. The log gets two events in place of six, and no owner who never was one.
-fn as_one_creation(steps: Vec<Event>, object: &ObjectView<'_>) -> Vec<Event> {
-    let first_owner_grant: Option<GrantId> = steps.iter().find_map(|event| match event {
+/// is then. The guards have judged each subcommand. The log gets two events in place of six, and no owner who never was
+/// one.
+fn as_one_creation(events: Vec<Event>, object: &ObjectView<'_>) -> Vec<Event> {
+    let first_owner_grant: Option<GrantId> = events.iter().find_map(|event| match event {
         Event::GrantEnded(e) if e.by == EndedBy::Transfer(object.id) => Some(e.grant),
         _ => None,
     });
     let suspended_owner =
-        object.owner.filter(|_| steps.iter().any(|event| matches!(event, Event::UserSuspended(_))));
-    let merged = steps.into_iter().filter_map(|event| match event {
+        object.owner.filter(|_| events.iter().any(|event| matches!(event, Event::UserSuspended(_))));
+    let merged = events.into_iter().filter_map(|event| match event {
         Event::ObjectCreated(e) => {
             Some(ObjectCreated { owner: object.owner, inherits: object.inherits, ..e }.into())
         }

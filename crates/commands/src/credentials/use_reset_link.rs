@@ -7,8 +7,8 @@ use super::ChangePassword;
 use crate::{
     CommandEvents, Context,
     command::Decide,
-    privilege::require_usable_link,
     refusal::{Code, Refusal},
+    rules::privilege::require_usable_link,
 };
 use charter_events::UserId;
 use charter_policy::Policy;

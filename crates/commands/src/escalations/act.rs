@@ -6,13 +6,13 @@
 use super::{
     PERMANENT, REASON_CHARS_MAX,
     activation::{activate, independent_approvers},
-    consequences::early_end,
     require_role_held, require_token_covers, single_line, visible,
 };
 use crate::{
     Code, CommandEvents, Context, Guard, Refusal,
     authorize::{core_key, require_permission, require_token_permission},
     command::Decide,
+    consequences::escalations::early_end,
     delegation::require_held,
 };
 use charter_events::{

@@ -2,11 +2,12 @@
 //!
 //! Refusals: `not_found`; `forbidden` without `core.escalation.report`; `token_too_narrow`; `invalid_state`.
 
-use super::{REASON_CHARS_MAX, REPORT, consequences::early_end, cut_to_line, visible};
+use super::{REASON_CHARS_MAX, REPORT, cut_to_line, visible};
 use crate::{
     Code, CommandEvents, Context, Refusal,
     authorize::{core_key, require_permission},
     command::Decide,
+    consequences::escalations::early_end,
 };
 use charter_events::{EscalationEndConfirmed, EscalationId, Scope, Timestamp};
 use charter_policy::{AccessControl, Caller, Escalation, EscalationState as State, Policy};

@@ -2,8 +2,8 @@
 //!
 //! It has no refusals. A caller who can't escalate in the cluster changes nothing, as if it did not exist.
 
-use super::{below_folder::chain, require_token_covers};
-use crate::{CommandEvents, Context, Refusal, command::Decide};
+use super::require_token_covers;
+use crate::{CommandEvents, Context, Refusal, command::Decide, eligibility_reach::chain};
 use charter_events::{ClusterLinked, NameTag, ObjectId, Scope, UserId};
 use charter_policy::Policy;
 use std::collections::BTreeSet;

@@ -1,11 +1,8 @@
-//! Time-boxed escalation: eligibilities, requests, what people do with a request, and what ends it besides.
+//! Time-boxed escalation: eligibilities, requests, and what people do with a request.
 
 mod act;
 mod activation;
-mod below_folder;
-mod concerned;
 mod confirm_end;
-mod consequences;
 mod eligibility;
 mod link_cluster;
 mod record;
@@ -14,9 +11,6 @@ mod request;
 
 pub use act::{ActOnEscalation, EscalationAction};
 pub use confirm_end::{ConfirmEscalationEnd, may_report_on};
-pub(crate) use consequences::{
-    early_end, early_ends_of, end_dependent_escalations, end_escalations_of, require_few_derived,
-};
 pub use eligibility::{GiveEligibility, WithdrawEligibility};
 pub use link_cluster::LinkCluster;
 pub use record::{ExpireEscalations, RecordNotified};

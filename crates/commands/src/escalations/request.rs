@@ -6,12 +6,13 @@
 use super::{
     REASON_CHARS_MAX,
     activation::{activate, end_if_activated, independent_approvers},
-    below_folder::{chain, levels_below},
     reason_pattern, require_token_covers, single_line, visible,
 };
 use crate::{
     Code, CommandEvents, Context, Guard, Limits, Refusal,
-    ceilings::capped_allows::require_uncapped_escalation, command::Decide,
+    command::Decide,
+    eligibility_reach::{chain, levels_below},
+    rules::capped_allows::require_uncapped_escalation,
 };
 use charter_events::{
     Eligibility, EligibilityId, EscalationClamped, EscalationId, EscalationRequest, EscalationRequested,

@@ -13,8 +13,8 @@ use crate::{
     CommandEvents, Context, Guard,
     applicability::{require_keys_applicable, require_role_applicable},
     command::Decide,
+    consequences::escalations::require_few_derived,
     delegation::{items, require_administrator, require_held},
-    escalations::require_few_derived,
     groups::built_in::{built_in_subject, prepare_grant},
     refusal::{Code, Refusal},
 };

@@ -5,7 +5,7 @@ use super::{
     inverse::{CommandEffects, Inverse},
     later_changes::LaterChanges,
     never_undoable::{Never, changes_access, never_undoable},
-    plan::{StepPlan, UndoContext},
+    plan::{InversePlan, UndoContext},
 };
 use crate::IssueGrant;
 use charter_events::{
@@ -121,7 +121,7 @@ impl Offer<'_> {
 
     /// Whether the plan of an undo has a command for this inverse, if later events are ignored.
     fn is_planned(&self, inverse: &Inverse) -> bool {
-        matches!(self.undo.plan(inverse, &LaterChanges::default()), StepPlan::Run(_))
+        matches!(self.undo.plan(inverse, &LaterChanges::default()), InversePlan::Run(_))
     }
 
     /// Whether the caller has a permission on an object, or platform-wide for `None`.

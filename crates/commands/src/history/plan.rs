@@ -25,7 +25,7 @@ use uuid::Uuid;
 
 /// One command of an undo.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct UndoStep {
+pub(super) struct UndoSubcommand {
     /// The command to run.
     pub(super) command: Command,
     /// The id of the deleted resource that the command recreates.
@@ -33,23 +33,23 @@ pub(super) struct UndoStep {
 }
 
 /// How an inverse applies to the current state.
-pub(super) enum StepPlan {
+pub(super) enum InversePlan {
     /// This command restores the earlier value.
-    Run(Box<UndoStep>),
+    Run(Box<UndoSubcommand>),
     /// Nothing is left to restore.
     NotNeeded(NotUndoableReason),
     /// The earlier value can't be restored any more.
     Impossible(NotUndoableReason),
 }
 
-impl From<Command> for StepPlan {
+impl From<Command> for InversePlan {
     fn from(command: Command) -> Self {
-        Self::Run(Box::new(UndoStep { command, replaces: None }))
+        Self::Run(Box::new(UndoSubcommand { command, replaces: None }))
     }
 }
 
-fn run(command: impl Into<Command>) -> StepPlan {
-    StepPlan::from(command.into())
+fn run(command: impl Into<Command>) -> InversePlan {
+    InversePlan::from(command.into())
 }
 
 /// The current state, and the command that is undone.
@@ -64,33 +64,35 @@ pub(super) struct UndoContext<'a> {
 
 impl<T: PartialEq> Change<T> {
     /// Returns the value to restore. Returns `Err` if the value is already restored, or was changed again.
-    fn value_to_restore(&self, now: &T) -> Result<&T, StepPlan> {
+    fn value_to_restore(&self, now: &T) -> Result<&T, InversePlan> {
         if *now == self.after {
             Ok(&self.before)
         } else if *now == self.before {
-            Err(StepPlan::NotNeeded(NotUndoableReason::Already))
+            Err(InversePlan::NotNeeded(NotUndoableReason::Already))
         } else {
-            Err(StepPlan::Impossible(NotUndoableReason::Superseded))
+            Err(InversePlan::Impossible(NotUndoableReason::Superseded))
         }
     }
 }
 
 impl UndoContext<'_> {
     /// Returns how an inverse applies to the current state.
-    pub(super) fn plan(&self, inverse: &Inverse, later: &LaterChanges) -> StepPlan {
+    pub(super) fn plan(&self, inverse: &Inverse, later: &LaterChanges) -> InversePlan {
         match self.plan_inverse(inverse, later).unwrap_or_else(|now| now) {
-            StepPlan::Run(_) if later.value => StepPlan::Impossible(NotUndoableReason::Superseded),
+            InversePlan::Run(_) if later.value => InversePlan::Impossible(NotUndoableReason::Superseded),
             now => now,
         }
     }
 
     /// An `Err` is a valid result as well. It only allows an early return with `?`.
-    fn plan_inverse(&self, inverse: &Inverse, later: &LaterChanges) -> Result<StepPlan, StepPlan> {
-        let existing_group = |id| self.policy.group(id).ok_or(StepPlan::NotNeeded(NotUndoableReason::Gone));
+    fn plan_inverse(&self, inverse: &Inverse, later: &LaterChanges) -> Result<InversePlan, InversePlan> {
+        let existing_group =
+            |id| self.policy.group(id).ok_or(InversePlan::NotNeeded(NotUndoableReason::Gone));
         match inverse {
             Inverse::RoleCreated { role } => self.plan_role_deletion(*role),
             Inverse::RoleRenamed { role, name } => {
-                let now = self.policy.role(*role).ok_or(StepPlan::NotNeeded(NotUndoableReason::Gone))?.name;
+                let now =
+                    self.policy.role(*role).ok_or(InversePlan::NotNeeded(NotUndoableReason::Gone))?.name;
                 let name = Some(name.value_to_restore(now)?.clone());
                 Ok(run(ChangeRole { role: *role, name, add: Vec::new(), remove: Vec::new() }))
             }
@@ -130,19 +132,19 @@ impl UndoContext<'_> {
                 )
             }
             Inverse::MemberAdded { group, user } if !self.policy.is_member(*group, *user) => {
-                Err(StepPlan::NotNeeded(NotUndoableReason::Already))
+                Err(InversePlan::NotNeeded(NotUndoableReason::Already))
             }
             Inverse::MemberAdded { group, user } => Ok(run(RemoveMember { group: *group, user: *user })),
             Inverse::MemberRemoved { group, user } => self.plan_rejoin(*group, *user),
             Inverse::GrantIssued { grant } => match self.policy.grant(*grant) {
                 Some(_) => Ok(run(RevokeGrant { grant: *grant })),
-                None => Err(StepPlan::NotNeeded(NotUndoableReason::Already)),
+                None => Err(InversePlan::NotNeeded(NotUndoableReason::Already)),
             },
             Inverse::GrantRemoved { issue } => self.reissue(issue),
             Inverse::Ceiling { scope, slug, terms } => self.plan_ceiling(*scope, slug, terms),
             Inverse::TokenIssued { token } => match self.policy.token(*token) {
                 Some(_) => Ok(run(RevokeToken { token: *token })),
-                None => Err(StepPlan::NotNeeded(NotUndoableReason::Already)),
+                None => Err(InversePlan::NotNeeded(NotUndoableReason::Already)),
             },
             Inverse::ObjectCreated { .. }
             | Inverse::ObjectRenamed { .. }
@@ -175,18 +177,18 @@ impl UndoContext<'_> {
             && self.policy.eligibilities_naming(id).all(|it| self.effects.given.contains(&it.id))
     }
 
-    fn plan_role_deletion(&self, role: RoleId) -> Result<StepPlan, StepPlan> {
-        let known = self.policy.role(role).ok_or(StepPlan::NotNeeded(NotUndoableReason::Already))?;
+    fn plan_role_deletion(&self, role: RoleId) -> Result<InversePlan, InversePlan> {
+        let known = self.policy.role(role).ok_or(InversePlan::NotNeeded(NotUndoableReason::Already))?;
         if !self.is_unused(role.as_uuid(), known.changed_at, self.policy.grants_of_role(role)) {
-            return Err(StepPlan::Impossible(NotUndoableReason::InUse));
+            return Err(InversePlan::Impossible(NotUndoableReason::InUse));
         }
         Ok(run(DeleteRole { role }))
     }
 
-    fn plan_group_deletion(&self, group: GroupId) -> Result<StepPlan, StepPlan> {
-        let known = self.policy.group(group).ok_or(StepPlan::NotNeeded(NotUndoableReason::Already))?;
+    fn plan_group_deletion(&self, group: GroupId) -> Result<InversePlan, InversePlan> {
+        let known = self.policy.group(group).ok_or(InversePlan::NotNeeded(NotUndoableReason::Already))?;
         if !self.is_unused(group.as_uuid(), known.changed_at, self.policy.grants_of(Subject::Group(group))) {
-            return Err(StepPlan::Impossible(NotUndoableReason::InUse));
+            return Err(InversePlan::Impossible(NotUndoableReason::InUse));
         }
         Ok(run(DeleteGroup { group }))
     }
@@ -199,19 +201,19 @@ impl UndoContext<'_> {
         added: &[Pattern],
         removed: &[Pattern],
         later: &LaterChanges,
-    ) -> Result<StepPlan, StepPlan> {
-        let held = self.policy.role(role).ok_or(StepPlan::NotNeeded(NotUndoableReason::Gone))?.permissions;
+    ) -> Result<InversePlan, InversePlan> {
+        let held = self.policy.role(role).ok_or(InversePlan::NotNeeded(NotUndoableReason::Gone))?.permissions;
         let holds = |item: &&Pattern| held.binary_search(item).is_ok();
         let mut remove: Vec<_> = added.iter().filter(holds).cloned().collect();
         let mut add: Vec<_> = removed.iter().filter(|item| !holds(item)).cloned().collect();
         if add.is_empty() && remove.is_empty() {
-            return Err(StepPlan::NotNeeded(NotUndoableReason::Already));
+            return Err(InversePlan::NotNeeded(NotUndoableReason::Already));
         }
         let not_changed_again = |item: &Pattern| !later.items.contains(item);
         remove.retain(not_changed_again);
         add.retain(not_changed_again);
         if add.is_empty() && remove.is_empty() {
-            return Err(StepPlan::Impossible(NotUndoableReason::Superseded));
+            return Err(InversePlan::Impossible(NotUndoableReason::Superseded));
         }
         Ok(run(ChangeRole { role, name: None, add, remove }))
     }
@@ -221,10 +223,10 @@ impl UndoContext<'_> {
         scope: Scope,
         slug: &Slug,
         terms: &Change<Option<CeilingSet>>,
-    ) -> Result<StepPlan, StepPlan> {
+    ) -> Result<InversePlan, InversePlan> {
         let present = self.policy.ceiling_by_slug(scope, slug);
         let Some(earlier) = terms.value_to_restore(&present)? else {
-            let created = present.ok_or(StepPlan::NotNeeded(NotUndoableReason::Already))?;
+            let created = present.ok_or(InversePlan::NotNeeded(NotUndoableReason::Already))?;
             return Ok(run(RemoveCeiling { ceiling: created.ceiling }));
         };
         let restore = SetCeiling::from(earlier.clone());
@@ -233,19 +235,19 @@ impl UndoContext<'_> {
         };
         let has_folder = scope.object().is_none_or(|folder| self.policy.object(folder).is_some());
         if !has_folder || !restore.named_groups().all(|(_, group)| will_exist(group)) {
-            return Err(StepPlan::Impossible(NotUndoableReason::Gone));
+            return Err(InversePlan::Impossible(NotUndoableReason::Gone));
         }
         Ok(run(restore))
     }
 
-    fn plan_rejoin(&self, group: GroupId, user: UserId) -> Result<StepPlan, StepPlan> {
+    fn plan_rejoin(&self, group: GroupId, user: UserId) -> Result<InversePlan, InversePlan> {
         if !self.user_exists(user) {
-            return Err(StepPlan::NotNeeded(NotUndoableReason::Gone));
+            return Err(InversePlan::NotNeeded(NotUndoableReason::Gone));
         }
         if !self.effects.deleted.contains(&group.as_uuid()) {
-            self.policy.group(group).ok_or(StepPlan::NotNeeded(NotUndoableReason::Gone))?;
+            self.policy.group(group).ok_or(InversePlan::NotNeeded(NotUndoableReason::Gone))?;
             if self.policy.is_member(group, user) {
-                return Err(StepPlan::NotNeeded(NotUndoableReason::Already));
+                return Err(InversePlan::NotNeeded(NotUndoableReason::Already));
             }
         }
         Ok(run(AddMember { group, user }))
@@ -257,9 +259,9 @@ impl UndoContext<'_> {
 
     /// Issues a grant again, unless it would have ended by now through its own expiry or with a resource that it
     /// depended on.
-    fn reissue(&self, issue: &IssueGrant) -> Result<StepPlan, StepPlan> {
+    fn reissue(&self, issue: &IssueGrant) -> Result<InversePlan, InversePlan> {
         if issue.expires_at.is_some_and(|end| end <= self.now) {
-            return Err(StepPlan::NotNeeded(NotUndoableReason::Passed));
+            return Err(InversePlan::NotNeeded(NotUndoableReason::Passed));
         }
         let is_recreated = |id: Uuid| self.effects.deleted.contains(&id);
         let subject = match issue.subject {
@@ -275,18 +277,18 @@ impl UndoContext<'_> {
             Scope::Object(object) => self.policy.object(object).is_some(),
         };
         if !(subject && content && scope) {
-            return Err(StepPlan::NotNeeded(NotUndoableReason::Gone));
+            return Err(InversePlan::NotNeeded(NotUndoableReason::Gone));
         }
         let mut existing = self.policy.grants_at_for(issue.scope, issue.subject);
         if existing.any(|grant| issue.is_same_grant(&grant, &issue.content)) {
-            return Err(StepPlan::NotNeeded(NotUndoableReason::Already));
+            return Err(InversePlan::NotNeeded(NotUndoableReason::Already));
         }
         Ok(run(issue.clone()))
     }
 
-    fn plan_object(&self, inverse: &Inverse, later: &LaterChanges) -> Result<StepPlan, StepPlan> {
+    fn plan_object(&self, inverse: &Inverse, later: &LaterChanges) -> Result<InversePlan, InversePlan> {
         let known =
-            |id: &ObjectId| self.policy.object(*id).ok_or(StepPlan::NotNeeded(NotUndoableReason::Gone));
+            |id: &ObjectId| self.policy.object(*id).ok_or(InversePlan::NotNeeded(NotUndoableReason::Gone));
         match inverse {
             Inverse::ObjectCreated { object } => {
                 let view = known(object)?;
@@ -297,7 +299,7 @@ impl UndoContext<'_> {
                 let is_unused =
                     self.is_unused(object.as_uuid(), view.changed_at, self.policy.grants_at(scope));
                 if !alone || may_have_files || !is_unused {
-                    return Err(StepPlan::Impossible(NotUndoableReason::InUse));
+                    return Err(InversePlan::Impossible(NotUndoableReason::InUse));
                 }
                 Ok(run(DeleteObject { object: *object }))
             }
@@ -310,52 +312,53 @@ impl UndoContext<'_> {
                 let name = changed_value(name, later.name)?;
                 let external_id = changed_value(external_id, later.external_id)?;
                 if name.is_none() && external_id.is_none() {
-                    return Err(StepPlan::NotNeeded(NotUndoableReason::Already));
+                    return Err(InversePlan::NotNeeded(NotUndoableReason::Already));
                 }
                 Ok(run(RenameObject { object: *object, name, external_id }))
             }
             Inverse::ObjectMoved { object, parent } => {
                 let parent = *parent.value_to_restore(&known(object)?.parent)?;
                 if parent.is_some_and(|folder| self.policy.object(folder).is_none()) {
-                    return Err(StepPlan::Impossible(NotUndoableReason::Gone));
+                    return Err(InversePlan::Impossible(NotUndoableReason::Gone));
                 }
                 Ok(run(MoveObject { object: *object, parent }))
             }
             Inverse::ObjectTransferred { object, owner } => {
-                let now = known(object)?.owner.ok_or(StepPlan::Impossible(NotUndoableReason::Superseded))?;
+                let now =
+                    known(object)?.owner.ok_or(InversePlan::Impossible(NotUndoableReason::Superseded))?;
                 let owner = *owner.value_to_restore(&now)?;
                 if !self.user_exists(owner) {
-                    return Err(StepPlan::Impossible(NotUndoableReason::Erased));
+                    return Err(InversePlan::Impossible(NotUndoableReason::Erased));
                 }
                 Ok(run(TransferObject { object: *object, owner }))
             }
             Inverse::Inheritance { object, after } if known(object)?.inherits == *after => {
                 Ok(run(SetInheritance { object: *object, inherits: !after }))
             }
-            _ => Err(StepPlan::NotNeeded(NotUndoableReason::Already)),
+            _ => Err(InversePlan::NotNeeded(NotUndoableReason::Already)),
         }
     }
 
-    fn plan_user(&self, inverse: &Inverse) -> Result<StepPlan, StepPlan> {
+    fn plan_user(&self, inverse: &Inverse) -> Result<InversePlan, InversePlan> {
         let view = |user: &UserId| match self.policy.user(*user) {
             Some(view) if view.status != UserStatus::Erased => Ok(view),
-            _ => Err(StepPlan::Impossible(NotUndoableReason::Erased)),
+            _ => Err(InversePlan::Impossible(NotUndoableReason::Erased)),
         };
         match inverse {
             Inverse::Profile { user, kind, profile, changed } => {
                 let known = view(user)?;
-                let now = known.profile.cloned().ok_or(StepPlan::Impossible(NotUndoableReason::Erased))?;
+                let now = known.profile.cloned().ok_or(InversePlan::Impossible(NotUndoableReason::Erased))?;
                 if (known.kind, &now) != (kind.after, &profile.after) {
                     let back = (known.kind, &now) == (kind.before, &profile.before);
                     return Err(if back {
-                        StepPlan::NotNeeded(NotUndoableReason::Already)
+                        InversePlan::NotNeeded(NotUndoableReason::Already)
                     } else {
-                        StepPlan::Impossible(NotUndoableReason::Superseded)
+                        InversePlan::Impossible(NotUndoableReason::Superseded)
                     });
                 }
                 // Restoring the service would remove a password that was set later.
                 if kind.before == UserKind::Service && known.has_password {
-                    return Err(StepPlan::Impossible(NotUndoableReason::Superseded));
+                    return Err(InversePlan::Impossible(NotUndoableReason::Superseded));
                 }
                 let kind = Some(kind.before);
                 let profile = Some(profile.before.clone());
@@ -375,43 +378,45 @@ impl UndoContext<'_> {
                     UserStatus::AwaitingDeletion if known.erase_at == Some(*erase_at) => {
                         Ok(run(CancelDeletion { user: *user }))
                     }
-                    UserStatus::AwaitingDeletion => Err(StepPlan::Impossible(NotUndoableReason::Superseded)),
-                    _ => Err(StepPlan::NotNeeded(NotUndoableReason::Already)),
+                    UserStatus::AwaitingDeletion => {
+                        Err(InversePlan::Impossible(NotUndoableReason::Superseded))
+                    }
+                    _ => Err(InversePlan::NotNeeded(NotUndoableReason::Already)),
                 }
             }
             Inverse::DeletionCancelled { user, erase_at } => match view(user)?.status {
-                UserStatus::AwaitingDeletion => Err(StepPlan::NotNeeded(NotUndoableReason::Already)),
-                _ if *erase_at <= self.now => Err(StepPlan::Impossible(NotUndoableReason::Passed)),
+                UserStatus::AwaitingDeletion => Err(InversePlan::NotNeeded(NotUndoableReason::Already)),
+                _ if *erase_at <= self.now => Err(InversePlan::Impossible(NotUndoableReason::Passed)),
                 _ => Ok(run(ScheduleDeletion { user: *user, erase_at: *erase_at })),
             },
-            _ => Err(StepPlan::NotNeeded(NotUndoableReason::Already)),
+            _ => Err(InversePlan::NotNeeded(NotUndoableReason::Already)),
         }
     }
 }
 
 /// Recreates a deleted resource under its old slug and with a new id.
-fn recreate(command: Command, id: Uuid, taken: bool) -> Result<StepPlan, StepPlan> {
+fn recreate(command: Command, id: Uuid, taken: bool) -> Result<InversePlan, InversePlan> {
     if taken {
-        return Err(StepPlan::Impossible(NotUndoableReason::SlugTaken));
+        return Err(InversePlan::Impossible(NotUndoableReason::SlugTaken));
     }
-    Ok(StepPlan::Run(Box::new(UndoStep { command, replaces: Some(id) })))
+    Ok(InversePlan::Run(Box::new(UndoSubcommand { command, replaces: Some(id) })))
 }
 
 /// Omits a member that did not change or is already restored. Fails for one that was changed again.
-fn changed_value<T>(member: Option<Result<T, StepPlan>>, again: bool) -> Result<Option<T>, StepPlan> {
+fn changed_value<T>(member: Option<Result<T, InversePlan>>, again: bool) -> Result<Option<T>, InversePlan> {
     match member {
-        None | Some(Err(StepPlan::NotNeeded(_))) => Ok(None),
-        Some(Ok(_)) if again => Err(StepPlan::Impossible(NotUndoableReason::Superseded)),
+        None | Some(Err(InversePlan::NotNeeded(_))) => Ok(None),
+        Some(Ok(_)) if again => Err(InversePlan::Impossible(NotUndoableReason::Superseded)),
         Some(Ok(value)) => Ok(Some(value)),
         Some(Err(now)) => Err(now),
     }
 }
 
-fn unexpected_status(status: UserStatus, before: UserStatus) -> StepPlan {
+fn unexpected_status(status: UserStatus, before: UserStatus) -> InversePlan {
     if status == before {
-        StepPlan::NotNeeded(NotUndoableReason::Already)
+        InversePlan::NotNeeded(NotUndoableReason::Already)
     } else {
-        StepPlan::Impossible(NotUndoableReason::Superseded)
+        InversePlan::Impossible(NotUndoableReason::Superseded)
     }
 }
 
@@ -421,8 +426,8 @@ pub(super) struct RecreatedIds(BTreeMap<Uuid, Uuid>);
 
 impl RecreatedIds {
     /// Records the id of a recreated resource.
-    pub(super) fn record(&mut self, step: &UndoStep, new_id: Option<Uuid>) {
-        if let (Some(old), Some(new)) = (step.replaces, new_id) {
+    pub(super) fn record(&mut self, subcommand: &UndoSubcommand, new_id: Option<Uuid>) {
+        if let (Some(old), Some(new)) = (subcommand.replaces, new_id) {
             self.0.insert(old, new);
         }
     }

@@ -11,7 +11,7 @@ use super::{
     inverse::{CommandEffects, Inverse, Undoability},
     later_changes::{LaterChanges, UndoTarget},
     not_undoable::{NotUndoable, NotUndoableReason, UndoBlocker},
-    plan::{RecreatedIds, StepPlan, UndoContext, UndoStep},
+    plan::{InversePlan, RecreatedIds, UndoContext, UndoSubcommand},
 };
 use crate::{
     Command, CommandEvents, Context,
@@ -162,27 +162,31 @@ impl Undo {
     /// # Errors
     /// Returns [`NotUndoable`] if one of the events can't be undone any more, or nothing is left to undo.
     pub fn commands(&self, policy: &Policy, now: Timestamp) -> Result<Vec<Command>, NotUndoable> {
-        Ok(self.steps(policy, now)?.into_iter().map(|(_, step)| step.command).collect())
+        Ok(self.subcommands(policy, now)?.into_iter().map(|(_, subcommand)| subcommand.command).collect())
     }
 
     /// Returns the commands in reverse order of the events that they undo.
-    fn steps(&self, policy: &Policy, now: Timestamp) -> Result<Vec<(&UndoableEvent, UndoStep)>, NotUndoable> {
+    fn subcommands(
+        &self,
+        policy: &Policy,
+        now: Timestamp,
+    ) -> Result<Vec<(&UndoableEvent, UndoSubcommand)>, NotUndoable> {
         let Self { first, last, effects, .. } = self;
         let context = UndoContext { policy, now, effects, first: *first, last: *last };
-        let mut steps = Vec::new();
+        let mut subcommands = Vec::new();
         let mut impossible = Vec::new();
         let mut not_needed = Vec::new();
         for undone in self.inverses.iter().rev() {
             match context.plan(&undone.inverse, &undone.later) {
-                StepPlan::Run(step) => steps.push((undone, *step)),
-                StepPlan::NotNeeded(reason) => not_needed.push(undone.reason(reason)),
-                StepPlan::Impossible(reason) => impossible.push(undone.reason(reason)),
+                InversePlan::Run(subcommand) => subcommands.push((undone, *subcommand)),
+                InversePlan::NotNeeded(reason) => not_needed.push(undone.reason(reason)),
+                InversePlan::Impossible(reason) => impossible.push(undone.reason(reason)),
             }
         }
-        let not_needed = if steps.is_empty() { not_needed } else { Vec::new() };
+        let not_needed = if subcommands.is_empty() { not_needed } else { Vec::new() };
         match NotUndoable::of(impossible).or_else(|| NotUndoable::of(not_needed)) {
             Some(not) => Err(not),
-            None => Ok(steps),
+            None => Ok(subcommands),
         }
     }
 }
@@ -200,13 +204,13 @@ impl Decide for Undo {
             );
             return Err(Refusal::for_field(Code::Stale, "offset", detail));
         }
-        let steps = self.steps(policy, ctx.now).map_err(|not| not_undoable(&not))?;
+        let subcommands = self.subcommands(policy, ctx.now).map_err(|not| not_undoable(&not))?;
         let mut staged = StagedPolicy::new(policy);
         let mut recreated = RecreatedIds::default();
-        for (undone, step) in steps {
-            let command = recreated.with_new_ids(&step.command);
+        for (undone, subcommand) in subcommands {
+            let command = recreated.with_new_ids(&subcommand.command);
             let new_id = staged.decide_next(&command, ctx).map_err(|refusal| with_event(undone, refusal))?;
-            recreated.record(&step, new_id);
+            recreated.record(&subcommand, new_id);
             if let Inverse::Ceiling { terms, .. } = &undone.inverse
                 && let Some(earlier) = &terms.before
             {

@@ -1,6 +1,5 @@
-//! Homes: the command that makes a folder a home, and the rules for the groups and roles that belong to a home.
+//! Homes: the command that makes a folder a home, and who may manage the groups and roles that belong to a home.
 
-pub(crate) mod boundary;
 mod declare;
 pub(crate) mod management;
 

@@ -7,8 +7,8 @@
 use super::{INTEGRATIONS_MAX, first_uses, require_permanent_administrator, valid_groups};
 use crate::{
     ApplyCatalog, Code, CommandEvents, Context, Guard, IssueToken, Refusal, RegisterUser, command::Decide,
-    confinement::require_content_fits, core_catalog::parse_constant, last_administrator::apply_events,
-    reserved::require_not_an_id,
+    core_catalog::parse_constant, reserved::require_not_an_id, rules::confinement::require_content_fits,
+    staging::apply_events,
 };
 use charter_events::{
     DisplayName, Event, ExternalId, GroupId, IntegrationCounts, IntegrationCreated, ObjectCreated, ObjectId,

@@ -10,7 +10,7 @@ use crate::{
     Code, CommandEvents, Context, DeleteGroup, DeleteRole, Refusal,
     catalog::{namespace_removal, require_no_dependents},
     command::Decide,
-    last_administrator::apply_events,
+    staging::apply_events,
 };
 use charter_events::{
     CeilingRemoved, CeilingSet, CredentialTokenRevoked, EndedBy, Event, GrantEnded, GroupDeleted, GroupId,

@@ -2,7 +2,7 @@
 
 use crate::{
     Context, DeleteObject, Limits, Refusal, catalog::namespace_removal, command::Decide,
-    last_administrator::apply_events,
+    staging::apply_events,
 };
 use charter_events::{Event, GrantId, Namespace, ObjectId, Offset, Pattern, RoleId, Scope, Timestamp};
 use charter_policy::{Caller, Policy};

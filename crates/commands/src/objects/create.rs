@@ -16,8 +16,8 @@ use crate::{
     command::Decide,
     core_catalog::acl_set_type,
     delegation::require_held,
-    last_administrator::apply_events,
     refusal::{Code, Refusal},
+    staging::apply_events,
 };
 use charter_events::{
     Affects, DisplayName, Event, ExternalId, Namespace, ObjectCreated, ObjectId, ObjectType,

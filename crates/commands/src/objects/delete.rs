@@ -9,8 +9,8 @@ use crate::{
     ceilings::guards::require_no_ceiling_on,
     command::Decide,
     context::require_event_limit,
-    homes::boundary::require_no_groups_or_roles,
     refusal::{Code, Refusal},
+    rules::home_boundary::require_no_groups_or_roles,
 };
 use charter_events::{EndedBy, Event, GrantEnded, ObjectDeleted, ObjectId, Scope};
 use charter_policy::Policy;

@@ -3,8 +3,9 @@
 //! Refusals: `forbidden` without `core.clock.confirm` on the platform.
 
 use crate::{
-    CommandEvents, Context, access_request_lapses::lapse_at_correction, authorize::require_global,
-    command::Decide, escalations::early_end, refusal::Refusal,
+    CommandEvents, Context, authorize::require_global, command::Decide,
+    consequences::access_requests::lapse_at_correction, consequences::escalations::early_end,
+    refusal::Refusal,
 };
 use charter_events::{
     AgentBootstrapRevoked, AgentCredentialRevoked, AgentJobFinished, ClockCorrected, CredentialTokenRevoked,

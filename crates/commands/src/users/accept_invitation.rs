@@ -8,8 +8,8 @@ use crate::{
     CommandEvents, Context,
     authorize::require_system,
     command::Decide,
-    privilege::require_usable_link,
     refusal::{Code, Refusal},
+    rules::privilege::require_usable_link,
 };
 use charter_events::{CredentialPasswordChanged, Event, SealedProfile, UserId, UserRegistered};
 use charter_policy::{Policy, UserStatus};

@@ -70,7 +70,7 @@ fn batch_can_add_members_to_the_group_it_creates() {
     // Without a created group, the step refers to nothing.
     w.refused(
         "root",
-        CommandBatch { steps: vec![BatchStep::JoinCreatedGroup(ids::user("c"))] },
+        CommandBatch { subcommands: vec![Subcommand::JoinCreatedGroup(ids::user("c"))] },
         Code::NotFound,
     );
 }

@@ -57,7 +57,7 @@ pub(super) fn table() -> String {
         ("bytes of a segment of a permission key, or of a type's name", SEGMENT_BYTES_MAX),
         (
             "objects, grants, groups and tokens of one offboarding",
-            charter_commands::offboarding::OFFBOARDING_STEPS_MAX,
+            charter_commands::offboarding::OFFBOARDING_SUBCOMMANDS_MAX,
         ),
         ("items of an access review", REVIEW_ITEMS_MAX),
         ("access reviews that a larger scope is divided into", REVIEW_PARTS_MAX),

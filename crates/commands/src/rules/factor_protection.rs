@@ -1,7 +1,7 @@
 //! A help desk can't get past a second factor. A new password leaves the factors in place, so what remains is to remove
 //! them, or to make a credential that is used without them: an identity or a token.
 
-use crate::{Code, Context, Guard, Refusal, privilege::is_trusted_caller};
+use crate::{Code, Context, Guard, Refusal, rules::privilege::is_trusted_caller};
 use charter_events::{Area, CredentialEvent, Event, FactorEvent, FeatureEvent, UserEvent, UserId};
 use charter_policy::Policy;
 

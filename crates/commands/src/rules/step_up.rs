@@ -4,8 +4,8 @@
 use crate::{
     Command, Context, Guard, Refusal,
     delegation::items,
-    privilege::{opened_accounts, subjects_given_privileges},
     proof_demand::{ProofDemand, needs_proof, own_factors_refusal},
+    rules::privilege::{opened_accounts, subjects_given_privileges},
 };
 use charter_events::{
     AgentEvent, Area, CeilingEvent, CeilingSet, Content, Effect, Eligibility, EscalationEvent, EscalationId,

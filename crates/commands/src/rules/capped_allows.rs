@@ -2,7 +2,7 @@
 //!
 //! Refusals: `above_ceiling`.
 
-use crate::{Code, Command, CommandEvents, Context, Guard, Refusal, last_administrator::policy_after};
+use crate::{Code, Command, CommandEvents, Context, Guard, Refusal, staging::policy_after};
 use charter_events::{Content, Effect, EscalationRequest, Event, Scope, Subject, UserId};
 use charter_policy::Policy;
 
@@ -74,7 +74,7 @@ pub(crate) fn require_uncapped_escalation(
     Allow::of_escalation(request).require_uncapped(policy, ctx)
 }
 
-/// Judges a whole command, because a later step may put the user into an excepted group.
+/// Judges a whole command, because a later subcommand may put the user into an excepted group.
 pub(crate) fn require_uncapped_allows(
     before: &Policy,
     command: &Command,

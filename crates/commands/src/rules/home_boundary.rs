@@ -14,7 +14,7 @@ use charter_events::{
 };
 use charter_policy::{ContentView, GrantView, Policy};
 
-/// Judges the events of one command without steps.
+/// Judges the events of one command without subcommands.
 pub(crate) fn require_homes_respected(policy: &Policy, events: &[Event]) -> Result<(), Refusal> {
     if !policy.has_homes() {
         return Ok(());

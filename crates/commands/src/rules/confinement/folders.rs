@@ -5,7 +5,7 @@
 
 use crate::{
     Code, Context, Guard, Refusal, delegation::require_administrator,
-    homes::boundary::require_no_groups_or_roles,
+    rules::home_boundary::require_no_groups_or_roles,
 };
 use charter_events::{
     ExternalId, Namespace, ObjectEvent, ObjectId, ObjectMoved, ObjectType, Scope, names::FOLDER,

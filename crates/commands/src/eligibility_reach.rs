@@ -3,13 +3,12 @@
 //! The grant is then on the namespace, where it outranks seals and denies that would have stopped a grant on the
 //! folder. So the eligibility counts only while there are none.
 
-use super::permissions;
 use crate::{Context, Guard};
 use charter_events::{Effect, Eligibility, ObjectId, Scope, Subject, UserId};
 use charter_policy::{ContentView, GrantView, Policy};
 
 /// Returns how many levels a scope lies below an eligibility, if its user can escalate there by it.
-pub(super) fn levels_below(
+pub(crate) fn levels_below(
     policy: &Policy,
     ctx: &Context<'_>,
     eligibility: &Eligibility,
@@ -27,7 +26,7 @@ pub(super) fn levels_below(
     if !ctx.is_guard_enabled(Guard::EligibilityReachesNamespace) {
         return policy.ancestors(namespace).position(is_its_folder).map(|between| between + 1);
     }
-    let role = permissions(policy, eligibility.role);
+    let role = policy.role(eligibility.role).map(|role| role.permissions).unwrap_or_default();
     let names_role = |grant: &GrantView<'_>| match &grant.content {
         ContentView::Keys(keys) => keys.iter().any(|key| role.iter().any(|item| item.matches(key))),
         ContentView::Role(_) => true,
@@ -57,6 +56,6 @@ pub(super) fn levels_below(
 }
 
 /// Returns an object and the folders that it inherits from, nearest first.
-pub(super) fn chain(policy: &Policy, object: ObjectId) -> impl Iterator<Item = ObjectId> {
+pub(crate) fn chain(policy: &Policy, object: ObjectId) -> impl Iterator<Item = ObjectId> {
     std::iter::successors(Some(object), |id| policy.object(*id).filter(|object| object.inherits)?.parent)
 }

@@ -1,10 +1,10 @@
 //! Runs after every command: ends the eligibilities and escalations whose basis it removes, with all that rests on
 //! them. So no other command has to know of escalations.
 
-use super::{below_folder::levels_below, concerned::Concerned};
+use super::concerned_escalations::Concerned;
 use crate::{
-    Context, Guard, Refusal, authorize::core_key, delegation::content, last_administrator::apply_events,
-    user_budgets::UserBudgets,
+    Context, Guard, Refusal, authorize::core_key, delegation::content, eligibility_reach::levels_below,
+    staging::apply_events, user_budgets::UserBudgets,
 };
 use charter_events::{
     Actor, Area, CeilingEvent, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationEvent,

@@ -6,15 +6,13 @@
 use crate::{
     Context, Guard,
     refusal::{Code, Refusal},
+    staging::policy_after,
 };
 use charter_events::{
-    Area, CeilingEvent, CredentialEvent, Event, EventMeta, GrantEvent, GrantId, GroupEvent, Pattern,
-    RoleEvent, Scope, UserEvent, UserId,
+    Area, CeilingEvent, CredentialEvent, Event, GrantEvent, GrantId, GroupEvent, Pattern, RoleEvent, Scope,
+    UserEvent, UserId,
 };
-use charter_policy::{Policy, work};
-
-/// What it costs to apply an event to a copy of the policy.
-const STEPS_OF_EVENT: u64 = 300;
+use charter_policy::Policy;
 
 /// Refuses events that would leave the installation without an administrator. If there was none before, nothing is
 /// refused; only `recover-admin` ends that state.
@@ -47,28 +45,6 @@ fn is_locked_out_by_caller(after: &Policy, user: UserId, ctx: &Context<'_>) -> b
     !has_identity
         && after.password_set_by(user) == ctx.caller.user()
         && after.has_untrusted_password(user, ctx.now)
-}
-
-/// Returns a copy of the policy with the events applied.
-pub(crate) fn policy_after(policy: &Policy, events: &[Event], ctx: &Context<'_>) -> Result<Policy, Refusal> {
-    let mut staged = policy.clone();
-    apply_events(&mut staged, events, ctx)?;
-    Ok(staged)
-}
-
-/// Applies events to a private copy of a policy.
-pub(crate) fn apply_events(staged: &mut Policy, events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
-    let invalid_state = |why: String| Refusal::new(Code::InvalidState, why);
-    let actor = ctx.caller.attribution(staged);
-    #[cfg(feature = "mutants")]
-    crate::guard::STAGED_EVENTS.set(crate::guard::STAGED_EVENTS.get() + events.len());
-    for event in events {
-        work::count(STEPS_OF_EVENT);
-        let offset = staged.version().plus(1).ok_or_else(|| invalid_state("the log is full".to_owned()))?;
-        let meta = EventMeta { offset, recorded_at: ctx.now.max(staged.recorded_at()), actor: actor.clone() };
-        staged.apply(&meta, event).map_err(|fault| invalid_state(fault.to_string()))?;
-    }
-    Ok(())
 }
 
 /// Whether an event could remove an administrator. This includes more events than necessary; all others need no further

@@ -13,7 +13,7 @@ use charter_events::{
 };
 use charter_policy::{Integration, Policy, RequiredDuration};
 
-/// Judges the events of one command without steps.
+/// Judges the events of one command without subcommands.
 pub(super) fn require_respected(policy: &Policy, events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
     for event in events {
         if let Area::Object(event) = event.area() {

@@ -1,9 +1,7 @@
-//! What makes an access request lapse: its time, and any command that changes what it asks for. So no other command has
-//! to know of requests.
-//!
-//! Refusals: `system_only`.
+//! Makes an access request lapse when a command changes what the request asks for. So no other command has to know of
+//! requests.
 
-use crate::{CommandEvents, Context, Guard, Refusal, authorize::require_system, command::Decide};
+use crate::{Context, Guard};
 use charter_events::{
     AccessRequestEvent, AccessRequestId, AccessRequestLapsed, Area, CatalogEvent, ClockCorrected, Content,
     Event, FeatureEvent, LapseCause, ObjectEvent, ObjectId, PermissionKey, RoleEvent, RoleId, UserEvent,
@@ -11,19 +9,6 @@ use charter_events::{
 };
 use charter_policy::{AccessRequest, Policy};
 use std::collections::BTreeSet;
-
-/// Records the requests whose time has passed. They can't be granted since then, whether or not that is recorded.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct LapseAccessRequests {}
-
-impl Decide for LapseAccessRequests {
-    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_system(ctx)?;
-        let due = policy.unfinished_access_requests().filter(|request| request.asked.lapses_at <= ctx.now);
-        let events = due.take(ctx.limits.expired_grants).map(|request| lapsed(request, LapseCause::Time));
-        Ok(CommandEvents::new(events.collect()))
-    }
-}
 
 /// Ends the requests that would return, or wait longer, after a correction of the clock.
 pub(crate) fn lapse_at_correction(policy: &Policy, correction: &ClockCorrected) -> Vec<Event> {
@@ -64,7 +49,7 @@ const fn finished_request(event: FeatureEvent<'_>) -> Option<AccessRequestId> {
     }
 }
 
-fn lapsed(request: &AccessRequest, cause: LapseCause) -> Event {
+pub(crate) fn lapsed(request: &AccessRequest, cause: LapseCause) -> Event {
     AccessRequestLapsed { request: request.id(), cause }.into()
 }
 
@@ -77,7 +62,7 @@ struct Changes<'e> {
     deleted_roles: BTreeSet<RoleId>,
     deleted_objects: BTreeSet<ObjectId>,
     inactive_users: BTreeSet<UserId>,
-    /// The requests that a step of the command has ended already.
+    /// The requests that a subcommand of the command has ended already.
     finished: BTreeSet<AccessRequestId>,
 }
 

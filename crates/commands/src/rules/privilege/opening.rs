@@ -12,7 +12,7 @@ pub(crate) fn is_trusted_caller(policy: &Policy, ctx: &Context<'_>) -> bool {
     *ctx.caller == Caller::System || ctx.caller.user().is_some_and(|user| policy.is_trusted(user, ctx.now))
 }
 
-/// Refuses a step that opens a privileged account, unless its caller is trusted.
+/// Refuses a command that opens a privileged account, unless its caller is trusted.
 pub(crate) fn require_trusted_opener(
     policy: &Policy,
     command: &Command,
@@ -30,7 +30,7 @@ pub(crate) fn require_trusted_opener(
     })
 }
 
-/// Returns the accounts of others into which a step makes a way.
+/// Returns the accounts of others into which a command makes a way.
 pub(crate) fn opened_accounts(
     policy: &Policy,
     command: &Command,

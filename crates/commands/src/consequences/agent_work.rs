@@ -4,8 +4,11 @@
 //! The log names the user of a command and not their credential, so this concerns all that the user ordered while the
 //! token was valid.
 
-use super::{DAY_MICROS, MINUTE_MICROS};
-use crate::{Context, Guard, Refusal, last_administrator::apply_events};
+use crate::{
+    Context, Guard, Refusal,
+    limits::{DAY_MICROS, MINUTE_MICROS},
+    staging::apply_events,
+};
 use charter_events::{AgentBootstrapRevoked, AgentJobFinished, BootstrapToken, Event, JobOutcome};
 use charter_policy::{Job, JobState, Policy, TokenView};
 

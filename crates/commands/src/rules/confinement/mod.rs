@@ -1,7 +1,7 @@
 //! Runs around every command, and keeps each integration within its boundary.
 //!
 //! [`senders`] limits what the callers of an integration send, before the command is decided. [`boundary`] judges the
-//! events of every caller afterwards. A command with steps is judged step by step.
+//! events of every caller afterwards. Each subcommand is judged separately.
 
 mod boundary;
 mod folders;
@@ -24,7 +24,7 @@ pub(crate) fn decide_confined(
         let detail = "the integration is suspended or removed, or may no longer act for this user";
         return Err(Refusal::new(Code::InactiveCaller, detail));
     }
-    if !policy.has_integrations() || has_steps(command) {
+    if !policy.has_integrations() || command.consists_of_subcommands() {
         return command.decide(policy, ctx);
     }
     let decided = match policy.integration_of_caller(ctx.caller) {
@@ -39,16 +39,11 @@ pub(crate) fn decide_confined(
 /// Returns the event that begins a command which an integration sends for a user.
 pub(crate) fn record_of_acting(ctx: &Context<'_>) -> Option<Event> {
     match ctx.caller {
-        Caller::ActingFor { service, .. } if !ctx.is_step => {
+        Caller::ActingFor { service, .. } if !ctx.is_subcommand => {
             Some(IntegrationActed { integration: *service }.into())
         }
         _ => None,
     }
-}
-
-/// Whether all events of a command come from steps, each of which passes [`decide_confined`].
-pub(crate) const fn has_steps(command: &Command) -> bool {
-    matches!(command, Command::CommandBatch(_) | Command::ApplyChanges(_) | Command::Undo(_))
 }
 
 fn decide_for(

@@ -3,7 +3,7 @@
 use crate::{
     Code, Context, Guard, Refusal,
     delegation::{items, uses_of_role},
-    last_administrator::policy_after,
+    staging::policy_after,
 };
 use charter_events::{
     Area, Content, Effect, EscalationEvent, Event, GrantEvent, GrantId, GroupEvent, Pattern, RoleEvent,
@@ -12,7 +12,7 @@ use charter_events::{
 use charter_policy::{Caller, Policy, Privilege, potential_grants, privileged_keys_in};
 use std::collections::BTreeSet;
 
-/// Refuses the events of one step if an account with an untrusted keeper gains or prolongs a privileged permission.
+/// Refuses the events of a command if an account with an untrusted keeper gains or prolongs a privileged permission.
 pub(crate) fn require_confirmed_gainers(
     before: &Policy,
     events: &[Event],
@@ -50,7 +50,7 @@ fn needs_handover(user: UserId, caller: &Caller) -> Refusal {
     Refusal::for_field(Code::IdentityNotConfirmed, "user", detail)
 }
 
-/// Returns the users and groups to whom the events of one step give a privileged permission, which they may have had
+/// Returns the users and groups to whom the events of a command give a privileged permission, which they may have had
 /// already. The grant of an escalation is left out, because its eligibility was the gain.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub(crate) fn subjects_given_privileges(
