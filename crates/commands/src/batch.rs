@@ -171,7 +171,7 @@ impl StagedPolicy {
 /// Adds to a refusal which command was refused.
 fn with_command(command: &Command, refusal: Refusal) -> Refusal {
     let member = match command {
-        // The whole batch is an invitation.
+        // Leave this refusal as it is, because the caller sent the whole batch as one invitation.
         Command::InviteUser(_) => return refusal,
         Command::AddMember(add) => format!(" of user {}", add.user),
         Command::RemoveMember(remove) => format!(" of user {}", remove.user),

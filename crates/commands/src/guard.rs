@@ -5,7 +5,7 @@
 
 macro_rules! guards {
     ($($(#[$doc:meta])* $name:ident),+ $(,)?) => {
-        /// One guard of the decision model, section "Holding, and the guards".
+        /// One guard. `docs/concepts/guards.md` explains the guards.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Guard { $($(#[$doc])* $name),+ }
 

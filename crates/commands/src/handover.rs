@@ -59,7 +59,8 @@ impl Decide for HandOver {
 }
 
 impl HandOver {
-    /// A service gets a new token afterwards, and an invited person a new invitation.
+    /// Requires a password or an identity for a person who signs in. A service gets a new token afterwards, and an
+    /// invited person gets a new invitation.
     fn require_way_in(&self, user: &UserView<'_>, profile: &SealedProfile) -> Result<(), Refusal> {
         let signs_in = user.kind == UserKind::Person && user.status != UserStatus::Invited;
         if signs_in && !self.has_password && profile.identity.is_none() {
@@ -133,7 +134,7 @@ impl Decide for ConfirmIdentity {
     }
 }
 
-/// A keeper who has taken the user's place could send the command as well.
+/// Refuses a handover of the caller's own account, because a keeper who is signed in as the user could send it too.
 fn own_account_refusal() -> Refusal {
     let detail = "you can't vouch for your own account: ask an administrator to hand it over";
     Refusal::for_field(Code::InvalidState, "user", detail)

@@ -365,7 +365,7 @@ fn group_undoability(
 ) -> Option<Undoability> {
     Some(match event {
         GroupEvent::Created(created) => Undoability::Undo(Inverse::GroupCreated { group: created.group }),
-        // Without its grant, the group gives nothing.
+        // Keep the built-in group. The undo revokes the grant of the same command, and the group then gives nothing.
         GroupEvent::BuiltInCreated(_) => Undoability::WithAnother,
         GroupEvent::SlugChanged(changed) => {
             let slug =
@@ -413,7 +413,7 @@ fn removed_grant(before: &Policy, grant: GrantId) -> Option<Undoability> {
 fn ended_grant(before: &Policy, grant: GrantId, by: &EndedBy) -> Option<Undoability> {
     match by {
         EndedBy::Role(_) | EndedBy::Group(_) => removed_grant(before, grant),
-        // The transfer back issues the old owner's grant again.
+        // Skip the old owner's grant, because transferring the object back issues that grant again.
         EndedBy::Transfer(_) if before.grant(grant)?.is_owner_grant => Some(Undoability::WithAnother),
         EndedBy::Transfer(_) => removed_grant(before, grant),
         EndedBy::Object(_) | EndedBy::User(_) | EndedBy::Namespace(_) => None,

@@ -294,7 +294,7 @@ impl UndoContext<'_> {
                 let view = known(object)?;
                 let scope = Scope::Object(*object);
                 let alone = self.policy.child_count(*object) == 0;
-                // Only the module knows what it has stored for the object, and an undo can't ask it.
+                // Treat a module's object as in use, because an undo can't ask the module whether it has stored files.
                 let may_have_files = module_with_files_of(self.policy, *object).is_some();
                 let is_unused =
                     self.is_unused(object.as_uuid(), view.changed_at, self.policy.grants_at(scope));
@@ -356,7 +356,8 @@ impl UndoContext<'_> {
                         InversePlan::Impossible(NotUndoableReason::Superseded)
                     });
                 }
-                // Restoring the service would remove a password that was set later.
+                // Refuse to turn the person back into a service, because that would remove a password that was set
+                // later.
                 if kind.before == UserKind::Service && known.has_password {
                     return Err(InversePlan::Impossible(NotUndoableReason::Superseded));
                 }

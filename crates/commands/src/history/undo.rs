@@ -94,7 +94,7 @@ impl Undo {
                         later: LaterChanges::default(),
                     });
                 }
-                // Without the event that it depends on, this one can't be undone.
+                // Note this event as a blocker, in case the command has no other event whose undo covers it.
                 Undoability::WithAnother => {
                     not_undone.push(UndoBlocker { offset, type_name, reason: NotUndoableReason::Gone })
                 }
@@ -134,7 +134,8 @@ impl Undo {
         }
     }
 
-    /// Revoking a grant of the undone command is a decision against those that it replaced, too.
+    /// Returns the subject and scope of a grant that the undone command issued, if a later event revokes that grant.
+    /// The undo must then not restore the grants that the revoked grant had replaced.
     fn place_of_revoked(&self, event: &Event) -> Option<UndoTarget> {
         let Event::GrantRevoked(revoked) = event else { return None };
         let place = self.effects.issued.get(&revoked.grant)?;

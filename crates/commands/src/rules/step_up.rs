@@ -168,8 +168,8 @@ fn avoids_a_demand(policy: &Policy, given: &Eligibility) -> bool {
         && policy.eligibilities().any(|known| known.role == given.role && known.rules.requires_proof)
 }
 
-/// Every demand covers this, because a caller could otherwise make an account, give it the permission for the step, and
-/// sign in to it for a fresh proof.
+/// Whether a command gives a privileged permission, or opens a privileged account. Every demand for a proof covers such
+/// commands. Otherwise a caller could create an account, give it the permission, and sign in to it for a fresh proof.
 fn passes_privilege_on(policy: &Policy, command: &Command, events: &[Event], ctx: &Context<'_>) -> bool {
     let is_privileged = |user| policy.is_privileged(user, ctx.now);
     events.iter().any(|event| puts_privilege_in_force(policy, event, ctx.now))
@@ -238,7 +238,8 @@ fn caps_privilege(ceiling: CeilingSet) -> bool {
     ceiling.scope == Scope::Global && keys.iter().flat_map(privileged_keys_in).next().is_some()
 }
 
-/// Using an eligibility is no gain, but an escalation to a role with such a wildcard still needs a proof.
+/// Whether a role has a wildcard that covers a privileged permission. An escalation to such a role needs a proof,
+/// although using an eligibility does not count as a gain.
 fn has_privileged_wildcard(policy: &Policy, content: &Content) -> bool {
     let Content::Role(role) = content else { return false };
     let is_privileged_wildcard =

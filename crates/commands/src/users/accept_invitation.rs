@@ -32,14 +32,15 @@ impl Decide for AcceptInvitation {
         if user.status != UserStatus::Invited {
             return Err(invalid_state(&user));
         }
-        // The control plane knows whether the link was shown, and has checked the rest.
+        // Check the link again only for a privileged account. For other accounts the result depends on whether the link
+        // was shown, which the control plane knows and has checked.
         if policy.is_privileged(user.id, ctx.now) {
             require_usable_link(policy, ctx, user.id, true)?;
         }
         require_password_fits(user.kind, self.has_password)?;
         require_identity_fits(user.kind, &self.profile)?;
-        // A directory may have linked the account before the invitation is accepted. A forwarded link must not let
-        // another person take the account.
+        // Refuse an identity that differs from the identity which a directory has linked already. Otherwise a forwarded
+        // link would let another person take the account.
         let linked = user.profile.and_then(|profile| profile.identity);
         if linked.is_some() && self.profile.identity != linked {
             let detail = "the account is already linked to another identity";

@@ -89,8 +89,8 @@ impl EditUser {
         if own {
             require_unrestricted_token(ctx)?;
         }
-        // Gateways, providers and resets identify users by these names. A caller who can change them could take over
-        // the account.
+        // Require all permissions of the user to change a name or address. Gateways, providers and resets identify
+        // users by these fields, so the caller could take over the account.
         if !own && changed.iter().any(identifies_user) {
             ctx.guard(Guard::HoldToRename, || require_holds_all_of_user(policy, ctx, user.id))?;
         }
@@ -116,7 +116,8 @@ impl EditUser {
         if loses_password || relinked {
             events.push(CredentialSessionsEnded { user: user.id }.into());
         }
-        // Whoever holds a token of the service would approve and review as the person.
+        // Revoke the tokens of a service that becomes a person. Otherwise their holders could approve and review as
+        // that person.
         let becomes_person = kind == UserKind::Person && user.kind == UserKind::Service;
         let ends_tokens = becomes_person && ctx.is_guard_enabled(Guard::TokensEndWithService);
         let tokens: Vec<_> = policy.tokens_of(user.id).filter(|_| ends_tokens).collect();

@@ -34,7 +34,8 @@ pub(super) fn separate_names(
     let username =
         if is_key_of_other || was_set_aside { profile.username.set_aside() } else { profile.username };
 
-    // Only the application knows its keys. Any other caller could redirect what it sends for that username.
+    // Let a key displace a username only if the application sends the command. Any other caller could redirect the
+    // application's requests for that username.
     let key = profile.external_id.filter(|_| sender.is_some());
     let yielding_user = key.and_then(|key| other_user_with(key).filter(|it| may_yield(policy, it, key)));
     SeparateNames {

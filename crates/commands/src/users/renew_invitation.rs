@@ -49,7 +49,7 @@ impl Decide for RenewInvitation {
             Ok(())
         })?;
         require_lasting_way_in(policy, ctx, "core.user.create", None)?;
-        // Ends every credential of the account that was created earlier, including links.
+        // End all sessions, because that event also ends the earlier invitation links.
         Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))
     }
 }

@@ -38,8 +38,8 @@ impl Decide for ScheduleDeletion {
         if self.erase_at <= ctx.now {
             return Err(Refusal::for_field(Code::InvalidTime, "erase_at", "this time has already passed"));
         }
-        // The minimum period allows errors to be reverted. Without it a deletion is permanent. An integration
-        // reaches only its own users here, whose accounts are copies of the application's.
+        // Require an administrator to shorten the grace period, because an erasure can't be reverted. An integration is
+        // exempt: it reaches only its own users, whose accounts are copies of the application's.
         let is_early = self.erase_at < ctx.now.saturating_add_micros(ctx.limits.deletion_grace_micros_min);
         if is_early && policy.integration_served_by(ctx.caller).is_none() {
             ctx.guard(Guard::DeletionGracePeriod, || {
@@ -54,7 +54,7 @@ impl Decide for ScheduleDeletion {
             UserStatus::AwaitingDeletion | UserStatus::Erased => return Err(invalid_state(&user)),
         }
         ctx.guard(Guard::OwnsNoObjects, || require_owns_nothing(policy, ctx, user.id))?;
-        // A restored user signs in again: an old session must not return with the account.
+        // End all sessions, so that no old session works again if the account is restored.
         Ok(CommandEvents::new(vec![
             UserDeletionScheduled { user: user.id, erase_at: self.erase_at }.into(),
             CredentialSessionsEnded { user: user.id }.into(),

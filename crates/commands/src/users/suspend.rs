@@ -21,7 +21,7 @@ impl Decide for SuspendUser {
         let user = find_user(policy, self.user)?;
         require_may_change(policy, ctx, user.id)?;
         match user.status {
-            // A reactivated user signs in again: an old session must not return with the account.
+            // End all sessions, so that no old session works again if the account is reactivated.
             UserStatus::Active => Ok(CommandEvents::new(vec![
                 UserSuspended { user: user.id }.into(),
                 CredentialSessionsEnded { user: user.id }.into(),

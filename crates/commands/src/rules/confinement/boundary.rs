@@ -208,7 +208,8 @@ fn require_name_free(policy: &Policy, event: &Event, ctx: &Context<'_>) -> Resul
     }
 }
 
-/// The service has no grants, so the guards that compare what a caller holds would let every help desk pass.
+/// Requires a permanent administrator for a change of an integration's service. The service has no grants, so the
+/// guards that compare permissions would let every help desk pass.
 #[deny(clippy::wildcard_enum_match_arm)]
 fn require_may_change_service(policy: &Policy, event: &Event, ctx: &Context<'_>) -> Result<(), Refusal> {
     let (user, ends_service) = match event.area() {
@@ -288,7 +289,8 @@ fn require_grant_inside(policy: &Policy, grant: &GrantIssued, events: &[Event]) 
     Ok(())
 }
 
-/// The grant of an owner is on an object that the policy does not have yet.
+/// Returns the integration whose folder contains a scope. For a new object it uses the parent, because the owner's
+/// grant is issued before the policy has the object.
 fn place_of<'p>(policy: &'p Policy, scope: Scope, events: &[Event]) -> Option<&'p Integration> {
     let created = events.iter().find_map(|event| match event {
         Event::ObjectCreated(e) if scope == Scope::Object(e.object) => Some(e),
@@ -311,7 +313,8 @@ fn require_group_fits(policy: &Policy, added: &GroupMemberAdded) -> Result<(), R
     }
 }
 
-/// An integration decides who is in its groups and what is in its roles, so it could approve and extend escalations.
+/// Refuses an eligibility that names a user, group or role of an integration. The integration controls its groups and
+/// roles, so it could otherwise approve and extend escalations.
 fn require_no_part_in(policy: &Policy, eligibility: &Eligibility) -> Result<(), Refusal> {
     if let Subject::User(user) = eligibility.subject {
         require_no_service(policy, "subject", user)?;
