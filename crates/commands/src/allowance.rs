@@ -1,7 +1,7 @@
 //! How many steps of [work](charter_policy::work) one command or query of a caller may take.
 
 use crate::{Code, Command, Context, EscalationAction, Refusal};
-use charter_events::{Effect, GroupId, Scope, Subject, Timestamp};
+use charter_events::{CorePermission, Effect, GroupId, Scope, Subject, Timestamp};
 use charter_policy::{AccessControl, Caller, Policy};
 
 /// About a tenth of a second, during which no other command is decided.
@@ -17,15 +17,15 @@ pub const CHEAP_COMMAND_STEPS: u64 = ORDINARY_COMMAND_STEPS / 100;
 pub const CHEAP_QUERY_STEPS: u64 = 500_000;
 
 /// Users who have one of these platform-wide work on the whole installation, as directories and auditors do.
-const PLATFORM_KEYS: [&str; 8] = [
-    "core.grant.manage",
-    "core.decision.read",
-    "core.audit.read",
-    "core.group.manage",
-    "core.role.edit",
-    "core.user.edit",
-    "core.user.suspend",
-    "core.user.delete",
+const PLATFORM_KEYS: [CorePermission; 8] = [
+    CorePermission::GrantManage,
+    CorePermission::DecisionRead,
+    CorePermission::AuditRead,
+    CorePermission::GroupManage,
+    CorePermission::RoleEdit,
+    CorePermission::UserEdit,
+    CorePermission::UserSuspend,
+    CorePermission::UserDelete,
 ];
 
 /// The size of a caller's budget.
@@ -40,9 +40,9 @@ pub enum Allowance {
 impl Allowance {
     /// Returns the allowance of a caller.
     pub fn of(policy: &Policy, caller: &Caller, now: Timestamp) -> Self {
-        let has = |key: &str| {
-            let decision = key.parse().map(|key| policy.at(now).is_allowed(caller, &key, Scope::Global));
-            matches!(decision, Ok(Ok(decision)) if decision.allowed())
+        let has = |permission: CorePermission| {
+            let decision = policy.at(now).is_allowed(caller, permission.key(), Scope::Global);
+            decision.is_ok_and(|decision| decision.allowed())
         };
         let is_large = policy.integration_served_by(caller).is_some() || PLATFORM_KEYS.into_iter().any(has);
         if is_large { Self::Large } else { Self::Ordinary }

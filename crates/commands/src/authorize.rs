@@ -8,28 +8,26 @@ use crate::{
     Context, Guard,
     refusal::{Code, Refusal},
 };
-use charter_events::{ObjectId, Offset, Pattern, PermissionKey, Scope};
+use charter_events::{CorePermission, ObjectId, Offset, Pattern, PermissionKey, Scope};
 use charter_policy::{AccessControl, AccessError, Integration, ObjectView, Policy};
 
-/// Parses a permission key of `core`.
-pub(crate) fn core_key(text: &'static str) -> Result<PermissionKey, Refusal> {
-    text.parse()
-        .map_err(|_| Refusal::new(Code::UnknownPermission, format!("`{text}` is not a valid permission key")))
-}
-
 /// Requires a permission of `core` on the platform.
-pub(crate) fn require_global(policy: &Policy, ctx: &Context<'_>, key: &'static str) -> Result<(), Refusal> {
+pub(crate) fn require_global(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    permission: CorePermission,
+) -> Result<(), Refusal> {
     // An integration needs no grant to manage its own resources, so check only that its token allows the permission.
     // The `confinement` module has already checked that the command concerns only those resources.
-    if policy.integration_served_by(ctx.caller).is_some() && Integration::manages_with(key) {
-        return require_token_permission(ctx, &core_key(key)?);
+    if policy.integration_served_by(ctx.caller).is_some() && Integration::manages_with(permission.as_str()) {
+        return require_token_permission(ctx, permission.key());
     }
-    require_permission(policy, ctx, &core_key(key)?, Scope::Global)
+    require_permission(policy, ctx, permission.key(), Scope::Global)
 }
 
 /// Whether the caller has a permission of `core` on the platform, for texts that reveal more to such callers.
-pub(crate) fn has_global(policy: &Policy, ctx: &Context<'_>, key: &'static str) -> bool {
-    core_key(key).is_ok_and(|key| check_permission(policy, ctx, &key, Scope::Global).is_ok())
+pub(crate) fn has_global(policy: &Policy, ctx: &Context<'_>, permission: CorePermission) -> bool {
+    check_permission(policy, ctx, permission.key(), Scope::Global).is_ok()
 }
 
 /// Whether the caller has a permission on a scope, for what such callers may know.
@@ -94,12 +92,11 @@ pub(crate) fn object_with_permission<'p>(
     ctx: &Context<'_>,
     field: &str,
     id: ObjectId,
-    key: &'static str,
+    permission: CorePermission,
 ) -> Result<ObjectView<'p>, Refusal> {
-    let key = core_key(key)?;
-    require_token_permission(ctx, &key)?;
+    require_token_permission(ctx, permission.key())?;
     let object = policy.object(id).ok_or_else(|| Refusal::not_found(field))?;
-    require_on_object(policy, ctx, field, &object, &key)?;
+    require_on_object(policy, ctx, field, &object, permission.key())?;
     Ok(object)
 }
 
@@ -148,7 +145,7 @@ pub(crate) fn can_see(policy: &Policy, ctx: &Context<'_>, object: &ObjectView<'_
     let scope = Scope::Object(object.id);
     let allowed = |key: &PermissionKey| check_permission(policy, ctx, key, scope).is_ok();
     type_definition(policy, object).is_ok_and(|keys| allowed(&keys.read))
-        || core_key("core.decision.read").is_ok_and(|key| allowed(&key))
+        || allowed(CorePermission::DecisionRead.key())
 }
 
 /// Requires that the token permissions of the caller, if any, contain a key.

@@ -3,12 +3,12 @@
 
 use crate::{
     Context, Guard,
-    authorize::{core_key, require_unrestricted_token},
+    authorize::require_unrestricted_token,
     refusal::{Code, Refusal},
 };
 use charter_events::{
-    CeilingSet, Effect, GroupId, ObjectId, Pattern, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp,
-    UserId,
+    CeilingSet, CorePermission, Effect, GroupId, ObjectId, Pattern, PermissionKey, Reach, RoleId, Scope,
+    Subject, Timestamp, UserId,
 };
 use charter_policy::{
     Caller, ContentView, GrantView, Integration, MissingPermissions, Policy, RequiredDuration,
@@ -142,7 +142,7 @@ pub(crate) fn require_capped_held(
     for ceiling in ceilings {
         let needed = match &ceiling.permissions {
             Some(keys) => items(keys),
-            None => vec![core_key("core.grant.manage")?.into()],
+            None => vec![CorePermission::GrantManage.into()],
         };
         // Call `Policy::require_held` directly. This file's `require_held` would accept an integration's permissions on
         // its own folder for a platform-wide ceiling.
@@ -167,15 +167,16 @@ pub(crate) fn require_capped_held(
 pub(crate) fn require_lasting_way_in(
     policy: &Policy,
     ctx: &Context<'_>,
-    key: &'static str,
+    permission: CorePermission,
     until: Option<Timestamp>,
 ) -> Result<(), Refusal> {
     ctx.guard(Guard::LastingWayIn, || {
         let duration = RequiredDuration::Until(until);
-        require_held(policy, ctx, &[core_key(key)?.into()], Scope::Global, Reach::ALL, duration).map_err(
+        require_held(policy, ctx, &[permission.into()], Scope::Global, Reach::ALL, duration).map_err(
             |refusal| {
-                let detail =
-                    format!("this way of signing in to the account would last longer than you have `{key}`");
+                let detail = format!(
+                    "this way of signing in to the account would last longer than you have `{permission}`"
+                );
                 if refusal.code == Code::OutlivesHolder { Refusal { detail, ..refusal } } else { refusal }
             },
         )

@@ -17,7 +17,9 @@ use crate::{
     rules::privilege::is_trusted_caller,
     users::{find_existing_user, invalid_state},
 };
-use charter_events::{CredentialSessionsEnded, Event, ProfileField, SealedProfile, UserId, UserKind};
+use charter_events::{
+    CorePermission, CredentialSessionsEnded, Event, ProfileField, SealedProfile, UserId, UserKind,
+};
 use charter_policy::{Policy, RequiredDuration, UserStatus, UserView};
 
 /// Takes another user's account from its keepers.
@@ -33,7 +35,7 @@ pub struct HandOver {
 
 impl Decide for HandOver {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.edit")?;
+        require_global(policy, ctx, CorePermission::UserEdit)?;
         let user = find_existing_user(policy, self.user)?;
         if ctx.caller.user() == Some(user.id) {
             return Err(own_account_refusal());
@@ -108,7 +110,7 @@ impl Decide for ConfirmIdentity {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let is_own = ctx.caller.user() == Some(self.user);
         if !is_own {
-            require_global(policy, ctx, "core.user.edit")?;
+            require_global(policy, ctx, CorePermission::UserEdit)?;
             require_administrator(policy, ctx, RequiredDuration::Until(None))?;
         } else if ctx.caller.token().is_some() {
             return Err(Refusal::new(

@@ -19,7 +19,7 @@ use crate::{
     users::{find_user, require_owns_nothing},
 };
 use charter_events::{
-    Effect, EligibilityId, GrantId, GroupId, ObjectId, Subject, Timestamp, TokenId, UserId,
+    CorePermission, Effect, EligibilityId, GrantId, GroupId, ObjectId, Subject, Timestamp, TokenId, UserId,
 };
 use charter_policy::{Policy, UserStatus, work};
 
@@ -144,11 +144,11 @@ impl Decide for OffboardUser {
 impl OffboardUser {
     fn require_valid(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
         let key = match self.account {
-            AccountEnd::Suspend | AccountEnd::LockOut => "core.user.suspend",
-            AccountEnd::Delete(_) | AccountEnd::WithdrawInvitation => "core.user.delete",
+            AccountEnd::Suspend | AccountEnd::LockOut => CorePermission::UserSuspend,
+            AccountEnd::Delete(_) | AccountEnd::WithdrawInvitation => CorePermission::UserDelete,
         };
         require_global(policy, ctx, key)?;
-        require_global(policy, ctx, "core.user.read")?;
+        require_global(policy, ctx, CorePermission::UserRead)?;
         find_user(policy, self.user)?;
         if ctx.caller.user() == Some(self.user) {
             return Err(Refusal::for_field(Code::InvalidState, "user", "another user has to offboard you"));

@@ -3,14 +3,14 @@
 use crate::api::{Api, BATCH_ROUTE, name_of};
 use charter_acl::{ACCESS_ROWS_MAX, AccessChange, Error, Lockout, Plan, Warning, WarningKind};
 use charter_api_types::{Change, ChangeScope, CurrentUser, ObjectRow, PreviewRequest, PreviewResponse};
-use charter_events::PermissionKey;
+use charter_events::{CorePermission, PermissionKey};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// The most lines of a summary that the server sends at once.
 const SUMMARY_LINES_MAX: u32 = 500;
-const READ_DECISIONS: &str = "core.decision.read";
-const MANAGE_GRANTS: &str = "core.grant.manage";
+const READ_DECISIONS: &str = CorePermission::DecisionRead.as_str();
+const MANAGE_GRANTS: &str = CorePermission::GrantManage.as_str();
 
 pub(crate) struct Effects {
     summary: Vec<String>,

@@ -6,11 +6,12 @@ use crate::{
 };
 use charter_acl::{Error, Warning, WarningKind};
 use charter_api_types::Eligibility;
+use charter_events::CorePermission;
 use std::collections::BTreeMap;
 
 /// Either permission shows the eligibilities of an object. Without one, the server leaves them out without a trace.
-const READ: &str = "core.escalation.read";
-const CONFIGURE: &str = "core.escalation.configure";
+const READ: &str = CorePermission::EscalationRead.as_str();
+const CONFIGURE: &str = CorePermission::EscalationConfigure.as_str();
 
 /// Lists them for each object, as warnings of its kind.
 pub(crate) async fn on(api: &Api, objects: &[(&ObjectState, WarningKind)]) -> Result<Vec<Warning>, Error> {

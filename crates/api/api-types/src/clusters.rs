@@ -1,12 +1,12 @@
 //! What Kubernetes clusters and their users tell Charter.
 
-use charter_events::Timestamp;
+use charter_events::{CorePermission, Timestamp};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
 /// The permission to report direct escalations, and to confirm the end of others.
-pub const REPORT_PERMISSION: &str = "core.escalation.report";
+pub const REPORT_PERMISSION: &str = CorePermission::EscalationReport.as_str();
 
 /// A user took a role in a cluster without Charter. Its times are by the cluster's clock.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -68,7 +68,7 @@ fn evaluate_question(
     let found = request.resolve_object_of(&resource.kind, &resource.id);
     let name = || format!("{}:{}", resource.kind, resource.id);
     let object = found.ok_or_else(|| Problem::no_such("object", &name()).with_field("resource"))?;
-    views::Questions::about(request, Some(&subject.id))?
+    views::Questions::about(request, Some(&subject.id))
         .evaluate_on_object(&key, object, "resource")
         .map_err(|problem| problem.naming("resource", "object", &name()))
         .map(|(subject, policy_decision)| {

@@ -10,7 +10,7 @@ use crate::{
     names,
 };
 use axum::http::StatusCode;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, PageRequest, RequiredPermission},
@@ -103,7 +103,7 @@ fn who_can(
     let SubjectSearch { subject, action, resource, .. } = search;
     let object = request.object(&resource.kind, &resource.id, &RequiredPermission::None)?;
     let scope = Scope::Object(object.id);
-    request.require("core.decision.read", scope)?;
+    request.require(CorePermission::DecisionRead, scope)?;
     let key = names::permission(request, &resource.kind, &action.name);
     let key =
         key.filter(|_| names::is_user(&request.app.config, &subject.kind)).ok_or_else(Problem::not_found)?;

@@ -8,7 +8,7 @@ use crate::{
 };
 use charter_api_types as dto;
 use charter_control::Credential;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     body::Body,
     describe,
@@ -18,8 +18,6 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult},
 };
 use std::sync::Arc;
-
-const READ_DECISIONS: &str = "core.decision.read";
 
 pub(crate) const REQUEST: Parameter = Parameter::text(
     "request",
@@ -60,12 +58,12 @@ fn require_visible(request: &AuthenticatedRequest, access: &Access) -> Result<()
     let policy = &request.policy;
     let scope = scope_of(policy, access).unwrap_or(Scope::Global);
     if is_allowed(control, policy, &request.caller, access, Purpose::Describe)
-        || request.has_core_permission(READ_DECISIONS, scope)
+        || request.has_core_permission(CorePermission::DecisionRead, scope)
     {
         return Ok(());
     }
     // The refusal is the same whether the object exists or not.
-    request.require(READ_DECISIONS, Scope::Global)
+    request.require(CorePermission::DecisionRead, Scope::Global)
 }
 
 /// Signs a browser in to an application behind a gateway.

@@ -12,8 +12,8 @@ use charter_control::{
     SignInOrigin,
 };
 use charter_events::{
-    Hash, Head, ObjectId, ObjectReference, Offset, Pattern, PermissionKey, Scope, Timestamp, UserId, Via,
-    envelope::REASON_BYTES_MAX,
+    CorePermission, Hash, Head, ObjectId, ObjectReference, Offset, Pattern, PermissionKey, Scope, Timestamp,
+    UserId, Via, envelope::REASON_BYTES_MAX,
 };
 use charter_policy::{AccessControl, AccessError, Caller, ObjectView, Policy, work};
 use charter_store::as_of::AsOf;
@@ -36,15 +36,12 @@ pub use pagination::PageRequest;
 /// The longest idempotency key, in bytes.
 pub const IDEMPOTENCY_KEY_BYTES_MAX: usize = 128;
 
-/// The permission to ask for decisions about other users.
-pub(crate) const READ_DECISIONS: &str = "core.decision.read";
-
 /// The permission on an object that the caller's action needs. A caller who has it may also see the object.
 pub enum RequiredPermission {
     /// The action only reads the object.
     None,
     /// One of core's keys is needed.
-    Core(&'static str),
+    Core(CorePermission),
     /// This key is needed.
     Key(PermissionKey),
     /// The manage key of the object's type is needed.
@@ -150,17 +147,6 @@ pub fn accepts(headers: &HeaderMap, media_type: &str) -> bool {
     accepted.flat_map(|value| value.split(',')).any(|media| {
         let name = media.split(';').next().unwrap_or_default().trim();
         name.eq_ignore_ascii_case(media_type)
-    })
-}
-
-/// Parses one of core's keys that is written in this crate.
-///
-/// # Errors
-/// 500, if it is misspelt.
-pub fn core_key(text: &str) -> Result<PermissionKey, Problem> {
-    text.parse().map_err(|error| {
-        tracing::error!(%error, "the access table contains an invalid permission key");
-        Problem::internal()
     })
 }
 
@@ -274,12 +260,12 @@ impl AuthenticatedRequest {
 
     /// Refuses unless the caller has one of core's keys at the scope. A request for a historical state passes, because
     /// the caller was checked against the current policy before that state was loaded.
-    pub fn require(&self, key: &str, scope: Scope) -> Result<(), Problem> {
-        self.require_key(&core_key(key)?, scope)
+    pub fn require(&self, permission: CorePermission, scope: Scope) -> Result<(), Problem> {
+        self.require_key(permission.key(), scope)
     }
 
-    /// Like [`Self::require`], for a key that is parsed.
-    pub(crate) fn require_key(&self, key: &PermissionKey, scope: Scope) -> Result<(), Problem> {
+    /// Like [`Self::require`], for a key of any namespace.
+    pub fn require_key(&self, key: &PermissionKey, scope: Scope) -> Result<(), Problem> {
         if self.as_of.is_some() || self.reads_as_auditor(key) {
             return Ok(());
         }
@@ -328,21 +314,19 @@ impl AuthenticatedRequest {
     }
 
     /// Whether the caller has one of core's keys at the scope.
-    pub fn has_core_permission(&self, key: &str, scope: Scope) -> bool {
-        core_key(key).is_ok_and(|key| self.has_permission(&key, scope))
+    pub fn has_core_permission(&self, permission: CorePermission, scope: Scope) -> bool {
+        self.has_permission(permission.key(), scope)
     }
 
     /// Whether the caller has one of core's keys platform-wide in the current policy, even if the request is for a
     /// historical state. This protects what the log itself does not show, such as the names of users.
-    pub fn has_core_permission_now(&self, key: &str) -> bool {
+    pub fn has_core_permission_now(&self, permission: CorePermission) -> bool {
         let (policy, now) = match self.as_of {
             None => (Arc::clone(&self.policy), self.now),
             Some(_) => (self.app.control.policy(), self.app.control.now()),
         };
-        core_key(key).is_ok_and(|key| {
-            let decision = policy.at(now).is_allowed(&self.caller, &key, Scope::Global);
-            decision.is_ok_and(|decision| decision.allowed())
-        })
+        let decision = policy.at(now).is_allowed(&self.caller, permission.key(), Scope::Global);
+        decision.is_ok_and(|decision| decision.allowed())
     }
 
     /// Whether the caller may know that an object exists: they have its read key, or may query decisions about others
@@ -354,7 +338,7 @@ impl AuthenticatedRequest {
             .object_type(object.object_type.as_str())
             .map(|object_type| &object_type.definition.read);
         read.is_some_and(|key| self.has_permission(key, scope))
-            || self.has_core_permission(READ_DECISIONS, scope)
+            || self.has_core_permission(CorePermission::DecisionRead, scope)
     }
 
     /// Finds an object by its type and its id or external id, if the caller may see it. The permission that the action
@@ -378,7 +362,7 @@ impl AuthenticatedRequest {
         let scope = Scope::Object(object.id);
         match needs {
             RequiredPermission::None => false,
-            RequiredPermission::Core(key) => self.has_core_permission(key, scope),
+            RequiredPermission::Core(permission) => self.has_core_permission(*permission, scope),
             RequiredPermission::Key(key) => self.has_permission(key, scope),
             RequiredPermission::Manage => {
                 let object_type = self.policy.object_type(object.object_type.as_str());

@@ -1,9 +1,7 @@
 //! What a route requires of its callers. The rules themselves are in access tables.
 
 use crate::parameter::Parameter;
-
-/// The permission to read the log, and so every historical state.
-pub const READ_HISTORY: &str = "core.audit.read";
+use charter_events::CorePermission;
 
 /// What a route requires of the caller before its handler runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -13,7 +11,7 @@ pub enum Gate {
     /// The caller must be signed in. The use case decides what they see.
     SignedIn,
     /// The caller must hold this permission key at some scope.
-    Key(&'static str),
+    Key(CorePermission),
     /// The caller must hold this key of the object type in the path, at some scope.
     TypeKey(TypeKey),
 }

@@ -13,6 +13,7 @@ use crate::{
     sign_in::{attempt, oidc, proofs, provider_sign_out, session, setup, terminal, visitors},
     upkeep::{backups, clock, keys, operations, projections},
 };
+use charter_events::CorePermission;
 use charter_http::views::lists::search;
 use charter_http_core::{
     feature::Feature,
@@ -53,106 +54,116 @@ static ROUTES: &[Route] = routes! {
     write  DELETE "/api/v1/user/me/tokens/{id}", SignedIn, [], tokens::revoke_own;
     write  POST   "/api/v1/user/me/identity/confirm", SignedIn, [], me::confirm_identity;
 
-    read   GET    "/api/v1/users", Key("core.user.read"),
+    read   GET    "/api/v1/users", Key(CorePermission::UserRead),
            [LIMIT, CURSOR, search::TEXT, search::SORT_USERS, search::KIND, search::STATUS, search::GROUP,
             search::ADMINISTRATOR, AS_OF],
            users::list + ForIntegrations;
-    write  POST   "/api/v1/users", Key("core.user.create"), [], users::create + ForIntegrations;
-    read   GET    "/api/v1/users/{id}", Key("core.user.read"), [AS_OF], users::get + ForIntegrations + Names("user");
-    write  PATCH  "/api/v1/users/{id}", Key("core.user.edit"), [], users::patch + ForIntegrations + Names("user");
-    write  POST   "/api/v1/users/{id}/suspend", Key("core.user.suspend"), [],
+    write  POST   "/api/v1/users", Key(CorePermission::UserCreate), [], users::create + ForIntegrations;
+    read   GET    "/api/v1/users/{id}", Key(CorePermission::UserRead), [AS_OF],
+           users::get + ForIntegrations + Names("user");
+    write  PATCH  "/api/v1/users/{id}", Key(CorePermission::UserEdit), [],
+           users::patch + ForIntegrations + Names("user");
+    write  POST   "/api/v1/users/{id}/suspend", Key(CorePermission::UserSuspend), [],
            users::suspend + ForIntegrations + Names("user");
-    write  POST   "/api/v1/users/{id}/reactivate", Key("core.user.suspend"), [],
+    write  POST   "/api/v1/users/{id}/reactivate", Key(CorePermission::UserSuspend), [],
            users::reactivate + ForIntegrations + Names("user");
-    write  POST   "/api/v1/users/{id}/schedule-deletion", Key("core.user.delete"), [],
+    write  POST   "/api/v1/users/{id}/schedule-deletion", Key(CorePermission::UserDelete), [],
            users::schedule_deletion + ForIntegrations + Names("user");
-    write  POST   "/api/v1/users/{id}/restore", Key("core.user.delete"), [],
+    write  POST   "/api/v1/users/{id}/restore", Key(CorePermission::UserDelete), [],
            users::restore + ForIntegrations + Names("user");
-    write  POST   "/api/v1/users/{id}/credential-reset", Key("core.user.edit"), [],
+    write  POST   "/api/v1/users/{id}/credential-reset", Key(CorePermission::UserEdit), [],
            users::credential_reset + Names("user");
-    write  PUT    "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::link_identity + Names("user");
-    write  DELETE "/api/v1/users/{id}/identity", Key("core.user.edit"), [], users::unlink_identity + Names("user");
-    write  POST   "/api/v1/users/{id}/identity/confirm", Key("core.user.edit"), [],
+    write  PUT    "/api/v1/users/{id}/identity", Key(CorePermission::UserEdit), [],
+           users::link_identity + Names("user");
+    write  DELETE "/api/v1/users/{id}/identity", Key(CorePermission::UserEdit), [],
+           users::unlink_identity + Names("user");
+    write  POST   "/api/v1/users/{id}/identity/confirm", Key(CorePermission::UserEdit), [],
            users::confirm_identity + Names("user");
-    write  POST   "/api/v1/users/{id}/reset-link", Key("core.user.edit"), [], users::send_reset_link + Names("user");
-    read   GET    "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::list_for_user + Names("user");
-    write  POST   "/api/v1/users/{id}/tokens", Key("core.user.edit"), [], tokens::issue_for_user + Names("user");
+    write  POST   "/api/v1/users/{id}/reset-link", Key(CorePermission::UserEdit), [],
+           users::send_reset_link + Names("user");
+    read   GET    "/api/v1/users/{id}/tokens", Key(CorePermission::UserEdit), [], tokens::list_for_user + Names("user");
+    write  POST   "/api/v1/users/{id}/tokens", Key(CorePermission::UserEdit), [],
+           tokens::issue_for_user + Names("user");
     // It has no `Names`, because the user or the token may be missing.
-    write  DELETE "/api/v1/users/{id}/tokens/{token}", Key("core.user.edit"), [], tokens::revoke_for_user;
+    write  DELETE "/api/v1/users/{id}/tokens/{token}", Key(CorePermission::UserEdit), [], tokens::revoke_for_user;
 
     read   POST   "/api/v1/invitations/oidc", Public, [], oidc::begin_invitation;
 
-    read   GET    "/api/v1/permissions", Key("core.permission.read"),
+    read   GET    "/api/v1/permissions", Key(CorePermission::PermissionRead),
            [LIMIT, CURSOR, permissions::SHAPE, permissions::NAMESPACE, permissions::OBJECT_TYPE, permissions::SCOPE,
             AS_OF],
            permissions::list;
-    write  PUT    "/api/v1/catalog/{namespace}", Key("core.module.install"),
+    write  PUT    "/api/v1/catalog/{namespace}", Key(CorePermission::ModuleInstall),
            [REVISION], permissions::apply + ForIntegrations;
-    write  DELETE "/api/v1/catalog/{namespace}", Key("core.module.uninstall"), [], permissions::remove;
-    read   GET    "/api/v1/demo/company", Key("core.module.install"), [], demo::company;
+    write  DELETE "/api/v1/catalog/{namespace}", Key(CorePermission::ModuleUninstall), [], permissions::remove;
+    read   GET    "/api/v1/demo/company", Key(CorePermission::ModuleInstall), [], demo::company;
 
-    read   GET    "/api/v1/integrations", Key("core.module.read"), [], integrations::list;
-    write  POST   "/api/v1/integrations", Key("core.module.install"), [], integrations::create;
-    read   GET    "/api/v1/integrations/{name}", Key("core.module.read"), [], integrations::get + Names("integration");
-    write  PATCH  "/api/v1/integrations/{name}", Key("core.module.install"), [],
+    read   GET    "/api/v1/integrations", Key(CorePermission::ModuleRead), [], integrations::list;
+    write  POST   "/api/v1/integrations", Key(CorePermission::ModuleInstall), [], integrations::create;
+    read   GET    "/api/v1/integrations/{name}", Key(CorePermission::ModuleRead), [],
+           integrations::get + Names("integration");
+    write  PATCH  "/api/v1/integrations/{name}", Key(CorePermission::ModuleInstall), [],
            integrations::patch + Names("integration");
-    write  POST   "/api/v1/integrations/{name}/remove", Key("core.module.uninstall"), [],
+    write  POST   "/api/v1/integrations/{name}/remove", Key(CorePermission::ModuleUninstall), [],
            integrations::remove + Names("integration");
 
-    read   GET    "/api/v1/roles", Key("core.role.read"),
+    read   GET    "/api/v1/roles", Key(CorePermission::RoleRead),
            [LIMIT, CURSOR, search::TEXT, search::SORT, search::ROLE_SCOPE, homes::HOME, AS_OF], roles::list + ForUsers;
-    write  POST   "/api/v1/roles", Key("core.role.create"), [REVISION], roles::create + ForUsers;
-    read   GET    "/api/v1/roles/{id}", Key("core.role.read"), [AS_OF], roles::get + ForUsers + Names("role");
-    change PATCH  "/api/v1/roles/{id}", Key("core.role.edit"),
+    write  POST   "/api/v1/roles", Key(CorePermission::RoleCreate), [REVISION], roles::create + ForUsers;
+    read   GET    "/api/v1/roles/{id}", Key(CorePermission::RoleRead), [AS_OF], roles::get + ForUsers + Names("role");
+    change PATCH  "/api/v1/roles/{id}", Key(CorePermission::RoleEdit),
            [REVISION], roles::patch + ForUsers + Names("role");
-    change DELETE "/api/v1/roles/{id}", Key("core.role.delete"), [], roles::delete + ForUsers + Names("role");
+    change DELETE "/api/v1/roles/{id}", Key(CorePermission::RoleDelete), [], roles::delete + ForUsers + Names("role");
 
-    read   GET    "/api/v1/groups", Key("core.group.read"),
+    read   GET    "/api/v1/groups", Key(CorePermission::GroupRead),
            [LIMIT, CURSOR, search::TEXT, search::SORT, homes::HOME, AS_OF], groups::list + ForUsers;
-    write  POST   "/api/v1/groups", Key("core.group.create"), [], groups::create + ForUsers;
-    read   GET    "/api/v1/groups/{id}", Key("core.group.read"),
+    write  POST   "/api/v1/groups", Key(CorePermission::GroupCreate), [], groups::create + ForUsers;
+    read   GET    "/api/v1/groups/{id}", Key(CorePermission::GroupRead),
            [AS_OF], groups::get + ForUsers + Names("group");
-    change PATCH  "/api/v1/groups/{id}", Key("core.group.edit"), [], groups::patch + ForUsers + Names("group");
-    change DELETE "/api/v1/groups/{id}", Key("core.group.delete"), [],
+    change PATCH  "/api/v1/groups/{id}", Key(CorePermission::GroupEdit), [], groups::patch + ForUsers + Names("group");
+    change DELETE "/api/v1/groups/{id}", Key(CorePermission::GroupDelete), [],
            groups::delete + ForUsers + Names("group");
-    read   GET    "/api/v1/groups/{id}/members", Key("core.group.read"),
+    read   GET    "/api/v1/groups/{id}/members", Key(CorePermission::GroupRead),
            [LIMIT, CURSOR, AS_OF], groups::members + ForUsers + Names("group");
-    write  POST   "/api/v1/groups/{id}/members", Key("core.group.manage"), [],
+    write  POST   "/api/v1/groups/{id}/members", Key(CorePermission::GroupManage), [],
            groups::change_members + ForUsers + Names("group");
-    write  PUT    "/api/v1/groups/{id}/members/{user}", Key("core.group.manage"), [],
+    write  PUT    "/api/v1/groups/{id}/members/{user}", Key(CorePermission::GroupManage), [],
            groups::add_member + ForUsers + Names("group");
     write  DELETE "/api/v1/groups/{id}/members/{user}", SignedIn, [],
            groups::remove_member + ForUsers + Names("group");
 
-    read   GET    "/api/v1/objects/{type}/{id}/access", Key("core.grant.read"),
+    read   GET    "/api/v1/objects/{type}/{id}/access", Key(CorePermission::GrantRead),
            [LIMIT, CURSOR, object_access::SUBJECT, AS_OF], object_access::get + ForUsers;
-    read   GET    "/api/v1/objects/{type}/{id}/sharing", Key("core.grant.manage"), [sharing::TEXT], sharing::options;
+    read   GET    "/api/v1/objects/{type}/{id}/sharing", Key(CorePermission::GrantManage), [sharing::TEXT],
+           sharing::options;
 
-    read   GET    "/api/v1/ceilings", Key("core.grant.read"),
+    read   GET    "/api/v1/ceilings", Key(CorePermission::GrantRead),
            [LIMIT, CURSOR, ceilings::SCOPE, AS_OF], ceilings::list + ForUsers;
-    write  POST   "/api/v1/ceilings", Key("core.grant.manage"), [], ceilings::set + ForIntegrations;
-    read   GET    "/api/v1/ceilings/{id}", Key("core.grant.read"), [AS_OF], ceilings::get + ForUsers + Names("ceiling");
-    write  DELETE "/api/v1/ceilings/{id}", Key("core.grant.manage"), [],
+    write  POST   "/api/v1/ceilings", Key(CorePermission::GrantManage), [], ceilings::set + ForIntegrations;
+    read   GET    "/api/v1/ceilings/{id}", Key(CorePermission::GrantRead), [AS_OF],
+           ceilings::get + ForUsers + Names("ceiling");
+    write  DELETE "/api/v1/ceilings/{id}", Key(CorePermission::GrantManage), [],
            ceilings::remove + ForIntegrations + Names("ceiling");
 
-    read   GET    "/api/v1/homes/{id}/removal", Key("core.grant.read"), [], home_removal::plan + ForIntegrations;
+    read   GET    "/api/v1/homes/{id}/removal", Key(CorePermission::GrantRead), [],
+           home_removal::plan + ForIntegrations;
 
-    read   POST   "/api/v1/map", Key("core.decision.read"), [AS_OF], map::map + Restartable;
+    read   POST   "/api/v1/map", Key(CorePermission::DecisionRead), [AS_OF], map::map + Restartable;
 
     read   POST   "/api/v1/commands/preview", SignedIn, [], preview::preview + Restartable;
-    read   GET    "/api/v1/history/diff", Key("core.audit.read"),
+    read   GET    "/api/v1/history/diff", Key(CorePermission::AuditRead),
            [diff::FROM, diff::TO, diff::USER, diff::OBJECT, diff::PERMISSION, diff::EVERY_PLACE, diff::ROWS,
             diff::LINES, diff::LINES_FROM, diff::NAMES],
            diff::diff;
-    read   GET    "/api/v1/history/activity", Key("core.audit.read"), [], map::activity;
+    read   GET    "/api/v1/history/activity", Key(CorePermission::AuditRead), [], map::activity;
 
-    read   GET    "/api/v1/invitations", Key("core.user.read"), [LIMIT, CURSOR], invitations::list;
-    write  POST   "/api/v1/invitations", Key("core.user.create"), [], invitations::invite + Restartable;
+    read   GET    "/api/v1/invitations", Key(CorePermission::UserRead), [LIMIT, CURSOR], invitations::list;
+    write  POST   "/api/v1/invitations", Key(CorePermission::UserCreate), [], invitations::invite + Restartable;
     read   POST   "/api/v1/invitations/accept", Public, [], invitations::accept;
-    read   POST   "/api/v1/invitation-draft", Key("core.user.create"), [], invitation_draft::read;
-    write  POST   "/api/v1/invitations/{id}/resend", Key("core.user.create"), [],
+    read   POST   "/api/v1/invitation-draft", Key(CorePermission::UserCreate), [], invitation_draft::read;
+    write  POST   "/api/v1/invitations/{id}/resend", Key(CorePermission::UserCreate), [],
            invitations::resend + Names("invited user");
-    write  DELETE "/api/v1/invitations/{id}", Key("core.user.delete"), [],
+    write  DELETE "/api/v1/invitations/{id}", Key(CorePermission::UserDelete), [],
            invitations::withdraw + Names("invited user");
     read   POST   "/api/v1/password/forgotten", Public, [], invitations::forgot_password;
     read   POST   "/api/v1/password/reset", Public, [], invitations::reset_password;
@@ -161,65 +172,73 @@ static ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/session/terminal", Public, [], terminal::sign_in;
     read   POST   "/api/v1/demo/session", Public, [], visitors::sign_in;
 
-    read   GET    "/api/v1/sign-in/protection", Key("core.user.read"), [], factors::protection;
+    read   GET    "/api/v1/sign-in/protection", Key(CorePermission::UserRead), [], factors::protection;
     read   GET    "/api/v1/user/me/factors", SignedIn, [], factors::list_own + BeforeFactor;
     read   POST   "/api/v1/user/me/factors/enrolments", SignedIn, [], factors::begin_enrolment + BeforeFactor;
     write  POST   "/api/v1/user/me/factors", SignedIn, [], factors::add + BeforeFactor;
     write  POST   "/api/v1/user/me/factors/recovery-codes", SignedIn, [], factors::replace_recovery_codes;
     write  DELETE "/api/v1/user/me/factors/{id}", SignedIn, [], factors::remove_own;
-    read   GET    "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::list_for_user + Names("user");
-    write  DELETE "/api/v1/users/{id}/factors", Key("core.user.edit"), [], factors::remove_all_for_user + Names("user");
+    read   GET    "/api/v1/users/{id}/factors", Key(CorePermission::UserEdit), [],
+           factors::list_for_user + Names("user");
+    write  DELETE "/api/v1/users/{id}/factors", Key(CorePermission::UserEdit), [],
+           factors::remove_all_for_user + Names("user");
 
     read   GET    "/api/v1/user/me/sessions", SignedIn, [], running_sessions::list_own;
     write  DELETE "/api/v1/user/me/sessions", SignedIn, [], running_sessions::end_all_own;
     write  DELETE "/api/v1/user/me/sessions/{id}", SignedIn, [], running_sessions::end_own;
-    read   GET    "/api/v1/users/{id}/sessions", Key("core.user.edit"), [],
+    read   GET    "/api/v1/users/{id}/sessions", Key(CorePermission::UserEdit), [],
            running_sessions::list_for_user + Names("user");
-    write  DELETE "/api/v1/users/{id}/sessions", Key("core.user.edit"), [],
+    write  DELETE "/api/v1/users/{id}/sessions", Key(CorePermission::UserEdit), [],
            running_sessions::end_all_for_user + Names("user");
-    write  DELETE "/api/v1/users/{id}/sessions/{session}", Key("core.user.edit"), [],
+    write  DELETE "/api/v1/users/{id}/sessions/{session}", Key(CorePermission::UserEdit), [],
            running_sessions::end_for_user + Names("user");
-    write  DELETE "/api/v1/sessions", Key("core.user.edit"), [], running_sessions::end_for_everyone;
+    write  DELETE "/api/v1/sessions", Key(CorePermission::UserEdit), [], running_sessions::end_for_everyone;
 
     read   GET    "/api/v1/user/me/sign-ins", SignedIn,
            [LIMIT, CURSOR, sign_ins::OUTCOME, sign_ins::FROM], sign_ins::list_own;
-    read   GET    "/api/v1/sign-ins", Key("core.audit.read"),
+    read   GET    "/api/v1/sign-ins", Key(CorePermission::AuditRead),
            [LIMIT, CURSOR, sign_ins::USER, sign_ins::OUTCOME, sign_ins::FROM], sign_ins::list;
 
-    read   GET    "/api/v1/users/{id}/belongings", Key("core.user.read"), [], offboarding::belongings + Names("user");
-    write  POST   "/api/v1/users/{id}/offboard", Key("core.user.read"), [], offboarding::offboard + Names("user");
-    write  POST   "/api/v1/users/{id}/handover", Key("core.user.edit"), [], handover::hand_over + Names("user");
-    write  POST   "/api/v1/users/{id}/copy-access", Key("core.user.read"), [],
+    read   GET    "/api/v1/users/{id}/belongings", Key(CorePermission::UserRead), [],
+           offboarding::belongings + Names("user");
+    write  POST   "/api/v1/users/{id}/offboard", Key(CorePermission::UserRead), [],
+           offboarding::offboard + Names("user");
+    write  POST   "/api/v1/users/{id}/handover", Key(CorePermission::UserEdit), [], handover::hand_over + Names("user");
+    write  POST   "/api/v1/users/{id}/copy-access", Key(CorePermission::UserRead), [],
            offboarding::copy_access + Names("user") + Restartable;
 
-    read   POST   "/api/v1/application-draft", Key("core.module.install"), [], draft::propose;
-    read   GET    "/api/v1/integrations/{name}/connection", Key("core.module.read"), [],
+    read   POST   "/api/v1/application-draft", Key(CorePermission::ModuleInstall), [], draft::propose;
+    read   GET    "/api/v1/integrations/{name}/connection", Key(CorePermission::ModuleRead), [],
            connection::get + Names("integration");
 
-    read   GET    "/api/v1/audit", Key("core.audit.read"),
+    read   GET    "/api/v1/audit", Key(CorePermission::AuditRead),
            [LIMIT, CURSOR, audit::ACTOR, audit::SUBJECT, audit::OBJECT, audit::TYPE, audit::FROM, audit::TO,
             search::TEXT, audit::INHERITED],
            audit::list;
-    read   GET    "/api/v1/homes/{id}/history", Key("core.grant.read"), [LIMIT, CURSOR], home_history::list + ForUsers;
+    read   GET    "/api/v1/homes/{id}/history", Key(CorePermission::GrantRead), [LIMIT, CURSOR],
+           home_history::list + ForUsers;
 
-    write  POST   "/api/v1/history/undo", Key("core.audit.read"), [], undo::undo;
+    write  POST   "/api/v1/history/undo", Key(CorePermission::AuditRead), [], undo::undo;
 
-    read   GET    "/api/v1/log/checkpoint", Key("core.audit.read"), [], transparency_log::checkpoint;
-    read   GET    "/api/v1/log/proof", Key("core.audit.read"), [transparency_log::OFFSET], transparency_log::proof;
-    read   GET    "/api/v1/log/tile/{*tile}", Key("core.audit.read"), [], transparency_log::tile;
+    read   GET    "/api/v1/log/checkpoint", Key(CorePermission::AuditRead), [], transparency_log::checkpoint;
+    read   GET    "/api/v1/log/proof", Key(CorePermission::AuditRead), [transparency_log::OFFSET],
+           transparency_log::proof;
+    read   GET    "/api/v1/log/tile/{*tile}", Key(CorePermission::AuditRead), [], transparency_log::tile;
 
-    read   GET    "/api/v1/clock", Key("core.projection.read"), [], clock::get;
-    write  POST   "/api/v1/clock/confirm", Key("core.clock.confirm"), [], clock::confirm;
-    read   GET    "/api/v1/keys", Key("core.backup.create"), [], keys::list;
-    write  POST   "/api/v1/keys/rotate", Key("core.backup.create"), [], keys::rotate;
+    read   GET    "/api/v1/clock", Key(CorePermission::ProjectionRead), [], clock::get;
+    write  POST   "/api/v1/clock/confirm", Key(CorePermission::ClockConfirm), [], clock::confirm;
+    read   GET    "/api/v1/keys", Key(CorePermission::BackupCreate), [], keys::list;
+    write  POST   "/api/v1/keys/rotate", Key(CorePermission::BackupCreate), [], keys::rotate;
 
-    read   GET    "/api/v1/projections", Key("core.projection.read"), [], projections::list;
-    read   POST   "/api/v1/projections/{name}/rebuild", Key("core.projection.rebuild"), [], projections::rebuild;
-    read   POST   "/api/v1/projections/{name}/switch", Key("core.projection.rebuild"), [], projections::switch;
-    read   POST   "/api/v1/projections/{name}/rollback", Key("core.projection.rebuild"), [], projections::rollback;
-    read   POST   "/api/v1/projections/{name}/prune", Key("core.projection.rebuild"), [], projections::prune;
-    write  POST   "/api/v1/projections/{name}/skip", Key("core.projection.rebuild"), [], projections::skip;
-    read   POST   "/api/v1/backups", Key("core.backup.create"), [], backups::create;
+    read   GET    "/api/v1/projections", Key(CorePermission::ProjectionRead), [], projections::list;
+    read   POST   "/api/v1/projections/{name}/rebuild", Key(CorePermission::ProjectionRebuild), [],
+           projections::rebuild;
+    read   POST   "/api/v1/projections/{name}/switch", Key(CorePermission::ProjectionRebuild), [], projections::switch;
+    read   POST   "/api/v1/projections/{name}/rollback", Key(CorePermission::ProjectionRebuild), [],
+           projections::rollback;
+    read   POST   "/api/v1/projections/{name}/prune", Key(CorePermission::ProjectionRebuild), [], projections::prune;
+    write  POST   "/api/v1/projections/{name}/skip", Key(CorePermission::ProjectionRebuild), [], projections::skip;
+    read   POST   "/api/v1/backups", Key(CorePermission::BackupCreate), [], backups::create;
     read   GET    "/api/v1/operations", SignedIn, [], operations::list;
     read   GET    "/api/v1/operations/{id}", SignedIn, [], operations::get + Names("operation");
     read   POST   "/api/v1/operations/{id}/cancel", SignedIn, [], operations::cancel + Names("operation");

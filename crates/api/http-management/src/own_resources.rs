@@ -4,7 +4,7 @@
 
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
-use charter_events::RoleId;
+use charter_events::{CorePermission, RoleId};
 use charter_http::views::lists::search::{ADMINISTRATOR, GROUP, KIND, ROLE_SCOPE, SORT, STATUS, TEXT};
 use charter_http_core::{
     parameter::Parameter,
@@ -19,7 +19,7 @@ pub(crate) const SEARCH_PARAMETERS: [Parameter; 7] =
     [TEXT, SORT, KIND, STATUS, GROUP, ADMINISTRATOR, ROLE_SCOPE];
 
 pub(crate) async fn users(request: &AuthenticatedRequest) -> ApiResult<dto::UserList> {
-    require_plain_list(request, "core.user.read")?;
+    require_plain_list(request, CorePermission::UserRead)?;
     let page = request.page_from_query()?;
     let own = request.policy.users_after(page.after()).filter(|user| request.is_own_user(user.id));
     let (users, next) = page.take_page(own, |user| user.position);
@@ -40,7 +40,10 @@ pub(crate) fn is_own_role(request: &AuthenticatedRequest, role: RoleId) -> bool 
         && is_sender(request, request.policy.integration_of_role(role))
 }
 
-pub(crate) fn require_plain_list(request: &AuthenticatedRequest, permission: &str) -> Result<(), Problem> {
+pub(crate) fn require_plain_list(
+    request: &AuthenticatedRequest,
+    permission: CorePermission,
+) -> Result<(), Problem> {
     require_outside_homes(request, permission)?;
     match SEARCH_PARAMETERS.into_iter().find(|parameter| request.params.text(*parameter).is_some()) {
         Some(Parameter { name, .. }) => {
@@ -55,11 +58,14 @@ fn is_sender(request: &AuthenticatedRequest, owner: Option<&Integration>) -> boo
     request.integration().zip(owner).is_some_and(|(sender, owner)| sender.service == owner.service)
 }
 
-pub(crate) fn require_outside_homes(request: &AuthenticatedRequest, key: &str) -> Result<(), Problem> {
+pub(crate) fn require_outside_homes(
+    request: &AuthenticatedRequest,
+    permission: CorePermission,
+) -> Result<(), Problem> {
     if request.is_for_user() {
         let detail =
             "for a user, an integration reaches only the groups and roles of a home that the user may read";
         return Err(AuthenticatedRequest::boundary_problem(detail));
     }
-    request.require_for_directory(key)
+    request.require_for_directory(permission)
 }

@@ -11,12 +11,8 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use charter_control::{Authenticated, ControlPlane, Freshness, Permits};
-use charter_events::{EventJson, Offset, PermissionKey, Scope, StoredEvent};
-use charter_http_core::{
-    problem::Problem,
-    request_context::{AuthenticatedRequest, core_key},
-    rule::READ_HISTORY,
-};
+use charter_events::{CorePermission, EventJson, Offset, Scope, StoredEvent};
+use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 use charter_http_server::ShutdownSignal;
 use charter_policy::{AccessControl, Caller};
 use charter_store::causes;
@@ -49,7 +45,6 @@ pub(crate) fn respond(
         control: app.control.clone(),
         caller: request.caller.clone(),
         authenticated: request.authenticated.clone(),
-        key: core_key(READ_HISTORY)?,
         versions: app.control.versions(),
         after,
         heartbeat: app.config.heartbeat_every,
@@ -72,7 +67,6 @@ struct EventStream {
     control: ControlPlane,
     caller: Caller,
     authenticated: Authenticated,
-    key: PermissionKey,
     versions: watch::Receiver<Offset>,
     /// The last event that was sent, or the event that the stream begins after.
     after: Offset,
@@ -157,7 +151,11 @@ impl EventStream {
         if !self.control.accounts().is_still_valid(&self.authenticated).await {
             return Err("your session or token is no longer valid");
         }
-        match policy.at(self.control.now()).require(&self.caller, &self.key, Scope::Global) {
+        match policy.at(self.control.now()).require(
+            &self.caller,
+            CorePermission::AuditRead.key(),
+            Scope::Global,
+        ) {
             Ok(()) => Ok(policy.version()),
             Err(_) => Err("you no longer have the permission to read events"),
         }

@@ -15,7 +15,7 @@ use crate::{
 use charter_api_types as dto;
 use charter_commands::DeleteGroup;
 use charter_control::GroupChange;
-use charter_events::{GroupId, Hash, Scope};
+use charter_events::{CorePermission, GroupId, Hash, Scope};
 use charter_http_core::{
     body::{NoBody, ScimBody},
     describe,
@@ -24,8 +24,6 @@ use charter_http_core::{
 };
 use charter_policy::GroupView;
 
-const READ: &str = "core.group.read";
-
 /// Lists groups.
 ///
 /// Without `sortBy`, the oldest group comes first.
@@ -33,7 +31,7 @@ const READ: &str = "core.group.read";
     responses((status = 200, description = "One page of groups", body = dto::ScimList,
         content_type = "application/scim+json")))]
 pub async fn list(request: AuthenticatedRequest) -> ScimResult {
-    request.require(READ, Scope::Global)?;
+    request.require(CorePermission::GroupRead, Scope::Global)?;
     list::respond(&request, &[ResourceType::Group], &ListRequest::from_query(&request)?).await
 }
 
@@ -43,7 +41,7 @@ pub async fn list(request: AuthenticatedRequest) -> ScimResult {
     responses((status = 200, description = "One page of groups", body = dto::ScimList,
         content_type = "application/scim+json")))]
 pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
-    request.require(READ, Scope::Global)?;
+    request.require(CorePermission::GroupRead, Scope::Global)?;
     list::respond(
         &request,
         &[ResourceType::Group],
@@ -60,8 +58,8 @@ pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     responses((status = 201, description = "The new group", body = dto::ScimGroup,
         content_type = "application/scim+json")))]
 pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
-    request.require("core.group.create", Scope::Global)?;
-    request.require(READ, Scope::Global)?;
+    request.require(CorePermission::GroupCreate, Scope::Global)?;
+    request.require(CorePermission::GroupRead, Scope::Global)?;
     let attributes = attributes(&request)?;
     let new = GroupUpdate::from_message(&request, JsonObject::new(message.members)?)?.into_group()?;
     let meta = request.begin_command(message.hash).await?;
@@ -78,7 +76,7 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
         content_type = "application/scim+json"),
         (status = 304, description = "The group has not changed since the version in `If-None-Match`")))]
 pub async fn get(request: AuthenticatedRequest) -> ScimResult {
-    let view = path_group(&request, READ)?;
+    let view = path_group(&request, CorePermission::GroupRead)?;
     Ok(group_response(&request, view.id, &attributes(&request)?)?.or_not_modified(&request.headers))
 }
 
@@ -126,7 +124,7 @@ pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResu
     params(("id" = String, Path, description = "The group's id")),
     responses((status = 204, description = "The group was deleted")))]
 pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {
-    let group = path_group(&request, "core.group.delete")?.id;
+    let group = path_group(&request, CorePermission::GroupDelete)?.id;
     let receipt = request.submit(DeleteGroup { group }, body.hash).await?;
     Ok(ScimResponse::done(receipt.last))
 }
@@ -136,8 +134,11 @@ fn attributes(request: &AuthenticatedRequest) -> Result<AttributeSelection, Prob
 }
 
 /// Returns the group of the path. Without the permission the result is 403, whether or not the group exists.
-fn path_group<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<GroupView<'a>, Problem> {
-    request.require(key, Scope::Global)?;
+fn path_group<'a>(
+    request: &'a AuthenticatedRequest,
+    permission: CorePermission,
+) -> Result<GroupView<'a>, Problem> {
+    request.require(permission, Scope::Global)?;
     let id = exact_id(request.path_param("id")).map(GroupId::new);
     id.and_then(|id| request.policy.group(id))
         .filter(|view| crate::user::is_directory_group(&request.policy, view))
@@ -146,8 +147,8 @@ fn path_group<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<GroupV
 
 /// Returns the group of the path for a change. The response contains the group, so reading it must be allowed too.
 fn editable(request: &AuthenticatedRequest) -> Result<GroupView<'_>, Problem> {
-    request.require("core.group.manage", Scope::Global)?;
-    path_group(request, READ)
+    request.require(CorePermission::GroupManage, Scope::Global)?;
+    path_group(request, CorePermission::GroupRead)
 }
 
 async fn change(

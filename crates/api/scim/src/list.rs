@@ -14,7 +14,7 @@ use crate::{
 };
 use charter_api_types as dto;
 use charter_control::is_in_directory;
-use charter_events::{GroupId, Profile, Scope, UserId};
+use charter_events::{CorePermission, GroupId, Profile, Scope, UserId};
 use charter_http_core::{
     body::ScimBody, describe, problem::Problem, request_context::AuthenticatedRequest, views::UserNames,
 };
@@ -45,14 +45,15 @@ type SortKey = (bool, String);
         content_type = "application/scim+json")))]
 pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
     let query = ListRequest::from_body(JsonObject::new(message.members)?)?;
-    let kinds = [(ResourceType::User, "core.user.read"), (ResourceType::Group, "core.group.read")];
+    let kinds =
+        [(ResourceType::User, CorePermission::UserRead), (ResourceType::Group, CorePermission::GroupRead)];
     let readable: Vec<ResourceType> = kinds
         .iter()
-        .filter(|(_, key)| request.has_core_permission(key, Scope::Global))
+        .filter(|(_, key)| request.has_core_permission(*key, Scope::Global))
         .map(|(kind, _)| *kind)
         .collect();
     if readable.is_empty() {
-        request.require("core.user.read", Scope::Global)?;
+        request.require(CorePermission::UserRead, Scope::Global)?;
     }
     respond(&request, &readable, &query).await
 }

@@ -10,7 +10,7 @@ use crate::{
     filter_eval::{AttributeValue, Filterable, matches},
     location, response,
 };
-use charter_events::{GroupId, Profile, Scope, UserId};
+use charter_events::{CorePermission, GroupId, Profile, Scope, UserId};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 use charter_policy::{GroupView, Policy, UserStatus, UserView};
 use serde_json::{Map, Value, json};
@@ -217,7 +217,7 @@ impl Filterable for Membership<'_> {
 
 /// Returns whether the caller may see who is in which group.
 pub(crate) fn sees_groups(request: &AuthenticatedRequest) -> bool {
-    request.has_core_permission("core.group.read", Scope::Global)
+    request.has_core_permission(CorePermission::GroupRead, Scope::Global)
 }
 
 /// Whether a directory sees a group. It matches groups by name, so it must not find a built-in one or an integration's.

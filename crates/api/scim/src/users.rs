@@ -16,7 +16,7 @@ use crate::{
 use charter_api_types as dto;
 use charter_commands::{Code, ScheduleDeletion};
 use charter_control::{AccountChange, Precondition, Request, is_in_directory};
-use charter_events::{Hash, Offset, Profile, Scope, UserId};
+use charter_events::{CorePermission, Hash, Offset, Profile, Scope, UserId};
 use charter_http_core::{
     body::{NoBody, ScimBody},
     config::DELETION_GRACE_MICROSECONDS,
@@ -26,8 +26,6 @@ use charter_http_core::{
 };
 use charter_policy::UserView;
 
-const READ: &str = "core.user.read";
-
 /// Lists users.
 ///
 /// Without `sortBy`, the oldest account comes first.
@@ -35,7 +33,7 @@ const READ: &str = "core.user.read";
     responses((status = 200, description = "One page of users", body = dto::ScimList,
         content_type = "application/scim+json")))]
 pub async fn list(request: AuthenticatedRequest) -> ScimResult {
-    request.require(READ, Scope::Global)?;
+    request.require(CorePermission::UserRead, Scope::Global)?;
     list::respond(&request, &[ResourceType::User], &ListRequest::from_query(&request)?).await
 }
 
@@ -47,7 +45,7 @@ pub async fn list(request: AuthenticatedRequest) -> ScimResult {
     responses((status = 200, description = "One page of users", body = dto::ScimList,
         content_type = "application/scim+json")))]
 pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
-    request.require(READ, Scope::Global)?;
+    request.require(CorePermission::UserRead, Scope::Global)?;
     list::respond(
         &request,
         &[ResourceType::User],
@@ -64,8 +62,8 @@ pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     responses((status = 201, description = "The new user", body = dto::ScimUser,
         content_type = "application/scim+json")))]
 pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
-    request.require("core.user.create", Scope::Global)?;
-    request.require(READ, Scope::Global)?;
+    request.require(CorePermission::UserCreate, Scope::Global)?;
+    request.require(CorePermission::UserRead, Scope::Global)?;
     let attributes = attributes(&request)?;
     let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account()?;
     let meta = request.begin_command(message.hash).await?;
@@ -86,7 +84,7 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
         content_type = "application/scim+json"),
         (status = 304, description = "The user has not changed since the version in `If-None-Match`")))]
 pub async fn get(request: AuthenticatedRequest) -> ScimResult {
-    let view = path_user(&request, READ)?;
+    let view = path_user(&request, CorePermission::UserRead)?;
     let response = user_response(&request, view.id, &attributes(&request)?).await?;
     Ok(response.or_not_modified(&request.headers))
 }
@@ -140,7 +138,7 @@ pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResu
     params(("id" = String, Path, description = "The user's id")),
     responses((status = 204, description = "The deletion is scheduled")))]
 pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {
-    let user = path_user(&request, "core.user.delete")?.id;
+    let user = path_user(&request, CorePermission::UserDelete)?.id;
     let erase_at = request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS);
     let precondition = request.if_match.map(|changed_at| Precondition::Account { user, changed_at });
     let command = ScheduleDeletion { user, erase_at }.into();
@@ -154,8 +152,11 @@ fn attributes(request: &AuthenticatedRequest) -> Result<AttributeSelection, Prob
 }
 
 /// Returns the user of the path. Without the permission the result is 403, whether or not the user exists.
-fn path_user<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<UserView<'a>, Problem> {
-    request.require(key, Scope::Global)?;
+fn path_user<'a>(
+    request: &'a AuthenticatedRequest,
+    permission: CorePermission,
+) -> Result<UserView<'a>, Problem> {
+    request.require(permission, Scope::Global)?;
     let id = exact_id(request.path_param("id")).map(UserId::new);
     let view =
         id.and_then(|id| request.policy.user(id)).filter(|user| is_in_directory(&request.policy, user));
@@ -165,8 +166,8 @@ fn path_user<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<UserVie
 /// Returns the user of the path and their profile for a change. The response contains the user, so reading users must
 /// be allowed too.
 async fn editable(request: &AuthenticatedRequest) -> Result<(UserView<'_>, Profile), Problem> {
-    request.require("core.user.edit", Scope::Global)?;
-    let view = path_user(request, READ)?;
+    request.require(CorePermission::UserEdit, Scope::Global)?;
+    let view = path_user(request, CorePermission::UserRead)?;
     let profile = user::shown_profile(request, view.id).await?;
     Ok((view, profile))
 }

@@ -9,12 +9,13 @@ use super::{REASON_CHARS_MAX, calling_user, require_seconds};
 use crate::{
     Code, CommandEvents, Context, Guard, Refusal,
     applicability::require_keys_applicable,
-    authorize::{can_see, core_key, require_token_permission, require_unrestricted_token},
+    authorize::{can_see, require_token_permission, require_unrestricted_token},
     command::Decide,
     free_text::single_line,
 };
 use charter_events::{
-    AccessRequestId, AccessRequestOpened, Content, Effect, ExternalId, ObjectId, ObjectType, PermissionKey,
+    AccessRequestId, AccessRequestOpened, Content, CorePermission, Effect, ExternalId, ObjectId, ObjectType,
+    PermissionKey,
 };
 use charter_policy::{AccessRequest, AccessRequestState, Caller, Policy};
 
@@ -129,7 +130,7 @@ fn require_may_ask(ctx: &Context<'_>) -> Result<(), Refusal> {
         return Err(Refusal::new(Code::Forbidden, "this installation takes no access requests"));
     }
     match ctx.caller {
-        Caller::ActingFor { .. } => require_token_permission(ctx, &core_key("core.grant.manage")?),
+        Caller::ActingFor { .. } => require_token_permission(ctx, CorePermission::GrantManage.key()),
         _ => require_unrestricted_token(ctx),
     }
 }

@@ -4,8 +4,8 @@
 use super::revocation;
 use crate::{Code, Context, Limits, Refusal, user_budgets::UserBudgets};
 use charter_events::{
-    GroupId, ObjectId, ReviewItem, ReviewedAccess, ReviewedMembership, Scope, Subject, Timestamp, UserId,
-    UserKind,
+    CorePermission, GroupId, ObjectId, ReviewItem, ReviewedAccess, ReviewedMembership, Scope, Subject,
+    Timestamp, UserId, UserKind,
 };
 use charter_policy::{AccessControl, AccessReview, Caller, Page, Policy, ReviewOutcome, work};
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,7 +37,7 @@ impl<'a> Reviewer<'a> {
             policy,
             review,
             now,
-            sees_all: has(policy, &caller, "core.audit.read", Scope::Global, now),
+            sees_all: has(policy, &caller, CorePermission::AuditRead, Scope::Global, now),
             users_behind: keepers.chain(caller.user()).collect(),
             caller,
             is_own: BTreeMap::new(),
@@ -58,15 +58,15 @@ impl<'a> Reviewer<'a> {
     /// Whether the caller reads and manages what an item is about. A closed review is history, so it shows them only
     /// their own answers.
     pub fn sees(&self, item: &ReviewItem) -> bool {
-        let needed: &[&str] = match item.access {
-            ReviewedAccess::Grant(_) => &["core.grant.manage", "core.grant.read"],
-            ReviewedAccess::Eligibility(_) => &["core.escalation.configure"],
-            ReviewedAccess::Membership(_) => &["core.group.manage", "core.group.read"],
+        let needed: &[CorePermission] = match item.access {
+            ReviewedAccess::Grant(_) => &[CorePermission::GrantManage, CorePermission::GrantRead],
+            ReviewedAccess::Eligibility(_) => &[CorePermission::EscalationConfigure],
+            ReviewedAccess::Membership(_) => &[CorePermission::GroupManage, CorePermission::GroupRead],
         };
         let manages = || {
             needed
                 .iter()
-                .all(|key| has(self.policy, &self.caller, key, managed_at(self.policy, item), self.now))
+                .all(|key| has(self.policy, &self.caller, *key, managed_at(self.policy, item), self.now))
         };
         self.sees_all || ((self.review.closed.is_none() || self.has_answered(item)) && manages())
     }
@@ -152,8 +152,8 @@ impl<'a> Reviewer<'a> {
     }
 }
 
-fn has(policy: &Policy, caller: &Caller, key: &str, scope: Scope, now: Timestamp) -> bool {
-    key.parse().is_ok_and(|key| policy.at(now).require(caller, &key, scope).is_ok())
+fn has(policy: &Policy, caller: &Caller, permission: CorePermission, scope: Scope, now: Timestamp) -> bool {
+    policy.at(now).require(caller, permission.key(), scope).is_ok()
 }
 
 /// Returns the scope on which the permissions to manage an item are asked.
@@ -167,9 +167,9 @@ fn managed_at(policy: &Policy, item: &ReviewItem) -> Scope {
 /// Returns users who manage the groups of a home by a grant on a folder. They know its members better than the users
 /// who manage all groups.
 fn managers_of(policy: &Policy, home: ObjectId, now: Timestamp) -> Vec<UserId> {
-    let Ok(key) = "core.group.manage".parse() else { return Vec::new() };
+    let key = CorePermission::GroupManage.key();
     let found =
-        policy.who_can(&key, Scope::Object(home), now, Page { after: None, limit: MANAGERS_MAX }).users;
+        policy.who_can(key, Scope::Object(home), now, Page { after: None, limit: MANAGERS_MAX }).users;
     found.iter().filter(|it| matches!(it.how.scope, Some(Scope::Object(_)))).map(|it| it.user).collect()
 }
 

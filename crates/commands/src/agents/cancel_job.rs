@@ -11,7 +11,7 @@ use crate::{
     authorize::{can_see, has_global, object_to_manage, require_token_permission},
     command::Decide,
 };
-use charter_events::{AgentJobFinished, JobId, JobOutcome};
+use charter_events::{AgentJobFinished, CorePermission, JobId, JobOutcome};
 use charter_policy::{Job, JobState, Policy};
 
 /// Cancels a job that still waits for its node.
@@ -42,7 +42,7 @@ impl Decide for CancelJob {
 }
 
 fn require_may_cancel(policy: &Policy, ctx: &Context<'_>, job: &Job) -> Result<(), Refusal> {
-    if has_global(policy, ctx, "core.agent.revoke") {
+    if has_global(policy, ctx, CorePermission::AgentRevoke) {
         return Ok(());
     }
     let Err(refusal) = object_to_manage(policy, ctx, job.order.object) else { return Ok(()) };

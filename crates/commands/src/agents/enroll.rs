@@ -5,20 +5,17 @@
 
 use super::{DAY_MICROS, MINUTE_MICROS, existing, require_new_key, require_state};
 use crate::{
-    Code, CommandEvents, Context, Refusal,
-    authorize::{core_key, require_global},
-    command::Decide,
+    Code, CommandEvents, Context, Refusal, authorize::require_global, command::Decide,
     delegation::require_held,
 };
 use charter_events::{
     AgentBootstrapIssued, AgentCertificate, AgentEnrolled, AgentId, AgentRotationRequested, BootstrapToken,
-    Hash, Reach, Scope, Slug, Timestamp, UserId,
+    CorePermission, Hash, Reach, Scope, Slug, Timestamp, UserId,
 };
 use charter_policy::{Policy, RequiredDuration};
 
 /// The largest number of agents.
 pub const AGENTS_MAX: usize = 1_000;
-const ENROLL: &str = "core.agent.enroll";
 /// What modules call the host of their server.
 const LOCAL_NODE: &str = "local";
 
@@ -53,11 +50,11 @@ pub struct RequestRotation {
 
 /// A node stays, so a permission that ends is not enough.
 fn require_may_enroll(policy: &Policy, ctx: &Context<'_>) -> Result<UserId, Refusal> {
-    require_global(policy, ctx, ENROLL)?;
+    require_global(policy, ctx, CorePermission::AgentEnroll)?;
     require_held(
         policy,
         ctx,
-        &[core_key(ENROLL)?.into()],
+        &[CorePermission::AgentEnroll.into()],
         Scope::Global,
         Reach::ALL,
         RequiredDuration::Until(None),

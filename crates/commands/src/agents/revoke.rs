@@ -6,7 +6,7 @@ use super::existing;
 use crate::{CommandEvents, Context, Refusal, authorize::require_global, command::Decide};
 use charter_events::{
     AgentBootstrapRevoked, AgentCredentialRevoked, AgentDisconnected, AgentId, AgentJobFinished,
-    AgentRemoved, Event, JobOutcome, Timestamp,
+    AgentRemoved, CorePermission, Event, JobOutcome, Timestamp,
 };
 use charter_policy::{Agent, JobState, Policy};
 
@@ -23,7 +23,7 @@ pub struct RevokeAgent {
 
 impl Decide for RevokeAgent {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.agent.revoke")?;
+        require_global(policy, ctx, CorePermission::AgentRevoke)?;
         let agent = self.agent;
         let mut events = revocation(existing(policy, agent)?, ctx.now);
         if self.remove {

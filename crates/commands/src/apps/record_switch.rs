@@ -4,11 +4,10 @@
 
 use crate::{
     CommandEvents, Context, Refusal,
-    authorize::{core_key, require_permission, require_system},
+    authorize::{require_permission, require_system},
     command::Decide,
-    objects::DEPLOY,
 };
-use charter_events::{AppDeployed, AppRolledBack, AppSwitch, ExternalId, Scope};
+use charter_events::{AppDeployed, AppRolledBack, AppSwitch, CorePermission, ExternalId, Scope};
 use charter_policy::{AppDeploys, Policy};
 
 /// Records a switch that the bucket shows.
@@ -30,7 +29,7 @@ impl Decide for RecordSwitch {
         });
         match started.zip(object) {
             Some((started, object)) if ctx.caller.user() == Some(started.requested_by) => {
-                require_permission(policy, ctx, &core_key(DEPLOY)?, Scope::Object(object))?;
+                require_permission(policy, ctx, CorePermission::AppDeploy.key(), Scope::Object(object))?;
             }
             _ => require_system(ctx)?,
         }

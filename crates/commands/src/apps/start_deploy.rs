@@ -7,14 +7,14 @@
 
 use crate::{
     Code, CommandEvents, Context, CreateObject, Refusal,
-    authorize::{core_key, require_permission, require_token_permission},
+    authorize::{require_permission, require_token_permission},
     command::Decide,
     core_catalog::{app_type, parse_constant},
-    objects::{DEPLOY, require_may_claim},
+    objects::require_may_claim,
 };
 use charter_events::{
-    Actor, AppDeployStarted, Event, EventMeta, ExternalId, Namespace, ObjectId, ObjectTypesRegistered, Scope,
-    names::APP,
+    Actor, AppDeployStarted, CorePermission, Event, EventMeta, ExternalId, Namespace, ObjectId,
+    ObjectTypesRegistered, Scope, names::APP,
 };
 use charter_policy::{AppDeploys, Policy};
 
@@ -42,7 +42,7 @@ pub struct StartDeploy {
 
 impl Decide for StartDeploy {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let deploy = core_key(DEPLOY)?;
+        let deploy = CorePermission::AppDeploy.key().clone();
         require_token_permission(ctx, &deploy)?;
         let requested_by = ctx.caller.user().ok_or_else(forbidden)?;
         let existing = policy.app_object(self.app.as_str());
@@ -116,8 +116,11 @@ impl StartDeploy {
 
 /// The text is the same whether the app exists or not.
 fn forbidden() -> Refusal {
-    let detail = format!("you need the permission `{DEPLOY}` on the app, or `core.app.create` for a new app");
-    Refusal::new(Code::Forbidden, detail).missing(DEPLOY)
+    let detail = format!(
+        "you need the permission `{}` on the app, or `core.app.create` for a new app",
+        CorePermission::AppDeploy
+    );
+    Refusal::new(Code::Forbidden, detail).missing(CorePermission::AppDeploy.as_str())
 }
 
 fn invalid_state(cause: impl std::fmt::Display) -> Refusal {

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{CommandEvents, Context, command::Decide, refusal::Refusal};
 use charter_events::{
-    Event, ObjectTypeDefinition, ObjectTypesRegistered, PermissionDefinition, PermissionKey,
+    CorePermission, Event, ObjectTypeDefinition, ObjectTypesRegistered, PermissionDefinition, PermissionKey,
     PermissionsDeprecated, PermissionsRegistered,
 };
 use charter_policy::{Policy, RequiredDuration};
@@ -23,7 +23,7 @@ impl Decide for ApplyCatalog {
             policy,
             ctx,
             &self.namespace,
-            "core.module.install",
+            CorePermission::ModuleInstall,
             RequiredDuration::Until(None),
         )?;
         require_no_module(policy, ctx, &self.namespace)?;

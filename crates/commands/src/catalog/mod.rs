@@ -19,7 +19,7 @@ use crate::{
     delegation::require_administrator,
     refusal::{Code, Refusal},
 };
-use charter_events::Namespace;
+use charter_events::{CorePermission, Namespace};
 use charter_policy::{Caller, Policy, RequiredDuration};
 
 /// Requires the right to change a namespace. A module owns its namespace. Other callers need the permission and must be
@@ -29,10 +29,10 @@ pub(crate) fn require_own_namespace(
     policy: &Policy,
     ctx: &Context<'_>,
     namespace: &Namespace,
-    key: &'static str,
+    permission: CorePermission,
     duration: RequiredDuration,
 ) -> Result<(), Refusal> {
-    require_global(policy, ctx, key)?;
+    require_global(policy, ctx, permission)?;
     ctx.guard(Guard::AdministratorForCatalog, || match ctx.caller {
         _ if policy.integration_served_by(ctx.caller).is_some_and(|it| it.name == *namespace) => Ok(()),
         Caller::User { .. } | Caller::ActingFor { .. } => require_administrator(policy, ctx, duration),

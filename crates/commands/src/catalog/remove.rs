@@ -12,7 +12,7 @@ use crate::{
     refusal::{Code, Refusal},
 };
 use charter_events::{
-    Effect, EndedBy, Event, GrantEnded, GrantKeysRemoved, Namespace, Pattern, PermissionKey,
+    CorePermission, Effect, EndedBy, Event, GrantEnded, GrantKeysRemoved, Namespace, Pattern, PermissionKey,
     PermissionsRemoved, RolePermissionsChanged,
 };
 use charter_policy::{ContentView, Policy, RequiredDuration};
@@ -29,7 +29,13 @@ pub struct RemovePermissions {
 
 impl Decide for RemovePermissions {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_own_namespace(policy, ctx, &self.namespace, "core.module.uninstall", RequiredDuration::Now)?;
+        require_own_namespace(
+            policy,
+            ctx,
+            &self.namespace,
+            CorePermission::ModuleUninstall,
+            RequiredDuration::Now,
+        )?;
         require_no_module(policy, ctx, &self.namespace)?;
         let keys = self.valid_keys(policy, ctx)?;
         let mut events = stripped_roles(policy, |item| keys.contains(item.as_str()));

@@ -9,7 +9,7 @@ use super::{
     require_no_module, require_own_namespace,
 };
 use crate::{Code, CommandEvents, Context, Refusal, command::Decide};
-use charter_events::{Event, Namespace, ObjectTypesRemoved};
+use charter_events::{CorePermission, Event, Namespace, ObjectTypesRemoved};
 use charter_policy::{Policy, RequiredDuration};
 use std::collections::BTreeSet;
 
@@ -23,7 +23,13 @@ pub struct RemoveNamespace {
 impl Decide for RemoveNamespace {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let namespace = &self.namespace;
-        require_own_namespace(policy, ctx, namespace, "core.module.uninstall", RequiredDuration::Now)?;
+        require_own_namespace(
+            policy,
+            ctx,
+            namespace,
+            CorePermission::ModuleUninstall,
+            RequiredDuration::Now,
+        )?;
         require_no_module(policy, ctx, namespace)?;
         if policy.permissions_in(namespace).next().is_none() {
             return Err(Refusal::not_found("namespace"));

@@ -10,7 +10,9 @@ use crate::{
     item_result::{ItemOutcome, ItemResult},
     refusal::{Code, Refusal},
 };
-use charter_events::{DisplayName, GroupId, ObjectId, QualifiedSlug, Slug, SlugInHome, UserId};
+use charter_events::{
+    CorePermission, DisplayName, GroupId, ObjectId, QualifiedSlug, Slug, SlugInHome, UserId,
+};
 use std::collections::BTreeSet;
 
 impl StagedChanges<'_, '_> {
@@ -34,7 +36,7 @@ impl StagedChanges<'_, '_> {
     /// Makes these users the only members. Returns whether anything differed.
     fn set_members(&mut self, group: GroupId, members: &[UserId]) -> Result<bool, Refusal> {
         // Require the permission even if nothing changes, because the result "unchanged" reveals the group's members.
-        require_for_group(self.policy(), self.ctx, group, "core.group.manage")?;
+        require_for_group(self.policy(), self.ctx, group, CorePermission::GroupManage)?;
         let wanted: BTreeSet<UserId> = members.iter().copied().collect();
         let leaving: Vec<UserId> =
             self.policy().members(group).filter(|user| !wanted.contains(user)).collect();
@@ -72,7 +74,7 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn remove_group(&mut self, slug: &QualifiedSlug) -> Result<ItemResult, Refusal> {
-        if self.is_missing_in_home(&slug.to_string(), "core.group.delete")? {
+        if self.is_missing_in_home(&slug.to_string(), CorePermission::GroupDelete)? {
             return Ok(ItemResult::gone(false));
         }
         let group = self.own_group_id(&self.slug_to_store(slug)?);
@@ -84,7 +86,7 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn ensure_member(&mut self, membership: &Membership) -> Result<ItemResult, Refusal> {
-        if self.is_missing_in_home(&membership.group, "core.group.manage")? {
+        if self.is_missing_in_home(&membership.group, CorePermission::GroupManage)? {
             return Err(Refusal::not_found("group"));
         }
         let group = self.group_id(&membership.group);
@@ -95,7 +97,7 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn remove_member(&mut self, membership: &Membership) -> Result<ItemResult, Refusal> {
-        if self.is_missing_in_home(&membership.group, "core.group.manage")? {
+        if self.is_missing_in_home(&membership.group, CorePermission::GroupManage)? {
             return Ok(ItemResult::gone(false));
         }
         let group = self.group_id(&membership.group);
@@ -120,7 +122,7 @@ impl StagedChanges<'_, '_> {
 
     /// Whether a name such as `acme/design` finds no group. A caller who can't tell, or lacks `key` on that home, is
     /// refused: a member who is still in a hidden group must not be reported as removed.
-    fn is_missing_in_home(&self, name: &str, key: &'static str) -> Result<bool, Refusal> {
+    fn is_missing_in_home(&self, name: &str, permission: CorePermission) -> Result<bool, Refusal> {
         let policy = self.policy();
         let home = SlugInHome::parse(&policy.slug_to_look_up(self.ctx.caller, name)).map(|slug| slug.home);
         let names_home = home.is_some() || name.contains('/');
@@ -132,8 +134,8 @@ impl StagedChanges<'_, '_> {
         {
             return Ok(true);
         }
-        for key in [key, "core.group.read"] {
-            object_with_permission(policy, self.ctx, "group", home.unwrap_or(ObjectId::UNKNOWN), key)?;
+        for permission in [permission, CorePermission::GroupRead] {
+            object_with_permission(policy, self.ctx, "group", home.unwrap_or(ObjectId::UNKNOWN), permission)?;
         }
         Ok(true)
     }

@@ -11,7 +11,7 @@ use crate::{
     refusal::{Code, Refusal},
     users::{find_existing_user, has_released_names, invalid_state, with_released_names},
 };
-use charter_events::{ObjectId, ProfileField, Sealed, UserId};
+use charter_events::{CorePermission, ObjectId, ProfileField, Sealed, UserId};
 use charter_policy::UserStatus;
 use std::cmp::Reverse;
 
@@ -45,7 +45,7 @@ impl StagedChanges<'_, '_> {
         compared: &Sealed,
         active: Option<bool>,
     ) -> Result<(), Refusal> {
-        require_global(self.policy(), self.ctx, "core.user.create")?;
+        require_global(self.policy(), self.ctx, CorePermission::UserCreate)?;
         let account = find_existing_user(self.policy(), user)?;
         if account.status == UserStatus::AwaitingDeletion && active.is_none() {
             return Err(invalid_state(&account));
@@ -75,7 +75,7 @@ impl StagedChanges<'_, '_> {
     fn set_active(&mut self, user: UserId, active: Option<bool>) -> Result<bool, Refusal> {
         let Some(active) = active else { return Ok(false) };
         let wanted = if active { UserStatus::Active } else { UserStatus::Suspended };
-        require_global(self.policy(), self.ctx, "core.user.suspend")?;
+        require_global(self.policy(), self.ctx, CorePermission::UserSuspend)?;
         if self.status_of(user) == Some(wanted) {
             return Ok(false);
         }
@@ -97,7 +97,7 @@ impl StagedChanges<'_, '_> {
 
     pub(super) fn remove_user(&mut self, removal: &UserRemoval) -> Result<ItemResult, Refusal> {
         let user = removal.deletion.user;
-        require_global(self.policy(), self.ctx, "core.user.delete")?;
+        require_global(self.policy(), self.ctx, CorePermission::UserDelete)?;
         let Some(account) = self.policy().user(user) else { return Ok(ItemResult::gone(false)) };
         let awaits_deletion = account.status == UserStatus::AwaitingDeletion;
         let is_erased = account.status == UserStatus::Erased || has_released_names(&account);

@@ -3,13 +3,13 @@
 
 use super::concerned_escalations::Concerned;
 use crate::{
-    Context, Guard, Refusal, authorize::core_key, delegation::content, eligibility_reach::levels_below,
-    staging::apply_events, user_budgets::UserBudgets,
+    Context, Guard, Refusal, delegation::content, eligibility_reach::levels_below, staging::apply_events,
+    user_budgets::UserBudgets,
 };
 use charter_events::{
-    Actor, Area, CeilingEvent, Effect, EligibilityWithdrawn, EscalationCancelled, EscalationEvent,
-    EscalationRevoked, Event, GrantEvent, GrantId, GrantRevoked, GroupEvent, ObjectEvent, RoleEvent, Scope,
-    UserEvent, UserId,
+    Actor, Area, CeilingEvent, CorePermission, Effect, EligibilityWithdrawn, EscalationCancelled,
+    EscalationEvent, EscalationRevoked, Event, GrantEvent, GrantId, GrantRevoked, GroupEvent, ObjectEvent,
+    RoleEvent, Scope, UserEvent, UserId,
 };
 use charter_policy::{Caller, Escalation, EscalationState, GrantView, Policy, RequiredDuration};
 use std::collections::BTreeSet;
@@ -273,11 +273,11 @@ fn resting_grants(
         .collect();
     if !suspects.is_empty() {
         let standing = without_escalations(before, ctx)?;
-        let manage = core_key("core.grant.manage")?;
+        let manage = CorePermission::GrantManage;
         let mut budgets = UserBudgets::new(STEPS_PER_USER);
         suspects.retain(|grant| {
             let (Actor::User(issuer) | Actor::Service(issuer)) = grant.issued_by else { return false };
-            let needed = [content(before, grant), vec![manage.clone().into()]].concat();
+            let needed = [content(before, grant), vec![manage.into()]].concat();
             let duration = RequiredDuration::Until(grant.expires_at);
             let caller = Caller::of(*issuer);
             let check =

@@ -16,7 +16,9 @@ use crate::{
     refusal::{Code, Refusal},
     users::find_existing_user,
 };
-use charter_events::{CredentialPasswordChanged, CredentialSessionsEnded, Event, UserId, UserKind};
+use charter_events::{
+    CorePermission, CredentialPasswordChanged, CredentialSessionsEnded, Event, UserId, UserKind,
+};
 use charter_policy::Policy;
 
 /// Sets, changes or removes the password of the caller or of another user. Ends the sessions of that user.
@@ -55,7 +57,7 @@ impl ChangePassword {
         if own {
             require_unrestricted_token(ctx)?;
         } else {
-            require_global(policy, ctx, "core.user.edit")?;
+            require_global(policy, ctx, CorePermission::UserEdit)?;
         }
         let user = find_existing_user(policy, self.user)?;
         if !own {
@@ -69,7 +71,7 @@ impl ChangePassword {
             ));
         }
         if !own && self.has_password {
-            require_lasting_way_in(policy, ctx, "core.user.edit", None)?;
+            require_lasting_way_in(policy, ctx, CorePermission::UserEdit, None)?;
         }
         if !self.has_password && !user.has_password {
             return Ok(Vec::new());

@@ -11,7 +11,7 @@ use crate::{
     CommandEvents, Context, authorize::require_global, command::Decide, delegation::require_administrator,
     refusal::Refusal,
 };
-use charter_events::UserId;
+use charter_events::{CorePermission, UserId};
 use charter_policy::{Policy, RequiredDuration};
 
 /// Ends several sessions at once.
@@ -28,7 +28,7 @@ impl Decide for EndListedSessions {
         if let Some(user) = self.user {
             require_may_end_credentials(policy, ctx, user)?;
         } else {
-            require_global(policy, ctx, "core.user.edit")?;
+            require_global(policy, ctx, CorePermission::UserEdit)?;
             require_administrator(policy, ctx, RequiredDuration::Now)?;
         }
         let mut events = Vec::new();

@@ -18,7 +18,8 @@ use crate::{
     users::{find_existing_user, invalid_state},
 };
 use charter_events::{
-    CredentialTokenIssued, DisplayName, Effect, Pattern, Timestamp, TokenId, UserId, UserKind, duration_text,
+    CorePermission, CredentialTokenIssued, DisplayName, Effect, Pattern, Timestamp, TokenId, UserId,
+    UserKind, duration_text,
 };
 use charter_policy::{Caller, Policy, RequiredDuration};
 
@@ -52,7 +53,7 @@ impl Decide for IssueToken {
         })?;
         let own = ctx.caller.user() == Some(self.user);
         if !own {
-            require_global(policy, ctx, "core.user.edit")?;
+            require_global(policy, ctx, CorePermission::UserEdit)?;
         }
         let user = find_existing_user(policy, self.user)?;
         if !own && user.kind == UserKind::Person && *ctx.caller != Caller::System {
@@ -72,7 +73,7 @@ impl Decide for IssueToken {
             })?;
         } else {
             ctx.guard(Guard::HoldToReset, || limited.require_holds_all_of_service(policy, ctx))?;
-            require_lasting_way_in(policy, ctx, "core.user.edit", limited.expires_at)?;
+            require_lasting_way_in(policy, ctx, CorePermission::UserEdit, limited.expires_at)?;
         }
         self.require_token_limit(policy, ctx)?;
         let issued = CredentialTokenIssued {

@@ -26,7 +26,7 @@ use crate::{
     refusal::Refusal,
     users::require_may_change,
 };
-use charter_events::UserId;
+use charter_events::{CorePermission, UserId};
 use charter_policy::Policy;
 
 /// Requires that the caller may end credentials of a user: their own, or as an editor of users. Only an administrator
@@ -35,7 +35,7 @@ fn require_may_end_credentials(policy: &Policy, ctx: &Context<'_>, user: UserId)
     if ctx.caller.user() == Some(user) {
         return require_unrestricted_token(ctx);
     }
-    require_global(policy, ctx, "core.user.edit")?;
+    require_global(policy, ctx, CorePermission::UserEdit)?;
     crate::users::find_existing_user(policy, user)?;
     require_may_change(policy, ctx, user)
 }

@@ -6,7 +6,7 @@
 
 use super::require_may_end_credentials;
 use crate::{CommandEvents, Context, Guard, authorize::require_global, command::Decide, refusal::Refusal};
-use charter_events::{CredentialTokenRevoked, TokenId};
+use charter_events::{CorePermission, CredentialTokenRevoked, TokenId};
 use charter_policy::Policy;
 
 /// Ends an API token.
@@ -19,7 +19,7 @@ pub struct RevokeToken {
 impl Decide for RevokeToken {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let token = policy.token(self.token).ok_or_else(|| Refusal::not_found("token"))?;
-        let edits = || require_global(policy, ctx, "core.user.edit").is_ok();
+        let edits = || require_global(policy, ctx, CorePermission::UserEdit).is_ok();
         if ctx.caller.user() != Some(token.user) && ctx.is_guard_enabled(Guard::HideExistence) && !edits() {
             return Err(Refusal::not_found("token"));
         }

@@ -17,7 +17,7 @@ use crate::{
     refusal::{Code, Refusal},
     users::{find_user, invalid_state},
 };
-use charter_events::{CredentialSessionsEnded, UserId, UserKind};
+use charter_events::{CorePermission, CredentialSessionsEnded, UserId, UserKind};
 use charter_policy::{Policy, UserStatus};
 
 /// Creates a link with which a user sets a new password.
@@ -31,7 +31,7 @@ pub struct SendResetLink {
 
 impl Decide for SendResetLink {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.edit")?;
+        require_global(policy, ctx, CorePermission::UserEdit)?;
         if ctx.caller.user() == Some(self.user) {
             require_unrestricted_token(ctx)?;
         }
@@ -62,7 +62,7 @@ impl Decide for SendResetLink {
             Ok(())
         })?;
         if self.show_link {
-            require_lasting_way_in(policy, ctx, "core.user.edit", None)?;
+            require_lasting_way_in(policy, ctx, CorePermission::UserEdit, None)?;
         }
         // This event ends the account's existing sessions and invalidates its earlier one-time links.
         Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))

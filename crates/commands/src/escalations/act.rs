@@ -10,19 +10,17 @@ use super::{
 };
 use crate::{
     Code, CommandEvents, Context, Guard, Refusal,
-    authorize::{core_key, require_permission, require_token_permission},
+    authorize::{require_permission, require_token_permission},
     command::Decide,
     consequences::escalations::early_end,
     delegation::require_held,
 };
 use charter_events::{
-    EscalationApproved, EscalationClamped, EscalationDenied, EscalationId, EscalationRequest,
+    CorePermission, EscalationApproved, EscalationClamped, EscalationDenied, EscalationId, EscalationRequest,
     EscalationReviewed, Event, Reach, Scope, UserId,
 };
 use charter_policy::{Escalation, EscalationState as State, Policy, RequiredDuration};
 
-const APPROVE: &str = "core.escalation.approve";
-const REVOKE: &str = "core.escalation.revoke";
 const NOT_INDEPENDENT: &str = "only independent people can decide: not a service, and not two users if one \
     may control the other's account";
 
@@ -115,10 +113,10 @@ impl ActOnEscalation {
             // To revoke a direct escalation, neither the caller nor their token has to hold its role. That role exists
             // only in the Kubernetes cluster, not in Charter.
             EscalationAction::Revoke if known.direct.is_some() && by == request.user => {
-                require_token_permission(ctx, &core_key(REVOKE)?)
+                require_token_permission(ctx, CorePermission::EscalationRevoke.key())
             }
             EscalationAction::Revoke if known.direct.is_some() => {
-                require_permission(policy, ctx, &core_key(REVOKE)?, scope)
+                require_permission(policy, ctx, CorePermission::EscalationRevoke.key(), scope)
             }
             EscalationAction::Activate | EscalationAction::Revoke if by == request.user => {
                 require_token_covers(policy, ctx, request.role)
@@ -126,9 +124,11 @@ impl ActOnEscalation {
             EscalationAction::Activate => {
                 Err(Refusal::new(Code::Forbidden, "only its requester can activate an escalation"))
             }
-            EscalationAction::Revoke if is_approver => require_token_permission(ctx, &core_key(REVOKE)?),
+            EscalationAction::Revoke if is_approver => {
+                require_token_permission(ctx, CorePermission::EscalationRevoke.key())
+            }
             EscalationAction::Revoke => {
-                require_permission(policy, ctx, &core_key(REVOKE)?, request.scope)?;
+                require_permission(policy, ctx, CorePermission::EscalationRevoke.key(), request.scope)?;
                 ctx.guard(Guard::HoldToRevoke, || {
                     require_role_held(policy, ctx, request.role, request.scope, RequiredDuration::Now)
                 })
@@ -136,7 +136,7 @@ impl ActOnEscalation {
             EscalationAction::Approve | EscalationAction::Deny | EscalationAction::Review => {
                 require_independent(policy, ctx, by, request.user)?;
                 if is_approver {
-                    return require_token_permission(ctx, &core_key(APPROVE)?);
+                    return require_token_permission(ctx, CorePermission::EscalationApprove.key());
                 }
                 if self.action != EscalationAction::Review {
                     return Err(Refusal::new(
@@ -144,7 +144,14 @@ impl ActOnEscalation {
                         "you are not in the group that approves this request",
                     ));
                 }
-                require_held(policy, ctx, &[core_key(APPROVE)?.into()], scope, Reach::ALL, PERMANENT)
+                require_held(
+                    policy,
+                    ctx,
+                    &[CorePermission::EscalationApprove.into()],
+                    scope,
+                    Reach::ALL,
+                    PERMANENT,
+                )
             }
         }
     }

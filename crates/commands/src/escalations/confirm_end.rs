@@ -2,14 +2,12 @@
 //!
 //! Refusals: `not_found`; `forbidden` without `core.escalation.report`; `token_too_narrow`; `invalid_state`.
 
-use super::{REASON_CHARS_MAX, REPORT, cut_to_line, visible};
+use super::{REASON_CHARS_MAX, cut_to_line, visible};
 use crate::{
-    Code, CommandEvents, Context, Refusal,
-    authorize::{core_key, require_permission},
-    command::Decide,
+    Code, CommandEvents, Context, Refusal, authorize::require_permission, command::Decide,
     consequences::escalations::early_end,
 };
-use charter_events::{EscalationEndConfirmed, EscalationId, Scope, Timestamp};
+use charter_events::{CorePermission, EscalationEndConfirmed, EscalationId, Scope, Timestamp};
 use charter_policy::{AccessControl, Caller, Escalation, EscalationState as State, Policy};
 
 /// Confirms the end of an escalation in a cluster, and revokes it if it is still active.
@@ -23,7 +21,7 @@ pub struct ConfirmEscalationEnd {
 /// Whether a caller speaks for the cluster of an escalation. Then they may also see it.
 pub fn may_report_on(policy: &Policy, caller: &Caller, escalation: &Escalation, now: Timestamp) -> bool {
     policy.reporting_object(escalation).is_some_and(|object| {
-        core_key(REPORT).is_ok_and(|key| policy.at(now).require(caller, &key, Scope::Object(object)).is_ok())
+        policy.at(now).require(caller, CorePermission::EscalationReport.key(), Scope::Object(object)).is_ok()
     })
 }
 
@@ -36,7 +34,7 @@ impl Decide for ConfirmEscalationEnd {
         let Some(object) = policy.reporting_object(known) else {
             return Err(Refusal::new(Code::InvalidState, "the escalation is not in a cluster"));
         };
-        require_permission(policy, ctx, &core_key(REPORT)?, Scope::Object(object))?;
+        require_permission(policy, ctx, CorePermission::EscalationReport.key(), Scope::Object(object))?;
         if known.direct.is_some() {
             return Err(Refusal::new(
                 Code::InvalidState,

@@ -7,19 +7,18 @@ use super::{PERMANENT, reason_pattern, require_role_held};
 use crate::{
     Code, CommandEvents, Context, Guard, Refusal,
     applicability::require_role_applicable,
-    authorize::{core_key, object_with_permission, require_global},
+    authorize::{object_with_permission, require_global},
     command::Decide,
     delegation::require_held,
     groups::built_in::require_not_built_in,
     users::find_existing_user,
 };
 use charter_events::{
-    Eligibility, EligibilityGiven, EligibilityId, EligibilityWithdrawn, EscalationRules, Reach, RoleId,
-    Scope, Subject,
+    CorePermission, Eligibility, EligibilityGiven, EligibilityId, EligibilityWithdrawn, EscalationRules,
+    Reach, RoleId, Scope, Subject,
 };
 use charter_policy::{Policy, RequiredDuration};
 
-const CONFIGURE: &str = "core.escalation.configure";
 const PER_SCOPE_MAX: usize = 1_000;
 const MONTH_SECONDS: u32 = 30 * 86_400;
 
@@ -45,8 +44,10 @@ pub struct WithdrawEligibility {
 
 fn require_configure(policy: &Policy, ctx: &Context<'_>, field: &str, scope: Scope) -> Result<(), Refusal> {
     match scope {
-        Scope::Global => require_global(policy, ctx, CONFIGURE),
-        Scope::Object(object) => object_with_permission(policy, ctx, field, object, CONFIGURE).map(drop),
+        Scope::Global => require_global(policy, ctx, CorePermission::EscalationConfigure),
+        Scope::Object(object) => {
+            object_with_permission(policy, ctx, field, object, CorePermission::EscalationConfigure).map(drop)
+        }
     }
 }
 
@@ -56,7 +57,14 @@ impl Decide for GiveEligibility {
         require_configure(policy, ctx, "scope", scope)?;
         require_role_applicable(ctx, &policy.role(role).ok_or_else(|| Refusal::not_found("role"))?, scope)?;
         ctx.guard(Guard::HoldToMakeEligible, || {
-            require_held(policy, ctx, &[core_key(CONFIGURE)?.into()], scope, Reach::ALL, PERMANENT)?;
+            require_held(
+                policy,
+                ctx,
+                &[CorePermission::EscalationConfigure.into()],
+                scope,
+                Reach::ALL,
+                PERMANENT,
+            )?;
             require_role_held(policy, ctx, role, scope, PERMANENT)
         })?;
         if let Subject::Group(group) = subject {

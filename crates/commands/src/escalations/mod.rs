@@ -26,7 +26,6 @@ use crate::{
 use charter_events::{EscalationId, Pattern, Reach, RoleId, Scope};
 use charter_policy::{Escalation, Policy, RequiredDuration};
 
-const REPORT: &str = "core.escalation.report";
 const REASON_CHARS_MAX: usize = 1_000;
 const PERMANENT: RequiredDuration = RequiredDuration::Until(None);
 

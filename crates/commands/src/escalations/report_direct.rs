@@ -4,11 +4,11 @@
 //!
 //! Refusals: `not_found`; `forbidden` without `core.escalation.report`; `token_too_narrow`.
 
-use super::{REASON_CHARS_MAX, REPORT, cut_to_line, may_report_on};
+use super::{REASON_CHARS_MAX, cut_to_line, may_report_on};
 use crate::{CommandEvents, Context, Refusal, authorize::object_with_permission, command::Decide};
 use charter_events::{
-    DirectEscalationEnded, DirectEscalationReported, EscalationAlarmRaised, EscalationId, EscalationRevoked,
-    Event, ObjectId, Timestamp, UserId,
+    CorePermission, DirectEscalationEnded, DirectEscalationReported, EscalationAlarmRaised, EscalationId,
+    EscalationRevoked, Event, ObjectId, Timestamp, UserId,
 };
 use charter_policy::{Escalation, EscalationState, Policy};
 use uuid::Uuid;
@@ -63,7 +63,8 @@ impl ReportDirectEscalation {
     fn object(&self, policy: &Policy, ctx: &Context<'_>) -> Result<ObjectId, Refusal> {
         let permitted = |object: Option<ObjectId>| {
             let object = object.unwrap_or(ObjectId::UNKNOWN);
-            object_with_permission(policy, ctx, "scope", object, REPORT).map(|_| object)
+            object_with_permission(policy, ctx, "scope", object, CorePermission::EscalationReport)
+                .map(|_| object)
         };
         permitted(policy.object_of_place(&self.place))
             .or_else(|refusal| permitted(policy.cluster_around(&self.place)).map_err(|_| refusal))

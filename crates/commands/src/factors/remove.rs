@@ -8,7 +8,7 @@ use crate::{
     CommandEvents, Context, Guard, Refusal, authorize::require_global, command::Decide,
     delegation::require_holds_all_of_user, factor_removals::removals, users::find_existing_user,
 };
-use charter_events::{CredentialSessionsEnded, FactorId, FactorKind, UserId};
+use charter_events::{CorePermission, CredentialSessionsEnded, FactorId, FactorKind, UserId};
 use charter_policy::{Caller, Factor, Policy};
 
 /// Which factors to remove.
@@ -46,7 +46,7 @@ impl Decide for RemoveFactors {
         let is_own = ctx.caller.user() == Some(self.user);
         let is_by_other_user = !is_own && *ctx.caller != Caller::System;
         if is_by_other_user {
-            require_global(policy, ctx, "core.user.edit")?;
+            require_global(policy, ctx, CorePermission::UserEdit)?;
         }
         let user = find_existing_user(policy, self.user)?.id;
         if is_by_other_user {

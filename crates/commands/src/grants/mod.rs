@@ -10,10 +10,10 @@ pub use revoke::RevokeGrant;
 
 use crate::{
     Context, Guard,
-    authorize::{can_see, core_key, needs_permission, require_token_permission, token_too_narrow},
+    authorize::{can_see, needs_permission, require_token_permission, token_too_narrow},
     refusal::{Code, Refusal},
 };
-use charter_events::{Pattern, Reach, Scope};
+use charter_events::{CorePermission, Pattern, Reach, Scope};
 use charter_policy::{ObjectView, Policy, RequiredDuration};
 
 /// Requires `core.grant.manage` over a reach and for a duration. Returns the object if the scope is one.
@@ -27,8 +27,8 @@ pub(crate) fn require_manage_over<'p>(
     reach: Reach,
     duration: RequiredDuration,
 ) -> Result<Option<ObjectView<'p>>, Refusal> {
-    let key = core_key("core.grant.manage")?;
-    require_token_permission(ctx, &key).map_err(|_| token_too_narrow(key.as_str()))?;
+    let key = CorePermission::GrantManage.key();
+    require_token_permission(ctx, key).map_err(|_| token_too_narrow(key.as_str()))?;
     let object = match scope {
         Scope::Global => None,
         Scope::Object(id) => Some(policy.object(id).ok_or_else(|| Refusal::not_found("scope"))?),
@@ -52,7 +52,7 @@ pub(crate) fn require_manage_over<'p>(
                 format!("you have `{key}` for a shorter time than this would last"),
             )
         } else {
-            return Err(needs_permission(&key, scope));
+            return Err(needs_permission(key, scope));
         };
         Err(refusal.missing(key.as_str()))
     })?;

@@ -8,12 +8,12 @@
 use super::require_manage_over;
 use crate::{
     CommandEvents, Context, Guard,
-    authorize::{core_key, require_permission, require_token_permission},
+    authorize::{require_permission, require_token_permission},
     command::Decide,
     delegation::require_content_held,
     refusal::{Class, Code, Refusal},
 };
-use charter_events::{Effect, GrantId, GrantRevoked, Subject};
+use charter_events::{CorePermission, Effect, GrantId, GrantRevoked, Subject};
 use charter_policy::{GrantView, Policy, RequiredDuration};
 
 /// Revokes a grant.
@@ -25,7 +25,7 @@ pub struct RevokeGrant {
 
 impl Decide for RevokeGrant {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_token_permission(ctx, &core_key("core.grant.manage")?)?;
+        require_token_permission(ctx, CorePermission::GrantManage.key())?;
         let grant = policy.grant(self.grant).ok_or_else(|| Refusal::not_found("grant"))?;
         let is_own_allow = grant.effect == Effect::Allow && is_own_grant(&grant, ctx);
         // To lift a deny, the caller must hold its permissions permanently, because access widens permanently. To
@@ -73,8 +73,7 @@ fn require_managed(
 
 /// A grant is visible to its subject and to callers who may read the grants on its scope.
 fn can_see(policy: &Policy, ctx: &Context<'_>, grant: &GrantView<'_>) -> bool {
-    let sees =
-        || core_key("core.grant.read").and_then(|key| require_permission(policy, ctx, &key, grant.scope));
+    let sees = || require_permission(policy, ctx, CorePermission::GrantRead.key(), grant.scope);
     is_own_grant(grant, ctx) || !ctx.is_guard_enabled(Guard::HideExistence) || sees().is_ok()
 }
 

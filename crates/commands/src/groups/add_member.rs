@@ -14,7 +14,7 @@ use crate::{
     homes::management::require_for_group,
     refusal::{Code, Refusal},
 };
-use charter_events::{GroupId, GroupMemberAdded, UserId};
+use charter_events::{CorePermission, GroupId, GroupMemberAdded, UserId};
 use charter_policy::{Policy, RequiredDuration, UserStatus};
 
 /// Adds a user to a group. Adding a member again changes nothing.
@@ -28,7 +28,7 @@ pub struct AddMember {
 
 impl Decide for AddMember {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_for_group(policy, ctx, self.group, "core.group.manage")?;
+        require_for_group(policy, ctx, self.group, CorePermission::GroupManage)?;
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         if policy.is_member(group.id, self.user) {

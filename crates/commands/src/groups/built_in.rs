@@ -3,17 +3,14 @@
 
 use crate::{
     Context, Guard,
-    authorize::core_key,
     core_catalog::parse_constant,
     delegation::not_held_refusal,
     refusal::{Code, Refusal},
 };
-use charter_events::{Effect, Event, GrantIssued, GroupBuiltInCreated, GroupId, Reach, Scope, Subject};
+use charter_events::{
+    CorePermission, Effect, Event, GrantIssued, GroupBuiltInCreated, GroupId, Reach, Scope, Subject,
+};
 use charter_policy::{BuiltInGroup, Policy, RequiredDuration};
-
-/// The permission that a grant to all people needs platform-wide, except in the folder of an integration that acts for
-/// all people. Every owner has it on their own objects.
-const SHARE_WITH_ALL: &str = "core.grant.manage";
 
 /// Returns the subject, if it is a built-in group.
 pub(crate) fn built_in_subject(policy: &Policy, subject: Subject) -> Option<BuiltInGroup> {
@@ -71,11 +68,12 @@ fn require_may_share_with_all(
     ctx: &Context<'_>,
     grant: &GrantIssued,
 ) -> Result<(), Refusal> {
-    let required = [core_key(SHARE_WITH_ALL)?.into()];
+    let required = [CorePermission::GrantManage.into()];
     let duration = RequiredDuration::Until(grant.expires_at);
     policy.require_held(ctx.caller, &required, Scope::Global, Reach::ALL, duration, ctx.now).map_err(
         |missing| {
-            let detail = format!("to share with all people you need `{SHARE_WITH_ALL}` platform-wide");
+            let detail =
+                format!("to share with all people you need `{}` platform-wide", CorePermission::GrantManage);
             Refusal {
                 field: Some("subject".to_owned()),
                 ..not_held_refusal(&missing).describe_not_held(detail)

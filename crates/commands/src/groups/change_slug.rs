@@ -9,7 +9,7 @@ use crate::{
     Code, CommandEvents, Context, command::Decide, delegation::require_administrator,
     homes::management::require_for_group, refusal::Refusal,
 };
-use charter_events::{DisplayName, GroupId, GroupSlugChanged, Slug, SlugInHome};
+use charter_events::{CorePermission, DisplayName, GroupId, GroupSlugChanged, Slug, SlugInHome};
 use charter_policy::{Policy, RequiredDuration};
 
 /// Changes the slug of a group, and perhaps its display name with it.
@@ -25,7 +25,7 @@ pub struct ChangeGroupSlug {
 
 impl Decide for ChangeGroupSlug {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_for_group(policy, ctx, self.group, "core.group.edit")?;
+        require_for_group(policy, ctx, self.group, CorePermission::GroupEdit)?;
         let group = find_group(policy, self.group)?;
         let name = self.name.as_ref().unwrap_or(group.name).clone();
         let mut decided = RenameGroup { group: group.id, name }.decide(policy, ctx)?;

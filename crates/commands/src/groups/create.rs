@@ -9,7 +9,7 @@ use crate::{
     homes::management::{GROUPS_PER_HOME_MAX, require_may_create},
     refusal::Refusal,
 };
-use charter_events::{DisplayName, GroupCreated, GroupId, Slug};
+use charter_events::{CorePermission, DisplayName, GroupCreated, GroupId, Slug};
 use charter_policy::Policy;
 
 /// Creates a group.
@@ -23,7 +23,13 @@ pub struct CreateGroup {
 
 impl Decide for CreateGroup {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let home = require_may_create(policy, ctx, &self.slug, "core.group.create", "core.group.read")?;
+        let home = require_may_create(
+            policy,
+            ctx,
+            &self.slug,
+            CorePermission::GroupCreate,
+            CorePermission::GroupRead,
+        )?;
         super::require_free_slug(policy, ctx, &self.slug)?;
         if home.is_some_and(|home| policy.groups_of_home(home).count() >= GROUPS_PER_HOME_MAX) {
             return Err(Refusal::limit("slug", "groups in one home", GROUPS_PER_HOME_MAX));

@@ -10,7 +10,9 @@ use crate::{
     command::Decide, context::require_event_limit, delegation::require_group_content_held,
     homes::management::require_for_group, refusal::Refusal,
 };
-use charter_events::{EndedBy, Event, GrantEnded, GroupDeleted, GroupId, GroupMemberRemoved, Subject};
+use charter_events::{
+    CorePermission, EndedBy, Event, GrantEnded, GroupDeleted, GroupId, GroupMemberRemoved, Subject,
+};
 use charter_policy::{Policy, RequiredDuration};
 
 /// Deletes a group and ends its memberships and grants.
@@ -22,7 +24,7 @@ pub struct DeleteGroup {
 
 impl Decide for DeleteGroup {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_for_group(policy, ctx, self.group, "core.group.delete")?;
+        require_for_group(policy, ctx, self.group, CorePermission::GroupDelete)?;
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         ctx.guard(Guard::HoldToDeleteGroup, || {

@@ -10,13 +10,13 @@
 use super::find_group;
 use crate::{
     CommandEvents, Context, Guard,
-    authorize::{core_key, require_global, require_token_permission, require_unchanged},
+    authorize::{require_global, require_token_permission, require_unchanged},
     command::Decide,
     delegation::{group_grants_to_check, require_capped_held, require_group_grants_held},
     homes::management::require_for_group,
     refusal::Refusal,
 };
-use charter_events::{Effect, GroupId, GroupMemberRemoved, Scope, Subject, UserId};
+use charter_events::{CorePermission, Effect, GroupId, GroupMemberRemoved, Scope, Subject, UserId};
 use charter_policy::{Policy, RequiredDuration};
 
 /// Removes a user from a group. Removing a user who is no member changes nothing.
@@ -32,14 +32,14 @@ impl Decide for RemoveMember {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let leaves = self.may_leave(policy, ctx);
         if leaves {
-            require_token_permission(ctx, &core_key("core.group.manage")?)?;
+            require_token_permission(ctx, CorePermission::GroupManage.key())?;
         } else {
-            require_for_group(policy, ctx, self.group, "core.group.manage")?;
+            require_for_group(policy, ctx, self.group, CorePermission::GroupManage)?;
         }
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         if !policy.is_member(group.id, self.user) {
-            let reads_users = require_global(policy, ctx, "core.user.read").is_ok();
+            let reads_users = require_global(policy, ctx, CorePermission::UserRead).is_ok();
             return match policy.user(self.user) {
                 None if reads_users => Err(Refusal::not_found("user")),
                 // Answer "unchanged" both for a non-member and for an unknown user, so that a caller who may not read

@@ -7,7 +7,7 @@ use crate::{
     CommandEvents, Context, authorize::require_unchanged, command::Decide,
     homes::management::require_for_group, refusal::Refusal,
 };
-use charter_events::{DisplayName, GroupId, GroupRenamed};
+use charter_events::{CorePermission, DisplayName, GroupId, GroupRenamed};
 use charter_policy::Policy;
 
 /// Changes the display name of a group.
@@ -21,7 +21,7 @@ pub struct RenameGroup {
 
 impl Decide for RenameGroup {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_for_group(policy, ctx, self.group, "core.group.edit")?;
+        require_for_group(policy, ctx, self.group, CorePermission::GroupEdit)?;
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         if *group.name == self.name {

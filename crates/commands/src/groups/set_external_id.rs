@@ -8,7 +8,7 @@ use crate::{
     CommandEvents, Context, authorize::require_unchanged, command::Decide,
     homes::management::require_for_group, refusal::Refusal,
 };
-use charter_events::{ExternalId, GroupExternalIdChanged, GroupId};
+use charter_events::{CorePermission, ExternalId, GroupExternalIdChanged, GroupId};
 use charter_policy::Policy;
 
 /// Sets or removes the id that a group has in an external system.
@@ -22,7 +22,7 @@ pub struct SetGroupExternalId {
 
 impl Decide for SetGroupExternalId {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_for_group(policy, ctx, self.group, "core.group.edit")?;
+        require_for_group(policy, ctx, self.group, CorePermission::GroupEdit)?;
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         if group.external_id == self.external_id.as_ref() {

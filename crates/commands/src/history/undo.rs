@@ -20,7 +20,7 @@ use crate::{
     command::Decide,
     refusal::{Code, Refusal},
 };
-use charter_events::{CeilingSet, DecodeError, Event, Offset, StoredEvent, Timestamp};
+use charter_events::{CeilingSet, CorePermission, DecodeError, Event, Offset, StoredEvent, Timestamp};
 use charter_policy::Policy;
 use std::collections::BTreeMap;
 
@@ -194,7 +194,7 @@ impl Undo {
 
 impl Decide for Undo {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.audit.read")?;
+        require_global(policy, ctx, CorePermission::AuditRead)?;
         if self.inverses.len() > UNDO_EVENTS_MAX {
             return Err(Refusal::limit("offset", "events in a change that is undone", UNDO_EVENTS_MAX));
         }

@@ -3,9 +3,9 @@
 
 use crate::{
     Code, Context, Refusal,
-    authorize::{core_key, object_with_permission, require_global, require_permission},
+    authorize::{object_with_permission, require_global, require_permission},
 };
-use charter_events::{GroupId, ObjectId, RoleId, Scope, Slug, SlugInHome};
+use charter_events::{CorePermission, GroupId, ObjectId, RoleId, Scope, Slug, SlugInHome};
 use charter_policy::Policy;
 
 /// The most groups that belong to one folder.
@@ -17,32 +17,37 @@ pub(crate) fn require_for_group(
     policy: &Policy,
     ctx: &Context<'_>,
     group: GroupId,
-    key: &'static str,
+    permission: CorePermission,
 ) -> Result<(), Refusal> {
     if policy.is_group_hidden(ctx.caller, group, ctx.now) {
-        require_global(policy, ctx, key)?;
+        require_global(policy, ctx, permission)?;
         return Err(Refusal::not_found("group"));
     }
-    require_at(policy, ctx, policy.scope_of_group(group), key)
+    require_at(policy, ctx, policy.scope_of_group(group), permission)
 }
 
 pub(crate) fn require_for_role(
     policy: &Policy,
     ctx: &Context<'_>,
     role: RoleId,
-    key: &'static str,
+    permission: CorePermission,
 ) -> Result<(), Refusal> {
     if policy.is_role_hidden(ctx.caller, role, ctx.now) {
-        require_global(policy, ctx, key)?;
+        require_global(policy, ctx, permission)?;
         return Err(Refusal::not_found("role"));
     }
-    require_at(policy, ctx, policy.scope_of_role(role), key)
+    require_at(policy, ctx, policy.scope_of_role(role), permission)
 }
 
-fn require_at(policy: &Policy, ctx: &Context<'_>, scope: Scope, key: &'static str) -> Result<(), Refusal> {
+fn require_at(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    scope: Scope,
+    permission: CorePermission,
+) -> Result<(), Refusal> {
     match scope {
-        Scope::Global => require_global(policy, ctx, key),
-        Scope::Object(_) => require_permission(policy, ctx, &core_key(key)?, scope),
+        Scope::Global => require_global(policy, ctx, permission),
+        Scope::Object(_) => require_permission(policy, ctx, permission.key(), scope),
     }
 }
 
@@ -52,8 +57,8 @@ pub(crate) fn require_may_create(
     policy: &Policy,
     ctx: &Context<'_>,
     slug: &Slug,
-    create_key: &'static str,
-    read_key: &'static str,
+    create_key: CorePermission,
+    read_key: CorePermission,
 ) -> Result<Option<ObjectId>, Refusal> {
     let Some(slug) = SlugInHome::parse(slug.as_str()) else {
         return require_global(policy, ctx, create_key).map(|()| None);

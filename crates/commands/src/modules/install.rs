@@ -9,13 +9,14 @@ use crate::{
     ApplyCatalog, Code, CommandEvents, Context, Limits, Refusal, catalog::require_own_namespace,
     command::Decide, delegation::require_administrator,
 };
-use charter_events::{ModuleAssigned, ModuleHost, ModuleInstalled, ModuleRelease, ModuleUpgraded, Timestamp};
+use charter_events::{
+    CorePermission, ModuleAssigned, ModuleHost, ModuleInstalled, ModuleRelease, ModuleUpgraded, Timestamp,
+};
 use charter_policy::{Caller, Policy, RequiredDuration};
 use uuid::Uuid;
 
 /// The largest number of installed modules.
 pub const MODULES_MAX: usize = 100;
-const INSTALL: &str = "core.module.install";
 const PERMANENT: RequiredDuration = RequiredDuration::Until(None);
 
 /// Installs a module.
@@ -51,7 +52,7 @@ pub fn require_may_install(policy: &Policy, caller: &Caller, now: Timestamp) -> 
 impl Decide for InstallModule {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let module = &self.catalog.namespace;
-        require_own_namespace(policy, ctx, module, INSTALL, PERMANENT)?;
+        require_own_namespace(policy, ctx, module, CorePermission::ModuleInstall, PERMANENT)?;
         if policy.module(module.as_str()).is_some() {
             let detail = format!("the module `{module}` is already installed: upgrade it instead");
             return Err(Refusal::new(Code::AlreadyInstalled, detail));
@@ -75,7 +76,7 @@ impl Decide for InstallModule {
 impl Decide for UpgradeModule {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let module = &self.catalog.namespace;
-        require_own_namespace(policy, ctx, module, INSTALL, PERMANENT)?;
+        require_own_namespace(policy, ctx, module, CorePermission::ModuleInstall, PERMANENT)?;
         let current = installed(policy, module)?;
         if current.uninstall.is_under_way() {
             return Err(Refusal::new(

@@ -14,11 +14,9 @@ use crate::{
     command::Decide,
 };
 use charter_events::{
-    ModuleUninstallAbandoned, ModuleUninstallRequested, ModuleUninstalled, Namespace, Offset,
+    CorePermission, ModuleUninstallAbandoned, ModuleUninstallRequested, ModuleUninstalled, Namespace, Offset,
 };
 use charter_policy::{Policy, RequiredDuration, UninstallStage};
-
-const UNINSTALL: &str = "core.module.uninstall";
 
 /// Begins the uninstallation of a module.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,7 +45,13 @@ pub struct ContinueUninstall {
 
 impl Decide for RequestUninstall {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_own_namespace(policy, ctx, &self.module, UNINSTALL, RequiredDuration::Now)?;
+        require_own_namespace(
+            policy,
+            ctx,
+            &self.module,
+            CorePermission::ModuleUninstall,
+            RequiredDuration::Now,
+        )?;
         let stage = &installed(policy, &self.module)?.uninstall;
         if *stage == UninstallStage::Removing || (stage.is_under_way() && !self.force) {
             return Ok(CommandEvents::unchanged());
@@ -67,7 +71,13 @@ impl Decide for RequestUninstall {
 
 impl Decide for AbandonUninstall {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_own_namespace(policy, ctx, &self.module, UNINSTALL, RequiredDuration::Now)?;
+        require_own_namespace(
+            policy,
+            ctx,
+            &self.module,
+            CorePermission::ModuleUninstall,
+            RequiredDuration::Now,
+        )?;
         if installed(policy, &self.module)?.uninstall == UninstallStage::None {
             return Ok(CommandEvents::unchanged());
         }

@@ -1,10 +1,8 @@
 //! The guard of the names of apps, which are external ids of objects.
 
-use crate::{Context, Guard, Refusal, authorize::core_key, delegation::require_held};
-use charter_events::{ExternalId, ObjectType, Reach, Scope, names::APP};
+use crate::{Context, Guard, Refusal, delegation::require_held};
+use charter_events::{CorePermission, ExternalId, ObjectType, Reach, Scope, names::APP};
 use charter_policy::{Policy, RequiredDuration};
-
-pub(crate) const DEPLOY: &str = "core.app.deploy";
 
 /// An object with the name of an app decides what its nodes run, and the bucket may hold an app that the log does not
 /// know. So only a caller who may deploy every app gives an object such a name, except by the app's first deploy.
@@ -17,12 +15,13 @@ pub(crate) fn require_may_claim(
     let is_app =
         object_type.as_str() == APP && policy.object_type(APP).is_some_and(|known| known.namespace.is_core());
     let Some(name) = name.filter(|_| is_app) else { return Ok(()) };
-    let deploy = [core_key(DEPLOY)?.into()];
+    let deploy = [CorePermission::AppDeploy.into()];
     ctx.guard(Guard::ExternalIdNeedsCreate, || {
         require_held(policy, ctx, &deploy, Scope::Global, Reach::ALL, RequiredDuration::Until(None)).map_err(
             |refusal| {
                 refusal.describe_not_held(format!(
-                    "to take over the app `{name}` you need `{DEPLOY}` platform-wide"
+                    "to take over the app `{name}` you need `{}` platform-wide",
+                    CorePermission::AppDeploy
                 ))
             },
         )

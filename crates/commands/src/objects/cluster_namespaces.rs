@@ -1,7 +1,7 @@
 //! Lets the connector of a Kubernetes cluster add the namespaces that it finds by their labels.
 
-use crate::{Context, authorize::core_key, delegation::require_held};
-use charter_events::{ObjectId, Reach, Scope};
+use crate::{Context, delegation::require_held};
+use charter_events::{CorePermission, ObjectId, Reach, Scope};
 use charter_policy::{Policy, RequiredDuration};
 
 /// Whether the caller reports for the cluster of the namespace `place`, and `parent` is within that cluster's folder.
@@ -14,7 +14,7 @@ pub(super) fn is_reported_by_its_cluster(
 ) -> bool {
     let Some(cluster) = policy.cluster_around(place) else { return false };
     let Some(folder) = policy.ancestors(cluster).next() else { return false };
-    let Ok(report) = core_key("core.escalation.report") else { return false };
+    let report = CorePermission::EscalationReport;
     let without_end = RequiredDuration::Until(None);
     policy.ancestors(parent).any(|above| above == folder)
         && require_held(policy, ctx, &[report.into()], Scope::Object(folder), Reach::ALL, without_end).is_ok()

@@ -20,7 +20,7 @@ use crate::{
     staging::apply_events,
 };
 use charter_events::{
-    Affects, DisplayName, Event, ExternalId, Namespace, ObjectCreated, ObjectId, ObjectType,
+    Affects, CorePermission, DisplayName, Event, ExternalId, Namespace, ObjectCreated, ObjectId, ObjectType,
     ObjectTypesRegistered, PermissionKey, Reach, Scope, names::ACL_SET,
 };
 use charter_policy::{Policy, RequiredDuration};
@@ -52,7 +52,7 @@ impl Decide for CreateObject {
 impl CreateObject {
     /// The type is registered with the first set, so an installation without one never offers it.
     fn decide_first_set(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.acl.manage")?;
+        require_global(policy, ctx, CorePermission::AclManage)?;
         let types = vec![acl_set_type()?];
         let registration: Event = ObjectTypesRegistered { namespace: Namespace::core(), types }.into();
         let mut staged = policy.clone();

@@ -10,7 +10,7 @@ mod rename;
 mod set_inheritance;
 mod transfer;
 
-pub(crate) use app_names::{DEPLOY, require_may_claim};
+pub(crate) use app_names::require_may_claim;
 
 pub use create::CreateObject;
 pub use delete::DeleteObject;

@@ -11,12 +11,12 @@ use super::{
 };
 use crate::{
     CommandEvents, Context, Guard,
-    authorize::{core_key, object_with_permission, require_on_object, require_unchanged, type_definition},
+    authorize::{object_with_permission, require_on_object, require_unchanged, type_definition},
     ceilings::guards::require_may_cross_ceilings,
     command::Decide,
     refusal::{Code, Refusal},
 };
-use charter_events::{ObjectId, ObjectMoved};
+use charter_events::{CorePermission, ObjectId, ObjectMoved};
 use charter_policy::{ObjectView, Policy};
 
 /// Moves an object into another folder, or to the top.
@@ -30,7 +30,7 @@ pub struct MoveObject {
 
 impl Decide for MoveObject {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let object = object_with_permission(policy, ctx, "object", self.object, "core.object.move")?;
+        let object = object_with_permission(policy, ctx, "object", self.object, CorePermission::ObjectMove)?;
         require_unchanged(ctx, object.changed_at)?;
         require_may_create_in(policy, ctx, type_definition(policy, &object)?, self.parent)?;
         // Answer "unchanged" only after the permission checks, because that answer reveals that the folder exists.
@@ -63,7 +63,7 @@ impl MoveObject {
         object: &ObjectView<'_>,
     ) -> Result<(), Refusal> {
         ctx.guard(Guard::ManageToMove, || {
-            require_on_object(policy, ctx, "object", object, &core_key("core.grant.manage")?)
+            require_on_object(policy, ctx, "object", object, CorePermission::GrantManage.key())
         })?;
         require_may_cross_ceilings(policy, ctx, object, self.parent)?;
         if !object.inherits {

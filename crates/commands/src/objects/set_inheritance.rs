@@ -13,7 +13,7 @@ use crate::{
     delegation::require_held,
     refusal::Refusal,
 };
-use charter_events::{ObjectId, ObjectInheritanceChanged, Pattern, Reach, Scope};
+use charter_events::{CorePermission, ObjectId, ObjectInheritanceChanged, Pattern, Reach, Scope};
 use charter_policy::{Policy, RequiredDuration};
 
 /// Turns the inheritance of an object on or off.
@@ -27,7 +27,7 @@ pub struct SetInheritance {
 
 impl Decide for SetInheritance {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let object = object_with_permission(policy, ctx, "object", self.object, "core.grant.manage")?;
+        let object = object_with_permission(policy, ctx, "object", self.object, CorePermission::GrantManage)?;
         require_unchanged(ctx, object.changed_at)?;
         if object.inherits == self.inherits {
             return Ok(CommandEvents::unchanged());

@@ -14,7 +14,8 @@ use crate::{
     refusal::{Code, Refusal},
 };
 use charter_events::{
-    Effect, EndedBy, Event, GrantEnded, ObjectId, ObjectTransferred, Pattern, Reach, Scope, Subject, UserId,
+    CorePermission, Effect, EndedBy, Event, GrantEnded, ObjectId, ObjectTransferred, Pattern, Reach, Scope,
+    Subject, UserId,
 };
 use charter_policy::{GrantView, Policy, RequiredDuration};
 
@@ -29,7 +30,8 @@ pub struct TransferObject {
 
 impl Decide for TransferObject {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let object = object_with_permission(policy, ctx, "object", self.object, "core.object.transfer")?;
+        let object =
+            object_with_permission(policy, ctx, "object", self.object, CorePermission::ObjectTransfer)?;
         require_unchanged(ctx, object.changed_at)?;
         if object.owner == Some(self.owner) {
             return Ok(CommandEvents::unchanged());

@@ -8,8 +8,9 @@ use crate::{
     refusal::Refusal,
 };
 use charter_events::{
-    AgentBootstrapRevoked, AgentCredentialRevoked, AgentJobFinished, ClockCorrected, CredentialTokenRevoked,
-    Effect, EscalationExpired, Event, GrantExpired, GrantRevoked, JobOutcome, Timestamp,
+    AgentBootstrapRevoked, AgentCredentialRevoked, AgentJobFinished, ClockCorrected, CorePermission,
+    CredentialTokenRevoked, Effect, EscalationExpired, Event, GrantExpired, GrantRevoked, JobOutcome,
+    Timestamp,
 };
 use charter_policy::{Agent, Escalation, GrantView, JobState, Policy, TokenView};
 
@@ -28,7 +29,7 @@ pub struct CorrectClock {
 
 impl Decide for CorrectClock {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.clock.confirm")?;
+        require_global(policy, ctx, CorePermission::ClockConfirm)?;
         if ctx.now <= self.to.saturating_add_micros(CLOCK_TOLERANCE_MICROS) {
             return Ok(CommandEvents::unchanged());
         }

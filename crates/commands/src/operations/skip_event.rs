@@ -5,7 +5,7 @@
 //! exist.
 
 use crate::{CommandEvents, Context, authorize::require_global, command::Decide, refusal::Refusal};
-use charter_events::{Offset, ProjectionSkipped, Slug};
+use charter_events::{CorePermission, Offset, ProjectionSkipped, Slug};
 use charter_policy::Policy;
 
 /// Lets a projection continue without an event. The reason of the request says why.
@@ -19,7 +19,7 @@ pub struct SkipEvent {
 
 impl Decide for SkipEvent {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.projection.rebuild")?;
+        require_global(policy, ctx, CorePermission::ProjectionRebuild)?;
         if self.offset == Offset::ZERO || self.offset > policy.version() {
             return Err(Refusal::not_found("offset"));
         }

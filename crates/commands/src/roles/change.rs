@@ -17,7 +17,9 @@ use crate::{
     homes::management::require_for_role,
     refusal::{Code, Refusal},
 };
-use charter_events::{DisplayName, Event, Pattern, Reach, RoleId, RolePermissionsChanged, RoleRenamed};
+use charter_events::{
+    CorePermission, DisplayName, Event, Pattern, Reach, RoleId, RolePermissionsChanged, RoleRenamed,
+};
 use charter_policy::{Policy, RequiredDuration, RoleView};
 
 /// Renames a role or changes its permissions.
@@ -35,7 +37,7 @@ pub struct ChangeRole {
 
 impl Decide for ChangeRole {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_for_role(policy, ctx, self.role, "core.role.edit")?;
+        require_for_role(policy, ctx, self.role, CorePermission::RoleEdit)?;
         let role = policy.role(self.role).ok_or_else(|| Refusal::not_found("role"))?;
         require_unchanged(ctx, role.changed_at)?;
         require_unprotected(ctx, &role)?;

@@ -13,7 +13,9 @@ use crate::{
     refusal::{Code, Refusal},
     reserved::require_not_an_id,
 };
-use charter_events::{DisplayName, ObjectId, Pattern, Reach, RoleCreated, RoleId, RoleScope, Scope, Slug};
+use charter_events::{
+    CorePermission, DisplayName, ObjectId, Pattern, Reach, RoleCreated, RoleId, RoleScope, Scope, Slug,
+};
 use charter_policy::{Policy, RequiredDuration};
 
 /// Creates a role.
@@ -31,7 +33,13 @@ pub struct CreateRole {
 
 impl Decide for CreateRole {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let home = require_may_create(policy, ctx, &self.slug, "core.role.create", "core.role.read")?;
+        let home = require_may_create(
+            policy,
+            ctx,
+            &self.slug,
+            CorePermission::RoleCreate,
+            CorePermission::RoleRead,
+        )?;
         require_not_an_id(ctx, "slug", self.slug.as_str())?;
         // Check the name before the permissions. A program that declares its roles at each start needs `NameTaken` to
         // go on and edit the existing role, even if one of the role's permissions has since been deprecated.

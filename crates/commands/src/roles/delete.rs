@@ -8,7 +8,7 @@ use crate::{
     CommandEvents, Context, authorize::require_unchanged, command::Decide, context::require_event_limit,
     homes::management::require_for_role, refusal::Refusal,
 };
-use charter_events::{EndedBy, Event, GrantEnded, RoleDeleted, RoleId};
+use charter_events::{CorePermission, EndedBy, Event, GrantEnded, RoleDeleted, RoleId};
 use charter_policy::Policy;
 
 /// Deletes a role and ends its grants.
@@ -20,7 +20,7 @@ pub struct DeleteRole {
 
 impl Decide for DeleteRole {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_for_role(policy, ctx, self.role, "core.role.delete")?;
+        require_for_role(policy, ctx, self.role, CorePermission::RoleDelete)?;
         let role = policy.role(self.role).ok_or_else(|| Refusal::not_found("role"))?;
         require_unchanged(ctx, role.changed_at)?;
         require_unprotected(ctx, &role)?;

@@ -6,13 +6,13 @@
 
 use crate::{
     Command, Context, Purpose,
-    authorize::{core_key, require_permission},
+    authorize::require_permission,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, ExternalId, HistorySetApplied, HistoryUndone, Scope, names::ACL_SET};
+use charter_events::{
+    CorePermission, Event, ExternalId, HistorySetApplied, HistoryUndone, Scope, names::ACL_SET,
+};
 use charter_policy::{Caller, Policy};
-
-const APPLY: &str = "core.acl.apply";
 
 /// Checks the purpose of a command. Returns the event that states it, if the operator has allowed those.
 pub(crate) fn require_purpose(
@@ -49,14 +49,17 @@ fn require_may_apply(policy: &Policy, ctx: &Context<'_>, name: &str) -> Result<E
     let is_core_type = policy.object_type(ACL_SET).is_some_and(|known| known.namespace.is_core());
     let object = policy.object_by_external_id(ACL_SET, name).filter(|_| is_core_type);
     let scope = object.map_or(Scope::Global, Scope::Object);
-    require_permission(policy, ctx, &core_key(APPLY)?, scope).map_err(|refusal| match refusal.code {
-        Code::Forbidden => Refusal {
-            detail: format!(
-                "to apply the set `{name}` you need `{APPLY}` platform-wide or on `{ACL_SET}:{name}`"
-            ),
-            ..refusal
+    require_permission(policy, ctx, CorePermission::AclApply.key(), scope).map_err(
+        |refusal| match refusal.code {
+            Code::Forbidden => Refusal {
+                detail: format!(
+                    "to apply the set `{name}` you need `{}` platform-wide or on `{ACL_SET}:{name}`",
+                    CorePermission::AclApply
+                ),
+                ..refusal
+            },
+            _ => refusal,
         },
-        _ => refusal,
-    })?;
+    )?;
     Ok(set)
 }

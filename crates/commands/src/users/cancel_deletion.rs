@@ -12,7 +12,7 @@ use crate::{
     delegation::require_lasting_way_in,
     refusal::{Code, Refusal},
 };
-use charter_events::{UserDeletionCancelled, UserId};
+use charter_events::{CorePermission, UserDeletionCancelled, UserId};
 use charter_policy::{Policy, UserStatus};
 
 /// Cancels a scheduled deletion.
@@ -24,7 +24,7 @@ pub struct CancelDeletion {
 
 impl Decide for CancelDeletion {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.delete")?;
+        require_global(policy, ctx, CorePermission::UserDelete)?;
         let user = find_user(policy, self.user)?;
         require_may_restore(policy, ctx, user.id)?;
         if user.status != UserStatus::AwaitingDeletion {
@@ -35,7 +35,7 @@ impl Decide for CancelDeletion {
             return Err(Refusal::for_field(Code::InvalidState, "user", detail));
         }
         require_not_released(&user)?;
-        require_lasting_way_in(policy, ctx, "core.user.delete", None)?;
+        require_lasting_way_in(policy, ctx, CorePermission::UserDelete, None)?;
         Ok(CommandEvents::single(UserDeletionCancelled { user: user.id }))
     }
 }

@@ -26,8 +26,8 @@ use crate::{
     refusal::Refusal,
 };
 use charter_events::{
-    CredentialPasswordChanged, CredentialSessionsEnded, CredentialTokenRevoked, Event, ProfileField,
-    SealedProfile, UserId, UserKind, UserProfileChanged,
+    CorePermission, CredentialPasswordChanged, CredentialSessionsEnded, CredentialTokenRevoked, Event,
+    ProfileField, SealedProfile, UserId, UserKind, UserProfileChanged,
 };
 use charter_policy::{Policy, RequiredDuration, UserView};
 use std::collections::BTreeSet;
@@ -73,7 +73,7 @@ impl EditUser {
         policy: &Policy,
         ctx: &mut Context<'_>,
     ) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.edit")?;
+        require_global(policy, ctx, CorePermission::UserEdit)?;
         let user = find_existing_user(policy, self.user)?;
         require_may_change(policy, ctx, user.id)?;
         require_not_released(&user)?;
@@ -105,7 +105,7 @@ impl EditUser {
         require_identity_fits(kind, &profile)?;
         require_names_free_but_for(policy, ctx, user.id, &profile, names.yielding_user)?;
         if !own && (changed.contains(&ProfileField::Email) || (relinked && profile.identity.is_some())) {
-            require_lasting_way_in(policy, ctx, "core.user.edit", None)?;
+            require_lasting_way_in(policy, ctx, CorePermission::UserEdit, None)?;
         }
         let changed = changed.into_iter().collect();
         let mut events: Vec<Event> = names.first_event.into_iter().collect();

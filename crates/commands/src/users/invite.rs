@@ -12,7 +12,7 @@ use crate::{
     delegation::require_lasting_way_in,
     refusal::{Code, Refusal},
 };
-use charter_events::{SealedProfile, UserId, UserInvited, UserKind};
+use charter_events::{CorePermission, SealedProfile, UserId, UserInvited, UserKind};
 use charter_policy::Policy;
 
 /// Creates an account that must be accepted by its user.
@@ -28,7 +28,7 @@ pub struct InviteUser {
 
 impl Decide for InviteUser {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.create")?;
+        require_global(policy, ctx, CorePermission::UserCreate)?;
         if self.kind == UserKind::Service {
             let detail = "a service can't accept an invitation: create it instead";
             return Err(Refusal::for_field(Code::InvalidCredential, "kind", detail));
@@ -39,7 +39,7 @@ impl Decide for InviteUser {
         }
         require_new_user(policy, self.user)?;
         require_names_free(policy, ctx, self.user, &self.profile)?;
-        require_lasting_way_in(policy, ctx, "core.user.create", None)?;
+        require_lasting_way_in(policy, ctx, CorePermission::UserCreate, None)?;
         let user = self.user;
         let invited = UserInvited { user, kind: self.kind, profile: self.profile.clone() };
         Ok(CommandEvents::created(user.as_uuid(), vec![invited.into()]))

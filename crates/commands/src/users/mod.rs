@@ -33,7 +33,7 @@ use crate::{
     delegation::require_administrator,
     refusal::{Code, Refusal},
 };
-use charter_events::{SealedProfile, UserId, UserKind, users::SEALED_BYTES_MAX};
+use charter_events::{CorePermission, SealedProfile, UserId, UserKind, users::SEALED_BYTES_MAX};
 use charter_policy::{Policy, RequiredDuration, UserStatus, UserView};
 
 /// Returns the user, even if erased.
@@ -119,7 +119,7 @@ fn name_taken_detail(policy: &Policy, ctx: &Context<'_>, field: &str, other: Use
         "another user already has this name"
     };
     let erase_at = policy.user(other).and_then(|user| user.erase_at);
-    match erase_at.filter(|_| has_global(policy, ctx, "core.user.read")) {
+    match erase_at.filter(|_| has_global(policy, ctx, CorePermission::UserRead)) {
         Some(time) => format!("{taken}, and awaits deletion until {time}: restore that user instead"),
         None => taken.to_owned(),
     }

@@ -9,7 +9,7 @@ use crate::{
     CommandEvents, Context, authorize::require_global, command::Decide, delegation::require_lasting_way_in,
     refusal::Refusal,
 };
-use charter_events::{UserId, UserReactivated};
+use charter_events::{CorePermission, UserId, UserReactivated};
 use charter_policy::{Policy, UserStatus};
 
 /// Reactivates a suspended account.
@@ -21,12 +21,12 @@ pub struct ReactivateUser {
 
 impl Decide for ReactivateUser {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.suspend")?;
+        require_global(policy, ctx, CorePermission::UserSuspend)?;
         let user = find_user(policy, self.user)?;
         require_may_restore(policy, ctx, user.id)?;
         match user.status {
             UserStatus::Suspended => {
-                require_lasting_way_in(policy, ctx, "core.user.suspend", None)?;
+                require_lasting_way_in(policy, ctx, CorePermission::UserSuspend, None)?;
                 Ok(CommandEvents::single(UserReactivated { user: user.id }))
             }
             UserStatus::Active => Ok(CommandEvents::unchanged()),

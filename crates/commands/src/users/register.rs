@@ -12,7 +12,9 @@ use crate::{
     CommandEvents, Context, authorize::require_global, command::Decide, delegation::require_lasting_way_in,
     refusal::Refusal,
 };
-use charter_events::{CredentialPasswordChanged, Event, SealedProfile, UserId, UserKind, UserRegistered};
+use charter_events::{
+    CorePermission, CredentialPasswordChanged, Event, SealedProfile, UserId, UserKind, UserRegistered,
+};
 use charter_policy::Policy;
 
 /// Creates an active account.
@@ -30,14 +32,14 @@ pub struct RegisterUser {
 
 impl Decide for RegisterUser {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.create")?;
+        require_global(policy, ctx, CorePermission::UserCreate)?;
         require_password_fits(self.kind, self.has_password)?;
         require_identity_fits(self.kind, &self.profile)?;
         require_new_user(policy, self.user)?;
         let names = separate_names(policy, ctx, self.user, &self.profile);
         require_names_free_but_for(policy, ctx, self.user, &names.profile, names.yielding_user)?;
         if self.has_password || self.profile.identity.is_some() {
-            require_lasting_way_in(policy, ctx, "core.user.create", None)?;
+            require_lasting_way_in(policy, ctx, CorePermission::UserCreate, None)?;
         }
         let user = self.user;
         let registered = UserRegistered { user, kind: self.kind, profile: names.profile };

@@ -14,7 +14,7 @@ use crate::{
     delegation::{require_holds_all_of_user, require_lasting_way_in},
     refusal::{Code, Refusal},
 };
-use charter_events::{CredentialSessionsEnded, UserId};
+use charter_events::{CorePermission, CredentialSessionsEnded, UserId};
 use charter_policy::{Policy, UserStatus};
 
 /// Replaces the link of an invitation.
@@ -28,7 +28,7 @@ pub struct RenewInvitation {
 
 impl Decide for RenewInvitation {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.create")?;
+        require_global(policy, ctx, CorePermission::UserCreate)?;
         let user = find_user(policy, self.user)?;
         if user.status != UserStatus::Invited {
             return Err(invalid_state(&user));
@@ -48,7 +48,7 @@ impl Decide for RenewInvitation {
             }
             Ok(())
         })?;
-        require_lasting_way_in(policy, ctx, "core.user.create", None)?;
+        require_lasting_way_in(policy, ctx, CorePermission::UserCreate, None)?;
         // End all sessions, because that event also ends the earlier invitation links.
         Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))
     }

@@ -13,7 +13,9 @@ use crate::{
     delegation::require_administrator,
     refusal::{Code, Refusal},
 };
-use charter_events::{CredentialSessionsEnded, ObjectId, Timestamp, UserDeletionScheduled, UserId};
+use charter_events::{
+    CorePermission, CredentialSessionsEnded, ObjectId, Timestamp, UserDeletionScheduled, UserId,
+};
 use charter_policy::{Policy, RequiredDuration, UserStatus};
 
 /// Deactivates an account and schedules its erasure.
@@ -32,7 +34,7 @@ const CHECKED_OBJECTS_MAX: usize = 1_000;
 
 impl Decide for ScheduleDeletion {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.delete")?;
+        require_global(policy, ctx, CorePermission::UserDelete)?;
         let user = find_user(policy, self.user)?;
         require_may_change(policy, ctx, user.id)?;
         if self.erase_at <= ctx.now {

@@ -5,7 +5,7 @@
 
 use super::{find_user, invalid_state, require_may_change};
 use crate::{CommandEvents, Context, authorize::require_global, command::Decide, refusal::Refusal};
-use charter_events::{CredentialSessionsEnded, UserId, UserSuspended};
+use charter_events::{CorePermission, CredentialSessionsEnded, UserId, UserSuspended};
 use charter_policy::{Policy, UserStatus};
 
 /// Suspends an account at once. Only its sessions are lost.
@@ -17,7 +17,7 @@ pub struct SuspendUser {
 
 impl Decide for SuspendUser {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.suspend")?;
+        require_global(policy, ctx, CorePermission::UserSuspend)?;
         let user = find_user(policy, self.user)?;
         require_may_change(policy, ctx, user.id)?;
         match user.status {

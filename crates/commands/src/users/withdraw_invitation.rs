@@ -11,7 +11,7 @@ use crate::{
     command::Decide,
     refusal::{Code, Refusal},
 };
-use charter_events::{Subject, UserErased, UserId};
+use charter_events::{CorePermission, Subject, UserErased, UserId};
 use charter_policy::{Policy, UserStatus};
 
 /// Withdraws an invitation that was not accepted.
@@ -23,7 +23,7 @@ pub struct WithdrawInvitation {
 
 impl Decide for WithdrawInvitation {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, "core.user.delete")?;
+        require_global(policy, ctx, CorePermission::UserDelete)?;
         let user = find_user(policy, self.user)?;
         if user.status != UserStatus::Invited {
             return Err(invalid_state(&user));

@@ -6,12 +6,9 @@
 use crate::{control::ControlPlane, replays::AsOfError};
 use charter_commands::{Code, NotUndoable, UNDO_EVENTS_MAX, Undo, Undoes};
 use charter_engine::{CommandError, Receipt, Request, RequestMeta};
-use charter_events::{DecodeError, Event, Offset, PermissionKey, Scope, StoredEvent};
+use charter_events::{CorePermission, DecodeError, Event, Offset, Scope, StoredEvent};
 use charter_policy::{AccessControl, AccessError, Caller, Policy};
 use charter_store::{READ_EVENTS_MAX, StoreError, as_of::AsOf};
-
-/// The platform-wide permission that undoing a command requires, because the caller learns what it did.
-const REQUIRED_PERMISSION: &str = "core.audit.read";
 
 /// How many events may follow a command that is undone. All of them are read, to find what was changed again since.
 const LATER_EVENTS_MAX: u64 = 1_000_000;
@@ -146,12 +143,10 @@ impl ControlPlane {
         }
     }
 
-    /// Checked before the log is read, so that the answer reveals nothing of it.
+    /// Requires the permission to read the history, because the caller learns what the undone command did. It is
+    /// checked before the log is read, so that a refusal reveals nothing of the log.
     fn require_undo_permission(&self, caller: &Caller) -> Result<(), UndoError> {
-        let key: PermissionKey = REQUIRED_PERMISSION.parse().map_err(|_| {
-            AccessError::Unavailable(format!("`{REQUIRED_PERMISSION}` is not a valid permission key"))
-        })?;
-        Ok(self.policy().at(self.now()).require(caller, &key, Scope::Global)?)
+        Ok(self.policy().at(self.now()).require(caller, CorePermission::AuditRead.key(), Scope::Global)?)
     }
 
     /// Returns all events of the command that the event is part of, and the offset of its first one.

@@ -1,10 +1,10 @@
 //! A question as it is recorded, and how it is asked again of another policy.
 
-use charter_events::{PermissionKey, Scope, Timestamp, UserId};
+use charter_events::{CorePermission, PermissionKey, Scope, Timestamp, UserId};
 use charter_policy::{AccessControl, Caller, Decision, Policy};
 use serde::{Deserialize, Serialize};
 
-const READ_DECISIONS: &str = "core.decision.read";
+const READ_DECISIONS: &str = CorePermission::DecisionRead.as_str();
 
 /// Where a question was asked. Blocks store the position of a variant, so a new one goes to the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -10,13 +10,10 @@ use crate::{
 };
 use charter_commands::{Code, SkipEvent};
 use charter_engine::{CommandError, OperationError, Request, RequestMeta, with_timeout};
-use charter_events::{Offset, PermissionKey, Scope, UserId};
+use charter_events::{CorePermission, Offset, Scope, UserId};
 use charter_policy::{AccessControl as _, AccessError, Caller};
 use charter_store::{Generation, Operation, OperationState, StoreError, causes};
 use charter_tables::Projection;
-
-/// The permission to rebuild a projection.
-const REBUILD_PERMISSION: &str = "core.projection.rebuild";
 
 /// Why a request about a projection failed.
 #[derive(Debug, thiserror::Error)]
@@ -272,8 +269,8 @@ impl Projector {
         name: &str,
         caller: &Caller,
     ) -> Result<&'static dyn Projection, ProjectionError> {
-        let key: PermissionKey = REBUILD_PERMISSION.parse().map_err(|_| self.unknown_projection(name))?;
-        self.engine.policy().at(self.engine.now()).require(caller, &key, Scope::Global)?;
+        let key = CorePermission::ProjectionRebuild.key();
+        self.engine.policy().at(self.engine.now()).require(caller, key, Scope::Global)?;
         self.known_projection(name)
     }
 

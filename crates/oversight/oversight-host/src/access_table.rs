@@ -4,6 +4,7 @@ use crate::{
     findings::routes as findings, recorded_decisions::routes as recorded_decisions,
     requests::routes as access_requests, reviews::routes as access_reviews,
 };
+use charter_events::CorePermission;
 use charter_http_core::{
     feature::Feature,
     parameter::{CURSOR, LIMIT},
@@ -29,23 +30,23 @@ static ROUTES: &[Route] = routes! {
 
     // Starting and closing also take an administrator. An answer takes what revoking its item takes.
     read   GET    "/api/v1/access-reviews", SignedIn, [LIMIT, CURSOR, access_reviews::STATE], access_reviews::list;
-    write  POST   "/api/v1/access-reviews", Key("core.audit.read"), [], access_reviews::start;
+    write  POST   "/api/v1/access-reviews", Key(CorePermission::AuditRead), [], access_reviews::start;
     read   GET    "/api/v1/access-reviews/{id}", SignedIn, [], access_reviews::get;
-    write  PATCH  "/api/v1/access-reviews/{id}", Key("core.audit.read"), [], access_reviews::change;
+    write  PATCH  "/api/v1/access-reviews/{id}", Key(CorePermission::AuditRead), [], access_reviews::change;
     read   GET    "/api/v1/access-reviews/{id}/items", SignedIn,
            [LIMIT, CURSOR, access_reviews::ITEM_VIEW, access_reviews::ITEM_STATE, access_reviews::ITEM_KIND],
            access_reviews::items;
     write  POST   "/api/v1/access-reviews/{id}/answers", SignedIn, [], access_reviews::answer;
-    write  POST   "/api/v1/access-reviews/{id}/close", Key("core.audit.read"), [], access_reviews::close;
-    read   GET    "/api/v1/access-reviews/{id}/evidence", Key("core.audit.read"), [], access_reviews::evidence;
+    write  POST   "/api/v1/access-reviews/{id}/close", Key(CorePermission::AuditRead), [], access_reviews::close;
+    read   GET    "/api/v1/access-reviews/{id}/evidence", Key(CorePermission::AuditRead), [], access_reviews::evidence;
 
-    read   GET    "/api/v1/decisions", Key("core.audit.read"),
+    read   GET    "/api/v1/decisions", Key(CorePermission::AuditRead),
            [LIMIT, CURSOR, recorded_decisions::USER, recorded_decisions::CALLER, recorded_decisions::OBJECT,
             recorded_decisions::PERMISSION, recorded_decisions::GRANT, recorded_decisions::VERDICT,
             recorded_decisions::FROM, recorded_decisions::TO],
            recorded_decisions::list;
-    read   GET    "/api/v1/decisions/{id}", Key("core.audit.read"), [], recorded_decisions::explain;
+    read   GET    "/api/v1/decisions/{id}", Key(CorePermission::AuditRead), [], recorded_decisions::explain;
 
-    read   GET    "/api/v1/findings", Key("core.audit.read"),
+    read   GET    "/api/v1/findings", Key(CorePermission::AuditRead),
            [LIMIT, CURSOR, findings::DAYS, findings::KIND, findings::ID, findings::APPROVERS], findings::list;
 };

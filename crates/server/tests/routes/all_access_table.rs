@@ -1,6 +1,7 @@
 //! Calls every row of the access table with and without the required credential.
 
 use crate::support::{Api, Reply, access_table, parameter_names};
+use charter_events::CorePermission;
 use charter_http::{Gate, RouteRule, TypeKey};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -89,11 +90,11 @@ async fn user_without_permissions_is_refused_by_every_gate() {
         match row.gate {
             Gate::Key(key) if is_scim(row) => {
                 assert_eq!(reply.status, 403, "{row:?}: {}", reply.text);
-                assert!(reply.body["detail"].as_str().unwrap().contains(key), "{}", reply.text);
+                assert!(reply.body["detail"].as_str().unwrap().contains(key.as_str()), "{}", reply.text);
             }
             Gate::Key(key) => {
                 assert_eq!((reply.status, reply.code()), (403, "forbidden"), "{row:?}: {}", reply.text);
-                assert_eq!(reply.body["missing"], json!([key]));
+                assert_eq!(reply.body["missing"], json!([key.as_str()]));
             }
             Gate::TypeKey(_) if row.path.contains("{type}") => {
                 assert_eq!((reply.status, reply.code()), (404, "not_found"), "{row:?}: {}", reply.text);
@@ -107,7 +108,7 @@ async fn user_without_permissions_is_refused_by_every_gate() {
 
 #[tokio::test]
 async fn token_without_required_permission_is_refused_by_gate() {
-    const PERMITTED: Gate = Gate::Key("core.backup.create");
+    const PERMITTED: Gate = Gate::Key(CorePermission::BackupCreate);
     let (api, grant) = prepared().await;
     let limited = api.token(api.id_of("ada"), Some(&["core.backup.create"])).await;
     let head = api.head();

@@ -53,11 +53,11 @@ fn assert_rules(row: &RouteRule, column: usize, reply: &Reply) {
         // SCIM errors have no `missing` member; the text names the permission.
         (UNPRIVILEGED, Gate::Key(key)) if is_scim => {
             assert_eq!(reply.status, 403, "{kind} {about}");
-            assert!(reply.body["detail"].as_str().unwrap().contains(key), "{kind} {about}");
+            assert!(reply.body["detail"].as_str().unwrap().contains(key.as_str()), "{kind} {about}");
         }
         (UNPRIVILEGED, Gate::Key(key)) => {
             assert_eq!((reply.status, reply.code()), (403, "forbidden"), "{kind} {about}");
-            assert_eq!(reply.body["missing"], json!([key]), "{kind} {about}");
+            assert_eq!(reply.body["missing"], json!([key.as_str()]), "{kind} {about}");
         }
         (UNPRIVILEGED, Gate::TypeKey(_)) => assert!([403, 404].contains(&reply.status), "{kind} {about}"),
         // An administrator has every permission.
@@ -88,7 +88,7 @@ fn rule_text(row: &RouteRule) -> String {
     let gate = match row.gate {
         Gate::Public => "public".to_owned(),
         Gate::SignedIn => "self".to_owned(),
-        Gate::Key(key) => key.to_owned(),
+        Gate::Key(key) => key.to_string(),
         Gate::TypeKey(which) => format!("type's {which:?} key").to_lowercase(),
     };
     let flags = [

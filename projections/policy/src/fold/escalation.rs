@@ -3,8 +3,8 @@
 use super::{Fold, FoldResult, cluster::awaited_end};
 use crate::{Escalation, EscalationNote, EscalationState as State, state::escalations::subject_uuid};
 use charter_events::{
-    Actor, Effect, Eligibility, EligibilityId, EscalationEvent, EscalationId, EscalationRequested, Event,
-    Timestamp, UserId,
+    Actor, CorePermission, Effect, Eligibility, EligibilityId, EscalationEvent, EscalationId,
+    EscalationRequested, Event, Timestamp, UserId,
 };
 use std::sync::Arc;
 
@@ -89,7 +89,7 @@ impl Fold<'_> {
     /// An eligibility from a release without keepers may be a user's break-glass, so the upgrade must not end it. The
     /// catalog of such a release lacks `core.user.protected`.
     fn note_keepers_of_giver(&mut self, eligibility: EligibilityId, giver: UserId) {
-        if self.policy.permission("core.user.protected").is_none() {
+        if self.policy.permission(CorePermission::UserProtected.as_str()).is_none() {
             return;
         }
         let keepers = self.policy.untrusted_keepers(giver, self.meta.recorded_at);

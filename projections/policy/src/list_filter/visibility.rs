@@ -6,10 +6,10 @@ use super::{
     types::{FilterQuery, FilterReader},
 };
 use crate::{Policy, containers::index::ObjectIx, questions::evaluator::Target};
-use charter_events::{Effect, PermissionKey, Timestamp, names::FOLDER};
+use charter_events::{CorePermission, Effect, PermissionKey, Timestamp, names::FOLDER};
 use std::collections::BTreeSet;
 
-const READ_DECISIONS: &str = "core.decision.read";
+const READ_DECISIONS: &str = CorePermission::DecisionRead.as_str();
 
 /// The permissions of a reader. Each is `None` if they have it nowhere, or their token does not include it.
 #[derive(Debug, Default)]

@@ -7,9 +7,9 @@ use crate::{
     work,
 };
 use charter_events::{
-    Actor, Affects, ChildTypes, Content, Effect, Eligibility, EligibilityId, EscalationId, EscalationRequest,
-    EventMeta, GrantId, GrantIssued, Offset, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId,
-    UserKind,
+    Actor, Affects, ChildTypes, Content, CorePermission, Effect, Eligibility, EligibilityId, EscalationId,
+    EscalationRequest, EventMeta, GrantId, GrantIssued, Offset, PermissionKey, Reach, RoleId, Scope, Subject,
+    Timestamp, UserId, UserKind,
 };
 use std::sync::Arc;
 use uuid::Uuid;
@@ -260,13 +260,16 @@ impl Policy {
             scope => scope,
         };
         let is_approver = caller.user().is_some_and(|user| self.is_approver(request, user));
-        let mut keys = ["core.escalation.read", "core.escalation.approve", "core.escalation.revoke"]
-            .into_iter()
-            .flat_map(str::parse);
+        let mut keys = [
+            CorePermission::EscalationRead,
+            CorePermission::EscalationApprove,
+            CorePermission::EscalationRevoke,
+        ]
+        .into_iter()
+        .map(CorePermission::key);
         caller.user() == Some(request.user)
             || keys.any(|key| {
-                (is_approver && caller.token_allows(&key))
-                    || self.at(now).require(caller, &key, scope).is_ok()
+                (is_approver && caller.token_allows(key)) || self.at(now).require(caller, key, scope).is_ok()
             })
     }
 

@@ -2,10 +2,8 @@
 //! account asks these queries.
 
 use crate::{Caller, Policy, RequiredDuration, containers::index::UserIx, state::keepers::Openers};
-use charter_events::{Actor, Pattern, Reach, Scope, Timestamp, UserId, UserProfileChanged};
+use charter_events::{Actor, CorePermission, Pattern, Reach, Scope, Timestamp, UserId, UserProfileChanged};
 use std::collections::BTreeSet;
-
-const VOUCH: &str = "core.user.vouch";
 
 impl Policy {
     /// Returns the other users who may be able to act as a user: all who have opened the account since its last
@@ -26,10 +24,8 @@ impl Policy {
     /// `core.user.vouch`.
     pub fn is_trusted(&self, user: UserId, now: Timestamp) -> bool {
         let permanently = RequiredDuration::Until(None);
-        VOUCH.parse::<Pattern>().is_ok_and(|vouch| {
-            self.require_held(&Caller::of(user), &[vouch], Scope::Global, Reach::ALL, permanently, now)
-                .is_ok()
-        })
+        let vouch = [Pattern::from(CorePermission::UserVouch)];
+        self.require_held(&Caller::of(user), &vouch, Scope::Global, Reach::ALL, permanently, now).is_ok()
     }
 
     /// Returns the keepers of an account who are not trusted.

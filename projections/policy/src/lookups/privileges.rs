@@ -5,34 +5,34 @@
 //! suspension or a deny can end.
 
 use crate::{ContentView, GrantView, Policy};
-use charter_events::{Effect, Pattern, Scope, Subject, Timestamp, UserId};
+use charter_events::{CorePermission, Effect, Pattern, Scope, Subject, Timestamp, UserId};
 
 /// The permissions that make an account privileged if it has them platform-wide.
 pub const PRIVILEGED_KEYS: &[&str] = &[
-    "core.agent.enroll",
-    "core.agent.revoke",
-    "core.backup.create",
-    "core.clock.confirm",
-    "core.escalation.approve",
-    "core.escalation.configure",
-    "core.escalation.report",
-    "core.escalation.revoke",
-    "core.grant.manage",
-    "core.group.create",
-    "core.group.delete",
-    "core.group.edit",
-    "core.group.manage",
-    "core.module.install",
-    "core.module.uninstall",
-    "core.role.create",
-    "core.role.delete",
-    "core.role.edit",
-    "core.user.create",
-    "core.user.delete",
-    "core.user.edit",
-    "core.user.protected",
-    "core.user.suspend",
-    "core.user.vouch",
+    CorePermission::AgentEnroll.as_str(),
+    CorePermission::AgentRevoke.as_str(),
+    CorePermission::BackupCreate.as_str(),
+    CorePermission::ClockConfirm.as_str(),
+    CorePermission::EscalationApprove.as_str(),
+    CorePermission::EscalationConfigure.as_str(),
+    CorePermission::EscalationReport.as_str(),
+    CorePermission::EscalationRevoke.as_str(),
+    CorePermission::GrantManage.as_str(),
+    CorePermission::GroupCreate.as_str(),
+    CorePermission::GroupDelete.as_str(),
+    CorePermission::GroupEdit.as_str(),
+    CorePermission::GroupManage.as_str(),
+    CorePermission::ModuleInstall.as_str(),
+    CorePermission::ModuleUninstall.as_str(),
+    CorePermission::RoleCreate.as_str(),
+    CorePermission::RoleDelete.as_str(),
+    CorePermission::RoleEdit.as_str(),
+    CorePermission::UserCreate.as_str(),
+    CorePermission::UserDelete.as_str(),
+    CorePermission::UserEdit.as_str(),
+    CorePermission::UserProtected.as_str(),
+    CorePermission::UserSuspend.as_str(),
+    CorePermission::UserVouch.as_str(),
 ];
 
 /// Returns the privileged permissions that a pattern matches.

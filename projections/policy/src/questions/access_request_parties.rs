@@ -2,10 +2,10 @@
 
 use crate::{AccessControl, AccessRequest, Caller, Page, Policy, RequiredDuration, RoleView};
 use charter_events::{
-    ObjectType, Pattern, Reach, RoleScope, Scope, SeededRole, Subject, Timestamp, UserId, UserKind,
+    CorePermission, ObjectType, Pattern, Reach, RoleScope, Scope, SeededRole, Subject, Timestamp, UserId,
+    UserKind,
 };
 
-const MANAGE_GRANTS: &str = "core.grant.manage";
 /// The most users with `core.grant.manage` among whom those who can answer are searched.
 const CANDIDATES_MAX: usize = 1_000;
 
@@ -45,19 +45,20 @@ impl Policy {
     /// the log.
     pub fn can_read_access_request(&self, caller: &Caller, request: &AccessRequest, now: Timestamp) -> bool {
         let has =
-            |key: &str, scope| key.parse().is_ok_and(|key| self.at(now).require(caller, &key, scope).is_ok());
-        let is_reader = |scope| has(MANAGE_GRANTS, scope) || has("core.grant.read", scope);
+            |permission: CorePermission, scope| self.at(now).require(caller, permission.key(), scope).is_ok();
+        let is_reader =
+            |scope| has(CorePermission::GrantManage, scope) || has(CorePermission::GrantRead, scope);
         caller.user() != Some(request.asked.user)
             && self.is_known_requester(caller, request)
-            && (self.requested_scope(request).is_some_and(is_reader) || has("core.audit.read", Scope::Global))
+            && (self.requested_scope(request).is_some_and(is_reader)
+                || has(CorePermission::AuditRead, Scope::Global))
     }
 
     /// Whether a caller could grant what another user asks for, at least for a moment.
     pub fn can_answer(&self, caller: &Caller, request: &AccessRequest, now: Timestamp) -> bool {
         let Some(scope) = self.requested_scope(request) else { return false };
-        let Ok(manage) = MANAGE_GRANTS.parse() else { return false };
         let mut required = self.content_items(&request.asked.content);
-        required.push(manage);
+        required.push(CorePermission::GrantManage.into());
         caller.user() != Some(request.asked.user)
             && self.is_known_requester(caller, request)
             && self.require_held(caller, &required, scope, Reach::ALL, RequiredDuration::Now, now).is_ok()
@@ -66,9 +67,9 @@ impl Policy {
     /// Returns people who can answer a request: the owner, then others, then administrators.
     pub fn answerers(&self, request: &AccessRequest, now: Timestamp) -> Vec<UserId> {
         let Some(object) = request.asked.object.and_then(|id| self.object(id)) else { return Vec::new() };
-        let Ok(manage) = MANAGE_GRANTS.parse() else { return Vec::new() };
+        let manage = CorePermission::GrantManage.key();
         let page = Page { limit: CANDIDATES_MAX, ..Page::ALL };
-        let managers = self.who_can(&manage, Scope::Object(object.id), now, page).users;
+        let managers = self.who_can(manage, Scope::Object(object.id), now, page).users;
         let others = managers.iter().map(|it| it.user).filter(|user| Some(*user) != object.owner);
         let mut users: Vec<UserId> = object.owner.into_iter().chain(others).collect();
         users.retain(|user| {

@@ -1,13 +1,13 @@
 //! What a request may know of the groups and roles of homes, and what a customer's user is not told.
 
 use super::AuthenticatedRequest;
-use charter_events::{GroupId, RoleId, Scope, UserId};
+use charter_events::{CorePermission, GroupId, RoleId, Scope, UserId};
 use charter_policy::Caller;
 
 impl AuthenticatedRequest {
     /// Whether the caller may read a group and its members: on its home, or else platform-wide.
     pub fn reads_group(&self, group: GroupId) -> bool {
-        self.has_core_permission("core.group.read", self.policy.scope_of_group(group))
+        self.has_core_permission(CorePermission::GroupRead, self.policy.scope_of_group(group))
     }
 
     /// Whether the caller may name a group. A home's group does not exist for a caller who may not read it.
@@ -18,7 +18,7 @@ impl AuthenticatedRequest {
     /// Whether the caller may name a role.
     pub fn may_name_role(&self, role: RoleId) -> bool {
         let home = self.policy.home_of_role(role);
-        home.is_none_or(|home| self.has_core_permission("core.role.read", Scope::Object(home)))
+        home.is_none_or(|home| self.has_core_permission(CorePermission::RoleRead, Scope::Object(home)))
     }
 
     /// Returns the stored slug of a group or role as the caller writes it.

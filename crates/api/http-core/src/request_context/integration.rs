@@ -1,10 +1,10 @@
 //! What differs in a request of an integration: whom it acts for, the names that it uses, and how far it reaches. Every
 //! method also serves other callers, so a use case needs no branch of its own.
 
-use super::{AuthenticatedRequest, core_key};
+use super::AuthenticatedRequest;
 use crate::problem::Problem;
 use charter_commands::Code;
-use charter_events::{GroupId, ObjectId, ObjectType, RoleId, Scope, UserId};
+use charter_events::{CorePermission, GroupId, ObjectId, ObjectType, RoleId, Scope, UserId};
 use charter_policy::{Integration, ObjectTypeView, ObjectView};
 
 impl AuthenticatedRequest {
@@ -50,10 +50,10 @@ impl AuthenticatedRequest {
 
     /// Refuses unless the caller has one of core's keys platform-wide, or is the service of an integration. That one
     /// finds only the users, groups and roles that it may name, and commands check whether it may change them.
-    pub fn require_for_directory(&self, key: &str) -> Result<(), Problem> {
+    pub fn require_for_directory(&self, permission: CorePermission) -> Result<(), Problem> {
         match self.policy.integration_served_by(&self.caller) {
-            Some(_) if self.caller.token_allows(&core_key(key)?) => Ok(()),
-            Some(_) | None => self.require(key, Scope::Global),
+            Some(_) if self.caller.token_allows(permission.key()) => Ok(()),
+            Some(_) | None => self.require(permission, Scope::Global),
         }
     }
 

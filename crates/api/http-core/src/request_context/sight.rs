@@ -1,22 +1,19 @@
 //! Who sees everything, and so when a list is known to be complete.
 
-use super::{AuthenticatedRequest, core_key};
-use crate::{
-    parameter::AS_OF,
-    rule::{Gate, READ_HISTORY},
-};
-use charter_events::PermissionKey;
+use super::AuthenticatedRequest;
+use crate::{parameter::AS_OF, rule::Gate};
+use charter_events::{CorePermission, PermissionKey};
 
 /// The permissions to read what is also in the log. The profiles of users are encrypted there, so `core.user.read` is
 /// not among them.
-const READS_OF_THE_LOG: [&str; 7] = [
-    READ_HISTORY,
-    "core.decision.read",
-    "core.escalation.read",
-    "core.grant.read",
-    "core.group.read",
-    "core.permission.read",
-    "core.role.read",
+const READS_OF_THE_LOG: [CorePermission; 7] = [
+    CorePermission::AuditRead,
+    CorePermission::DecisionRead,
+    CorePermission::EscalationRead,
+    CorePermission::GrantRead,
+    CorePermission::GroupRead,
+    CorePermission::PermissionRead,
+    CorePermission::RoleRead,
 ];
 
 impl AuthenticatedRequest {
@@ -24,14 +21,15 @@ impl AuthenticatedRequest {
     /// same report with `as_of`, so no deny and no folder without inheritance hides anything from them.
     pub fn is_audit(&self) -> bool {
         let route = self.route;
-        let is_report = !route.writes && (route.accepts(AS_OF.name) || route.gate == Gate::Key(READ_HISTORY));
-        self.as_of.is_some() || (is_report && self.has_core_permission_now(READ_HISTORY))
+        let is_report = !route.writes
+            && (route.accepts(AS_OF.name) || route.gate == Gate::Key(CorePermission::AuditRead));
+        self.as_of.is_some() || (is_report && self.has_core_permission_now(CorePermission::AuditRead))
     }
 
     /// Whether a permission only reads, and the caller needs no grant of it for this report.
     pub fn reads_as_auditor(&self, key: &PermissionKey) -> bool {
         let only_reads = || {
-            READS_OF_THE_LOG.contains(&key.as_str())
+            READS_OF_THE_LOG.iter().any(|permission| permission.key() == key)
                 || self.policy.object_types().any(|known| known.definition.read == *key)
         };
         // An application that asks for a decision gets the same refusals, whether or not it also follows the log.
@@ -42,11 +40,15 @@ impl AuthenticatedRequest {
     /// need that permission. It depends only on the caller, so it does not reveal whether any row is hidden.
     ///
     /// A platform-wide grant is not enough, because a deny, a ceiling or a folder without inheritance may stop it.
-    pub fn reads_everywhere(&self, key: &str) -> bool {
-        let Ok(key) = core_key(key) else { return false };
+    pub fn reads_everywhere(&self, permission: CorePermission) -> bool {
+        self.reads_everywhere_with(permission.key())
+    }
+
+    /// Like [`Self::reads_everywhere`], for a key of any namespace.
+    pub fn reads_everywhere_with(&self, key: &PermissionKey) -> bool {
         self.as_of.is_some()
-            || self.policy.at(self.now).allows_everywhere(&self.caller, &key)
-            || self.reads_as_auditor(&key)
+            || self.policy.at(self.now).allows_everywhere(&self.caller, key)
+            || self.reads_as_auditor(key)
     }
 }
 

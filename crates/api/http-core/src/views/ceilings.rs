@@ -3,11 +3,11 @@
 use super::resources::{group_ref, scope_ref_if};
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
-use charter_events::{CeilingSet, GroupId, PermissionKey};
+use charter_events::{CeilingSet, CorePermission, GroupId, PermissionKey};
 
 /// Whether the caller may see a ceiling: they may read the grants on its scope.
 pub fn can_see_ceiling(request: &AuthenticatedRequest, terms: &CeilingSet) -> bool {
-    request.has_core_permission("core.grant.read", terms.scope)
+    request.has_core_permission(CorePermission::GrantRead, terms.scope)
 }
 
 /// Converts a ceiling that the caller may see.

@@ -9,22 +9,19 @@ use crate::{
     attempt::record_once,
     codes::{self, Code},
     problem::Problem,
-    request_context::{AuthenticatedRequest, READ_DECISIONS, core_key},
+    request_context::AuthenticatedRequest,
 };
 use charter_api_types as dto;
 use charter_control::decision_log::CheckSeries;
 use charter_events::{
-    CeilingId, InvalidName, ObjectId, ObjectReference, ObjectType, PermissionKey, Scope, UserId,
+    CeilingId, CorePermission, InvalidName, ObjectId, ObjectReference, ObjectType, PermissionKey, Scope,
+    UserId,
 };
 use charter_policy::{
     AccessError, Decision, DecisionReason, EffectiveEntry, EffectiveState, Policy, PreparedCheck, Verdict,
 };
 use smallvec::SmallVec;
-use std::{borrow::Cow, cell::RefCell, sync::LazyLock};
-
-/// Every check needs these, so they are parsed once.
-static READ_USERS_KEY: LazyLock<Option<PermissionKey>> = LazyLock::new(|| core_key("core.user.read").ok());
-static READ_DECISIONS_KEY: LazyLock<Option<PermissionKey>> = LazyLock::new(|| core_key(READ_DECISIONS).ok());
+use std::{borrow::Cow, cell::RefCell};
 
 /// The user that a question is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -75,7 +72,7 @@ pub fn question_subject(
     user: Option<&str>,
     scope: Scope,
 ) -> Result<QuestionSubject, Problem> {
-    Questions::about(request, user)?.subject_at(scope)
+    Questions::about(request, user).subject_at(scope)
 }
 
 /// Requires that a permission key is in the catalog.
@@ -134,27 +131,24 @@ pub struct Questions<'a> {
 impl<'a> Questions<'a> {
     /// Begins the questions about a user or, without one, about the caller. Whether the caller may ask them, and
     /// whether the user exists, is reported with each question.
-    ///
-    /// # Errors
-    /// 500, if one of core's keys is misspelt.
-    pub fn about(request: &'a AuthenticatedRequest, name: Option<&'a str>) -> Result<Self, Problem> {
+    pub fn about(request: &'a AuthenticatedRequest, name: Option<&'a str>) -> Self {
         let user = name.map_or(Some(request.user), |text| request.find_user(text));
         let is_caller = user == Some(request.user);
-        let reads_users = |key| request.has_permission(key, Scope::Global);
-        let may_see_accounts = is_caller || READ_USERS_KEY.as_ref().is_some_and(reads_users);
+        let may_see_accounts =
+            is_caller || request.has_core_permission(CorePermission::UserRead, Scope::Global);
         let subject = QuestionSubject { user, is_caller, may_see_accounts };
-        let read_decisions = READ_DECISIONS_KEY.as_ref().ok_or_else(Problem::internal)?;
+        let read_decisions = CorePermission::DecisionRead.key();
         let log = request.app.control.decision_log();
         let series =
             request.asker_about(user).zip(user).map(|(asker, user)| CheckSeries::new(log, asker, user));
-        Ok(Self {
+        Self {
             request,
             name,
             subject,
             prepared_read: request.policy.at(request.now).prepare(&request.caller, read_decisions),
             read_decisions,
             recording: series.map(RefCell::new),
-        })
+        }
     }
 
     /// Keeps the questions out of the decision log: to ask why a user has access is no use of it.

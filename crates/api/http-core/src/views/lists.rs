@@ -7,7 +7,9 @@ use crate::{
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
 };
 use charter_control::decision_log::Asked;
-use charter_events::{ObjectTypeDefinition, PermissionKey, RoleId, Scope, Subject, Timestamp};
+use charter_events::{
+    CorePermission, ObjectTypeDefinition, PermissionKey, RoleId, Scope, Subject, Timestamp,
+};
 use charter_policy::{
     AccessControl, AllowedObjects, Caller, ContentView, GrantView, ObjectView, Page, Position,
 };
@@ -106,8 +108,8 @@ pub fn allowed_objects<'a>(
         if !request.reaches(Scope::Object(view.id)) {
             return false;
         }
-        let may_read =
-            subject.is_caller || request.has_core_permission("core.decision.read", Scope::Object(view.id));
+        let may_read = subject.is_caller
+            || request.has_core_permission(CorePermission::DecisionRead, Scope::Object(view.id));
         complete &= may_read;
         may_read
     };
@@ -192,7 +194,7 @@ pub fn grants<'a>(
             && can_see_grant_if(request, view, |scope| {
                 *may_read_grants
                     .entry(scope)
-                    .or_insert_with(|| request.has_core_permission("core.grant.read", scope))
+                    .or_insert_with(|| request.has_core_permission(CorePermission::GrantRead, scope))
             })
     };
     scan(page, candidates, |view| view.position, fits)

@@ -2,7 +2,7 @@
 
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
-use charter_events::{Effect, GrantId, Namespace, Profile, Scope, Subject, UserId};
+use charter_events::{CorePermission, Effect, GrantId, Namespace, Profile, Scope, Subject, UserId};
 use charter_policy::{
     AccessControl, ContentView, EffectiveState, GrantView, GroupView, ObjectView, PermissionView, RoleView,
     UserStatus, UserView,
@@ -35,7 +35,8 @@ impl UserNames {
             ids.into_iter().partition(|user| request.is_own_user(*user));
         let with_integration = |user| Some((user, request.policy.integration_of_user(user)?.name.clone()));
         let integrations: HashMap<_, _> = others.into_iter().filter_map(with_integration).collect();
-        let shows_keys = !integrations.is_empty() && request.has_core_permission_now("core.user.read");
+        let shows_keys =
+            !integrations.is_empty() && request.has_core_permission_now(CorePermission::UserRead);
         Self { profiles, own_users, integrations, shows_keys }
     }
 
@@ -87,7 +88,7 @@ fn is_generated(username: &str) -> bool {
 
 /// Returns a reference to a user that the caller changed. It has no names if the caller may not read users.
 pub async fn user_ref(request: &AuthenticatedRequest, user: UserId) -> dto::UserRef {
-    if request.has_core_permission_now("core.user.read") {
+    if request.has_core_permission_now(CorePermission::UserRead) {
         return UserNames::of(request, [user]).await.user(user);
     }
     UserNames::default().user(user)
@@ -249,7 +250,7 @@ pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &Use
         inherits: view.inherits,
         home: request.policy.is_home(view.id),
         grant_count: request
-            .has_core_permission("core.grant.read", Scope::Object(view.id))
+            .has_core_permission(CorePermission::GrantRead, Scope::Object(view.id))
             .then(|| request.policy.grant_count_at(Scope::Object(view.id)) as u64),
         permissions: allowed
             .iter()
@@ -332,7 +333,11 @@ pub fn grant(request: &AuthenticatedRequest, view: &GrantView<'_>, names: &UserN
         subject: subject_ref(request, view.subject, names),
         role,
         permissions,
-        scope: scope_ref_if(request, view.scope, request.has_core_permission("core.grant.read", view.scope)),
+        scope: scope_ref_if(
+            request,
+            view.scope,
+            request.has_core_permission(CorePermission::GrantRead, view.scope),
+        ),
         effect: view.effect,
         not_before: view.not_before,
         expires_at: view.expires_at,
@@ -368,7 +373,7 @@ pub const fn as_user(subject: Subject) -> Option<UserId> {
 
 /// Returns whether the caller may see a grant: it is their own, or they may read grants at its scope.
 pub fn can_see_grant(request: &AuthenticatedRequest, view: &GrantView<'_>) -> bool {
-    can_see_grant_if(request, view, |scope| request.has_core_permission("core.grant.read", scope))
+    can_see_grant_if(request, view, |scope| request.has_core_permission(CorePermission::GrantRead, scope))
 }
 
 /// Like [`can_see_grant`], with a function that checks whether the caller may read grants at a scope.

@@ -2,7 +2,7 @@
 
 use charter_api_types as dto;
 use charter_commands::{RemoveCeiling, SetCeiling};
-use charter_events::{CeilingId, CeilingSet, GroupId};
+use charter_events::{CeilingId, CeilingSet, CorePermission, GroupId};
 use charter_http::handler_parts::named_in_terms;
 use charter_http_core::{
     body::{Body, NoBody},
@@ -13,8 +13,6 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult},
     views::{UserNames, can_see_ceiling, ceiling},
 };
-
-const READ_GRANTS: &str = "core.grant.read";
 
 pub(crate) const SCOPE: Parameter = Parameter::text(
     "scope",
@@ -30,7 +28,8 @@ filtered_page!(CeilingPage of dto::Ceiling as List_Ceiling);
     responses((status = 200, description = "One page of ceilings", body = CeilingPage)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<CeilingPage> {
     let page = request.page_from_query()?;
-    let find_scope = |text| request.scope_ref(text, SCOPE.name, &RequiredPermission::Core(READ_GRANTS));
+    let find_scope =
+        |text| request.scope_ref(text, SCOPE.name, &RequiredPermission::Core(CorePermission::GrantRead));
     let scope = request.params.text(SCOPE).map(find_scope).transpose()?;
     let last: Option<CeilingId> = page.start.key.parse().ok();
     let (rows, next) = {
@@ -41,8 +40,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<CeilingPage
         page.take_page_by_key(rest.filter(|it| can_see_ceiling(&request, it)), |it| it.ceiling.to_string())
     };
     let complete = match scope {
-        Some(scope) => request.has_core_permission(READ_GRANTS, scope),
-        None => request.reads_everywhere(READ_GRANTS),
+        Some(scope) => request.has_core_permission(CorePermission::GrantRead, scope),
+        None => request.reads_everywhere(CorePermission::GrantRead),
     };
     let items = with_origins(&request, &rows).await;
     Ok(ApiResponse::ok(request.policy.version(), CeilingPage { items, next, complete }))

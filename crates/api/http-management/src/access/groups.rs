@@ -11,7 +11,7 @@ use charter_commands::{
     RemoveMember, RenameGroup,
 };
 use charter_control::{Receipt, is_id};
-use charter_events::{DisplayName, GroupId, QualifiedSlug, Scope, SlugInHome, UserId};
+use charter_events::{CorePermission, DisplayName, GroupId, QualifiedSlug, Scope, SlugInHome, UserId};
 use charter_http::{
     handler_parts::{named_member, naming_home},
     views::lists::search,
@@ -38,14 +38,14 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GroupPage> 
     let policy = &request.policy;
     let page = request.page_from_query()?;
     let is_on_page = |group: &GroupView<'_>| page.after().is_none_or(|after| group.position > after);
-    let home = homes::listed_home(&request, "core.group.read")?;
+    let home = homes::listed_home(&request, CorePermission::GroupRead)?;
     let (found, next) = if let Some(home) = home {
         let mut rest: Vec<_> =
             policy.groups_of_home(home).filter_map(|id| policy.group(id)).filter(is_on_page).collect();
         rest.sort_by_key(|group| group.position);
         page.take_page(rest.into_iter(), |group| group.position)
     } else if request.integration().is_some() {
-        own_resources::require_plain_list(&request, "core.group.read")?;
+        own_resources::require_plain_list(&request, CorePermission::GroupRead)?;
         let own =
             policy.groups_after(page.after()).filter(|group| own_resources::is_own_group(&request, group));
         page.take_page(own, |group| group.position)
@@ -53,7 +53,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GroupPage> 
         page_of_installation(&request, &page).await?
     };
     let items = found.iter().map(|group| views::group(&request, group)).collect();
-    let complete = home.is_some() || homes::reads_all_homes(&request, "core.group.read");
+    let complete = home.is_some() || homes::reads_all_homes(&request, CorePermission::GroupRead);
     Ok(ApiResponse::ok(policy.version(), GroupPage { items, next, complete }))
 }
 
@@ -61,13 +61,13 @@ async fn page_of_installation<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
 ) -> Result<(Vec<GroupView<'a>>, Option<String>), Problem> {
-    request.require("core.group.read", Scope::Global)?;
+    request.require(CorePermission::GroupRead, Scope::Global)?;
     let policy = &request.policy;
     let is_shown = |group: &GroupView<'_>| request.may_name_group(group.id);
     if !search::is_requested(request, &[]) {
         return Ok(page.take_page(policy.groups_after(page.after()).filter(is_shown), |group| group.position));
     }
-    let leaves_out = !homes::reads_all_homes(request, "core.group.read");
+    let leaves_out = !homes::reads_all_homes(request, CorePermission::GroupRead);
     let among =
         leaves_out.then(|| policy.groups().filter(is_shown).map(|group| group.id.as_uuid()).collect());
     let (ids, next) = search::groups(request, page, among).await?;
@@ -110,7 +110,7 @@ pub(crate) async fn create(request: AuthenticatedRequest, body: Body<GroupCreate
     params(("id" = String, Path, description = "The group's id or slug")),
     responses((status = 200, description = "The group", body = dto::Group)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Group> {
-    let group = views::group(&request, &path_group(&request, "core.group.read")?);
+    let group = views::group(&request, &path_group(&request, CorePermission::GroupRead)?);
     let changed_at = group.changed_at;
     Ok(ApiResponse::ok(request.policy.version(), group).etag(changed_at))
 }
@@ -124,7 +124,7 @@ pub(crate) async fn patch(
     request: AuthenticatedRequest,
     body: Patch<dto::GroupPatch>,
 ) -> ApiResult<dto::Group> {
-    let group = path_group(&request, "core.group.edit")?;
+    let group = path_group(&request, CorePermission::GroupEdit)?;
     let name = body.value.name.unwrap_or_else(|| group.name.clone());
     let command: Command = match body.value.slug {
         Some(local) => {
@@ -148,7 +148,7 @@ pub(crate) async fn patch(
     params(("id" = String, Path, description = "The group's id or slug")),
     responses((status = 204, description = "The group was deleted")))]
 pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let group = path_group(&request, "core.group.delete")?;
+    let group = path_group(&request, CorePermission::GroupDelete)?;
     let receipt = request.submit(DeleteGroup { group: group.id }, body.hash).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
@@ -158,7 +158,7 @@ pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiRe
     params(("id" = String, Path, description = "The group's id or slug")),
     responses((status = 200, description = "One page of members", body = dto::List<dto::UserRef>)))]
 pub(crate) async fn members(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::UserRef>> {
-    let group = path_group(&request, "core.group.read")?;
+    let group = path_group(&request, CorePermission::GroupRead)?;
     let page = request.page_from_query()?;
     let mut rest: Vec<(Position, UserId)> = request
         .policy
@@ -180,7 +180,7 @@ pub(crate) async fn members(request: AuthenticatedRequest) -> ApiResult<dto::Lis
             description = "The user's id, or the username or external id for callers who may read users")),
     responses((status = 204, description = "The user is a member of the group")))]
 pub(crate) async fn add_member(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let group = path_group(&request, "core.group.manage")?.id;
+    let group = path_group(&request, CorePermission::GroupManage)?.id;
     // The command first checks whether the caller may add members, and only then reports an unknown user.
     let user = path_member(&request)?.unwrap_or(UserId::UNKNOWN);
     let receipt = request
@@ -206,7 +206,7 @@ pub(crate) async fn remove_member(request: AuthenticatedRequest, body: NoBody) -
         // Without the permission, the response is the same whether or not the group and the user exist.
         let known = group.filter(|group| request.may_name_group(*group));
         let home = known.and_then(|group| request.policy.home_of_group(group));
-        homes::require_for_path(&request, home, "core.group.manage")?;
+        homes::require_for_path(&request, home, CorePermission::GroupManage)?;
         known.ok_or_else(Problem::not_found)?;
     }
     let group = group.ok_or_else(Problem::not_found)?;
@@ -227,7 +227,7 @@ pub(crate) async fn change_members(
     request: AuthenticatedRequest,
     body: Body<dto::MembersChange>,
 ) -> ApiResult<()> {
-    let group = path_group(&request, "core.group.manage")?.id;
+    let group = path_group(&request, CorePermission::GroupManage)?.id;
     let dto::MembersChange { add, remove } = &body.value;
     if add.len().saturating_add(remove.len()) > BATCH_COMMANDS_MAX {
         let detail = format!("must have at most {BATCH_COMMANDS_MAX} users, together with `remove`");
@@ -252,7 +252,7 @@ fn listed_member(request: &AuthenticatedRequest, text: &str, field: &str) -> Res
         Some(user) => Ok(user),
         None if !is_id(text)
             || request.integration().is_some()
-            || request.has_core_permission("core.user.read", Scope::Global) =>
+            || request.has_core_permission(CorePermission::UserRead, Scope::Global) =>
         {
             Err(Problem::no_such("user", text).with_field(field))
         }
@@ -272,9 +272,12 @@ fn path_member(request: &AuthenticatedRequest) -> Result<Option<UserId>, Problem
 }
 
 /// Returns the group of the path. Without the permission the refusal is the same, whether or not the group exists.
-fn path_group<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<GroupView<'a>, Problem> {
+fn path_group<'a>(
+    request: &'a AuthenticatedRequest,
+    permission: CorePermission,
+) -> Result<GroupView<'a>, Problem> {
     let id = request.resolve_group(request.path_param("id"));
-    homes::require_for_path(request, id.and_then(|id| request.policy.home_of_group(id)), key)?;
+    homes::require_for_path(request, id.and_then(|id| request.policy.home_of_group(id)), permission)?;
     id.and_then(|id| request.policy.group(id)).ok_or_else(Problem::not_found)
 }
 

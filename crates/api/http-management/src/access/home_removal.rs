@@ -2,7 +2,7 @@
 
 use charter_api_types as dto;
 use charter_commands::Code;
-use charter_events::{CeilingId, GroupId, ObjectId, RoleId, Scope};
+use charter_events::{CeilingId, CorePermission, GroupId, ObjectId, RoleId, Scope};
 use charter_http_core::{
     describe,
     problem::Problem,
@@ -30,13 +30,14 @@ enum Step {
     params(("id" = String, Path, description = "The id or external id of the folder")),
     responses((status = 200, description = "The counts, and the next items", body = dto::HomeRemoval)))]
 pub(crate) async fn plan(request: AuthenticatedRequest) -> ApiResult<dto::HomeRemoval> {
-    let needed = ["core.grant.read", "core.group.read", "core.role.read"];
-    if let Some(missing) = needed.into_iter().find(|key| !request.reads_everywhere(key)) {
-        return Err(Problem::forbidden(missing));
+    let needed = [CorePermission::GrantRead, CorePermission::GroupRead, CorePermission::RoleRead];
+    if let Some(missing) = needed.into_iter().find(|key| !request.reads_everywhere(*key)) {
+        return Err(Problem::forbidden(missing.as_str()));
     }
     let policy = &request.policy;
-    let home =
-        request.object("folder", request.path_param("id"), &RequiredPermission::Core("core.grant.read"))?.id;
+    let home = request
+        .object("folder", request.path_param("id"), &RequiredPermission::Core(CorePermission::GrantRead))?
+        .id;
     if !policy.is_home(home) {
         return Err(Problem::new(Code::InvalidState, "this folder is not a home"));
     }

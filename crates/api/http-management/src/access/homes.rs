@@ -1,7 +1,7 @@
 //! What the routes of groups and roles share for those that belong to a folder.
 
 use crate::own_resources::{SEARCH_PARAMETERS, require_outside_homes};
-use charter_events::{ObjectId, QualifiedSlug, Scope, Slug};
+use charter_events::{CorePermission, ObjectId, QualifiedSlug, Scope, Slug};
 use charter_http_core::{
     codes,
     parameter::Parameter,
@@ -15,7 +15,7 @@ pub(crate) const HOME: Parameter =
 /// Returns the folder whose groups or roles are to be listed, if the request names a folder.
 pub(crate) fn listed_home(
     request: &AuthenticatedRequest,
-    read_key: &'static str,
+    read_key: CorePermission,
 ) -> Result<Option<ObjectId>, Problem> {
     let Some(text) = request.params.text(HOME) else { return Ok(None) };
     if let Some(other) = SEARCH_PARAMETERS.into_iter().find(|it| request.params.text(*it).is_some()) {
@@ -27,7 +27,7 @@ pub(crate) fn listed_home(
 }
 
 /// Whether no home can hide its groups or roles from the caller.
-pub(crate) fn reads_all_homes(request: &AuthenticatedRequest, read_key: &str) -> bool {
+pub(crate) fn reads_all_homes(request: &AuthenticatedRequest, read_key: CorePermission) -> bool {
     !request.policy.has_homes() || request.reads_everywhere(read_key)
 }
 
@@ -35,12 +35,12 @@ pub(crate) fn reads_all_homes(request: &AuthenticatedRequest, read_key: &str) ->
 pub(crate) fn require_for_path(
     request: &AuthenticatedRequest,
     home: Option<ObjectId>,
-    key: &str,
+    permission: CorePermission,
 ) -> Result<(), Problem> {
     match home {
-        Some(home) => request.require(key, Scope::Object(home)),
+        Some(home) => request.require(permission, Scope::Object(home)),
         None if request.path_param("id").contains('/') => Err(Problem::not_found()),
-        None => require_outside_homes(request, key),
+        None => require_outside_homes(request, permission),
     }
 }
 

@@ -2,14 +2,13 @@
 
 use crate::views;
 use charter_api_types as dto;
-use charter_events::{Offset, Scope, Timestamp};
+use charter_events::{CorePermission, Offset, Scope, Timestamp};
 use charter_http_core::{
     body::Body,
     describe,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
-    rule::READ_HISTORY,
 };
 
 const PERIODS_MAX: i64 = 90;
@@ -39,7 +38,7 @@ pub(crate) async fn map(
 #[describe(operation_id = "history_activity", tag = "history",
     responses((status = 200, description = "The events of each period", body = dto::Activity)))]
 pub(crate) async fn activity(request: AuthenticatedRequest) -> ApiResult<dto::Activity> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let last_second = request.now.as_micros() / MICROS_A_SECOND;
     let first_second = second_of(&request, 1).await?.min(last_second);
     let fits = |length: &i64| last_second / length - first_second / length < PERIODS_MAX;

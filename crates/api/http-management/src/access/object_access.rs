@@ -2,7 +2,7 @@
 
 use crate::views;
 use charter_api_types as dto;
-use charter_events::{Scope, Subject, UserId};
+use charter_events::{CorePermission, Scope, Subject, UserId};
 use charter_http::views::lists::filters;
 use charter_http_core::{
     describe,
@@ -30,9 +30,9 @@ pub(crate) const SUBJECT: Parameter = Parameter::text(
     responses((status = 200, description = "One page of grants, with the permissions of their subjects",
                body = dto::ObjectAccess)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ObjectAccess> {
-    let object = request.path_object(&RequiredPermission::Core("core.grant.read"))?;
+    let object = request.path_object(&RequiredPermission::Core(CorePermission::GrantRead))?;
     let scope = Scope::Object(object.id);
-    request.require("core.grant.read", scope)?;
+    request.require(CorePermission::GrantRead, scope)?;
     let page = request.page_from_query()?;
     let is_known =
         |subject: &Subject| !matches!(subject, Subject::User(user) if request.is_outsider(*user, scope));

@@ -5,7 +5,7 @@ use crate::{own_resources, revision::with_revision, views};
 use charter_api_types as dto;
 use charter_commands::{ChangeRole, Code, CreateRole, DeleteRole};
 use charter_control::Receipt;
-use charter_events::{DisplayName, Pattern, QualifiedSlug, RoleId, RoleScope, Scope, Slug};
+use charter_events::{CorePermission, DisplayName, Pattern, QualifiedSlug, RoleId, RoleScope, Scope, Slug};
 use charter_http::{
     handler_parts::naming_home,
     views::{
@@ -36,14 +36,14 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<RolePage> {
     let policy = &request.policy;
     let page = request.page_from_query()?;
     let is_on_page = |role: &RoleView<'_>| page.after().is_none_or(|after| role.position > after);
-    let home = homes::listed_home(&request, "core.role.read")?;
+    let home = homes::listed_home(&request, CorePermission::RoleRead)?;
     let (found, next) = if let Some(home) = home {
         let mut rest: Vec<_> =
             policy.roles_of_home(home).filter_map(|id| policy.role(id)).filter(is_on_page).collect();
         rest.sort_by_key(|role| role.position);
         page.take_page(rest.into_iter(), |role| role.position)
     } else if request.integration().is_some() {
-        own_resources::require_plain_list(&request, "core.role.read")?;
+        own_resources::require_plain_list(&request, CorePermission::RoleRead)?;
         let own =
             policy.roles().filter(is_on_page).filter(|role| own_resources::is_own_role(&request, role.id));
         page.take_page(own, |role| role.position)
@@ -51,7 +51,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<RolePage> {
         page_of_installation(&request, &page).await?
     };
     let items = found.iter().map(|role| views::role(&request, role)).collect();
-    let complete = home.is_some() || homes::reads_all_homes(&request, "core.role.read");
+    let complete = home.is_some() || homes::reads_all_homes(&request, CorePermission::RoleRead);
     Ok(ApiResponse::ok(policy.version(), RolePage { items, next, complete }))
 }
 
@@ -59,7 +59,7 @@ async fn page_of_installation<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
 ) -> Result<(Vec<RoleView<'a>>, Option<String>), Problem> {
-    request.require("core.role.read", Scope::Global)?;
+    request.require(CorePermission::RoleRead, Scope::Global)?;
     let policy = &request.policy;
     let unwanted = match request.params.one_of(ROLE_SCOPE)? {
         None => None,
@@ -71,7 +71,7 @@ async fn page_of_installation<'a>(
         let rest = policy.roles().filter(|role| page.after().is_none_or(|after| role.position > after));
         return Ok(page.take_page(rest.filter(is_shown), |role| role.position));
     }
-    let leaves_out = unwanted.is_some() || !homes::reads_all_homes(request, "core.role.read");
+    let leaves_out = unwanted.is_some() || !homes::reads_all_homes(request, CorePermission::RoleRead);
     let among = leaves_out.then(|| policy.roles().filter(is_shown).map(|role| role.id.as_uuid()).collect());
     let (ids, next) = search::roles(request, page, among).await?;
     Ok((ids.into_iter().filter_map(|id| policy.role(RoleId::new(id))).collect(), next))
@@ -127,7 +127,7 @@ pub(crate) async fn create(request: AuthenticatedRequest, body: Body<RoleCreate>
     params(("id" = String, Path, description = "The role's id or slug")),
     responses((status = 200, description = "The role", body = dto::Role)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Role> {
-    let role = views::role(&request, &path_role(&request, "core.role.read")?);
+    let role = views::role(&request, &path_role(&request, CorePermission::RoleRead)?);
     let changed_at = role.changed_at;
     Ok(ApiResponse::ok(request.policy.version(), role).etag(changed_at))
 }
@@ -141,7 +141,7 @@ pub(crate) async fn patch(
     request: AuthenticatedRequest,
     body: Patch<dto::RolePatch>,
 ) -> ApiResult<dto::Role> {
-    let role = path_role(&request, "core.role.edit")?;
+    let role = path_role(&request, CorePermission::RoleEdit)?;
     let (add, remove) = match body.value.permissions {
         Some(wanted) => permission_changes(role.permissions, wanted)?,
         None => (Vec::new(), Vec::new()),
@@ -159,7 +159,7 @@ pub(crate) async fn patch(
     params(("id" = String, Path, description = "The role's id or slug")),
     responses((status = 204, description = "The role was deleted")))]
 pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let role = path_role(&request, "core.role.delete")?;
+    let role = path_role(&request, CorePermission::RoleDelete)?;
     let receipt = request.submit(DeleteRole { role: role.id }, body.hash).await?;
     Ok(ApiResponse::no_content(receipt.last))
 }
@@ -187,9 +187,12 @@ pub(crate) fn slug_as_name(slug: &Slug) -> Result<DisplayName, Problem> {
 }
 
 /// Returns the role of the path. Without the permission the refusal is the same, whether or not the role exists.
-fn path_role<'a>(request: &'a AuthenticatedRequest, key: &str) -> Result<RoleView<'a>, Problem> {
+fn path_role<'a>(
+    request: &'a AuthenticatedRequest,
+    permission: CorePermission,
+) -> Result<RoleView<'a>, Problem> {
     let id = request.resolve_role(request.path_param("id"));
-    homes::require_for_path(request, id.and_then(|id| request.policy.home_of_role(id)), key)?;
+    homes::require_for_path(request, id.and_then(|id| request.policy.home_of_role(id)), permission)?;
     id.and_then(|id| request.policy.role(id)).ok_or_else(Problem::not_found)
 }
 

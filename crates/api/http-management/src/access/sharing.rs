@@ -2,7 +2,9 @@
 
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
-use charter_events::{GroupId, Pattern, Reach, Scope, SeededRole, UserId, unicode::search_key};
+use charter_events::{
+    CorePermission, GroupId, Pattern, Reach, Scope, SeededRole, UserId, unicode::search_key,
+};
 use charter_http_core::{
     describe,
     parameter::Parameter,
@@ -26,8 +28,9 @@ pub(crate) const TEXT: Parameter =
         ("id" = String, Path, description = "The object's id or external id")),
     responses((status = 200, description = "Roles, permissions, users and groups", body = dto::SharingOptions)))]
 pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::SharingOptions> {
-    let scope = Scope::Object(request.path_object(&RequiredPermission::Core("core.grant.manage"))?.id);
-    request.require("core.grant.manage", scope)?;
+    let scope =
+        Scope::Object(request.path_object(&RequiredPermission::Core(CorePermission::GrantManage))?.id);
+    request.require(CorePermission::GrantManage, scope)?;
     let policy = &request.policy;
     let holds = |items: &[Pattern]| {
         policy
@@ -98,8 +101,9 @@ fn counts_at(request: &AuthenticatedRequest, owner: Option<&Integration>, scope:
 /// Returns the built-in groups that the caller may share with at a scope.
 fn built_in_groups(request: &AuthenticatedRequest, scope: Scope) -> impl Iterator<Item = dto::GroupRef> {
     let all_users = request.policy.integration_of_scope(scope).map(Integration::all_users);
-    let all_people =
-        request.has_core_permission("core.grant.manage", Scope::Global).then_some(GroupId::ALL_PEOPLE);
+    let all_people = request
+        .has_core_permission(CorePermission::GrantManage, Scope::Global)
+        .then_some(GroupId::ALL_PEOPLE);
     let groups = all_users.into_iter().chain(all_people).filter_map(|id| request.policy.built_in_group(id));
     groups.map(|group| dto::GroupRef { id: group.id, slug: group.reference, name: group.name })
 }

@@ -10,7 +10,7 @@ use charter_commands::{FactorChoice, RemoveFactors};
 use charter_control::{
     EnrolmentAnswer, EnrolmentOptions, FactorInfo, NewPasskey, PasskeyEnrolment, SecretText,
 };
-use charter_events::{FactorKind, Scope, UserId};
+use charter_events::{CorePermission, FactorKind, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
     codes, describe,
@@ -18,8 +18,6 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
-
-const EDIT_USERS: &str = "core.user.edit";
 
 /// Lists the caller's second factors.
 #[describe(operation_id = "factors", tag = "me",
@@ -34,7 +32,7 @@ pub(crate) async fn list_own(request: AuthenticatedRequest) -> ApiResult<dto::Fa
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "All factors", body = dto::Factors)))]
 pub(crate) async fn list_for_user(request: AuthenticatedRequest) -> ApiResult<dto::Factors> {
-    list(&request, path_user(&request, EDIT_USERS)?).await
+    list(&request, path_user(&request, CorePermission::UserEdit)?).await
 }
 
 async fn list(request: &AuthenticatedRequest, user: UserId) -> ApiResult<dto::Factors> {
@@ -156,7 +154,8 @@ pub(crate) async fn remove_own(request: AuthenticatedRequest, body: NoBody) -> A
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 204, description = "The factors were removed")))]
 pub(crate) async fn remove_all_for_user(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let command = RemoveFactors { user: path_user(&request, EDIT_USERS)?, which: FactorChoice::All };
+    let command =
+        RemoveFactors { user: path_user(&request, CorePermission::UserEdit)?, which: FactorChoice::All };
     Ok(ApiResponse::no_content(request.submit(command, body.hash).await?.last))
 }
 
@@ -164,7 +163,7 @@ pub(crate) async fn remove_all_for_user(request: AuthenticatedRequest, body: NoB
 #[describe(operation_id = "sign_in_protection", tag = "users",
     responses((status = 200, description = "The settings, and whom they leave out", body = dto::SignInProtection)))]
 pub(crate) async fn protection(request: AuthenticatedRequest) -> ApiResult<dto::SignInProtection> {
-    request.require("core.user.read", Scope::Global)?;
+    request.require(CorePermission::UserRead, Scope::Global)?;
     let control = &request.app.control;
     let accounts = control.accounts();
     let protection = dto::SignInProtection {

@@ -3,6 +3,7 @@
 use super::users::{path_user, respond_with_user};
 use charter_api_types as dto;
 use charter_control::{SecretText, WaysIn};
+use charter_events::CorePermission;
 use charter_http_core::{body::Body, describe, request_context::AuthenticatedRequest, response::ApiResult};
 
 /// Hands an account over, so that only the caller remains its keeper.
@@ -18,7 +19,7 @@ pub(crate) async fn hand_over(
     request: AuthenticatedRequest,
     body: Body<dto::HandoverRequest>,
 ) -> ApiResult<dto::User> {
-    let user = path_user(&request, "core.user.edit")?;
+    let user = path_user(&request, CorePermission::UserEdit)?;
     let dto::HandoverRequest { email, identity, password } = body.value;
     let password = password.map(|password| SecretText::new(password.into_inner()));
     let ways = WaysIn { email, identity: identity.map(Into::into), password };

@@ -2,7 +2,7 @@
 
 use charter_api_types::{self as dto, ListedPersonFault as Fault};
 use charter_control::is_email_address;
-use charter_events::{Scope, Slug};
+use charter_events::{CorePermission, Scope, Slug};
 use charter_http_core::{
     body::Body,
     codes, describe,
@@ -26,7 +26,7 @@ pub(crate) async fn read(
     request: AuthenticatedRequest,
     body: Body<dto::PastedList>,
 ) -> ApiResult<dto::InvitationDraft> {
-    request.require("core.user.create", Scope::Global)?;
+    request.require(CorePermission::UserCreate, Scope::Global)?;
     // A long text would hold up the checks that share this thread.
     let drafted = tokio::task::spawn_blocking(move || draft(&body.value.text))
         .await

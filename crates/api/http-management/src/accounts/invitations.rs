@@ -4,7 +4,7 @@ use super::offboarding::Access;
 use crate::sign_in::oidc::begin_link_command;
 use charter_api_types as dto;
 use charter_control::{EmailStatus, InvitationAcceptance, IssuedInvitation, SecretText};
-use charter_events::{Profile, Scope, UserId};
+use charter_events::{CorePermission, Profile, Scope, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
     codes::Code,
@@ -67,7 +67,7 @@ fn first_access(request: &AuthenticatedRequest, new: &dto::InvitationCreate) -> 
         new.same_access_as.as_deref().map(|name| Access::of_colleague(request, name, "same_access_as"));
     let mut access = colleague.transpose()?.unwrap_or_default();
     for name in &new.groups {
-        request.require("core.group.manage", Scope::Global)?;
+        request.require(CorePermission::GroupManage, Scope::Global)?;
         let group = request
             .resolve_group(name)
             .ok_or_else(|| Problem::no_such("group", name).with_field("groups"))?;
@@ -80,7 +80,7 @@ fn first_access(request: &AuthenticatedRequest, new: &dto::InvitationCreate) -> 
 #[describe(operation_id = "list_invitations", tag = "users",
     responses((status = 200, description = "One page of invitations", body = dto::List<dto::PendingInvitation>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::PendingInvitation>> {
-    request.require("core.user.read", Scope::Global)?;
+    request.require(CorePermission::UserRead, Scope::Global)?;
     let page = request.page_from_query()?;
     let waiting = request.policy.users_after(page.after()).filter(|user| user.status == UserStatus::Invited);
     let (views, next) = page.take_page(waiting, |user| user.position);
@@ -108,7 +108,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     params(("id" = String, Path, description = "The id, username or external id of the invited user")),
     responses((status = 200, description = "The invitation with the new link", body = dto::Invitation)))]
 pub(crate) async fn resend(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::Invitation> {
-    let user = path_user(&request, "core.user.create")?;
+    let user = path_user(&request, CorePermission::UserCreate)?;
     let meta = request.begin_command(body.hash).await?;
     let invited = request.app.control.accounts().renew_invitation(request.caller.clone(), user, meta).await?;
     Ok(ApiResponse::ok(invited.receipt.last, to_response(&request, invited).await?))
@@ -122,7 +122,7 @@ pub(crate) async fn resend(request: AuthenticatedRequest, body: NoBody) -> ApiRe
     params(("id" = String, Path, description = "The id, username or external id of the invited user")),
     responses((status = 204, description = "The invitation was withdrawn")))]
 pub(crate) async fn withdraw(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let user = path_user(&request, "core.user.delete")?;
+    let user = path_user(&request, CorePermission::UserDelete)?;
     let meta = request.begin_command(body.hash).await?;
     let receipt =
         request.app.control.accounts().withdraw_invitation(request.caller.clone(), user, meta).await?;
@@ -190,8 +190,8 @@ pub(crate) async fn reset_password(request: PublicRequest, body: Body<dto::Reset
 }
 
 /// Returns the user of the path. Without the permission the result is 403, whether or not the user exists.
-fn path_user(request: &AuthenticatedRequest, key: &str) -> Result<UserId, Problem> {
-    request.require(key, Scope::Global)?;
+fn path_user(request: &AuthenticatedRequest, permission: CorePermission) -> Result<UserId, Problem> {
+    request.require(permission, Scope::Global)?;
     request.find_user(request.path_param("id")).ok_or_else(Problem::not_found)
 }
 

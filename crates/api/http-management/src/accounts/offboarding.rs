@@ -6,7 +6,7 @@ use charter_commands::{
     AddMember, Command, CommandBatch, IssueGrant, OffboardUser,
     offboarding::{AccountEnd, Belongings},
 };
-use charter_events::{Content, GroupId, Scope, Subject, TokenId, UserId};
+use charter_events::{Content, CorePermission, GroupId, Scope, Subject, TokenId, UserId};
 use charter_http::views::access::eligible_access;
 use charter_http_core::{
     body::Body,
@@ -34,7 +34,7 @@ pub(crate) async fn copy_access(
     request: AuthenticatedRequest,
     body: Body<dto::CopyAccessRequest>,
 ) -> ApiResult<dto::CopiedAccess> {
-    let user = path_user(&request, "core.user.read")?;
+    let user = path_user(&request, CorePermission::UserRead)?;
     let mut access = Access::of_colleague(&request, &body.value.from, "from")?;
     let policy = &request.policy;
     access.groups.retain(|group| !policy.is_member(*group, user));
@@ -68,7 +68,7 @@ impl Access {
         name: &str,
         field: &str,
     ) -> Result<Self, Problem> {
-        for key in ["core.user.read", "core.group.read"] {
+        for key in [CorePermission::UserRead, CorePermission::GroupRead] {
             request.require(key, Scope::Global)?;
         }
         let policy = &request.policy;
@@ -81,7 +81,8 @@ impl Access {
         };
         let grants: Vec<_> = policy.grants_of(Subject::User(user)).filter(is_copied).collect();
         if !grants.iter().all(|grant| views::can_see_grant(request, grant)) {
-            return Err(Problem::forbidden("core.grant.read").with_purpose("to copy the grants of this user"));
+            return Err(Problem::forbidden(CorePermission::GrantRead.as_str())
+                .with_purpose("to copy the grants of this user"));
         }
         Ok(Self {
             groups: policy.joined_groups_of(user).collect(),
@@ -117,7 +118,7 @@ fn copy_of(grant: &GrantView<'_>, user: UserId) -> IssueGrant {
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "What the user has", body = dto::Belongings)))]
 pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::Belongings> {
-    let user = path_user(&request, "core.user.read")?;
+    let user = path_user(&request, CorePermission::UserRead)?;
     let policy = &request.policy;
     let has = Belongings::of(policy, user, request.now);
     let may = |key| request.has_core_permission(key, Scope::Global);
@@ -133,7 +134,7 @@ pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::
             .take(LISTED_OBJECTS_MAX)
             .map(|object| views::object_ref(&request, &object))
             .collect(),
-        groups: may("core.group.read").then(|| groups.collect()),
+        groups: may(CorePermission::GroupRead).then(|| groups.collect()),
         grant_count: grants.filter(|grant| views::can_see_grant(&request, grant)).count() as u64,
         eligibility_count: eligibilities.filter(|it| eligible_access::can_see(&request, it)).count() as u64,
         token_count: None,
@@ -141,7 +142,7 @@ pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::
         kept_accounts: None,
     };
     shown.kept_accounts = Some(kept_accounts(&request, &has.kept_accounts).await);
-    if may("core.user.edit") {
+    if may(CorePermission::UserEdit) {
         shown.token_count = Some(has.tokens.len() as u64);
         shown.issued_tokens = Some(issued_tokens(&request, &has.issued_tokens).await);
     }
@@ -187,7 +188,7 @@ pub(crate) async fn offboard(
     request: AuthenticatedRequest,
     body: Body<dto::OffboardRequest>,
 ) -> ApiResult<dto::User> {
-    let user = path_user(&request, "core.user.read")?;
+    let user = path_user(&request, CorePermission::UserRead)?;
     let dto::OffboardRequest { successor, delete, keep_issued_tokens } = body.value;
     let find = |name: String| {
         request.find_user(&name).ok_or_else(|| Problem::no_such("user", &name).with_field("successor"))

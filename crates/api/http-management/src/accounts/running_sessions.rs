@@ -3,7 +3,7 @@
 use charter_api_types as dto;
 use charter_commands::{Code, Refusal};
 use charter_control::{Credential, SignInMethod};
-use charter_events::{Hash, Scope, SessionId, UserId};
+use charter_events::{CorePermission, Hash, Scope, SessionId, UserId};
 use charter_http_core::{
     body::NoBody,
     describe,
@@ -82,7 +82,7 @@ pub(crate) async fn end_for_everyone(request: AuthenticatedRequest, body: NoBody
 
 /// Returns the user of the path. Sessions show where a user works, so only a caller who may end them sees them.
 fn path_user(request: &AuthenticatedRequest) -> Result<UserId, Problem> {
-    request.require("core.user.edit", Scope::Global)?;
+    request.require(CorePermission::UserEdit, Scope::Global)?;
     let user = request.find_user(request.path_param("id")).ok_or_else(Problem::not_found)?;
     let is_protected = user != request.user && request.policy.is_or_will_be_administrator(user, request.now);
     if is_protected && !request.policy.is_administrator(request.user, request.now) {

@@ -3,7 +3,7 @@
 use super::running_sessions::began_by;
 use charter_api_types as dto;
 use charter_control::{SignInEntry, SignInOutcome, SignInProof, SignInQuery};
-use charter_events::{Scope, UserId};
+use charter_events::{CorePermission, Scope, UserId};
 use charter_http::views::lists::filters;
 use charter_http_core::{
     describe, names_of,
@@ -11,7 +11,6 @@ use charter_http_core::{
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
-    rule::READ_HISTORY,
     views::UserNames,
 };
 
@@ -27,7 +26,7 @@ pub(crate) const USER: Parameter =
 #[describe(operation_id = "sign_ins", tag = "history",
     responses((status = 200, description = "One page of sign-ins", body = dto::SignInList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::SignInList> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let user = match request.params.text(USER) {
         None => None,
         // A caller who may not know which users exist gets an empty list.

@@ -3,7 +3,7 @@
 use crate::views::UserNames;
 use charter_api_types as dto;
 use charter_control::{IssuedToken, NewToken, SecretText, TokenInfo};
-use charter_events::{Hash, Scope, TokenId, UserId};
+use charter_events::{CorePermission, Hash, Scope, TokenId, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
     describe,
@@ -94,7 +94,7 @@ pub(crate) async fn revoke_for_user(request: AuthenticatedRequest, body: NoBody)
 
 /// Returns the user of the path. Without the permission the result is 403, whether or not the user exists.
 fn path_user(request: &AuthenticatedRequest) -> Result<UserId, Problem> {
-    request.require("core.user.edit", Scope::Global)?;
+    request.require(CorePermission::UserEdit, Scope::Global)?;
     request.find_user(request.path_param("id")).ok_or_else(Problem::not_found)
 }
 
@@ -108,7 +108,7 @@ async fn list_tokens(request: &AuthenticatedRequest, user: UserId) -> ApiResult<
 
 /// Returns the names of the users who created tokens for others. It is empty if the caller may not read users.
 async fn maker_names(request: &AuthenticatedRequest, users: impl IntoIterator<Item = UserId>) -> UserNames {
-    if request.has_core_permission_now("core.user.read") {
+    if request.has_core_permission_now(CorePermission::UserRead) {
         UserNames::of(request, users).await
     } else {
         UserNames::default()

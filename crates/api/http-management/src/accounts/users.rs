@@ -9,7 +9,7 @@ use charter_commands::{
     CancelDeletion, Command, ConfirmIdentity, ReactivateUser, ScheduleDeletion, SuspendUser,
 };
 use charter_control::{IssuedResetLink, NewUser, ProfilePatch, SecretText};
-use charter_events::{Hash, Offset, Profile, Scope, UserId, UserKind};
+use charter_events::{CorePermission, Hash, Offset, Profile, Scope, UserId, UserKind};
 use charter_http::views::lists::search::{self, ADMINISTRATOR, GROUP, KIND, STATUS};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
@@ -30,7 +30,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserLi
     if request.integration().is_some() {
         return own_resources::users(&request).await;
     }
-    request.require("core.user.read", Scope::Global)?;
+    request.require(CorePermission::UserRead, Scope::Global)?;
     let page = request.page_from_query()?;
     let filters = [KIND, STATUS, GROUP, ADMINISTRATOR];
     let mut total = None;
@@ -42,7 +42,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserLi
         page.take_page(request.policy.users_after(page.after()), |user| user.position)
     };
     // The log, which is all that a historical request needs, does not show profiles.
-    let items = if request.has_core_permission_now("core.user.read") {
+    let items = if request.has_core_permission_now(CorePermission::UserRead) {
         let names = UserNames::of(&request, views.iter().map(|view| view.id)).await;
         views.iter().map(|view| views::user(&request, view, &names)).collect()
     } else {
@@ -90,7 +90,7 @@ pub(crate) async fn create(
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The user", body = dto::User)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::User> {
-    request.require_for_directory("core.user.read")?;
+    request.require_for_directory(CorePermission::UserRead)?;
     let name = request.path_param("id");
     let id =
         request.find_user(name).or_else(|| by_login_name(&request, name)).ok_or_else(Problem::not_found)?;
@@ -107,7 +107,7 @@ pub(crate) async fn patch(
     request: AuthenticatedRequest,
     body: Patch<dto::UserPatch>,
 ) -> ApiResult<dto::User> {
-    let id = path_user(&request, "core.user.edit")?;
+    let id = path_user(&request, CorePermission::UserEdit)?;
     let Patch { value, hash } = body;
     let patch = ProfilePatch {
         kind: value.kind,
@@ -134,7 +134,7 @@ pub(crate) async fn patch(
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn suspend(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
-    let user = path_user(&request, "core.user.suspend")?;
+    let user = path_user(&request, CorePermission::UserSuspend)?;
     submit_change(&request, user, SuspendUser { user }, body.hash).await
 }
 
@@ -143,7 +143,7 @@ pub(crate) async fn suspend(request: AuthenticatedRequest, body: NoBody) -> ApiR
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn reactivate(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
-    let user = path_user(&request, "core.user.suspend")?;
+    let user = path_user(&request, CorePermission::UserSuspend)?;
     require_may_bring_back(&request, user).await?;
     submit_change(&request, user, ReactivateUser { user }, body.hash).await
 }
@@ -159,7 +159,7 @@ pub(crate) async fn schedule_deletion(
     request: AuthenticatedRequest,
     body: Body<dto::ScheduleDeletionRequest>,
 ) -> ApiResult<dto::User> {
-    let user = path_user(&request, "core.user.delete")?;
+    let user = path_user(&request, CorePermission::UserDelete)?;
     let erase_at =
         body.value.erase_at.unwrap_or_else(|| request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS));
     submit_change(&request, user, ScheduleDeletion { user, erase_at }, body.hash).await
@@ -172,7 +172,7 @@ pub(crate) async fn schedule_deletion(
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn restore(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
-    let user = path_user(&request, "core.user.delete")?;
+    let user = path_user(&request, CorePermission::UserDelete)?;
     require_may_bring_back(&request, user).await?;
     submit_change(&request, user, CancelDeletion { user }, body.hash).await
 }
@@ -187,7 +187,7 @@ pub(crate) async fn credential_reset(
     request: AuthenticatedRequest,
     body: Body<dto::CredentialResetRequest>,
 ) -> ApiResult<()> {
-    let id = path_user(&request, "core.user.edit")?;
+    let id = path_user(&request, CorePermission::UserEdit)?;
     let password = SecretText::new(body.value.password.expose());
     let meta = request.begin_command(body.hash).await?;
     let receipt =
@@ -206,7 +206,7 @@ pub(crate) async fn link_identity(
     request: AuthenticatedRequest,
     body: Body<dto::Identity>,
 ) -> ApiResult<dto::User> {
-    let id = path_user(&request, "core.user.edit")?;
+    let id = path_user(&request, CorePermission::UserEdit)?;
     let Body { value, hash } = body;
     let caller = request.caller.clone();
     let meta = request.begin_command(hash).await?;
@@ -221,7 +221,7 @@ pub(crate) async fn link_identity(
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 204, description = "The user has no linked identity")))]
 pub(crate) async fn unlink_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let id = path_user(&request, "core.user.edit")?;
+    let id = path_user(&request, CorePermission::UserEdit)?;
     let caller = request.caller.clone();
     let meta = request.begin_command(body.hash).await?;
     let receipt = request.app.control.accounts().set_identity(caller, id, None, meta).await?;
@@ -236,7 +236,7 @@ pub(crate) async fn unlink_identity(request: AuthenticatedRequest, body: NoBody)
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
-    let user = path_user(&request, "core.user.edit")?;
+    let user = path_user(&request, CorePermission::UserEdit)?;
     submit_change(&request, user, ConfirmIdentity { user }, body.hash).await
 }
 
@@ -252,7 +252,7 @@ pub(crate) async fn send_reset_link(
     request: AuthenticatedRequest,
     body: NoBody,
 ) -> ApiResult<dto::ResetLink> {
-    let id = path_user(&request, "core.user.edit")?;
+    let id = path_user(&request, CorePermission::UserEdit)?;
     let meta = request.begin_command(body.hash).await?;
     let IssuedResetLink { user, expires_at, link, receipt } =
         request.app.control.accounts().send_reset_link(request.caller.clone(), id, meta).await?;
@@ -268,8 +268,11 @@ pub(crate) async fn send_reset_link(
 }
 
 /// Returns the user of the path. Without the permission the result is 403, whether or not the user exists.
-pub(crate) fn path_user(request: &AuthenticatedRequest, key: &str) -> Result<UserId, Problem> {
-    request.require_for_directory(key)?;
+pub(crate) fn path_user(
+    request: &AuthenticatedRequest,
+    permission: CorePermission,
+) -> Result<UserId, Problem> {
+    request.require_for_directory(permission)?;
     request.find_user(request.path_param("id")).ok_or_else(Problem::not_found)
 }
 
@@ -324,7 +327,7 @@ async fn user_after(
 /// may not read users, only see the id and the status. Names are encrypted in the log, so reading it reveals none.
 async fn user_details(request: &AuthenticatedRequest, id: UserId) -> Result<(dto::User, Offset), Problem> {
     let view = request.policy.user(id).ok_or_else(Problem::not_found)?;
-    if !request.has_core_permission_now("core.user.read") && !request.is_own_user(id) {
+    if !request.has_core_permission_now(CorePermission::UserRead) && !request.is_own_user(id) {
         return Ok((views::user_without_profile(&view), view.changed_at));
     }
     let policy = &request.policy;
@@ -346,7 +349,7 @@ async fn user_details(request: &AuthenticatedRequest, id: UserId) -> Result<(dto
         let [password, identity, email] = setters.map(|by| by.map(|by| names.user(by)));
         user.set_by = Some(dto::SetBy { password, identity, email });
     }
-    if request.has_core_permission("core.group.read", Scope::Global) || request.is_own_user(id) {
+    if request.has_core_permission(CorePermission::GroupRead, Scope::Global) || request.is_own_user(id) {
         let groups = request
             .policy
             .groups_of(id)

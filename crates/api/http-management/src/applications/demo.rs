@@ -2,7 +2,7 @@
 
 use charter_api_types as dto;
 use charter_demo::Company;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     describe,
     problem::Problem,
@@ -17,7 +17,7 @@ use charter_http_core::{
 #[describe(operation_id = "demo_company", tag = "first run",
     responses((status = 200, description = "The requests", body = dto::DemoPlan)))]
 pub(crate) async fn company(request: AuthenticatedRequest) -> ApiResult<dto::DemoPlan> {
-    request.require("core.module.install", Scope::Global)?;
+    request.require(CorePermission::ModuleInstall, Scope::Global)?;
     let company = Company::new().map_err(|error| {
         tracing::error!(%error, "the description of the company can't be read");
         Problem::internal()

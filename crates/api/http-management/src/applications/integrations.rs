@@ -5,7 +5,7 @@ use crate::views::{self, UserNames};
 use charter_api_types as dto;
 use charter_commands::{ChangeIntegration, Code, DEFAULT_QUOTA, RemoveIntegration};
 use charter_control::NewIntegration;
-use charter_events::{GroupId, IntegrationCounts, Namespace, Scope, UserId};
+use charter_events::{CorePermission, GroupId, IntegrationCounts, Namespace, Scope, UserId};
 use charter_http_core::{
     body::{Body, Patch},
     codes, describe,
@@ -19,7 +19,7 @@ use charter_policy::Integration;
 #[describe(operation_id = "list_integrations", tag = "integrations",
     responses((status = 200, description = "All integrations, at most 1,000", body = dto::List<dto::Integration>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Integration>> {
-    request.require("core.module.read", Scope::Global)?;
+    request.require(CorePermission::ModuleRead, Scope::Global)?;
     let mut all: Vec<&Integration> = request.policy.integrations().collect();
     all.sort_by(|one, other| one.name.cmp(&other.name));
     let names = UserNames::of(&request, all.iter().map(|integration| integration.service)).await;
@@ -38,7 +38,7 @@ pub(crate) async fn create(
     request: AuthenticatedRequest,
     body: Body<dto::IntegrationCreate>,
 ) -> ApiResult<dto::IntegrationCreated> {
-    request.require("core.module.install", Scope::Global)?;
+    request.require(CorePermission::ModuleInstall, Scope::Global)?;
     let dto::IntegrationCreate { name, folder, catalog, acts_for, quota } = body.value;
     if catalog.namespace.as_ref().is_some_and(|namespace| *namespace != name) {
         let detail = "must be the name of the integration";
@@ -69,7 +69,7 @@ pub(crate) async fn create(
     params(("name" = String, Path, description = "The integration's name")),
     responses((status = 200, description = "The integration", body = dto::Integration)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Integration> {
-    let name = path_name(&request, "core.module.read")?;
+    let name = path_name(&request, CorePermission::ModuleRead)?;
     respond_with(&request, &name).await
 }
 
@@ -84,7 +84,7 @@ pub(crate) async fn patch(
     request: AuthenticatedRequest,
     body: Patch<dto::IntegrationPatch>,
 ) -> ApiResult<dto::Integration> {
-    let name = path_name(&request, "core.module.install")?;
+    let name = path_name(&request, CorePermission::ModuleInstall)?;
     let present = request.policy.integration(name.as_str()).ok_or_else(Problem::not_found)?;
     let command = ChangeIntegration {
         name: name.clone(),
@@ -109,7 +109,7 @@ pub(crate) async fn remove(
     request: AuthenticatedRequest,
     body: Body<dto::IntegrationRemove>,
 ) -> ApiResult<dto::IntegrationRemoval> {
-    let name = path_name(&request, "core.module.uninstall")?;
+    let name = path_name(&request, CorePermission::ModuleUninstall)?;
     let command = RemoveIntegration { name: name.clone(), previewed_at: body.value.policy_version };
     if body.value.name != name.as_str() {
         // A name that does not exist is reported as such, whatever was typed.
@@ -126,14 +126,14 @@ pub(crate) async fn remove(
 }
 
 /// Returns the name in the path. Without the permission the result is 403, whether or not the integration exists.
-fn path_name(request: &AuthenticatedRequest, key: &str) -> Result<Namespace, Problem> {
-    request.require(key, Scope::Global)?;
+fn path_name(request: &AuthenticatedRequest, permission: CorePermission) -> Result<Namespace, Problem> {
+    request.require(permission, Scope::Global)?;
     request.path_param("name").parse().map_err(|_| Problem::not_found())
 }
 
 fn groups(request: &AuthenticatedRequest, names: &[String]) -> Result<Vec<GroupId>, Problem> {
     if !names.is_empty() {
-        request.require("core.group.read", Scope::Global)?;
+        request.require(CorePermission::GroupRead, Scope::Global)?;
     }
     let find = |text: &String| {
         let name = text.strip_prefix("group:").unwrap_or(text);

@@ -4,8 +4,8 @@ use crate::{revision::with_revision, views};
 use charter_api_types as dto;
 use charter_commands::{ApplyCatalog, Code, RemoveNamespace};
 use charter_events::{
-    AliasDefinition, DisplayName, Namespace, ObjectType, ObjectTypeDefinition, PermissionDefinition, Scope,
-    names::ANY_TYPE,
+    AliasDefinition, CorePermission, DisplayName, Namespace, ObjectType, ObjectTypeDefinition,
+    PermissionDefinition, Scope, names::ANY_TYPE,
 };
 use charter_http::views::lists::filters;
 use charter_http_core::{
@@ -39,7 +39,7 @@ pub(crate) const SCOPE: Parameter = Parameter::one_of(
 #[describe(operation_id = "list_permissions", tag = "catalog",
     responses((status = 200, description = "One page of permissions, or the whole tree", body = dto::Permissions)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Permissions> {
-    request.require("core.permission.read", Scope::Global)?;
+    request.require(CorePermission::PermissionRead, Scope::Global)?;
     let shape = request.params.one_of(SHAPE)?;
     let page = request.page_from_query()?;
     let found = matching(&request)?;

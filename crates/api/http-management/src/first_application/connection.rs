@@ -2,7 +2,7 @@
 
 use super::snippets::Example;
 use charter_api_types as dto;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     describe,
     problem::Problem,
@@ -13,7 +13,8 @@ use charter_http_core::{
 use charter_policy::{Caller, Integration};
 
 /// A refusal repeats what the application has sent, which may name any of its objects and users.
-const NEEDED_PERMISSIONS: [&str; 3] = ["core.module.read", "core.audit.read", "core.user.read"];
+const NEEDED_PERMISSIONS: [CorePermission; 3] =
+    [CorePermission::ModuleRead, CorePermission::AuditRead, CorePermission::UserRead];
 
 /// Returns the last check and the last refusal of an integration, and programs that send a first check.
 ///

@@ -1,7 +1,7 @@
 //! Makes a catalog and three roles from the name of an application and its kinds of things.
 
 use charter_api_types as dto;
-use charter_events::{InvalidName, Pattern, PermissionKey, RoleScope, Scope};
+use charter_events::{CorePermission, InvalidName, Pattern, PermissionKey, RoleScope, Scope};
 use charter_http_core::{
     body::Body,
     codes::{self, Code},
@@ -16,9 +16,14 @@ const TYPES_MAX: usize = 20;
 const ACTIONS_MAX: usize = 20;
 const NAME_BYTES_MAX: usize = 40;
 const ACTIONS_OF_EVERY_TYPE: [&str; 3] = ["read", "create", "manage"];
-const SEE_FOLDERS: &str = "core.folder.read";
-const ORGANIZE_AND_SHARE: [&str; 5] =
-    ["core.folder.create", "core.folder.manage", "core.object.move", "core.grant.read", "core.grant.manage"];
+const SEE_FOLDERS: &str = CorePermission::FolderRead.as_str();
+const ORGANIZE_AND_SHARE: [&str; 5] = [
+    CorePermission::FolderCreate.as_str(),
+    CorePermission::FolderManage.as_str(),
+    CorePermission::ObjectMove.as_str(),
+    CorePermission::GrantRead.as_str(),
+    CorePermission::GrantManage.as_str(),
+];
 
 /// Proposes a catalog and roles for a new application.
 ///
@@ -31,7 +36,7 @@ pub(crate) async fn propose(
     request: AuthenticatedRequest,
     body: Body<dto::ApplicationDescription>,
 ) -> ApiResult<dto::ApplicationDraft> {
-    request.require("core.module.install", Scope::Global)?;
+    request.require(CorePermission::ModuleInstall, Scope::Global)?;
     let draft = draft(body.value)?;
     require_unused(&request, &draft.name)?;
     Ok(ApiResponse::ok(request.policy.version(), draft))

@@ -9,8 +9,8 @@ use super::{
 use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};
 use charter_events::{
-    EVENT_TYPES, GroupId, Namespace, ObjectReference, Offset, Profile, Scope, SubjectReference, UserId,
-    unicode::search_key,
+    CorePermission, EVENT_TYPES, GroupId, Namespace, ObjectReference, Offset, Profile, Scope,
+    SubjectReference, UserId, unicode::search_key,
 };
 use charter_http::views::lists::{filters, search::TEXT};
 use charter_http_core::{
@@ -20,7 +20,6 @@ use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
-    rule::READ_HISTORY,
 };
 use charter_policy::Position;
 use charter_store::{
@@ -172,7 +171,9 @@ async fn inherited_history(
     if !request.params.is_true(INHERITED)? {
         return Ok(None);
     }
-    request.require(READ_HISTORY, Scope::Global).map_err(|problem| problem.with_field("inherited"))?;
+    request
+        .require(CorePermission::AuditRead, Scope::Global)
+        .map_err(|problem| problem.with_field("inherited"))?;
     let object = object.ok_or_else(|| Problem::invalid_parameter(INHERITED.name, "needs `object`"))?;
     InheritedHistory::of(request, object).await.map(Some)
 }
@@ -182,14 +183,14 @@ async fn inherited_history(
 ///
 /// Callers who may read all entries can also name a deleted object by its id.
 fn object_filter(request: &AuthenticatedRequest) -> Result<(Option<Uuid>, bool), Problem> {
-    let may_read_all = request.has_core_permission(READ_HISTORY, Scope::Global);
+    let may_read_all = request.has_core_permission(CorePermission::AuditRead, Scope::Global);
     let Some(text) = request.params.text(OBJECT) else {
-        request.require(READ_HISTORY, Scope::Global)?;
+        request.require(CorePermission::AuditRead, Scope::Global)?;
         return Ok((None, may_read_all));
     };
-    match request.object_ref(text, "object", &RequiredPermission::Core(READ_HISTORY)) {
+    match request.object_ref(text, "object", &RequiredPermission::Core(CorePermission::AuditRead)) {
         Ok(id) => {
-            request.require(READ_HISTORY, Scope::Object(id))?;
+            request.require(CorePermission::AuditRead, Scope::Object(id))?;
             Ok((Some(id.as_uuid()), may_read_all))
         }
         Err(problem) if may_read_all => {
@@ -331,7 +332,9 @@ async fn text_filters(
 ) -> Result<Vec<Vec<Filter>>, Problem> {
     let Some(text) = request.params.text(TEXT) else { return Ok(vec![Vec::new()]) };
     if !may_read_all {
-        request.require(READ_HISTORY, Scope::Global).map_err(|problem| problem.with_field("q"))?;
+        request
+            .require(CorePermission::AuditRead, Scope::Global)
+            .map_err(|problem| problem.with_field("q"))?;
     }
     if !(1..=SEARCH_CHARS_MAX).contains(&text.chars().count()) {
         return Err(Problem::invalid_parameter(

@@ -2,10 +2,11 @@
 
 use charter_api_types as dto;
 use charter_commands::{Purpose, RecordedReason};
-use charter_events::{CommandId, GrantId, GroupId, ObjectId, Offset, RoleId, Scope, Timestamp, UserId};
+use charter_events::{
+    CommandId, CorePermission, GrantId, GroupId, ObjectId, Offset, RoleId, Scope, Timestamp, UserId,
+};
 use charter_http_core::{
     request_context::AuthenticatedRequest,
-    rule::READ_HISTORY,
     views::{UserNames, object_path},
 };
 use charter_policy::ObjectView;
@@ -131,7 +132,7 @@ fn entry(
             let is_known = |view: &ObjectView<'_>| {
                 may_read_all
                     || request.can_see(view)
-                    || request.has_core_permission(READ_HISTORY, Scope::Object(view.id))
+                    || request.has_core_permission(CorePermission::AuditRead, Scope::Object(view.id))
             };
             let view = request.policy.object(ObjectId::new(id)).filter(is_known);
             let now = view.map(|it| {

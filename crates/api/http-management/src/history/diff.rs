@@ -3,16 +3,15 @@
 use crate::views::{self, SummaryPage, SummaryRequest, UserNames, access_summary, require_in_catalog};
 use charter_api_types as dto;
 use charter_control::HistoricalPolicy;
-use charter_events::{PermissionKey, Scope};
+use charter_events::{CorePermission, PermissionKey, Scope};
 use charter_http::views::BeforeAndAfter;
 use charter_http_core::{
     codes::error_codes,
     describe,
     parameter::Parameter,
     problem::Problem,
-    request_context::{AuthenticatedRequest, RequiredPermission, core_key},
+    request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
-    rule::READ_HISTORY,
 };
 use charter_policy::{AccessControl, DiffBound, DiffFilter, DiffRow};
 use charter_store::as_of::{AsOf, InvalidAsOf};
@@ -84,7 +83,7 @@ pub(crate) const NAMES: Parameter = Parameter::number(
 #[describe(operation_id = "diff", tag = "history",
     responses((status = 200, description = "All changes", body = dto::DiffResponse)))]
 pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffResponse> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let rows_max = request.params.number::<usize>(ROWS)?.unwrap_or(DIFF_ROWS_DEFAULT);
     if rows_max > DIFF_ROWS_MAX {
         return Err(Problem::invalid_parameter(ROWS.name, format!("must be 0 to {DIFF_ROWS_MAX}")));
@@ -130,7 +129,7 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffRe
 async fn require_still_allowed(request: &AuthenticatedRequest) -> Result<(), Problem> {
     let control = &request.app.control;
     let policy = control.policy();
-    policy.at(control.now()).require(&request.caller, &core_key(READ_HISTORY)?, Scope::Global)?;
+    policy.at(control.now()).require(&request.caller, CorePermission::AuditRead.key(), Scope::Global)?;
     if control.accounts().is_still_valid(&request.authenticated).await {
         Ok(())
     } else {

@@ -7,18 +7,16 @@ use super::{
 };
 use charter_api_types as dto;
 use charter_commands::Code;
-use charter_events::{ObjectId, Scope};
+use charter_events::{CorePermission, ObjectId, Scope};
 use charter_http_core::{
     describe, filtered_page,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
-    rule::READ_HISTORY,
 };
 use charter_policy::Position;
 use charter_store::Filter;
 
-const READ_GRANTS: &str = "core.grant.read";
 /// The other areas, such as reviews and escalations, have readers of their own.
 const AREAS: [&str; 6] = ["ceiling.", "grant.", "group.", "home.", "object.", "role."];
 
@@ -35,7 +33,9 @@ filtered_page!(HomeHistory of dto::AuditEntry as HomeHistory);
     params(("id" = String, Path, description = "The id or external id of the folder")),
     responses((status = 200, description = "One page of entries", body = HomeHistory)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<HomeHistory> {
-    let home = request.object("folder", request.path_param("id"), &RequiredPermission::Core(READ_GRANTS))?.id;
+    let home = request
+        .object("folder", request.path_param("id"), &RequiredPermission::Core(CorePermission::GrantRead))?
+        .id;
     require_reader(&request, home)?;
     let page = request.page_from_query()?;
     if !request.policy.is_home(home) {
@@ -60,12 +60,13 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<HomeHistory
 }
 
 /// Returns the permission that shows the history of an object. An integration can't grant `core.audit.read`.
-fn object_key(request: &AuthenticatedRequest) -> &'static str {
-    if request.integration().is_some() { READ_GRANTS } else { READ_HISTORY }
+fn object_key(request: &AuthenticatedRequest) -> CorePermission {
+    if request.integration().is_some() { CorePermission::GrantRead } else { CorePermission::AuditRead }
 }
 
 fn require_reader(request: &AuthenticatedRequest, home: ObjectId) -> Result<(), Problem> {
-    let needed = [READ_GRANTS, "core.group.read", "core.role.read", object_key(request)];
+    let needed =
+        [CorePermission::GrantRead, CorePermission::GroupRead, CorePermission::RoleRead, object_key(request)];
     needed.into_iter().try_for_each(|key| request.require(key, Scope::Object(home)))
 }
 

@@ -6,10 +6,10 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use charter_control::TreeError;
-use charter_events::{Offset, Scope};
+use charter_events::{CorePermission, Offset, Scope};
 use charter_http_core::{
     codes, describe, parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest,
-    response::POLICY_VERSION, rule::READ_HISTORY,
+    response::POLICY_VERSION,
 };
 use charter_transparency::TileId;
 
@@ -32,7 +32,7 @@ fn respond(request: &AuthenticatedRequest, kind: &'static str, body: impl IntoRe
     responses((status = 200, description = "The checkpoint as a signed note",
                body = String, content_type = "text/plain")))]
 pub(crate) async fn checkpoint(request: AuthenticatedRequest) -> Result<Response, Problem> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let signed = request.app.control.transparency_log().checkpoint()?;
     Ok(respond(&request, TEXT, signed.note.to_string()))
 }
@@ -48,7 +48,7 @@ pub(crate) async fn checkpoint(request: AuthenticatedRequest) -> Result<Response
             description = "The path, such as `0/x001/067` or `entries/000.p/12`, with plain slashes")),
     responses((status = 200, description = "Hashes or entries", content_type = "application/octet-stream")))]
 pub(crate) async fn tile(request: AuthenticatedRequest) -> Result<Response, Problem> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let tile: TileId = request.path_param("tile").parse().map_err(|_| Problem::not_found())?;
     let bytes = request.app.control.transparency_log().tile(tile).await?;
     Ok(respond(&request, "application/octet-stream", bytes))
@@ -62,7 +62,7 @@ pub(crate) async fn tile(request: AuthenticatedRequest) -> Result<Response, Prob
 #[describe(operation_id = "log_proof", tag = "history",
     responses((status = 200, description = "The proof", body = String, content_type = "text/plain")))]
 pub(crate) async fn proof(request: AuthenticatedRequest) -> Result<Response, Problem> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let offset =
         request.params.number::<u64>(OFFSET)?.and_then(Offset::new).filter(|offset| *offset > Offset::ZERO);
     let offset =

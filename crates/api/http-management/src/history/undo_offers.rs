@@ -8,8 +8,10 @@ use charter_commands::{
     history::{EarlierState, ListedCommand, ListedEvent},
 };
 use charter_control::UndoError;
-use charter_events::{Content, GroupId, ObjectId, Offset, RoleId, Scope, StoredEvent, Subject, UserId};
-use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest, rule::READ_HISTORY};
+use charter_events::{
+    Content, CorePermission, GroupId, ObjectId, Offset, RoleId, Scope, StoredEvent, Subject, UserId,
+};
+use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 use charter_tables::Row;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
@@ -24,7 +26,7 @@ pub(crate) async fn mark(
     rows: &[Row],
     entries: &mut [AuditEntry],
 ) -> Result<(), Problem> {
-    if !request.has_core_permission(READ_HISTORY, Scope::Global) {
+    if !request.has_core_permission(CorePermission::AuditRead, Scope::Global) {
         return Ok(());
     }
     let mut offered: BTreeSet<Offset> = BTreeSet::new();

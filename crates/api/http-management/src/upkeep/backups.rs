@@ -4,7 +4,7 @@
 use super::views;
 use charter_api_types as dto;
 use charter_control::ProofDemand;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     body::NoBody,
     describe,
@@ -19,7 +19,7 @@ use charter_http_core::{
 #[describe(operation_id = "create_backup", tag = "operations",
     responses((status = 202, description = "The operation that was started", body = dto::Operation)))]
 pub(crate) async fn create(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::Operation> {
-    request.require("core.backup.create", Scope::Global)?;
+    request.require(CorePermission::BackupCreate, Scope::Global)?;
     request.app.control.accounts().require_proof(&request.authenticated, ProofDemand::Backup)?;
     let meta = request.begin_command(body.hash).await?;
     let operation = request.app.control.start_backup(Some(request.user), meta).await?;

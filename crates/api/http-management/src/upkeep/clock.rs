@@ -2,7 +2,7 @@
 
 use charter_api_types as dto;
 use charter_control::ControlPlane;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     body::NoBody,
     describe,
@@ -14,7 +14,7 @@ use charter_http_core::{
 #[describe(operation_id = "get_clock", tag = "operations",
     responses((status = 200, description = "Both times, and why they differ", body = dto::ClockState)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ClockState> {
-    request.require("core.projection.read", Scope::Global)?;
+    request.require(CorePermission::ProjectionRead, Scope::Global)?;
     Ok(ApiResponse::ok(request.policy.version(), state(&request.app.control)))
 }
 

@@ -4,7 +4,7 @@
 use super::views;
 use charter_api_types as dto;
 use charter_control::BACKUP_OPERATION;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     body::NoBody,
     describe,
@@ -24,7 +24,7 @@ use uuid::Uuid;
                body = dto::List<dto::Operation>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Operation>> {
     if !KINDS.iter().flat_map(|kind| keys(kind)).any(|key| request.has_core_permission(key, Scope::Global)) {
-        request.require("core.projection.read", Scope::Global)?;
+        request.require(CorePermission::ProjectionRead, Scope::Global)?;
     }
     let all = request.app.control.operations().list().await?.into_iter().filter(|one| can_see(&request, one));
     let items = all.map(views::operation).collect();
@@ -70,11 +70,11 @@ pub(crate) async fn resume(request: AuthenticatedRequest, _body: NoBody) -> ApiR
 const KINDS: [&str; 2] = ["projection.rebuild", BACKUP_OPERATION];
 
 /// Returns the permissions to read and to start operations of a kind.
-fn keys(kind: &str) -> [&'static str; 2] {
+fn keys(kind: &str) -> [CorePermission; 2] {
     if kind.starts_with("projection.") {
-        ["core.projection.read", "core.projection.rebuild"]
+        [CorePermission::ProjectionRead, CorePermission::ProjectionRebuild]
     } else {
-        ["core.backup.create", "core.backup.create"]
+        [CorePermission::BackupCreate, CorePermission::BackupCreate]
     }
 }
 

@@ -3,7 +3,7 @@
 use super::views;
 use charter_api_types as dto;
 use charter_control::{OnBuilt, ProjectionError};
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     body::{Body, NoBody},
     codes::error_codes,
@@ -25,7 +25,7 @@ error_codes! {
 #[describe(operation_id = "list_projections", tag = "operations",
     responses((status = 200, description = "All projections", body = dto::List<dto::Projection>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Projection>> {
-    request.require("core.projection.read", Scope::Global)?;
+    request.require(CorePermission::ProjectionRead, Scope::Global)?;
     let items =
         request.app.control.projector().projections().await?.into_iter().map(views::projection).collect();
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
@@ -113,7 +113,7 @@ pub(crate) async fn skip(
     request: AuthenticatedRequest,
     body: Body<dto::SkipRequest>,
 ) -> ApiResult<dto::Projection> {
-    request.require("core.projection.rebuild", Scope::Global)?;
+    request.require(CorePermission::ProjectionRebuild, Scope::Global)?;
     let control = &request.app.control;
     let name = request.path_param("name");
     let meta = request.begin_command(body.hash).await?;
@@ -124,7 +124,7 @@ pub(crate) async fn skip(
 /// Requires the permission to rebuild projections, and a credential that is still valid. These requests are no
 /// commands, which would be checked again before they take effect.
 async fn require_rebuild_permission(request: &AuthenticatedRequest) -> Result<(), Problem> {
-    request.require("core.projection.rebuild", Scope::Global)?;
+    request.require(CorePermission::ProjectionRebuild, Scope::Global)?;
     if request.app.control.accounts().is_still_valid(&request.authenticated).await {
         Ok(())
     } else {

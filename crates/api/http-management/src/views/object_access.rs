@@ -3,7 +3,7 @@
 
 use crate::views::{UserNames, as_user, grant, object_ref, subject_ref};
 use charter_api_types as dto;
-use charter_events::{Scope, Subject};
+use charter_events::{CorePermission, Scope, Subject};
 use charter_http::views::access::{
     eligible_access,
     reach::{evaluated_scopes, reaches_object, scope_chain},
@@ -60,7 +60,7 @@ pub(crate) async fn object_access(
 fn hidden_grants(request: &AuthenticatedRequest, object: &ObjectView<'_>) -> usize {
     let hidden = scope_chain(request, object)
         .into_iter()
-        .filter(|(_, scope)| !request.has_core_permission("core.grant.read", *scope));
+        .filter(|(_, scope)| !request.has_core_permission(CorePermission::GrantRead, *scope));
     hidden
         .map(|(level, scope)| {
             request.policy.grants_at(scope).filter(|view| reaches_object(view, level, object)).count()
@@ -91,7 +91,7 @@ fn entries<'a>(
     let wanted = wanted_subjects(request, object, only);
     let mut found: Vec<Entry<'a>> = Vec::new();
     for (level, scope) in scope_chain(request, object) {
-        if level < page.start.part || !request.has_core_permission("core.grant.read", scope) {
+        if level < page.start.part || !request.has_core_permission(CorePermission::GrantRead, scope) {
             continue;
         }
         let after = if level == page.start.part { page.after() } else { None };
@@ -120,8 +120,9 @@ fn entries<'a>(
 /// subject without a listed grant, and which grants reach a user through groups.
 fn may_inspect(request: &AuthenticatedRequest, object: &ObjectView<'_>) -> bool {
     let has = |key| request.has_core_permission(key, Scope::Object(object.id));
-    has("core.decision.read")
-        && (has("core.grant.manage") || request.has_core_permission("core.user.read", Scope::Global))
+    has(CorePermission::DecisionRead)
+        && (has(CorePermission::GrantManage)
+            || request.has_core_permission(CorePermission::UserRead, Scope::Global))
 }
 
 /// Returns the subjects to report.

@@ -13,7 +13,7 @@ use axum::{
 };
 use charter_authzen as authzen;
 use charter_control::{Authenticated, ClientKey, Freshness, PreviewSlot};
-use charter_events::{Head, Offset, PermissionKey, Scope, Timestamp, UserId};
+use charter_events::{CorePermission, Head, Offset, PermissionKey, Scope, Timestamp, UserId};
 use charter_http_core::{
     app::App,
     codes,
@@ -22,10 +22,10 @@ use charter_http_core::{
     problem::Problem,
     query_params::Params,
     rate_limit::RateLimitStatus,
-    request_context::{AuthenticatedRequest, RequestContext, RequiredPermission, core_key, single_header},
+    request_context::{AuthenticatedRequest, RequestContext, RequiredPermission, single_header},
     response::POLICY_VERSION,
     route::HandlerFn,
-    rule::{Gate, Mark, READ_HISTORY, RouteRule, TypeKey},
+    rule::{Gate, Mark, RouteRule, TypeKey},
 };
 use charter_policy::{AccessControl, Policy};
 use charter_scim as scim;
@@ -245,7 +245,7 @@ async fn resolve_as_of(request: &AuthenticatedRequest, text: &str) -> Result<Aut
         .map_err(|error: InvalidAsOf| Problem::invalid_parameter(AS_OF.name, error.to_string()))?;
     let control = &request.app.control;
     let check_access = |policy: &Policy| {
-        policy.at(control.now()).require(&request.caller, &core_key(READ_HISTORY)?, Scope::Global)?;
+        policy.at(control.now()).require(&request.caller, CorePermission::AuditRead.key(), Scope::Global)?;
         Ok::<_, Problem>(())
     };
     check_access(&request.policy)?;
@@ -285,7 +285,7 @@ fn require_route_permission(request: &AuthenticatedRequest) -> Result<(), Proble
         Gate::Public | Gate::SignedIn => Ok(()),
         // It has no grant, and only the routes that are marked for integrations.
         Gate::Key(_) if request.policy.integration_served_by(&request.caller).is_some() => Ok(()),
-        Gate::Key(key) => request.require_anywhere(&core_key(key)?),
+        Gate::Key(permission) => request.require_anywhere(permission.key()),
         Gate::TypeKey(which) => match request.object_type(request.path_param("type")) {
             Some(object_type) if request.require_anywhere(type_key(&object_type, which)).is_ok() => Ok(()),
             // A caller who may see the object may also learn which key they lack: the use case reports it.

@@ -83,7 +83,7 @@ fn answer<T>(
         let detail = format!("must have at most {BATCH_CHECKS_MAX} checks");
         return Err(Problem::invalid_member(Code::LimitExceeded, "checks", detail));
     }
-    let questions = Questions::about(request, batch.user)?;
+    let questions = Questions::about(request, batch.user);
     let objects = batch.checks.iter().filter_map(|item| item.object);
     request.policy.preload_references(objects);
     Ok(ApiResponse::ok(request.policy.version(), decide(&batch, &questions)?))

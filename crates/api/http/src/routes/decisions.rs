@@ -11,7 +11,7 @@ use crate::views::{
     },
 };
 use charter_api_types as dto;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     body::{Body, JsonBytes, parse},
     describe,
@@ -38,7 +38,7 @@ pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> Api
     if let Some((user, object)) = user.zip(object) {
         request.policy.preload_references_of_check(user, object);
     }
-    let questions = Questions::about(&request, user)?;
+    let questions = Questions::about(&request, user);
     let (subject, scope, result) = questions.evaluate(permission, object)?;
     request.remember_check(subject.user, permission, scope, &result);
     let decision = questions.to_response(&result, permission, scope);
@@ -60,7 +60,7 @@ pub(crate) async fn explain(
     let user = question.user.as_deref();
     let object = question.object.as_deref();
     let permission = &question.permission;
-    let questions = Questions::about(&request, user)?.unrecorded();
+    let questions = Questions::about(&request, user).unrecorded();
     let (subject, scope, decision) = questions.evaluate(permission, object)?;
     let shown = questions.to_response(&decision, permission, scope);
     let without_token = views::decision_without_token(&request, &decision, permission, scope);
@@ -161,7 +161,7 @@ pub(crate) async fn who_can(
         None => Scope::Global,
         Some(text) => request.object_ref(text, "object", &RequiredPermission::None).map(Scope::Object)?,
     };
-    request.require("core.decision.read", scope)?;
+    request.require(CorePermission::DecisionRead, scope)?;
     let filter = [&format!("{scope:?}"), question.permission.as_str()];
     let page = request.page_from_body(&filter, question.limit, question.cursor.as_deref())?;
     let found = who_can_details::allowed_users(&request, &question.permission, scope, page.page());

@@ -6,7 +6,7 @@ use charter_commands::{
     Code, Command, CommandBatch, IssueGrant, Purpose, RevokeGrant, SetInheritance, TransferObject,
 };
 use charter_control::{CommandError, Precondition, Request};
-use charter_events::{Content, GrantId, RoleId, Scope, Subject, UserId};
+use charter_events::{Content, CorePermission, GrantId, RoleId, Scope, Subject, UserId};
 use charter_http_core::{
     body::{Body, NoBody},
     budget::{Unfinished, run_part},
@@ -14,7 +14,7 @@ use charter_http_core::{
     describe, filtered_page,
     parameter::Parameter,
     problem::Problem,
-    request_context::{AuthenticatedRequest, RequiredPermission, core_key},
+    request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::GrantView;
@@ -33,9 +33,6 @@ const BATCH_GRANTS_MAX: usize = 400;
 const BATCH_OBJECTS_MAX: usize = 100;
 /// The most objects that one batch requires to be unchanged.
 const BATCH_UNCHANGED_MAX: usize = 1_000;
-
-/// The permission to see the grants of other users.
-const READ_GRANTS: &str = "core.grant.read";
 
 pub(super) const SUBJECT: Parameter = Parameter::text(
     "subject",
@@ -61,7 +58,8 @@ filtered_page!(GrantPage of dto::Grant as List_Grant);
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GrantPage> {
     require_token_reads_grants(&request)?;
     let page = request.page_from_query()?;
-    let find_scope = |text| request.scope_ref(text, "scope", &RequiredPermission::Core(READ_GRANTS));
+    let find_scope =
+        |text| request.scope_ref(text, "scope", &RequiredPermission::Core(CorePermission::GrantRead));
     let scope = request.params.text(SCOPE).map(find_scope).transpose()?;
     let filter = filter(&request, scope)?;
     let (views, next) = match &filter {
@@ -213,12 +211,12 @@ async fn with_warnings(
 fn object_changes(request: &AuthenticatedRequest, batch: &dto::GrantBatch) -> Result<Vec<Command>, Problem> {
     let mut commands = Vec::new();
     for change in &batch.inheritance {
-        let needs = RequiredPermission::Core("core.grant.manage");
+        let needs = RequiredPermission::Core(CorePermission::GrantManage);
         let object = request.object_ref(&change.object, "inheritance", &needs)?;
         commands.push(SetInheritance { object, inherits: change.inherits }.into());
     }
     for change in &batch.transfers {
-        let needs = RequiredPermission::Core("core.object.transfer");
+        let needs = RequiredPermission::Core(CorePermission::ObjectTransfer);
         let object = request.object_ref(&change.object, "transfers", &needs)?;
         // The command first checks whether the caller may transfer the object, and only then reports an unknown user.
         let owner = request.find_user(&change.owner).unwrap_or(UserId::UNKNOWN);
@@ -235,8 +233,12 @@ fn precondition(
 ) -> Result<Option<Precondition>, Problem> {
     let mut objects = Vec::new();
     for seen in unchanged {
-        let object = request.object_ref(&seen.object, "unchanged", &RequiredPermission::Core(READ_GRANTS))?;
-        request.require(READ_GRANTS, Scope::Object(object))?;
+        let object = request.object_ref(
+            &seen.object,
+            "unchanged",
+            &RequiredPermission::Core(CorePermission::GrantRead),
+        )?;
+        request.require(CorePermission::GrantRead, Scope::Object(object))?;
         objects.push((object, seen.changed_at, seen.grant_count as usize));
     }
     // An object that is named many times would make the writer read its grants as often.
@@ -249,7 +251,8 @@ fn precondition(
 
 /// A caller who may revoke a grant may know that it exists, even if they may not read it.
 fn may_know_to_revoke(request: &AuthenticatedRequest, view: &GrantView<'_>) -> bool {
-    views::can_see_grant(request, view) || request.has_core_permission("core.grant.manage", view.scope)
+    views::can_see_grant(request, view)
+        || request.has_core_permission(CorePermission::GrantManage, view.scope)
 }
 
 /// Returns the grant of the path. The error is the same for a grant that does not exist and one the caller may not
@@ -270,7 +273,11 @@ async fn to_response(request: &AuthenticatedRequest, view: GrantView<'_>) -> Res
 
 fn to_command(request: &AuthenticatedRequest, new: &dto::GrantCreate) -> Result<IssueGrant, Problem> {
     Ok(IssueGrant {
-        scope: request.scope_ref(&new.scope, "scope", &RequiredPermission::Core("core.grant.manage"))?,
+        scope: request.scope_ref(
+            &new.scope,
+            "scope",
+            &RequiredPermission::Core(CorePermission::GrantManage),
+        )?,
         subject: filters::resolve_subject(request, &new.subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),
         content: content(request, new)?,
         effect: new.effect.unwrap_or_default(),
@@ -307,17 +314,17 @@ pub fn content_of(
 
 /// Users need no permission to see their own grants, but a limited token must not learn what else its user has.
 fn require_token_reads_grants(request: &AuthenticatedRequest) -> Result<(), Problem> {
-    if request.as_of.is_some() || request.caller.token_allows(&core_key(READ_GRANTS)?) {
+    if request.as_of.is_some() || request.caller.token_allows(CorePermission::GrantRead.key()) {
         return Ok(());
     }
-    Err(Problem::token_too_narrow(READ_GRANTS))
+    Err(Problem::token_too_narrow(CorePermission::GrantRead.as_str()))
 }
 
 /// Whether the caller sees every grant on a scope or, without one, everywhere.
 fn reads_all_grants(request: &AuthenticatedRequest, scope: Option<Scope>) -> bool {
     match scope {
-        Some(scope) => request.has_core_permission(READ_GRANTS, scope),
-        None => request.reads_everywhere(READ_GRANTS),
+        Some(scope) => request.has_core_permission(CorePermission::GrantRead, scope),
+        None => request.reads_everywhere(CorePermission::GrantRead),
     }
 }
 

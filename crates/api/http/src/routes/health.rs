@@ -7,7 +7,7 @@ use axum::{
 };
 use charter_api_types as dto;
 use charter_control::Readiness;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::{
     describe, feature,
     problem::Problem,
@@ -46,7 +46,7 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
     responses((status = 200, description = "The metrics", content(
         (String = "text/plain"), (String = "application/openmetrics-text")))))]
 pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, Problem> {
-    request.require("core.projection.read", Scope::Global)?;
+    request.require(CorePermission::ProjectionRead, Scope::Global)?;
     let readiness = request.app.control.readiness();
     // The writer sets this gauge only at an event, and a server may run for days without one.
     metrics::gauge!("charter_policy_version").set(readiness.version.get() as f64);
@@ -82,7 +82,7 @@ fn readiness_metric(readiness: Readiness) -> String {
 #[describe(operation_id = "servers", tag = "operations",
     responses((status = 200, description = "All running servers, oldest first", body = dto::List<dto::Server>)))]
 pub(crate) async fn servers(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Server>> {
-    request.require("core.projection.read", Scope::Global)?;
+    request.require(CorePermission::ProjectionRead, Scope::Global)?;
     let mut items: Vec<dto::Server> = request.app.control.servers().into_iter().map(server_of).collect();
     items.sort_by_key(|server| (server.started_at, server.id));
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))

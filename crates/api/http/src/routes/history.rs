@@ -6,14 +6,13 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use charter_api_types as dto;
-use charter_events::{EventJson, Hash, Offset, Scope, StoredEvent};
+use charter_events::{CorePermission, EventJson, Hash, Offset, Scope, StoredEvent};
 use charter_http_core::{
     describe,
     parameter::{LIMIT, Parameter},
     problem::Problem,
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, accepts},
     response::{ApiResponse, ApiResult, POLICY_VERSION},
-    rule::READ_HISTORY,
 };
 use charter_http_server::ShutdownSignal;
 use std::sync::Arc;
@@ -50,7 +49,7 @@ pub(crate) async fn events(
     request: AuthenticatedRequest,
     shutdown: ShutdownSignal,
 ) -> Result<Response, Problem> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let after = request.params.number::<u64>(AFTER)?.unwrap_or(0);
     let after = Offset::new(after)
         .ok_or_else(|| Problem::invalid_parameter(AFTER.name, "the offset is too large"))?;
@@ -110,7 +109,7 @@ fn to_ndjson(events: &[StoredEvent]) -> Result<Vec<u8>, Problem> {
 #[describe(operation_id = "log", tag = "history",
     responses((status = 200, description = "The log", body = dto::LogInfo)))]
 pub(crate) async fn log(request: AuthenticatedRequest) -> ApiResult<dto::LogInfo> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let head = request.app.control.head();
     let mut version = head.offset;
     let mut state_digest = None;

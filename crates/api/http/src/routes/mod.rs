@@ -19,6 +19,7 @@ use crate::{
         lists::{object_words, search},
     },
 };
+use charter_events::CorePermission;
 use charter_http_core::{
     codes::CodeTable,
     parameter::{AS_OF, CURSOR, LIMIT, OTHERS},
@@ -44,7 +45,7 @@ pub(crate) static MANUAL_ROUTES: &[Route] = routes! {
 pub(crate) static ROUTES: &[Route] = routes! {
     read   GET    "/healthz", Public, [], health::healthz + Probe + Monitored;
     read   GET    "/readyz", Public, [], health::readyz + Probe + Monitored;
-    read   GET    "/metrics", Key("core.projection.read"), [], health::metrics + Monitored + ServedWhenStale;
+    read   GET    "/metrics", Key(CorePermission::ProjectionRead), [], health::metrics + Monitored + ServedWhenStale;
     read   GET    "/api/openapi.json", Public, [], health::openapi_json;
 
     read   GET    "/", Public, [OTHERS], pages::dashboard;
@@ -63,16 +64,18 @@ pub(crate) static ROUTES: &[Route] = routes! {
     write  PUT    "/api/v1/objects/{type}/{id}", CREATES, [], changes::put_object + ForUsers;
     change PATCH  "/api/v1/objects/{type}/{id}", MANAGES, [], objects::patch + ForUsers;
     change DELETE "/api/v1/objects/{type}/{id}", MANAGES, [], objects::delete + ForUsers;
-    write  POST   "/api/v1/objects/{type}/{id}/transfer", Key("core.object.transfer"), [], objects::transfer + ForUsers;
-    write  POST   "/api/v1/objects/{type}/{id}/move", Key("core.object.move"), [], objects::move_to_folder + ForUsers;
-    write  POST   "/api/v1/objects/{type}/{id}/inheritance", Key("core.grant.manage"), [],
+    write  POST   "/api/v1/objects/{type}/{id}/transfer", Key(CorePermission::ObjectTransfer), [],
+           objects::transfer + ForUsers;
+    write  POST   "/api/v1/objects/{type}/{id}/move", Key(CorePermission::ObjectMove), [],
+           objects::move_to_folder + ForUsers;
+    write  POST   "/api/v1/objects/{type}/{id}/inheritance", Key(CorePermission::GrantManage), [],
            objects::set_inheritance + ForUsers;
 
     read   GET    "/api/v1/grants", SignedIn,
            [LIMIT, CURSOR, grants::SUBJECT, grants::SCOPE, grants::ROLE, grants::EXPIRES_BEFORE, AS_OF],
            grants::list + ForUsers;
-    write  POST   "/api/v1/grants", Key("core.grant.manage"), [], grants::issue + ForUsers;
-    write  POST   "/api/v1/grants/batch", Key("core.grant.manage"), [], grants::batch + ForUsers + Restartable;
+    write  POST   "/api/v1/grants", Key(CorePermission::GrantManage), [], grants::issue + ForUsers;
+    write  POST   "/api/v1/grants/batch", Key(CorePermission::GrantManage), [], grants::batch + ForUsers + Restartable;
     read   GET    "/api/v1/grants/{id}", SignedIn, [AS_OF], grants::get + ForUsers + Names("grant");
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke + ForUsers + Names("grant");
 
@@ -87,12 +90,12 @@ pub(crate) static ROUTES: &[Route] = routes! {
            decisions::effective + ForUsers + Restartable;
     read   POST   "/api/v1/allowed-objects", SignedIn, [AS_OF], decisions::allowed_objects + ForUsers + Restartable;
     read   POST   "/api/v1/filter", SignedIn, [AS_OF], filter::filter + ForUsers + Restartable;
-    read   POST   "/api/v1/who-can", Key("core.decision.read"),
+    read   POST   "/api/v1/who-can", Key(CorePermission::DecisionRead),
            [question_details::DETAILS, AS_OF], decisions::who_can + ForUsers + Restartable;
 
-    read   GET    "/api/v1/events", Key("core.audit.read"), [history::AFTER, LIMIT], history::events + Followed;
-    read   GET    "/api/v1/log", Key("core.audit.read"), [history::DIGEST], history::log + Monitored + Followed;
-    read   GET    "/api/v1/servers", Key("core.projection.read"), [], health::servers;
+    read   GET    "/api/v1/events", Key(CorePermission::AuditRead), [history::AFTER, LIMIT], history::events + Followed;
+    read   GET    "/api/v1/log", Key(CorePermission::AuditRead), [history::DIGEST], history::log + Monitored + Followed;
+    read   GET    "/api/v1/servers", Key(CorePermission::ProjectionRead), [], health::servers;
 };
 
 /// The error codes that are declared beside their handlers.

@@ -10,7 +10,9 @@ use charter_commands::{
     TransferObject, changes::Goal,
 };
 use charter_control::Receipt;
-use charter_events::{DisplayName, ExternalId, Hash, ObjectId, ObjectType, RoleId, Scope, UserId};
+use charter_events::{
+    CorePermission, DisplayName, ExternalId, Hash, ObjectId, ObjectType, RoleId, Scope, UserId,
+};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
     budget::{Unfinished, run_part},
@@ -51,7 +53,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Object
     let items = views.iter().map(|view| views::object(&request, view, &names)).collect();
     let types = request.policy.object_types().map(|known| known.definition);
     let mut listed = types.filter(|it| type_name.is_none_or(|name| name == it.name.as_str()));
-    let complete = Some(listed.all(|it| request.reads_everywhere(it.read.as_str())));
+    let complete = Some(listed.all(|it| request.reads_everywhere_with(&it.read)));
     Ok(ApiResponse::ok(request.policy.version(), dto::ObjectList { items, next, total, complete }))
 }
 
@@ -130,7 +132,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ObjectR
     // A caller who may only read decisions on the object knows that it exists. They get 403 with the missing
     // permission.
     let of = request.policy.object_type(view.object_type.as_str()).ok_or_else(Problem::not_found)?;
-    request.require(of.definition.read.as_str(), Scope::Object(view.id))?;
+    request.require_key(&of.definition.read, Scope::Object(view.id))?;
     let names = UserNames::of(&request, view.owner).await;
     Ok(ApiResponse::ok(request.policy.version(), views::object(&request, &view, &names))
         .etag(view.changed_at))
@@ -179,7 +181,7 @@ pub(crate) async fn transfer(
     request: AuthenticatedRequest,
     body: Body<dto::TransferRequest>,
 ) -> ApiResult<dto::ObjectRow> {
-    let object = request.path_object(&RequiredPermission::Core("core.object.transfer"))?.id;
+    let object = request.path_object(&RequiredPermission::Core(CorePermission::ObjectTransfer))?.id;
     // The command first checks whether the caller may transfer the object, and only then reports an unknown user.
     let owner = request.find_user(&body.value.owner).unwrap_or(UserId::UNKNOWN);
     submit_change(&request, object, TransferObject { object, owner }, body.hash)
@@ -197,7 +199,7 @@ pub(crate) async fn move_to_folder(
     request: AuthenticatedRequest,
     body: Body<dto::MoveRequest>,
 ) -> ApiResult<dto::ObjectRow> {
-    let object = request.path_object(&RequiredPermission::Core("core.object.move"))?;
+    let object = request.path_object(&RequiredPermission::Core(CorePermission::ObjectMove))?;
     let parent = parent_folder(&request, body.value.parent.as_deref(), object.object_type.as_str())?;
     let object = object.id;
     submit_change(&request, object, MoveObject { object, parent }, body.hash).await
@@ -215,7 +217,7 @@ pub(crate) async fn set_inheritance(
     request: AuthenticatedRequest,
     body: Body<dto::InheritanceRequest>,
 ) -> ApiResult<dto::ObjectRow> {
-    let object = request.path_object(&RequiredPermission::Core("core.grant.manage"))?.id;
+    let object = request.path_object(&RequiredPermission::Core(CorePermission::GrantManage))?.id;
     submit_change(&request, object, SetInheritance { object, inherits: body.value.inherits }, body.hash).await
 }
 
@@ -269,6 +271,6 @@ fn require_token_reads_objects(request: &AuthenticatedRequest) -> Result<(), Pro
     {
         Ok(())
     } else {
-        Err(Problem::token_too_narrow("core.folder.read"))
+        Err(Problem::token_too_narrow(CorePermission::FolderRead.as_str()))
     }
 }

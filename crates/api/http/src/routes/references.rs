@@ -3,7 +3,7 @@
 
 use charter_api_types as dto;
 use charter_control::is_id;
-use charter_events::{QualifiedSlug, Scope, UserId};
+use charter_events::{CorePermission, QualifiedSlug, Scope, UserId};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 
 /// Returns the user, if they exist. Callers who may not read users can name others only by id. By name, they could find
@@ -21,14 +21,15 @@ pub fn named_member(
     let home = request.policy.home_of_slug(&request.policy.slug_to_look_up(&request.caller, group));
     let home = home.or_else(|| request.policy.home_of_group(request.resolve_group(group)?));
     if found == Some(request.user)
-        || home.is_some_and(|home| request.has_core_permission("core.group.manage", Scope::Object(home)))
+        || home
+            .is_some_and(|home| request.has_core_permission(CorePermission::GroupManage, Scope::Object(home)))
         || is_id(text)
         || request.integration().is_some()
-        || request.has_core_permission("core.user.read", Scope::Global)
+        || request.has_core_permission(CorePermission::UserRead, Scope::Global)
     {
         return Ok(found);
     }
-    Err(Problem::forbidden("core.user.read")
+    Err(Problem::forbidden(CorePermission::UserRead.as_str())
         .with_purpose("to name a user other than by id")
         .with_field(field))
 }

@@ -11,6 +11,7 @@ use crate::{
 };
 use charter_api_types::{DemoSignIn, Secret, SessionStarted, TokenIssued};
 use charter_demo::{Company, PAST_DAYS};
+use charter_events::CorePermission;
 use charter_server::{DemoServer, Options, Reporter, shutdown_signal};
 use reqwest::Method;
 use serde_json::json;
@@ -54,8 +55,8 @@ async fn fill_and_serve(app: &App, server: &DemoServer) -> Outcome<()> {
 async fn game_panel(administrator: &Client) -> Outcome<Client> {
     let service = json!({"username": "game-panel", "display_name": "Game panel", "kind": "service"});
     administrator.post("/users", &service).await?;
-    let grant =
-        json!({"subject": "user:game-panel", "permissions": ["core.decision.read"], "scope": "global"});
+    let permissions = [CorePermission::DecisionRead.as_str()];
+    let grant = json!({"subject": "user:game-panel", "permissions": permissions, "scope": "global"});
     administrator.post("/grants", &grant).await?;
     let token: TokenIssued =
         administrator.post("/users/game-panel/tokens", &json!({"name": "Production"})).await?.parse()?;

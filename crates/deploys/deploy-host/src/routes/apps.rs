@@ -2,13 +2,13 @@
 
 use super::{
     problems::bucket_problem,
-    views::{self, DEPLOY, READ, has_permission, path_app, require_apps},
+    views::{self, has_permission, path_app, require_apps},
 };
 use crate::{codes, rollback::require_current_manifest};
 use charter_api_types as dto;
 use charter_control::decision_log::Source;
 use charter_deploy_bucket::{ActorName, AppName, ClassName, VersionId};
-use charter_events::{Scope, names::APP};
+use charter_events::{CorePermission, Scope, names::APP};
 use charter_http_core::{
     body::Body,
     describe,
@@ -33,7 +33,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     let visible = names.into_iter().filter(|name| {
         *name > page.start.key.as_str()
             && name.parse::<AppName>().is_ok()
-            && has_permission(&request, READ, name)
+            && has_permission(&request, CorePermission::AppRead, name)
     });
     let (items, next) =
         page.take_page_by_key(visible.map(|name| views::summary(&request, name)), |app| app.name.clone());
@@ -46,7 +46,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
            ("app" = String, Path, description = "The second part of the app's name")),
     responses((status = 200, description = "The app", body = dto::AppDetails)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AppDetails> {
-    let app = path_app(&request, READ)?;
+    let app = path_app(&request, CorePermission::AppRead)?;
     let dto::AppSummary { name, object, sequence: recorded_sequence, .. } =
         views::summary(&request, app.name().as_str());
     require_current_manifest(&app).await?;
@@ -55,7 +55,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AppDeta
         None => (None, 0),
     };
     let nodes = views::nodes(&app, sequence, request.now).await?;
-    let can_deploy = has_permission(&request, DEPLOY, &name);
+    let can_deploy = has_permission(&request, CorePermission::AppDeploy, &name);
     let details = dto::AppDetails { name, object, current, sequence, recorded_sequence, can_deploy, nodes };
     Ok(ApiResponse::ok(request.policy.version(), details))
 }
@@ -69,7 +69,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::AppDeta
     responses((status = 200, description = "One page of switches", body = dto::List<dto::AppSwitch>)))]
 pub(crate) async fn history(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AppSwitch>> {
     let page = request.page_from_query()?;
-    let app = path_app(&request, READ)?;
+    let app = path_app(&request, CorePermission::AppRead)?;
     let all = request.policy.app(app.name().as_str()).map(|it| it.switches.as_slice()).unwrap_or_default();
     let older = all.iter().rev().filter(|offset| page.after().is_none_or(|last| offset.get() < last.get()));
     let (offsets, next) = page.take_page(older, |offset| Position::new(offset.get()));
@@ -103,7 +103,7 @@ pub(crate) async fn history(request: AuthenticatedRequest) -> ApiResult<dto::Lis
            ("version" = String, Path, description = "The id of the version")),
     responses((status = 200, description = "The version", body = dto::AppVersion)))]
 pub(crate) async fn version(request: AuthenticatedRequest) -> ApiResult<dto::AppVersion> {
-    let app = path_app(&request, READ)?;
+    let app = path_app(&request, CorePermission::AppRead)?;
     let version = views::version(&app, &path_version(&request, "version")?).await?;
     Ok(ApiResponse::ok(request.policy.version(), version))
 }
@@ -116,7 +116,7 @@ pub(crate) async fn version(request: AuthenticatedRequest) -> ApiResult<dto::App
            ("to" = String, Path, description = "The id of a version")),
     responses((status = 200, description = "All differences", body = dto::List<dto::AppDifference>)))]
 pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AppDifference>> {
-    let app = path_app(&request, READ)?;
+    let app = path_app(&request, CorePermission::AppRead)?;
     let from = (request.path_param("from") != "none").then(|| path_version(&request, "from")).transpose()?;
     let differences =
         app.compare(from.as_ref(), &path_version(&request, "to")?).await.map_err(bucket_problem)?;

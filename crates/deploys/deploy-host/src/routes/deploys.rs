@@ -2,7 +2,7 @@
 
 use super::{
     problems::too_many_deploys,
-    views::{self, DEPLOY, path_app, path_name, require_apps},
+    views::{self, path_app, path_name, require_apps},
 };
 use crate::{
     apps::Apps,
@@ -14,7 +14,7 @@ use base64::{Engine, prelude::BASE64_STANDARD};
 use charter_api_types::{self as dto, DEPLOY_COMPONENTS_BYTES_MAX};
 use charter_control::Permits;
 use charter_deploy_bucket::{AppName, CLASSES_MAX, ClassName, Deploy, Error, VALUES_MAX, Values};
-use charter_events::Hash;
+use charter_events::{CorePermission, Hash};
 use charter_http_core::{
     body::{self, Body},
     describe,
@@ -94,7 +94,7 @@ pub(crate) async fn collect(
     body: Body<dto::CollectRequest>,
 ) -> ApiResult<dto::CollectResult> {
     let apps = require_apps(&request)?;
-    let app = path_app(&request, DEPLOY)?;
+    let app = path_app(&request, CorePermission::AppDeploy)?;
     // No command decides this, so a revocation on another server has to be read first.
     apps.require_may_collect(&request.caller, app.name()).await?;
     let keep = body.value.keep.map_or(apps.previous_versions(), usize::from);

@@ -4,11 +4,8 @@ use super::problems::{bucket_problem, deploys_disabled};
 use crate::{apps::Apps, switch::Switched};
 use charter_api_types::{self as dto, AppDifferenceKind as Kind};
 use charter_deploy_bucket::{App, AppName, Difference, VersionId};
-use charter_events::{Scope, Timestamp};
+use charter_events::{CorePermission, Scope, Timestamp};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest, views::object_ref};
-
-pub(crate) const READ: &str = "core.app.read";
-pub(crate) const DEPLOY: &str = "core.app.deploy";
 
 /// Returns the use cases of apps, or 409 if the server has no bucket.
 pub(crate) fn require_apps(request: &AuthenticatedRequest) -> Result<&Apps, Problem> {
@@ -22,20 +19,20 @@ pub(crate) fn path_name(request: &AuthenticatedRequest) -> Result<AppName, Probl
 }
 
 /// Whether an app exists, and the caller has a permission on it.
-pub(crate) fn has_permission(request: &AuthenticatedRequest, key: &str, name: &str) -> bool {
+pub(crate) fn has_permission(request: &AuthenticatedRequest, permission: CorePermission, name: &str) -> bool {
     let without_object = || request.policy.app(name).map(|_| Scope::Global);
     let scope = request.policy.app_object(name).map(Scope::Object).or_else(without_object);
-    scope.is_some_and(|scope| request.has_core_permission(key, scope))
+    scope.is_some_and(|scope| request.has_core_permission(permission, scope))
 }
 
 /// Returns the app of the path, if the caller has a permission on it. One that they may not see is reported as missing.
-pub(crate) fn path_app(request: &AuthenticatedRequest, key: &str) -> Result<App, Problem> {
+pub(crate) fn path_app(request: &AuthenticatedRequest, permission: CorePermission) -> Result<App, Problem> {
     let apps = require_apps(request)?;
     let name = path_name(request)?;
-    if has_permission(request, key, name.as_str()) {
+    if has_permission(request, permission, name.as_str()) {
         Ok(apps.app(&name))
-    } else if has_permission(request, READ, name.as_str()) {
-        Err(Problem::forbidden(key))
+    } else if has_permission(request, CorePermission::AppRead, name.as_str()) {
+        Err(Problem::forbidden(permission.as_str()))
     } else {
         Err(Problem::no_such("app", name.as_str()))
     }

@@ -3,7 +3,7 @@
 use super::escalations::{as_of_version, path_escalation};
 use charter_api_types as dto;
 use charter_commands::{ConfirmEscalationEnd, LinkCluster, ReportDirectEscalation};
-use charter_events::{ObjectId, Scope, UserId};
+use charter_events::{CorePermission, ObjectId, Scope, UserId};
 use charter_http_core::{
     body::Body,
     describe,
@@ -12,8 +12,6 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::{Escalation, Policy};
-
-const READ: &str = "core.escalation.read";
 
 /// Records that a user took a role in a cluster without Charter.
 ///
@@ -105,8 +103,12 @@ pub(crate) async fn check_link(
     request: AuthenticatedRequest,
     body: Body<dto::ClusterLinkCheck>,
 ) -> ApiResult<dto::ClusterLinkState> {
-    let cluster = request.object_ref(&body.value.cluster, "cluster", &RequiredPermission::Core(READ))?;
-    request.require(READ, Scope::Object(cluster))?;
+    let cluster = request.object_ref(
+        &body.value.cluster,
+        "cluster",
+        &RequiredPermission::Core(CorePermission::EscalationRead),
+    )?;
+    request.require(CorePermission::EscalationRead, Scope::Object(cluster))?;
     let user = UserId::new(body.value.user);
     let tag = request.app.control.accounts().cluster_name_tag(cluster, user, &body.value.name);
     let linked = request.policy.cluster_link(cluster, user) == Some(tag);

@@ -2,7 +2,9 @@
 
 use charter_api_types as dto;
 use charter_commands::{GiveEligibility, WithdrawEligibility, effective_rules};
-use charter_events::{Eligibility, EligibilityId, EscalationRules, GroupId, RoleId, Scope, Subject, UserId};
+use charter_events::{
+    CorePermission, Eligibility, EligibilityId, EscalationRules, GroupId, RoleId, Scope, Subject, UserId,
+};
 use charter_http::views::{
     access::{eligibilities::eligibilities, eligible_access::can_see},
     lists::filters::{self, resolve_subject},
@@ -16,7 +18,6 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult},
 };
 
-const CONFIGURE: &str = "core.escalation.configure";
 const HOUR_SECONDS: u32 = 3_600;
 
 pub(super) const USER: Parameter = Parameter::text("user", "Only those that this user can escalate by");
@@ -32,13 +33,13 @@ filtered_page!(EligibilityPage of dto::Eligibility as List_Eligibility);
 #[describe(operation_id = "list_eligibilities", tag = "escalations",
     responses((status = 200, description = "One page", body = EligibilityPage)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<EligibilityPage> {
-    let reads_all = request.reads_everywhere("core.escalation.read");
+    let reads_all = request.reads_everywhere(CorePermission::EscalationRead);
     let Some(name) = request.params.text(USER) else {
         let visible = |it: &Eligibility| can_see(&request, it).then(|| it.clone());
         return page(&request, request.policy.eligibilities().collect(), reads_all, visible).await;
     };
     let user = filters::user(&request, "user", name)?.unwrap_or(UserId::UNKNOWN);
-    let reads_groups = request.has_core_permission("core.group.read", Scope::Global);
+    let reads_groups = request.has_core_permission(CorePermission::GroupRead, Scope::Global);
     let visible = |it: &Eligibility| {
         let is_readable = can_see(&request, it) && (reads_groups || it.subject == Subject::User(user));
         (user == request.user || is_readable).then(|| it.clone())
@@ -78,7 +79,11 @@ pub(crate) async fn give(
 ) -> ApiResult<dto::Eligibility> {
     let Body { value: dto::EligibilityCreate { subject, role, scope, rules }, hash } = body;
     let command = GiveEligibility {
-        scope: request.scope_ref(&scope, "scope", &RequiredPermission::Core(CONFIGURE))?,
+        scope: request.scope_ref(
+            &scope,
+            "scope",
+            &RequiredPermission::Core(CorePermission::EscalationConfigure),
+        )?,
         subject: resolve_subject(&request, &subject)?.unwrap_or(Subject::User(UserId::UNKNOWN)),
         role: request.resolve_role(&role).unwrap_or(RoleId::UNKNOWN),
         rules: EscalationRules {

@@ -6,7 +6,7 @@ use charter_commands::{
     ActOnEscalation, Context, EscalationAction, EscalationTarget, RequestEscalation, may_report_on,
 };
 use charter_control::CommandError;
-use charter_events::{EscalationId, ObjectId, Offset, RoleId, Scope};
+use charter_events::{CorePermission, EscalationId, ObjectId, Offset, RoleId, Scope};
 use charter_http::{
     views::access::overruled,
     views::{access::eligibilities::rules, lists::filters},
@@ -28,8 +28,6 @@ pub(super) const STATE: Parameter = Parameter::text(
 );
 pub(super) const USER: Parameter = Parameter::text("user", "Only those that this user requested");
 
-const READ: &str = "core.escalation.read";
-
 filtered_page!(EscalationPage of dto::Escalation as List_Escalation);
 
 /// Lists escalations, newest first.
@@ -48,7 +46,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<EscalationP
     }
     // An unknown name is an error only for a caller who may know which names exist.
     let user = match request.params.text(USER) {
-        Some(name) if request.has_core_permission_now("core.user.read") => {
+        Some(name) if request.has_core_permission_now(CorePermission::UserRead) => {
             Some(filters::user(&request, "user", name)?)
         }
         name => name.map(|name| request.find_user(name)),
@@ -69,7 +67,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<EscalationP
             && user.is_none_or(|user| user == Some(it.request.user))
             && can_see(&request, it)
     });
-    let complete = user == Some(Some(request.user)) || request.reads_everywhere(READ);
+    let complete =
+        user == Some(Some(request.user)) || request.reads_everywhere(CorePermission::EscalationRead);
     let (rows, next) = page.take_page_by_key(found, |it| it.id.to_string());
     Ok(ApiResponse::ok(
         request.policy.version(),
@@ -254,7 +253,7 @@ fn command(request: &AuthenticatedRequest, new: dto::EscalationCreate) -> Result
 }
 
 fn can_see(request: &AuthenticatedRequest, it: &Escalation) -> bool {
-    request.reads_everywhere(READ)
+    request.reads_everywhere(CorePermission::EscalationRead)
         || request.policy.can_see_escalation(&request.caller, &it.request, request.now)
         || may_report_on(&request.policy, &request.caller, it, request.now)
 }

@@ -1,7 +1,7 @@
 //! The metrics of escalations. They are counted from the policy at each scrape, so all servers agree, and a restart
 //! loses none.
 
-use charter_events::{Scope, Timestamp};
+use charter_events::{CorePermission, Scope, Timestamp};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest, views::UserNames};
 use charter_policy::{Escalation, EscalationState as State};
 use metrics_exporter_prometheus::PrometheusBuilder;
@@ -12,7 +12,7 @@ const BUCKETS: [f64; 8] = [60.0, 300.0, 900.0, 1_800.0, 3_600.0, 14_400.0, 28_80
 
 /// The labels say who had which role, so they are only for a caller who may read that.
 pub(crate) async fn render(request: &AuthenticatedRequest) -> Result<String, Problem> {
-    if !request.has_core_permission("core.escalation.read", Scope::Global) {
+    if !request.has_core_permission(CorePermission::EscalationRead, Scope::Global) {
         return Ok(String::new());
     }
     let users: Vec<_> = request.policy.escalations().map(|it| it.request.user).collect();

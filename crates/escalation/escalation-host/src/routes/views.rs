@@ -1,7 +1,7 @@
 //! Escalations as the API shows them.
 
 use charter_api_types as dto;
-use charter_events::{Pattern, Scope};
+use charter_events::{CorePermission, Pattern, Scope};
 use charter_http::views::access::eligibilities::{object_of, rules, scope_path};
 use charter_http_core::{request_context::AuthenticatedRequest, views::UserNames};
 use charter_policy::{DirectUse, Escalation, EscalationNote};
@@ -29,7 +29,7 @@ pub(crate) async fn escalations(request: &AuthenticatedRequest, all: &[&Escalati
     // Those who decide about a request have to know what it is about. Afterwards, it shows no later names or changes.
     let is_current =
         |escalation: &Escalation| escalation.state(request.now).is_open() || escalation.needs_review();
-    let may_read_roles = request.has_core_permission("core.role.read", Scope::Global);
+    let may_read_roles = request.has_core_permission(CorePermission::RoleRead, Scope::Global);
     let role = |escalation: &Escalation| {
         request.policy.role(escalation.request.role).filter(|_| may_read_roles || is_current(escalation))
     };

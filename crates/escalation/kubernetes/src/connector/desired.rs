@@ -6,7 +6,7 @@ use crate::{
     settings::{BoundRole, Settings, Target},
 };
 use charter_api_types::{Escalation, User};
-use charter_events::{Pattern, PermissionKey};
+use charter_events::{CorePermission, Pattern, PermissionKey};
 use futures_util::{StreamExt, stream};
 use k8s_openapi::jiff::Timestamp;
 use std::{collections::BTreeMap, time::Instant};
@@ -47,7 +47,7 @@ enum Confirmation {
 pub(super) async fn require_sight(charter: &Charter, settings: &Settings) -> anyhow::Result<()> {
     let object = settings.object(None);
     anyhow::ensure!(
-        charter.has_permission("core.escalation.read", &object).await?,
+        charter.has_permission(CorePermission::EscalationRead.as_str(), &object).await?,
         "its token may not read the escalations of {object}: run `charter-kubernetes register`, and use a token of {}",
         settings.own_name()
     );

@@ -14,6 +14,7 @@ use crate::{
 };
 use anyhow::{Context, bail, ensure};
 use charter_api_types::{Eligibility, List, UserRef, UserStatus};
+use charter_events::CorePermission;
 use k8s_openapi::api::{
     admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding},
     batch::v1::Job,
@@ -182,7 +183,7 @@ async fn eligible(
 ) -> anyhow::Result<String> {
     let connector = charter.user(&settings.own_name()).await.context("run `charter-kubernetes register`")?;
     let sees = [
-        ("core.escalation.read".to_owned(), target.object.clone()),
+        (CorePermission::EscalationRead.as_str().to_owned(), target.object.clone()),
         (target.permission(), target.object.clone()),
     ];
     let decisions =

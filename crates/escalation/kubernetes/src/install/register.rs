@@ -4,6 +4,7 @@
 use crate::{charter::Charter, program::print, settings::Settings};
 use anyhow::{Context, ensure};
 use charter_api_types::{Permission, REPORT_PERMISSION};
+use charter_events::CorePermission;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -28,8 +29,12 @@ pub(crate) async fn register(charter: &Charter, settings: &Settings) -> anyhow::
         let body = json!({"subject": format!("user:{name}"), "permissions": keys, "scope": scope, "effect": "allow"});
         create(charter, "/grants", body, &format!("its grant of {} on {scope}", keys.join(" and "))).await
     };
-    grant(&["core.decision.read", "core.escalation.read"], &settings.folder()).await?;
-    grant(&["core.group.read", "core.user.read"], "global").await?;
+    grant(
+        &[CorePermission::DecisionRead.as_str(), CorePermission::EscalationRead.as_str()],
+        &settings.folder(),
+    )
+    .await?;
+    grant(&[CorePermission::GroupRead.as_str(), CorePermission::UserRead.as_str()], "global").await?;
     if settings.reports_to_charter() {
         grant(&[REPORT_PERMISSION], &settings.folder()).await?;
     }

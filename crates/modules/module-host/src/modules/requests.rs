@@ -5,7 +5,7 @@ use crate::{
     modules::{error::ModuleError, shared::HostState},
 };
 use charter_control::{Authenticated, RequestMeta};
-use charter_events::{PermissionKey, Scope, Timestamp, Via};
+use charter_events::{CorePermission, PermissionKey, Scope, Timestamp, Via};
 use charter_module_protocol::{ForwardedRequest, HttpResponse};
 use charter_policy::{AccessControl, InstalledModule, Policy};
 
@@ -31,9 +31,10 @@ pub(crate) fn admit(
     let module = match policy.module(name) {
         Some(module) if has_any_permission(&policy, user, name, now) => module,
         // Only those who may list the modules learn which ones exist.
-        None if "core.module.read"
-            .parse()
-            .is_ok_and(|key| policy.at(now).require(&user.caller, &key, Scope::Global).is_ok()) =>
+        None if policy
+            .at(now)
+            .require(&user.caller, CorePermission::ModuleRead.key(), Scope::Global)
+            .is_ok() =>
         {
             return Err(ModuleError::new(Code::NotFound, "no such module"));
         }

@@ -4,7 +4,7 @@ use super::modules_of;
 use charter_api_types::{self as dto, AgentStatus};
 use charter_commands::{CancelJob, IssueBootstrapToken, RequestRotation, RevokeAgent};
 use charter_control::Request;
-use charter_events::{Hash, JobId, Scope, Timestamp};
+use charter_events::{CorePermission, Hash, JobId, Scope, Timestamp};
 use charter_http_core::{
     body::{Body, NoBody},
     describe,
@@ -18,7 +18,7 @@ use charter_policy::Agent;
 #[describe(operation_id = "list_agents", tag = "agents",
     responses((status = 200, description = "All agents by name, at most 1,000", body = dto::List<dto::Agent>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Agent>> {
-    request.require("core.agent.read", Scope::Global)?;
+    request.require(CorePermission::AgentRead, Scope::Global)?;
     let mut items: Vec<_> = request.policy.agents().map(|agent| view(agent, request.now)).collect();
     items.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
@@ -29,7 +29,10 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
     params(("id" = String, Path, description = "The agent's id or name")),
     responses((status = 200, description = "The agent", body = dto::Agent)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Agent> {
-    Ok(ApiResponse::ok(request.policy.version(), view(path_agent(&request, "core.agent.read")?, request.now)))
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        view(path_agent(&request, CorePermission::AgentRead)?, request.now),
+    ))
 }
 
 /// Issues a bootstrap token, with which one node can enroll once.
@@ -70,7 +73,7 @@ pub(crate) async fn enroll(
     params(("id" = String, Path, description = "The agent's id or name")),
     responses((status = 204, description = "The request is recorded")))]
 pub(crate) async fn rotate(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let agent = path_agent(&request, "core.agent.enroll")?.id;
+    let agent = path_agent(&request, CorePermission::AgentEnroll)?.id;
     Ok(ApiResponse::no_content(request.submit(RequestRotation { agent }, body.hash).await?.last))
 }
 
@@ -79,7 +82,7 @@ pub(crate) async fn rotate(request: AuthenticatedRequest, body: NoBody) -> ApiRe
     params(("id" = String, Path, description = "The agent's id or name")),
     responses((status = 204, description = "The agent is revoked")))]
 pub(crate) async fn revoke(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let agent = path_agent(&request, "core.agent.revoke")?.id;
+    let agent = path_agent(&request, CorePermission::AgentRevoke)?.id;
     Ok(ApiResponse::no_content(request.submit(RevokeAgent { agent, remove: false }, body.hash).await?.last))
 }
 
@@ -88,7 +91,7 @@ pub(crate) async fn revoke(request: AuthenticatedRequest, body: NoBody) -> ApiRe
     params(("id" = String, Path, description = "The agent's id or name")),
     responses((status = 204, description = "The agent is removed")))]
 pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let agent = path_agent(&request, "core.agent.revoke")?.id;
+    let agent = path_agent(&request, CorePermission::AgentRevoke)?.id;
     Ok(ApiResponse::no_content(request.submit(RevokeAgent { agent, remove: true }, body.hash).await?.last))
 }
 
@@ -105,8 +108,8 @@ pub(crate) async fn cancel_job(request: AuthenticatedRequest, body: NoBody) -> A
 }
 
 /// Requires a permission platform-wide, and returns the agent of the path.
-fn path_agent<'r>(request: &'r AuthenticatedRequest, key: &str) -> Result<&'r Agent, Problem> {
-    request.require(key, Scope::Global)?;
+fn path_agent(request: &AuthenticatedRequest, permission: CorePermission) -> Result<&Agent, Problem> {
+    request.require(permission, Scope::Global)?;
     let text = request.path_param("id");
     request.policy.find_agent(text).ok_or_else(|| Problem::no_such("agent", text))
 }

@@ -5,7 +5,7 @@ use crate::codes;
 use charter_api_types::{self as dto, ModuleStatus};
 use charter_commands::{AbandonUninstall, InstallModule, RequestUninstall, UninstallPlan, UpgradeModule};
 use charter_control::Request;
-use charter_events::{GrantId, Namespace, Scope};
+use charter_events::{CorePermission, GrantId, Namespace, Scope};
 use charter_http_core::{
     body::{Body, NoBody},
     describe,
@@ -23,7 +23,7 @@ const LISTED_MAX: usize = 1_000;
 #[describe(operation_id = "list_modules", tag = "modules",
     responses((status = 200, description = "All modules", body = dto::List<dto::Module>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::Module>> {
-    request.require("core.module.read", Scope::Global)?;
+    request.require(CorePermission::ModuleRead, Scope::Global)?;
     let names: Vec<_> = request.policy.modules().map(|(name, _)| name).collect();
     let mut items = Vec::new();
     for name in names {
@@ -39,7 +39,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
 #[describe(operation_id = "list_shipped_modules", tag = "modules",
     responses((status = 200, description = "The programs, by name", body = dto::List<dto::ShippedModule>)))]
 pub(crate) async fn list_shipped(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::ShippedModule>> {
-    request.require("core.module.install", Scope::Global)?;
+    request.require(CorePermission::ModuleInstall, Scope::Global)?;
     let items = modules_of(&request)?.shipped().await?;
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next: None }))
 }
@@ -53,7 +53,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Module>
     let control = &request.app.control;
     let request =
         if control.sync().await { request.after_version(control.version()).await? } else { request };
-    let name = installed(&request, "core.module.read")?;
+    let name = installed(&request, CorePermission::ModuleRead)?;
     Ok(ApiResponse::ok(request.policy.version(), module(&request, &name).await?))
 }
 
@@ -67,7 +67,7 @@ pub(crate) async fn install(
     request: AuthenticatedRequest,
     body: Body<dto::ModuleInstall>,
 ) -> ApiResult<dto::Module> {
-    request.require("core.module.install", Scope::Global)?;
+    request.require(CorePermission::ModuleInstall, Scope::Global)?;
     require_may_run_program(&request, body.hash).await?;
     let (catalog, release) = modules_of(&request)?.inspect(&request.caller, &body.value.path).await?;
     let name = catalog.namespace.clone();
@@ -109,7 +109,7 @@ pub(crate) async fn upgrade(
     request: AuthenticatedRequest,
     body: Body<dto::ModuleUpgrade>,
 ) -> ApiResult<dto::Module> {
-    let name = installed(&request, "core.module.install")?;
+    let name = installed(&request, CorePermission::ModuleInstall)?;
     require_may_run_program(&request, body.hash).await?;
     let (catalog, release) = modules_of(&request)?.inspect(&request.caller, &body.value.path).await?;
     if catalog.namespace != name {
@@ -127,7 +127,7 @@ pub(crate) async fn upgrade(
     params(("name" = String, Path, description = "The module")),
     responses((status = 200, description = "The preview", body = dto::UninstallPreview)))]
 pub(crate) async fn preview_uninstall(request: AuthenticatedRequest) -> ApiResult<dto::UninstallPreview> {
-    let name = installed(&request, "core.module.uninstall")?;
+    let name = installed(&request, CorePermission::ModuleUninstall)?;
     let policy = &request.policy;
     // The lists hide nothing, so they are only for a caller whose command would be accepted.
     let command = RequestUninstall { module: name.clone(), previewed_at: policy.version(), force: false };
@@ -188,7 +188,7 @@ pub(crate) async fn uninstall(
     request: AuthenticatedRequest,
     body: Body<dto::ModuleUninstall>,
 ) -> ApiResult<dto::Done> {
-    let module = installed(&request, "core.module.uninstall")?;
+    let module = installed(&request, CorePermission::ModuleUninstall)?;
     let dto::ModuleUninstall { name, policy_version: previewed_at, force } = body.value;
     if name != module.as_str() {
         return Err(Problem::invalid_member(codes::INVALID_VALUE, "name", "must be the name of the module"));
@@ -205,13 +205,13 @@ pub(crate) async fn uninstall(
     params(("name" = String, Path, description = "The module")),
     responses((status = 204, description = "The module stays installed")))]
 pub(crate) async fn abandon_uninstall(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
-    let module = installed(&request, "core.module.uninstall")?;
+    let module = installed(&request, CorePermission::ModuleUninstall)?;
     Ok(ApiResponse::no_content(request.submit(AbandonUninstall { module }, body.hash).await?.last))
 }
 
 /// Requires a permission platform-wide, and returns the installed module of the path.
-fn installed(request: &AuthenticatedRequest, key: &str) -> Result<Namespace, Problem> {
-    request.require(key, Scope::Global)?;
+fn installed(request: &AuthenticatedRequest, permission: CorePermission) -> Result<Namespace, Problem> {
+    request.require(permission, Scope::Global)?;
     let name = request.path_param("name");
     request.policy.module(name).and(name.parse().ok()).ok_or_else(|| Problem::no_such("module", name))
 }

@@ -3,7 +3,7 @@
 use super::views::{describe, id_of, kind_of};
 use charter_api_types::{self as dto, FindingKind};
 use charter_control::decision_log::{Finding, FindingsReport, Report, Usage};
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http::views::{decision_coverage::coverage, lists::filters};
 use charter_http_core::{
     describe, names_of,
@@ -11,7 +11,6 @@ use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
-    rule::READ_HISTORY,
     views::UserNames,
 };
 use std::sync::Arc;
@@ -39,7 +38,7 @@ pub(crate) const APPROVERS: Parameter =
 #[describe(operation_id = "list_findings", tag = "history",
     responses((status = 200, description = "One page of findings", body = dto::FindingList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::FindingList> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let page = request.page_from_query()?;
     let days = request.params.number(DAYS)?.unwrap_or(DAYS_DEFAULT);
     if !(1..=DAYS_MAX).contains(&days) {

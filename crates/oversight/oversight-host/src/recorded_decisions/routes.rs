@@ -6,7 +6,7 @@ use charter_control::{
     AsOfError, HistoricalPolicy,
     decision_log::{Answer, Asked, Report, Row, RowFilter},
 };
-use charter_events::{ObjectId, ObjectReference, PermissionKey, Scope, UserId};
+use charter_events::{CorePermission, ObjectId, ObjectReference, PermissionKey, Scope, UserId};
 use charter_http::views::{
     access::explanation::{Evaluated, explanation},
     decision_coverage::coverage,
@@ -19,7 +19,6 @@ use charter_http_core::{
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
-    rule::READ_HISTORY,
     views::{self, QuestionSubject},
 };
 use charter_policy::{Decision, DecisionReason, GrantView, Policy, Verdict};
@@ -56,7 +55,7 @@ pub(crate) const TO: Parameter =
 #[describe(operation_id = "list_decisions", tag = "history",
     responses((status = 200, description = "One page of decisions", body = dto::RecordedDecisionList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::RecordedDecisionList> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let page = request.page_from_query()?;
     let before = match page.start.key.as_str() {
         "" => None,
@@ -118,7 +117,7 @@ fn object_filter(request: &AuthenticatedRequest, text: &str) -> Result<ObjectId,
     params(("id" = String, Path, description = "The id of the recorded decision")),
     responses((status = 200, description = "The decision with its explanation", body = dto::RecordedExplanation)))]
 pub(crate) async fn explain(request: AuthenticatedRequest) -> ApiResult<dto::RecordedExplanation> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let text = request.path_param("id");
     let missing = || Problem::no_such("decision", text);
     let id = text.parse().map_err(|_| missing())?;
@@ -155,7 +154,7 @@ async fn as_decided(request: &AuthenticatedRequest, row: &Row) -> Result<Authent
         }
         Err(error) => return Err(error.into()),
     };
-    request.with_policy(control.policy(), control.now()).require(READ_HISTORY, Scope::Global)?;
+    request.with_policy(control.policy(), control.now()).require(CorePermission::AuditRead, Scope::Global)?;
     if !control.accounts().is_still_valid(&request.authenticated).await {
         return Err(Problem::invalid_token());
     }

@@ -5,7 +5,9 @@ use charter_api_types as dto;
 use charter_commands::{
     Command, DeclineAccessRequest, GrantAccessRequest, OpenAccessRequest, WithdrawAccessRequest,
 };
-use charter_events::{AccessRequestId, ExternalId, Hash, ObjectReference, ObjectType, PermissionKey};
+use charter_events::{
+    AccessRequestId, CorePermission, ExternalId, Hash, ObjectReference, ObjectType, PermissionKey,
+};
 use charter_http::{handler_parts::content_of, views::access::overruled};
 use charter_http_core::{
     body::{Body, NoBody},
@@ -15,7 +17,6 @@ use charter_http_core::{
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
-    rule::READ_HISTORY,
     views::require_in_catalog,
 };
 use charter_policy::AccessRequest;
@@ -51,8 +52,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<AccessReque
     let view = request.params.one_of(VIEW)?;
     let before: AccessRequestId = page.start.key.parse().unwrap_or(Uuid::max().into());
     let complete = view.is_some()
-        || request.has_core_permission_now(READ_HISTORY)
-        || request.reads_everywhere("core.grant.read");
+        || request.has_core_permission_now(CorePermission::AuditRead)
+        || request.reads_everywhere(CorePermission::GrantRead);
     let (rows, next) = {
         let policy = &request.policy;
         let newest_first: Box<dyn Iterator<Item = &AccessRequest>> = match view {

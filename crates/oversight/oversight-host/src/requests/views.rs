@@ -1,7 +1,7 @@
 //! Access requests as the API shows them, and what can be asked for.
 
 use charter_api_types as dto;
-use charter_events::{Content, ObjectType, Pattern, PermissionKey, Scope, Subject, UserId};
+use charter_events::{Content, CorePermission, ObjectType, Pattern, PermissionKey, Scope, Subject, UserId};
 use charter_http_core::{
     request_context::AuthenticatedRequest,
     views::{UserNames, object_ref, permission, role_ref},
@@ -137,7 +137,8 @@ fn known_answer<'a>(
 /// Those who may grant on an object may know it, as they do when they share it.
 fn visible_object<'a>(request: &'a AuthenticatedRequest, it: &AccessRequest) -> Option<ObjectView<'a>> {
     request.policy.object(it.asked.object?).filter(|object| {
-        request.can_see(object) || request.has_core_permission("core.grant.manage", Scope::Object(object.id))
+        request.can_see(object)
+            || request.has_core_permission(CorePermission::GrantManage, Scope::Object(object.id))
     })
 }
 

@@ -6,7 +6,7 @@ use charter_commands::{
     AnswerAccessReview, ChangeAccessReview, CloseAccessReview, Code, Command, Refusal, StartAccessReview,
     access_reviews::ReviewTerms,
 };
-use charter_events::{AccessReviewId, Hash, Scope};
+use charter_events::{AccessReviewId, CorePermission, Hash, Scope};
 use charter_http::views::access::reviews;
 use charter_http_core::{
     body::{Body, NoBody, Patch},
@@ -15,7 +15,6 @@ use charter_http_core::{
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
-    rule::READ_HISTORY,
 };
 use uuid::Uuid;
 
@@ -70,7 +69,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<AccessRevie
         page.take_page_by_key(found.map(|it| it.id()), ToString::to_string)
     };
     let items = views::reviews(&request, ids).await;
-    let complete = request.has_core_permission_now(READ_HISTORY);
+    let complete = request.has_core_permission_now(CorePermission::AuditRead);
     Ok(ApiResponse::ok(request.policy.version(), AccessReviewPage { items, next, complete }))
 }
 
@@ -110,7 +109,7 @@ pub(crate) async fn start(
     request: AuthenticatedRequest,
     body: Body<dto::AccessReviewCreate>,
 ) -> ApiResult<dto::AccessReview> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let new = body.value;
     let find = |name: &String| {
         request.find_user(name).ok_or_else(|| Problem::no_such("user", name).with_field("reviewers"))
@@ -145,7 +144,7 @@ pub(crate) async fn change(
     request: AuthenticatedRequest,
     body: Patch<dto::AccessReviewChange>,
 ) -> ApiResult<dto::AccessReview> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let dto::AccessReviewChange { due_at, repeats } = body.value;
     submit(&request, ChangeAccessReview { review: path_id(&request)?, due_at, repeats }, body.hash).await
 }
@@ -180,7 +179,7 @@ pub(crate) async fn answer(
     params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The review", body = dto::AccessReview)))]
 pub(crate) async fn close(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::AccessReview> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     submit(&request, CloseAccessReview { review: path_id(&request)? }, body.hash).await
 }
 
@@ -194,7 +193,7 @@ pub(crate) async fn close(request: AuthenticatedRequest, body: NoBody) -> ApiRes
         (status = 409, description = "The review is not closed", body = dto::ProblemBody,
             content_type = "application/problem+json")))]
 pub(crate) async fn evidence(request: AuthenticatedRequest) -> ApiResult<dto::ReviewEvidence> {
-    request.require(READ_HISTORY, Scope::Global)?;
+    request.require(CorePermission::AuditRead, Scope::Global)?;
     let review = request.policy.access_review(path_id(&request)?).ok_or_else(Problem::not_found)?;
     if review.closed.is_none() {
         return Err(Refusal::new(

@@ -1,45 +1,47 @@
 //! One integration, and the permissions that follow from being one.
 
-use charter_events::{GroupId, IntegrationCounts, Namespace, ObjectId, Offset, Pattern, Timestamp, UserId};
+use charter_events::{
+    CorePermission, GroupId, IntegrationCounts, Namespace, ObjectId, Offset, Pattern, Timestamp, UserId,
+};
 use serde::{Deserialize, Serialize};
 
 /// The permissions of `core` that sharing and homes need. An integration has them in its folder, and can grant them
 /// there.
 pub const FOLDER_PERMISSIONS: &[&str] = &[
-    "core.decision.read",
-    "core.folder.create",
-    "core.folder.manage",
-    "core.folder.read",
-    "core.grant.manage",
-    "core.grant.read",
-    "core.group.create",
-    "core.group.delete",
-    "core.group.edit",
-    "core.group.manage",
-    "core.group.read",
-    "core.object.move",
-    "core.object.transfer",
-    "core.role.create",
-    "core.role.delete",
-    "core.role.edit",
-    "core.role.read",
+    CorePermission::DecisionRead.as_str(),
+    CorePermission::FolderCreate.as_str(),
+    CorePermission::FolderManage.as_str(),
+    CorePermission::FolderRead.as_str(),
+    CorePermission::GrantManage.as_str(),
+    CorePermission::GrantRead.as_str(),
+    CorePermission::GroupCreate.as_str(),
+    CorePermission::GroupDelete.as_str(),
+    CorePermission::GroupEdit.as_str(),
+    CorePermission::GroupManage.as_str(),
+    CorePermission::GroupRead.as_str(),
+    CorePermission::ObjectMove.as_str(),
+    CorePermission::ObjectTransfer.as_str(),
+    CorePermission::RoleCreate.as_str(),
+    CorePermission::RoleDelete.as_str(),
+    CorePermission::RoleEdit.as_str(),
+    CorePermission::RoleRead.as_str(),
 ];
 
 /// The platform-wide permissions that commands ask for when an integration manages its catalog, users, groups and
 /// roles.
 const MANAGEMENT_PERMISSIONS: &[&str] = &[
-    "core.group.create",
-    "core.group.delete",
-    "core.group.edit",
-    "core.group.manage",
-    "core.module.install",
-    "core.role.create",
-    "core.role.delete",
-    "core.role.edit",
-    "core.user.create",
-    "core.user.delete",
-    "core.user.edit",
-    "core.user.suspend",
+    CorePermission::GroupCreate.as_str(),
+    CorePermission::GroupDelete.as_str(),
+    CorePermission::GroupEdit.as_str(),
+    CorePermission::GroupManage.as_str(),
+    CorePermission::ModuleInstall.as_str(),
+    CorePermission::RoleCreate.as_str(),
+    CorePermission::RoleDelete.as_str(),
+    CorePermission::RoleEdit.as_str(),
+    CorePermission::UserCreate.as_str(),
+    CorePermission::UserDelete.as_str(),
+    CorePermission::UserEdit.as_str(),
+    CorePermission::UserSuspend.as_str(),
 ];
 
 /// An application that runs elsewhere. It is a record and no permission, because an owner's `*` would match that.

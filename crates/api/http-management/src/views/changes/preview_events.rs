@@ -4,8 +4,8 @@
 use crate::views::can_see_grant;
 use charter_api_types as dto;
 use charter_events::{
-    AccessRequestEvent, Area, CredentialEvent, EscalationEvent, EscalationId, Event, FeatureEvent,
-    GrantEvent, GrantId, GroupEvent, GroupId, Scope, StoredEvent, TokenId, UserEvent, UserId,
+    AccessRequestEvent, Area, CorePermission, CredentialEvent, EscalationEvent, EscalationId, Event,
+    FeatureEvent, GrantEvent, GrantId, GroupEvent, GroupId, Scope, StoredEvent, TokenId, UserEvent, UserId,
 };
 use charter_http::views::BeforeAndAfter;
 use charter_http_core::problem::Problem;
@@ -105,7 +105,7 @@ impl<'s> Reader<'s> {
         });
         Self {
             sides,
-            reads_log: sides.before.has_core_permission("core.audit.read", Scope::Global),
+            reads_log: sides.before.has_core_permission(CorePermission::AuditRead, Scope::Global),
             deleted: deleted.collect(),
         }
     }

@@ -2,11 +2,10 @@
 
 use charter_api_types as dto;
 use charter_control::decision_log::{RefusedQuestion, Report, Trial};
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http::views::{BeforeAndAfter, decision_coverage::coverage};
 use charter_http_core::{
     request_context::AuthenticatedRequest,
-    rule::READ_HISTORY,
     views::{UserNames, scope_ref},
 };
 use charter_store::causes;
@@ -61,7 +60,7 @@ async fn listed(
     request: &AuthenticatedRequest,
     questions: &[RefusedQuestion],
 ) -> Option<Vec<dto::RefusedRequest>> {
-    if !request.has_core_permission(READ_HISTORY, Scope::Global) {
+    if !request.has_core_permission(CorePermission::AuditRead, Scope::Global) {
         return None;
     }
     let first = questions.get(..QUESTIONS_LISTED_MAX).unwrap_or(questions);

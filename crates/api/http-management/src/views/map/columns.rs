@@ -2,7 +2,7 @@
 
 use super::{Query, cells::Grid, reader::Reader, tree::Tree};
 use charter_api_types::MapGap;
-use charter_events::{Scope, Subject};
+use charter_events::{CorePermission, Scope, Subject};
 use charter_http::views::access::eligible_access;
 use std::collections::{BTreeSet, HashSet};
 
@@ -32,7 +32,7 @@ fn of_subject(reader: &Reader<'_>, subject: Subject, grid: &Grid<'_>) -> Vec<Sub
         Subject::Group(group) => (Vec::new(), reader.reads_groups && request.policy.group(group).is_some()),
         Subject::User(user) => {
             let groups = request.policy.groups_of(user).filter(|_| reader.reads_groups).map(Subject::Group);
-            let reads_users = request.has_core_permission("core.user.read", Scope::Global);
+            let reads_users = request.has_core_permission(CorePermission::UserRead, Scope::Global);
             (groups.collect(), reads_users && request.policy.user(user).is_some())
         }
     };

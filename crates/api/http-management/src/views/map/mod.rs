@@ -11,7 +11,7 @@ mod tree;
 
 use cells::{Cell, Grid};
 use charter_api_types::{self as dto, MapGap};
-use charter_events::{Event, ObjectId, PermissionKey, Scope, Subject, UserId};
+use charter_events::{CorePermission, Event, ObjectId, PermissionKey, Scope, Subject, UserId};
 use charter_http::views::{BeforeAndAfter, lists::filters};
 use charter_http_core::{
     codes::{self, Code},
@@ -65,8 +65,8 @@ pub(crate) async fn map(
 ) -> Result<dto::AccessMap, Problem> {
     let query = resolve(request, wanted)?;
     let caller = request.clone();
-    let work = move || Ok::<_, Problem>(compute(&Reader::new(&caller, &caller)?, &query));
-    let computed = request.app.control.run_comparison(request.share, work).await??;
+    let work = move || compute(&Reader::new(&caller, &caller), &query);
+    let computed = request.app.control.run_comparison(request.share, work).await?;
     Ok(response::with_names(request, request, computed).await)
 }
 
@@ -78,9 +78,8 @@ pub(crate) async fn map_of_change(
 ) -> Result<dto::AccessMap, Problem> {
     let named = Named::by(sides, events);
     let both = Arc::clone(sides);
-    let work =
-        move || Ok::<_, Problem>(compare(&Reader::new(&both.before, &both.after)?, &named, hides_users));
-    let computed = sides.before.app.control.run_comparison(sides.before.share, work).await??;
+    let work = move || compare(&Reader::new(&both.before, &both.after), &named, hides_users);
+    let computed = sides.before.app.control.run_comparison(sides.before.share, work).await?;
     Ok(response::with_names(&sides.before, &sides.after, computed).await)
 }
 
@@ -110,7 +109,7 @@ fn resolve(request: &AuthenticatedRequest, wanted: dto::MapRequest) -> Result<Qu
 
 fn resolve_root(request: &AuthenticatedRequest, text: &str) -> Result<ObjectId, Problem> {
     let root = request.object_ref(text, "root", &RequiredPermission::None)?;
-    request.require("core.decision.read", Scope::Object(root))?;
+    request.require(CorePermission::DecisionRead, Scope::Object(root))?;
     if request.policy.object(root).is_some_and(|object| object.is_folder) {
         return Ok(root);
     }

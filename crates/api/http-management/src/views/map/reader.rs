@@ -1,15 +1,12 @@
 //! What the caller of a map may know. In a preview, they have to be allowed it both before and after the change.
 
-use charter_events::{PermissionKey, Scope, Subject};
-use charter_http_core::{
-    problem::Problem,
-    request_context::{AuthenticatedRequest, core_key},
-};
+use charter_events::{CorePermission, PermissionKey, Scope, Subject};
+use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{AccessControl, Decision, GrantView};
 
 /// A permission that is asked about on many scopes.
 struct Right {
-    key: PermissionKey,
+    key: &'static PermissionKey,
     /// Whether no deny and no folder without inheritance can take it away.
     holds_everywhere: bool,
 }
@@ -25,22 +22,18 @@ pub(super) struct Reader<'r> {
 
 impl<'r> Reader<'r> {
     /// Outside a preview, both states are the same.
-    pub(super) fn new(
-        before: &'r AuthenticatedRequest,
-        request: &'r AuthenticatedRequest,
-    ) -> Result<Self, Problem> {
-        let right = |text| -> Result<Right, Problem> {
-            let key = core_key(text)?;
-            let holds_everywhere = before.reads_everywhere(text) && request.reads_everywhere(text);
-            Ok(Right { key, holds_everywhere })
+    pub(super) fn new(before: &'r AuthenticatedRequest, request: &'r AuthenticatedRequest) -> Self {
+        let right = |permission: CorePermission| Right {
+            key: permission.key(),
+            holds_everywhere: before.reads_everywhere(permission) && request.reads_everywhere(permission),
         };
-        Ok(Self {
+        Self {
             before,
             request,
-            reads_groups: before.has_core_permission("core.group.read", Scope::Global),
-            decisions: right("core.decision.read")?,
-            grants: right("core.grant.read")?,
-        })
+            reads_groups: before.has_core_permission(CorePermission::GroupRead, Scope::Global),
+            decisions: right(CorePermission::DecisionRead),
+            grants: right(CorePermission::GrantRead),
+        }
     }
 
     pub(super) const fn reads_all_decisions(&self) -> bool {
@@ -60,7 +53,7 @@ impl<'r> Reader<'r> {
     }
 
     fn has(&self, right: &Right, scope: Scope) -> bool {
-        let is_allowed = |side| decision(side, &right.key, scope).is_some_and(|it| it.allowed());
+        let is_allowed = |side| decision(side, right.key, scope).is_some_and(|it| it.allowed());
         right.holds_everywhere
             || (is_allowed(self.request)
                 && (std::ptr::eq(self.before, self.request) || is_allowed(self.before)))

@@ -18,7 +18,7 @@ use charter_commands::{
     },
 };
 use charter_control::{Request, RequestMeta, WantedUser};
-use charter_events::{ObjectReference, Reach, RoleId, SubjectReference, UserId};
+use charter_events::{CorePermission, ObjectReference, Reach, RoleId, SubjectReference, UserId};
 use charter_http_core::{
     codes,
     config::DELETION_GRACE_MICROSECONDS,
@@ -122,7 +122,7 @@ impl<'a> Goals<'a> {
 
     async fn user(&mut self, item: &UserItem) -> Result<Goal, Problem> {
         // Names are read and compared next, which a caller without the permission must not cause.
-        self.request.require_for_directory("core.user.create")?;
+        self.request.require_for_directory(CorePermission::UserCreate)?;
         if item.objects.is_some() || item.erase {
             let member = if item.erase { "erase" } else { "objects" };
             return Err(Problem::invalid_member(

@@ -2,7 +2,7 @@
 
 use crate::views::{UserNames, decision, object_ref};
 use charter_api_types as dto;
-use charter_events::Scope;
+use charter_events::{CorePermission, Scope};
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{DiffChange, DiffRow, DiffScope};
 
@@ -62,6 +62,7 @@ impl BeforeAndAfter {
             Scope::Object(id) => side.policy.object(id).is_some(),
         };
         let mut sides = [&self.before, &self.after].into_iter().filter(has_scope).peekable();
-        sides.peek().is_some() && sides.all(|side| side.has_core_permission("core.decision.read", scope))
+        sides.peek().is_some()
+            && sides.all(|side| side.has_core_permission(CorePermission::DecisionRead, scope))
     }
 }

@@ -1,6 +1,6 @@
 //! Warnings about a grant that a ceiling caps, and about what a new ceiling does besides taking access away.
 
-use charter_events::{CeilingSet, Effect, Event, PermissionKey, Scope, Subject};
+use charter_events::{CeilingSet, CorePermission, Effect, Event, PermissionKey, Scope, Subject};
 use charter_http_core::{request_context::AuthenticatedRequest, views::ceiling};
 use charter_policy::{AccessRequest, GrantView, ObjectView, Policy};
 
@@ -9,7 +9,7 @@ const NAMED_MAX: usize = 5;
 pub(super) fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>) -> Option<String> {
     let policy = &request.policy;
     let may_be_capped = policy.has_ceilings() && grant.effect == Effect::Allow;
-    if !may_be_capped || !request.has_core_permission("core.decision.read", grant.scope) {
+    if !may_be_capped || !request.has_core_permission(CorePermission::DecisionRead, grant.scope) {
         return None;
     }
     let content = policy.grant_content(grant.id);

@@ -4,7 +4,8 @@ use super::{eligibilities::eligibilities, reach::scope_chain};
 use crate::views::{BeforeAndAfter, UserNames};
 use charter_api_types as dto;
 use charter_events::{
-    Content, Eligibility, EligibilityId, Event, Pattern, PermissionKey, Scope, Subject, UserId,
+    Content, CorePermission, Eligibility, EligibilityId, Event, Pattern, PermissionKey, Scope, Subject,
+    UserId,
 };
 use charter_http_core::request_context::{AuthenticatedRequest, PAGE_ROWS_MAX};
 use charter_policy::Policy;
@@ -12,9 +13,9 @@ use std::collections::BTreeMap;
 
 /// Whether the caller may see an eligibility of others.
 pub fn can_see(request: &AuthenticatedRequest, it: &Eligibility) -> bool {
-    ["core.escalation.read", "core.escalation.configure"]
+    [CorePermission::EscalationRead, CorePermission::EscalationConfigure]
         .iter()
-        .any(|key| request.has_core_permission(key, it.scope))
+        .any(|key| request.has_core_permission(*key, it.scope))
 }
 
 /// Returns the eligibilities whose role would give a permission on a scope, or any permission. `None` if there is none.

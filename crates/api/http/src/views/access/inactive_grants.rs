@@ -5,7 +5,8 @@ use super::reach::{grants_reaching, matches_key, scope_chain};
 use crate::views::{UserNames, as_user, scope_ref, subject_ref};
 use charter_api_types as dto;
 use charter_events::{
-    Effect, GrantId, GroupId, ObjectId, PermissionKey, Reach, RoleId, Scope, Subject, Timestamp, UserId,
+    CorePermission, Effect, GrantId, GroupId, ObjectId, PermissionKey, Reach, RoleId, Scope, Subject,
+    Timestamp, UserId,
 };
 use charter_http_core::{request_context::AuthenticatedRequest, views::role_ref};
 use charter_policy::ContentView;
@@ -46,7 +47,8 @@ pub(crate) async fn inactive_grants(
         found.extend(rows.iter().flatten().filter_map(|row| from_row(request, row, key, scope)));
     }
     let may_read = |it: &Inactive| {
-        it.subject == Subject::User(request.user) || request.has_core_permission("core.grant.read", it.scope)
+        it.subject == Subject::User(request.user)
+            || request.has_core_permission(CorePermission::GrantRead, it.scope)
     };
     found.retain(|it| request.reaches(it.scope) && (user == request.user || may_read(it)));
     found.sort_by_key(|it| Reverse(it.at));

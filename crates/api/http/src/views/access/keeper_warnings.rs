@@ -1,7 +1,7 @@
 //! Warns that a keeper shares what an account gains, and that a user who loses trust still keeps accounts.
 
 use crate::views::{BeforeAndAfter, UserNames};
-use charter_events::{Effect, Event, Scope, Subject, UserId, UserKind};
+use charter_events::{CorePermission, Effect, Event, Scope, Subject, UserId, UserKind};
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::Policy;
 use std::collections::BTreeSet;
@@ -117,5 +117,5 @@ fn is_service(policy: &Policy, user: UserId) -> bool {
 }
 
 fn may_read_users(request: &AuthenticatedRequest) -> bool {
-    request.has_core_permission("core.user.read", Scope::Global)
+    request.has_core_permission(CorePermission::UserRead, Scope::Global)
 }

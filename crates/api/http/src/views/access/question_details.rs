@@ -3,7 +3,7 @@
 use super::{inactive_grants::inactive_grants, why_not_set};
 use crate::views::{QuestionSubject, scope_ref};
 use charter_api_types as dto;
-use charter_events::{PermissionKey, Scope};
+use charter_events::{CorePermission, PermissionKey, Scope};
 use charter_http_core::{parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest};
 use charter_policy::{Decision, DecisionReason};
 use uuid::Uuid;
@@ -49,7 +49,7 @@ pub(crate) fn add_to_permissions(
     permissions: &mut [dto::EffectivePermission],
 ) {
     let policy = &request.policy;
-    let reads_catalog = request.has_core_permission("core.permission.read", Scope::Global);
+    let reads_catalog = request.has_core_permission(CorePermission::PermissionRead, Scope::Global);
     let seen_types: Vec<_> = policy
         .object_types()
         .filter(|of| request.require_anywhere(&of.definition.read).is_ok())

@@ -4,8 +4,8 @@ use super::eligible_access;
 use crate::views::{UserNames, can_see_grant};
 use charter_api_types as dto;
 use charter_commands::access_reviews::Assignment;
-use charter_events::{AccessReviewId, Event, Scope, Subject, UserId};
-use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest, rule::READ_HISTORY};
+use charter_events::{AccessReviewId, CorePermission, Event, Scope, Subject, UserId};
+use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
 use charter_policy::{AccessSource, ContentView, GrantView, RemainingAccess};
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -98,7 +98,7 @@ async fn warning(after: &AuthenticatedRequest, review: AccessReviewId, number: u
 /// Names the sources of some access, as far as the caller may see them.
 pub fn describe(request: &AuthenticatedRequest, remaining: &RemainingAccess) -> dto::RemainingAccess {
     let policy = &request.policy;
-    let sees_all = request.has_core_permission(READ_HISTORY, Scope::Global);
+    let sees_all = request.has_core_permission(CorePermission::AuditRead, Scope::Global);
     let to_group = |subject| match subject {
         Subject::User(_) => Some(String::new()),
         Subject::Group(id) => {

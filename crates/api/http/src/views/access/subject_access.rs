@@ -3,7 +3,7 @@
 use super::reach::{grants_reaching, matches_key};
 use crate::views::{can_see_grant, decision_reason, denies, scope_ref};
 use charter_api_types as dto;
-use charter_events::{GrantId, PermissionKey, Scope, Subject, UserId};
+use charter_events::{CorePermission, GrantId, PermissionKey, Scope, Subject, UserId};
 use charter_http_core::{request_context::AuthenticatedRequest, views::decision_for_stranger};
 use charter_policy::{DecisionReason, GrantView, ObjectView};
 
@@ -100,7 +100,7 @@ pub fn is_capped(
 fn user_outcome(request: &AuthenticatedRequest, user: UserId, key: &PermissionKey, scope: Scope) -> Outcome {
     let mut decision = request.policy.check(user, key, scope, request.now);
     if decision.because == DecisionReason::InactiveSubject
-        && !request.has_core_permission("core.user.read", Scope::Global)
+        && !request.has_core_permission(CorePermission::UserRead, Scope::Global)
     {
         decision = decision_for_stranger(request, key, scope);
     }

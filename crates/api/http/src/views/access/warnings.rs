@@ -7,7 +7,7 @@ use super::{
 };
 use crate::views::{UserNames, can_see_grant};
 use charter_events::{
-    Effect, Event, GrantId, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId,
+    CorePermission, Effect, Event, GrantId, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId,
     unicode::transliterated,
 };
 use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
@@ -72,7 +72,8 @@ async fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>, subjec
     if let (Subject::User(user), Effect::Allow) = (grant.subject, grant.effect) {
         warnings.extend(keeper_warnings::for_service(request, user).await);
     }
-    if grant.effect == Effect::Deny && request.has_core_permission("core.decision.read", grant.scope) {
+    if grant.effect == Effect::Deny && request.has_core_permission(CorePermission::DecisionRead, grant.scope)
+    {
         warnings.extend(deny_without_effect(request, grant, &keys).await);
     }
     warnings

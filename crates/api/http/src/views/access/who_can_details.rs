@@ -4,7 +4,7 @@
 use super::reach::{matches_key, scope_chain};
 use crate::views::{UserNames, allowed_user, can_see_grant, denies};
 use charter_api_types as dto;
-use charter_events::{ObjectId, PermissionKey, Reach, Scope, Subject, Timestamp, UserId};
+use charter_events::{CorePermission, ObjectId, PermissionKey, Reach, Scope, Subject, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{AllowedUser, Decision, DecisionReason, GrantView, Page, WhoCan};
 use std::collections::BTreeSet;
@@ -238,7 +238,7 @@ impl<'a> Search<'a> {
                 let found = self.check(user, scope);
                 if found.how.grants.contains(&grant.id)
                     && request.policy.permission_applies(self.key, scope)
-                    && request.has_core_permission("core.decision.read", scope)
+                    && request.has_core_permission(CorePermission::DecisionRead, scope)
                 {
                     self.push(rows, Inside { found, object })?;
                     break;

@@ -2,7 +2,7 @@
 
 use super::reach::{grants_reaching, matches_key};
 use crate::views::can_see_grant;
-use charter_events::{GrantId, PermissionKey, Scope, Subject, Timestamp, UserId};
+use charter_events::{CorePermission, GrantId, PermissionKey, Scope, Subject, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::ObjectView;
 
@@ -64,7 +64,7 @@ pub(super) fn allowed_above(
     let parent = first_not_inheriting(request, scope)?.parent;
     let above = parent.map_or(Scope::Global, Scope::Object);
     let may_ask = (user == request.user && request.reaches(above))
-        || request.has_core_permission("core.decision.read", above);
+        || request.has_core_permission(CorePermission::DecisionRead, above);
     let can_see = parent.is_none_or(|id| request.policy.object(id).is_some_and(|it| request.can_see(&it)));
     (may_ask && can_see && request.policy.check(user, key, above, request.now).allowed()).then_some(above)
 }

@@ -4,13 +4,11 @@
 //! callers who may not know which users, groups or roles exist, such a name looks like one without entries: the list is
 //! empty for both. The functions return `None` then.
 
-use charter_events::{GroupId, Namespace, ObjectType, RoleId, Scope, Subject, SubjectReference, UserId};
+use charter_events::{
+    CorePermission, GroupId, Namespace, ObjectType, RoleId, Scope, Subject, SubjectReference, UserId,
+};
 use charter_http_core::{
-    codes,
-    parameter::Parameter,
-    problem::Problem,
-    request_context::{AuthenticatedRequest, core_key},
-    rule::READ_HISTORY,
+    codes, parameter::Parameter, problem::Problem, request_context::AuthenticatedRequest,
 };
 
 /// Returns the result of a search for a name. It is an error to find nothing, if the caller may know that: they may
@@ -18,14 +16,17 @@ use charter_http_core::{
 fn found_or_hidden<T>(
     request: &AuthenticatedRequest,
     found: Option<T>,
-    read_key: &str,
+    read_key: CorePermission,
     kind: &str,
     name: &str,
     parameter: &str,
 ) -> Result<Option<T>, Problem> {
-    let may_know =
-        || [read_key, READ_HISTORY].iter().any(|key| request.has_core_permission(key, Scope::Global));
-    let may_share = || core_key("core.grant.manage").is_ok_and(|key| request.require_anywhere(&key).is_ok());
+    let may_know = || {
+        [read_key, CorePermission::AuditRead]
+            .iter()
+            .any(|key| request.has_core_permission(*key, Scope::Global))
+    };
+    let may_share = || request.require_anywhere(CorePermission::GrantManage.key()).is_ok();
     // Sharing does not show a customer the users of other customers.
     let is_kept_apart = || kind == "user" && request.is_for_customer();
     if found.is_none() && (may_know() || may_share()) && !is_kept_apart() {
@@ -38,7 +39,7 @@ fn found_or_hidden<T>(
 /// Finds the user that a parameter names by id, username or external id.
 pub fn user(request: &AuthenticatedRequest, parameter: &str, name: &str) -> Result<Option<UserId>, Problem> {
     let found = request.find_user(name);
-    found_or_hidden(request, found, "core.user.read", "user", name, parameter)
+    found_or_hidden(request, found, CorePermission::UserRead, "user", name, parameter)
 }
 
 /// Finds the group that a parameter names by id or slug.
@@ -48,7 +49,7 @@ pub fn group(
     name: &str,
 ) -> Result<Option<GroupId>, Problem> {
     let found = request.resolve_group(name);
-    found_or_hidden(request, found, "core.group.read", "group", name, parameter)
+    found_or_hidden(request, found, CorePermission::GroupRead, "group", name, parameter)
 }
 
 /// Resolves `user:…` or `group:…`. Returns `None` if no such subject exists.
@@ -82,7 +83,7 @@ pub(crate) fn role(
     name: &str,
 ) -> Result<Option<RoleId>, Problem> {
     let found = request.resolve_role(name);
-    found_or_hidden(request, found, "core.role.read", "role", name, parameter)
+    found_or_hidden(request, found, CorePermission::RoleRead, "role", name, parameter)
 }
 
 /// Returns the object type that a parameter names. Every caller may know the types of the catalog.

@@ -3,7 +3,7 @@
 
 use super::filters;
 use charter_control::{UserOrder, UserQuery};
-use charter_events::{ObjectId, Scope, UserId, UserKind, unicode::search_key};
+use charter_events::{CorePermission, ObjectId, Scope, UserId, UserKind, unicode::search_key};
 use charter_http_core::{
     codes,
     parameter::Parameter,
@@ -353,7 +353,7 @@ fn keep_members_and_administrators(
     users: &mut Vec<UserId>,
 ) -> Result<(), Problem> {
     if let Some(name) = request.params.text(GROUP) {
-        request.require("core.group.read", Scope::Global)?;
+        request.require(CorePermission::GroupRead, Scope::Global)?;
         let group = filters::group(request, "group", name)?;
         users.retain(|user| group.is_some_and(|group| request.policy.is_member(group, *user)));
     }

@@ -6,8 +6,8 @@ use super::{
 };
 use charter_api_types as dto;
 use charter_events::{
-    AccessReviewId, Affects, ChildTypes, Content, Effect, ReviewItem, ReviewedAccess, Scope, SinceLastReview,
-    Subject, UserId,
+    AccessReviewId, Affects, ChildTypes, Content, CorePermission, Effect, ReviewItem, ReviewedAccess, Scope,
+    SinceLastReview, Subject, UserId,
 };
 use charter_http::views::access::reviews;
 use charter_http_core::{
@@ -212,7 +212,7 @@ impl Converter<'_> {
 
     fn is_subject_invited(&self, access: &ReviewedAccess) -> bool {
         let user = as_user(access.subject()).and_then(|user| self.request.policy.user(user));
-        user.is_some_and(|user| user.status == UserStatus::Invited) && self.may_read("core.user.read")
+        user.is_some_and(|user| user.status == UserStatus::Invited) && self.may_read(CorePermission::UserRead)
     }
 
     /// Those who see an item know its object, as they do from its grant or eligibility.
@@ -229,7 +229,7 @@ impl Converter<'_> {
         let policy = &self.request.policy;
         let user = policy.user(as_user(access.subject())?)?;
         let is_grant = matches!(access, ReviewedAccess::Grant(it) if policy.grant(it.grant).is_some());
-        (is_grant || self.may_read("core.user.read")).then(|| !user.is_active())
+        (is_grant || self.may_read(CorePermission::UserRead)).then(|| !user.is_active())
     }
 
     fn members(&self, subject: Subject) -> Option<u64> {
@@ -238,7 +238,7 @@ impl Converter<'_> {
         (self.complete || self.request.reads_group(group.id)).then_some(group.member_count as u64)
     }
 
-    fn may_read(&self, key: &str) -> bool {
-        self.complete || self.request.has_core_permission(key, Scope::Global)
+    fn may_read(&self, permission: CorePermission) -> bool {
+        self.complete || self.request.has_core_permission(permission, Scope::Global)
     }
 }
