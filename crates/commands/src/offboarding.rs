@@ -186,11 +186,8 @@ impl OffboardUser {
         // block their own offboarding by making the subcommands expensive to check.
         let last_step = work::steps_taken() + Allowance::Large.command_steps() / 2;
         for subcommand in subcommands.iter().take(OFFBOARDING_SUBCOMMANDS_MAX) {
-            staged.decide_next_unless_refused(
-                subcommand,
-                last_step.saturating_sub(work::steps_taken()),
-                ctx,
-            )?;
+            let steps_left = last_step.saturating_sub(work::steps_taken());
+            staged.decide_next_unless_refused(subcommand, steps_left, ctx)?;
         }
         Ok(())
     }

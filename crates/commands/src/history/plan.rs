@@ -110,11 +110,8 @@ impl UndoContext<'_> {
             }
             Inverse::GroupSlug { group, slug } => {
                 let now = existing_group(*group)?.slug;
-                Ok(run(ChangeGroupSlug {
-                    group: *group,
-                    slug: slug.value_to_restore(now)?.clone(),
-                    name: None,
-                }))
+                let slug = slug.value_to_restore(now)?.clone();
+                Ok(run(ChangeGroupSlug { group: *group, slug, name: None }))
             }
             Inverse::GroupExternalId { group, external_id } => {
                 let now = existing_group(*group)?.external_id.cloned();
