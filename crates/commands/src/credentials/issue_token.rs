@@ -164,8 +164,9 @@ impl IssueToken {
             if grant.effect == Effect::Deny || !grant.is_active(ctx.now) {
                 continue;
             }
-            // Check each permission separately, and ignore the limits of the caller's current token. Otherwise a
-            // permission that is missing now, which is tolerated, would mask a permission that expires too early.
+            // Refuse the new token if its user holds one of its permissions now, but loses that permission before the
+            // token ends. Check one permission at a time, without the limits of the caller's token, because a
+            // permission that is not held now is ignored below, and could hide an early expiry.
             for item in content(policy, &grant).iter().filter(|item| is_included(item)) {
                 let item = std::slice::from_ref(item);
                 match policy.require_held(&owner, item, grant.scope, grant.reach, duration, ctx.now) {

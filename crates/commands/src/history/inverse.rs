@@ -251,7 +251,8 @@ fn accounts_handed_over(before: &Policy, events: &[Event]) -> BTreeSet<UserId> {
         return accounts;
     }
     let mut policy = before.clone();
-    // If the replay fails, every later candidate counts as a handover, so that the undo is refused.
+    // Once an event fails to apply, treat each later event that sets both address and identity as a handover, which
+    // blocks the undo. The replayed policy is then incomplete, so it can't rule a handover out.
     let mut has_failed = false;
     for event in events {
         if let Event::UserProfileChanged(change) = event
@@ -289,7 +290,8 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::Grant(GrantEvent::Revoked(revoked)) => removed_grant(before, revoked.grant)?,
         Area::Grant(GrantEvent::Ended(ended)) => ended_grant(before, ended.grant, &ended.by)?,
         Area::Object(event) => object_undoability(before, event)?,
-        // Refuse a handover: the earlier address and identity would return without the keepers who had set them.
+        // Refuse to undo a handover. The undo would restore the old address and identity, so the users who set them
+        // might sign in to the account again without being recorded as its keepers.
         Area::User(UserEvent::ProfileChanged(changed)) if effects.handed_over.contains(&changed.user) => {
             Undoability::Impossible(NotUndoableReason::Handover)
         }

@@ -141,7 +141,8 @@ impl LaterChanges {
                 false
             }
             (Inverse::GrantRemoved { issue }, Event::GrantIssued(e)) => {
-                // The start and expiry of a grant belong to the later decision, so they are not compared.
+                // Treat a later grant with the same effect and content as replacing the removed grant, whatever its
+                // start and expiry. Restoring the removed grant could override the dates that were chosen later.
                 e.effect == issue.effect && e.content == issue.content
             }
             (Inverse::ObjectMoved { parent, .. }, Event::ObjectMoved(e)) => e.parent != parent.after,

@@ -94,7 +94,8 @@ impl Undo {
                         later: LaterChanges::default(),
                     });
                 }
-                // Note this event as a blocker, in case the command has no other event whose undo covers it.
+                // Add the event to `not_undone`, which blocks the undo only if no event of the command has an inverse.
+                // This event has no inverse of its own, so there would then be nothing to undo.
                 Undoability::WithAnother => {
                     not_undone.push(UndoBlocker { offset, type_name, reason: NotUndoableReason::Gone })
                 }

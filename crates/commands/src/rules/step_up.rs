@@ -48,7 +48,8 @@ fn refusal_for_event(
     match event.area() {
         Area::Escalation(event) => refusal_for_escalation(policy, event, demands),
         Area::Feature(event) => refusal_for_feature(event, caller, demands),
-        // `passes_privilege_on` judges the events that change access or credentials.
+        // Demand no proof for these events here. They need a proof only if the command gives a privileged permission or
+        // opens a privileged account, which `passes_privilege_on` checks for the whole command.
         Area::Installation(_)
         | Area::Catalog(_)
         | Area::Role(_)

@@ -219,8 +219,8 @@ impl Health {
             (before, Some(StreamFault { offset })) if before != fault => {
                 tracing::error!(%offset, "the stream differs from the log");
             }
-            // Don't log a cleared fault as resolved, because the fault is also cleared when the publisher stops. The
-            // publisher itself logs which of the two happened.
+            // Log nothing if the fault is unchanged or cleared. The publisher logs why it clears a fault, because only
+            // the publisher knows whether the stream matches the log again or this server has stopped publishing.
             _ => {}
         }
         *current = fault;

@@ -365,7 +365,7 @@ impl Operations {
                 self.changed.notify_one();
                 return Ok(operation);
             }
-            // Another server started an operation meanwhile: check whether it excludes this one.
+            // Try again with a fresh list, because another server has started an operation that may exclude ours.
         }
         let what = "starting an operation";
         Err(StoreError::Unavailable { what, source: None }.into())
