@@ -7,7 +7,6 @@ use charter_commands::{
     IssueGrant,
     history::{EarlierState, ListedCommand, ListedEvent},
 };
-use charter_control::UndoError;
 use charter_events::{
     Content, CorePermission, GroupId, ObjectId, Offset, RoleId, Scope, StoredEvent, Subject, UserId,
 };
@@ -51,7 +50,14 @@ async fn listed_commands(
         for stored in page {
             let offset = stored.offset;
             let Some(earlier) = unread.remove(&offset) else { continue };
-            let event = stored.decode().map_err(|source| UndoError::Unreadable { offset, source })?;
+            let event = match stored.decode() {
+                Ok(event) => event,
+                // Offer nothing on this page, because auditors need the history most when the log is damaged.
+                Err(error) => {
+                    tracing::error!(%offset, %error, "an event of the history can't be decoded");
+                    return Ok(Vec::new());
+                }
+            };
             let listed = ListedEvent { offset, event, earlier };
             match commands.last_mut() {
                 Some(command) if offset <= command.last => command.events.push(listed),
