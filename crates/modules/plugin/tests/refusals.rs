@@ -75,6 +75,7 @@ fn open_descriptors() -> usize {
 
 /// 150 starts, and 10,000 with `CHARTER_TEST_FULL=1`.
 #[tokio::test]
+#[ignore = "counts the open files of its whole process: make test"]
 async fn failed_starts_name_their_reason_and_leak_nothing() {
     let starts = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 10_000 } else { 150 };
     let home = tempfile::tempdir().unwrap();
@@ -111,6 +112,7 @@ async fn descendants_end_with_a_program_that_hangs_or_exits() {
 }
 
 #[tokio::test]
+#[ignore = "needs a raised limit of open files: make test"]
 async fn silent_connections_are_cut_and_keep_no_client_out() {
     let identity = Identity::generate().unwrap();
     let address = listening(&identity).await;

@@ -16,6 +16,7 @@ pub(crate) fn capture_logs() -> (CapturedOutput, tracing::subscriber::DefaultGua
 }
 
 #[tokio::test]
+#[ignore = "needs a process of its own to capture logs: make test"]
 async fn request_is_logged_in_one_line_with_caller_and_status() {
     let api = Api::new().await;
     let (log, _guard) = capture_logs();
@@ -31,6 +32,7 @@ async fn request_is_logged_in_one_line_with_caller_and_status() {
 }
 
 #[tokio::test]
+#[ignore = "needs a process of its own to capture logs: make test"]
 async fn polled_route_is_logged_at_debug_unless_it_fails() {
     let api = Api::new().await;
     let (log, _guard) = capture_logs();
@@ -50,6 +52,7 @@ async fn polled_route_is_logged_at_debug_unless_it_fails() {
 }
 
 #[tokio::test]
+#[ignore = "needs a process of its own to capture logs: make test"]
 async fn names_and_unknown_methods_are_not_logged() {
     let api = Api::new().await;
     let (log, _guard) = capture_logs();
@@ -71,6 +74,7 @@ async fn names_and_unknown_methods_are_not_logged() {
 }
 
 #[tokio::test]
+#[ignore = "needs a process of its own to capture logs: make test"]
 async fn secret_in_request_is_never_logged() {
     let api = Api::new().await;
     let canary = "canary0123456789";
@@ -126,6 +130,7 @@ async fn secret_in_request_is_never_logged() {
 }
 
 #[tokio::test]
+#[ignore = "needs a process of its own to capture logs: make test"]
 async fn decisions_are_logged_at_debug_and_errors_and_changes_at_info() {
     let api = Api::new().await;
     let (log, _guard) = capture_logs();

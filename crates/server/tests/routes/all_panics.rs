@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 const CANARY: &str = "canary0123456789";
 
 #[tokio::test]
+#[ignore = "needs a process of its own to capture logs: make test"]
 async fn panic_in_handler_is_500_and_server_keeps_running() {
     let mut fixture = RouteFixture::new().await;
     for row in access_table() {

@@ -86,6 +86,7 @@ async fn trusted_proxy_has_no_connection_limit() {
 }
 
 #[tokio::test]
+#[ignore = "needs a raised limit of open files: make test"]
 async fn silent_connections_are_closed_and_block_no_other_client() {
     let server = server_with(with_connection_limit(1_000, &[])).await;
     let mut stalled = Vec::new();

@@ -39,6 +39,7 @@ async fn body_over_size_limit_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "measures the memory of its whole process: make test"]
 async fn compressed_body_is_refused_before_decompression() {
     let server = server().await;
     let memory_before = resident();
@@ -52,6 +53,7 @@ async fn compressed_body_is_refused_before_decompression() {
 }
 
 #[tokio::test]
+#[ignore = "measures the memory of its whole process: make test"]
 async fn request_with_a_hundred_thousand_headers_is_refused_early() {
     let server = server().await;
     let memory_before = resident();
@@ -66,6 +68,7 @@ async fn request_with_a_hundred_thousand_headers_is_refused_early() {
 }
 
 #[tokio::test]
+#[ignore = "measures the memory of its whole process: make test"]
 async fn million_empty_frames_use_no_memory_and_block_no_client() {
     let server = server().await;
     let mut stream = http2::connect(&server).await;
@@ -94,6 +97,7 @@ async fn million_empty_frames_use_no_memory_and_block_no_client() {
 }
 
 #[tokio::test]
+#[ignore = "measures the memory of its whole process: make test"]
 async fn incomplete_bodies_are_408_and_block_no_other_client() {
     let installation = set_up().await;
     let secret = installation.admin.clone();

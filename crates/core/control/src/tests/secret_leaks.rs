@@ -46,6 +46,7 @@ async fn newest_snapshot(fixture: &Fixture) -> Vec<u8> {
 }
 
 #[tokio::test]
+#[ignore = "needs a process of its own to capture logs: make test"]
 async fn secrets_and_profiles_appear_in_no_output() {
     let captured = CapturedOutput::default();
     let writer = captured.clone();
