@@ -52,6 +52,7 @@ async fn newest_backup_of_either_store_is_restored() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes long: make test SUITE=slow"]
 async fn schedule_continues_on_sqlite() {
     check_schedule_continues(copy_data_folder(&SQLITE_0_4), Files::of(&SQLITE_0_4)).await;
 }
