@@ -32,8 +32,9 @@ pub(crate) fn check() -> anyhow::Result<Vec<String>> {
     let shared = shared_packages()?;
     let mut faults = other_features(&shared, RUN, ALL_TESTS)?;
     faults.extend(other_features(&shared, ALL_TESTS, BASIC_TESTS)?);
-    let manifest = std::fs::read_to_string(root().join("Cargo.toml"))?;
-    faults.extend(other_settings(&shared, &toml::from_str(&manifest)?));
+    let manifest = toml::from_str(&std::fs::read_to_string(root().join("Cargo.toml"))?)?;
+    faults.extend(other_settings(&shared, &manifest));
+    faults.extend(merged_builds(&manifest));
     Ok(faults)
 }
 
@@ -75,6 +76,17 @@ fn other_settings(shared: &BTreeSet<String>, manifest: &toml::Table) -> Vec<Stri
         format!("`{key}` in the profile `test` makes crates compile twice: move it to the profile `dev`")
     };
     for_all.chain(for_shared).map(fault).collect()
+}
+
+/// Returns a fault if cargo may merge a package's build for macros with its build for tests. The workspace's
+/// `Cargo.toml` explains why that ends the sharing.
+fn merged_builds(manifest: &toml::Table) -> Option<String> {
+    let dev = manifest.get("profile").and_then(|profiles| profiles.get("dev"));
+    let of_programs = dev.and_then(|dev| dev.get("overflow-checks")?.as_bool());
+    let of_macros = dev.and_then(|dev| dev.get("build-override")?.get("overflow-checks")?.as_bool());
+    let are_apart = of_programs == Some(true) && of_macros == Some(false);
+    let fault = "macros compile twice, unless `overflow-checks` is on in the profile `dev` and off in its `build-override`";
+    (!are_apart).then(|| fault.to_owned())
 }
 
 fn units(selection: &[&str]) -> anyhow::Result<BTreeSet<Unit>> {
@@ -125,6 +137,11 @@ mod tests {
                 "{manifest}"
             );
         }
+    }
+
+    #[test]
+    fn equal_settings_for_macros_and_programs_are_reported() {
+        assert!(merged_builds(&toml::from_str("profile.dev.overflow-checks = true").unwrap()).is_some());
     }
 
     /// Debug assertions make the engine obey seeded bugs.
