@@ -125,6 +125,8 @@ guards! {
     LinkStillUsable,
     /// An offboarding ends the passwords and invitations that the leaver made for others.
     OffboardingEndsWaysIn,
+    /// A directory lifts only its own suspensions and deletions.
+    LiftsOnlyOwn,
     /// The tokens of a service end when it becomes a person.
     TokensEndWithService,
     /// An eligibility's demand for a proof binds all eligibilities for its role and scope.

@@ -287,6 +287,12 @@ fn of_other(policy: &Policy, event: &Event) -> Remedy {
             policy.user(changed.user).is_some_and(|user| user.has_password),
             Remedy::Narrowing(ChangePassword { user: changed.user, has_password: false }.into()),
         ),
+        // For a suspended or deleted account, this event is a second suspension, which a directory can't lift.
+        Event::CredentialSessionsEnded(ended)
+            if policy.suspended_only_by(ended.user).or(policy.deleted_only_by(ended.user)).is_some() =>
+        {
+            Remedy::Narrowing(SuspendUser { user: ended.user }.into())
+        }
         Event::CredentialSessionEnded(_) | Event::CredentialSessionsEnded(_) => Remedy::InPlace,
         Event::AgentCredentialRevoked(revoked) => revocation_of_agent(revoked.agent),
         Event::AgentRemoved(removed) => revocation_of_agent(removed.agent),

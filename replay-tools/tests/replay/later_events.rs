@@ -1,8 +1,9 @@
 //! Later events take access away again, and never give any, even if they are forged.
 
 use charter_events::{
-    CeilingId, CeilingSet, CredentialPasswordChanged, Event, GroupCreated, HomeDeclared, LogId, ProfileField,
-    Scope, SlugInHome, UserDeletionScheduled, UserKind, UserProfileChanged,
+    CeilingId, CeilingSet, CredentialPasswordChanged, CredentialSessionsEnded, Event, GroupCreated,
+    HomeDeclared, LogId, ProfileField, Scope, SlugInHome, UserDeletionScheduled, UserKind,
+    UserProfileChanged,
 };
 use charter_policy::{AccessControl, Caller, Policy, UserStatus};
 use charter_replay_tools::later_events::{Fate, Plan};
@@ -186,6 +187,17 @@ fn groups_of_earlier_and_later_homes_are_named_as_users_write_them() {
 
     assert_eq!(changes[2].text, "Created the group us/on-call");
     assert!(changes[3].text.ends_with("to the group eu/on-call"), "{changes:?}");
+}
+
+#[test]
+fn lost_second_suspension_is_repeated() {
+    let user = ids::user("bob");
+    let backup = folded(backup(), &History::empty().by("ann").suspended("bob"));
+    assert_eq!(backup.suspended_only_by(user), Some(ids::user("ann")));
+
+    let plan = plan_on(&backup, History::empty().event(CredentialSessionsEnded { user }));
+
+    assert_eq!(plan.policy.suspended_only_by(user), None);
 }
 
 #[test]

@@ -76,7 +76,11 @@ impl StagedChanges<'_, '_> {
         let Some(active) = active else { return Ok(false) };
         let wanted = if active { UserStatus::Active } else { UserStatus::Suspended };
         require_global(self.policy(), self.ctx, CorePermission::UserSuspend)?;
-        if self.status_of(user) == Some(wanted) {
+        let suspension = SuspendUser { user };
+        let is_integration = self.policy().integration_of_caller(self.ctx.caller).is_some();
+        let suspends_again =
+            !active && !is_integration && suspension.repeats_that_of_another(self.policy(), self.ctx);
+        if self.status_of(user) == Some(wanted) && !suspends_again {
             return Ok(false);
         }
         if self.policy().integration_served_by(self.ctx.caller).is_some() && !self.is_own_user(user) {
@@ -90,7 +94,7 @@ impl StagedChanges<'_, '_> {
         if active {
             self.send_for("active", ReactivateUser { user })?;
         } else {
-            self.send_for("active", SuspendUser { user })?;
+            self.send_for("active", suspension)?;
         }
         Ok(true)
     }

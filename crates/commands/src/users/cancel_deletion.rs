@@ -2,9 +2,13 @@
 //!
 //! Refusals: `forbidden` without `core.user.delete`; `not_found`; `invalid_state` unless the user awaits deletion;
 //! `not_held` or `outlives_holder` for a present or future administrator, unless the caller is a permanent
-//! administrator; `outlives_holder` unless the caller has `core.user.delete` permanently.
+//! administrator; `outlives_holder` unless the caller has `core.user.delete` permanently; `forbidden` for a directory,
+//! if another caller has deleted the user, or has suspended them since.
 
-use super::{find_user, invalid_state, keys_first::require_not_released, require_may_restore};
+use super::{
+    find_user, invalid_state, keys_first::require_not_released, reactivate::require_may_lift,
+    require_may_restore,
+};
 use crate::{
     CommandEvents, Context,
     authorize::require_global,
@@ -35,6 +39,7 @@ impl Decide for CancelDeletion {
             return Err(Refusal::for_field(Code::InvalidState, "user", detail));
         }
         require_not_released(&user)?;
+        require_may_lift(policy, ctx, policy.deleted_only_by(user.id))?;
         require_lasting_way_in(policy, ctx, CorePermission::UserDelete, None)?;
         Ok(CommandEvents::single(UserDeletionCancelled { user: user.id }))
     }

@@ -2,12 +2,13 @@
 //!
 //! Refusals: `forbidden` without `core.user.suspend`; `not_found`; `invalid_state` unless the user is suspended or
 //! already active; `not_held` or `outlives_holder` for a present or future administrator, unless the caller is a
-//! permanent administrator; `outlives_holder` unless the caller has `core.user.suspend` permanently.
+//! permanent administrator; `outlives_holder` unless the caller has `core.user.suspend` permanently; `forbidden` for a
+//! directory, if another caller has suspended the user.
 
 use super::{find_user, invalid_state, require_may_restore};
 use crate::{
-    CommandEvents, Context, authorize::require_global, command::Decide, delegation::require_lasting_way_in,
-    refusal::Refusal,
+    Code, CommandEvents, Context, Guard, authorize::require_global, command::Decide,
+    delegation::require_lasting_way_in, refusal::Refusal,
 };
 use charter_events::{CorePermission, UserId, UserReactivated};
 use charter_policy::{Policy, UserStatus};
@@ -26,6 +27,7 @@ impl Decide for ReactivateUser {
         require_may_restore(policy, ctx, user.id)?;
         match user.status {
             UserStatus::Suspended => {
+                require_may_lift(policy, ctx, policy.suspended_only_by(user.id))?;
                 require_lasting_way_in(policy, ctx, CorePermission::UserSuspend, None)?;
                 Ok(CommandEvents::single(UserReactivated { user: user.id }))
             }
@@ -35,4 +37,21 @@ impl Decide for ReactivateUser {
             }
         }
     }
+}
+
+/// Refuses a directory that would lift the suspension or deletion of another caller.
+pub(super) fn require_may_lift(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    made_only_by: Option<UserId>,
+) -> Result<(), Refusal> {
+    ctx.guard(Guard::LiftsOnlyOwn, || {
+let Some(caller) = ctx.caller.user() else { return Ok(()) };
+if made_only_by == Some(caller) || !policy.is_directory(caller) {
+            return Ok(());
+        }
+        let detail = "another user has suspended or deleted this account, and a directory can lift only its own \
+                      suspensions and deletions: ask an administrator";
+        Err(Refusal::for_field(Code::Forbidden, "user", detail))
+    })
 }

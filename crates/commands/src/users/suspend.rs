@@ -1,7 +1,9 @@
 //! Suspends an account at once. All its sessions end permanently; nothing else is lost.
 //!
-//! Refusals: `forbidden` without `core.user.suspend`; `not_found`; `invalid_state` unless the user is active or already
-//! suspended; `not_held` for a present or future administrator, unless the caller is one; `last_administrator`.
+//! Suspending an account that another user has suspended or deleted is recorded too, so that a directory can't lift it.
+//!
+//! Refusals: `forbidden` without `core.user.suspend`; `not_found`; `invalid_state` for an invited or erased user;
+//! `not_held` for a present or future administrator, unless the caller is one; `last_administrator`.
 
 use super::{find_user, invalid_state, require_may_change};
 use crate::{CommandEvents, Context, authorize::require_global, command::Decide, refusal::Refusal};
@@ -26,10 +28,25 @@ impl Decide for SuspendUser {
                 UserSuspended { user: user.id }.into(),
                 CredentialSessionsEnded { user: user.id }.into(),
             ])),
-            UserStatus::Suspended => Ok(CommandEvents::unchanged()),
-            UserStatus::Invited | UserStatus::AwaitingDeletion | UserStatus::Erased => {
-                Err(invalid_state(&user))
+            UserStatus::Suspended | UserStatus::AwaitingDeletion
+                if self.repeats_that_of_another(policy, ctx) =>
+            {
+                Ok(CommandEvents::single(CredentialSessionsEnded { user: user.id }))
             }
+            UserStatus::Suspended | UserStatus::AwaitingDeletion => Ok(CommandEvents::unchanged()),
+            UserStatus::Invited | UserStatus::Erased => Err(invalid_state(&user)),
         }
+    }
+}
+
+impl SuspendUser {
+    /// Whether the account is inactive only because of one other user, who could lift that as a directory.
+    pub(crate) fn repeats_that_of_another(&self, policy: &Policy, ctx: &Context<'_>) -> bool {
+        let only_by = match policy.user(self.user).map(|user| user.status) {
+            Some(UserStatus::AwaitingDeletion) => policy.deleted_only_by(self.user),
+            _ => policy.suspended_only_by(self.user),
+        };
+        // An integration's users are in no directory.
+        only_by.is_some() && only_by != ctx.caller.user() && policy.integration_of_user(self.user).is_none()
     }
 }

@@ -64,6 +64,7 @@ impl Fold<'_> {
         let user = self.user(e.user)?;
         let offset = self.meta.offset;
         self.note_end_of_links(user);
+        self.note_repeated_suspension(user);
         if let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize()) {
             facts.sessions_ended = Some(offset);
         }

@@ -15,6 +15,7 @@ mod keepers;
 mod object;
 pub(crate) mod reverse_index;
 mod role;
+mod suspensions;
 mod user;
 
 use crate::{

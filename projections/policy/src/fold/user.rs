@@ -4,7 +4,7 @@ use super::{Fold, FoldResult};
 use crate::{
     UserStatus,
     containers::index::UserIx,
-    state::{keepers::Openers, users::UserFacts},
+    state::{keepers::Openers, suspensions::Suspension, users::UserFacts},
 };
 use charter_events::{
     SealedProfile, UserDeletionScheduled, UserId, UserInvited, UserKind, UserProfileChanged, UserRegistered,
@@ -114,6 +114,9 @@ impl Fold<'_> {
         status: UserStatus,
     ) -> FoldResult {
         let openers = self.openers_of_new_account(kind, profile.identity.is_some(), status);
+        if kind == UserKind::Person {
+            self.note_creator_of_person();
+        }
         let users = &mut self.policy.users;
         let Some(ix) = users.ids.insert(user.as_uuid()) else {
             return Err(self.already_exists("user", &user));
@@ -129,6 +132,8 @@ impl Fold<'_> {
             created_at: self.meta.recorded_at,
             sessions_ended: None,
             openers,
+            suspension: Suspension::default(),
+            has_created_person: false,
         });
         self.set_profile(UserIx(ix), user, kind, profile)
     }
@@ -162,6 +167,7 @@ impl Fold<'_> {
         if !self.policy.users.get(ix).is_some_and(|facts| can(facts.status)) {
             return Err(self.contradiction(&user, "the account is in another state"));
         }
+        self.note_new_status(ix, to);
         self.update_user(ix, |facts| facts.status = to);
         if let Some(node) = self.policy.users.nodes.get_mut(ix.as_usize()) {
             node.active = to == UserStatus::Active;

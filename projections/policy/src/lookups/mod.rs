@@ -16,4 +16,5 @@ mod objects;
 mod objects_by_name;
 pub(crate) mod privileges;
 mod references;
+mod suspensions;
 mod users;

@@ -132,6 +132,8 @@ fn users(policy: &mut Policy, records: Vec<(u128, UserRecord)>) -> ReadResult {
             created_at: record.created_at,
             sessions_ended: record.sessions_ended,
             openers: record.openers,
+            suspension: record.suspension,
+            has_created_person: record.has_created_person,
         });
     }
     Ok(())

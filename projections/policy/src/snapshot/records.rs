@@ -4,7 +4,7 @@
 use crate::{
     UserStatus,
     containers::index::{GrantIx, KeyIx, ObjectIx, UserIx},
-    state::keepers::Openers,
+    state::{keepers::Openers, suspensions::Suspension},
 };
 use charter_events::{
     ActionAlias, Actor, AliasDefinition, DisplayName, ExternalId, NameTag, Namespace, ObjectType,
@@ -101,6 +101,8 @@ pub(super) struct UserRecord {
     pub(super) created_at: Timestamp,
     pub(super) sessions_ended: Option<Offset>,
     pub(super) openers: Openers,
+    pub(super) suspension: Suspension,
+    pub(super) has_created_person: bool,
 }
 
 #[derive(Serialize, Deserialize)]

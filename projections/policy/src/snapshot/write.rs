@@ -113,6 +113,8 @@ fn user(policy: &Policy, ix: UserIx) -> Option<UserRecord> {
         created_at: facts.created_at,
         sessions_ended: facts.sessions_ended,
         openers: facts.openers.clone(),
+        suspension: facts.suspension,
+        has_created_person: facts.has_created_person,
     })
 }
 

@@ -16,4 +16,5 @@ pub(crate) mod name_index;
 pub(crate) mod objects;
 pub(crate) mod roles;
 pub(crate) mod subject_filter;
+pub(crate) mod suspensions;
 pub(crate) mod users;

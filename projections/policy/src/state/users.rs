@@ -8,7 +8,7 @@ use crate::{
         persistent_set::PersistentSet,
         persistent_vec::PersistentVec,
     },
-    state::keepers::Openers,
+    state::{keepers::Openers, suspensions::Suspension},
 };
 use charter_events::{
     DisplayName, ExternalId, NameTag, Offset, SealedProfile, Slug, Timestamp, UserId, UserKind,
@@ -44,6 +44,9 @@ pub(crate) struct UserFacts {
     pub(crate) created_at: Timestamp,
     pub(crate) sessions_ended: Option<Offset>,
     pub(crate) openers: Openers,
+    pub(crate) suspension: Suspension,
+    /// Whether this user has created the account of a person.
+    pub(crate) has_created_person: bool,
 }
 
 #[derive(Debug, Clone, Default)]

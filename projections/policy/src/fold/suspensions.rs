@@ -1,0 +1,66 @@
+//! Derives from ordinary events who has suspended an account, and whether its user has left. A new event type would
+//! stop earlier followers at the moment when access is taken away.
+
+use super::Fold;
+use crate::{UserStatus, containers::index::UserIx, state::suspensions::Suspension};
+use charter_events::Actor;
+
+impl Fold<'_> {
+    /// Call this before the status changes.
+    pub(super) fn note_new_status(&mut self, user: UserIx, new_status: UserStatus) {
+        let actor = self.acting_user_ix();
+        let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize()) else { return };
+        let suspension = &mut facts.suspension;
+        match new_status {
+            UserStatus::Suspended if facts.status == UserStatus::Active => {
+                suspension.suspended_only_by = actor
+            }
+            // A deletion is cancelled, and the earlier suspension applies again.
+            UserStatus::Suspended => suspension.deleted_only_by = None,
+            UserStatus::AwaitingDeletion => suspension.deleted_only_by = actor,
+            UserStatus::Active | UserStatus::Invited | UserStatus::Erased => {
+                *suspension = Suspension::default()
+            }
+        }
+    }
+
+    /// Ending the sessions of a suspended or deleted account counts as suspending it again. Only an offboarding ends
+    /// them twice in a row. Call this before the event's offset is stored.
+    pub(super) fn note_repeated_suspension(&mut self, user: UserIx) {
+        let actor = self.acting_user_ix();
+        let previous_event = self.policy.version;
+        let is_same_instant = self.policy.recorded_at == self.meta.recorded_at;
+        let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize()) else { return };
+        let suspension = &mut facts.suspension;
+        let only_by = match facts.status {
+            UserStatus::Suspended => suspension.suspended_only_by,
+            UserStatus::AwaitingDeletion => suspension.deleted_only_by,
+            UserStatus::Active | UserStatus::Invited | UserStatus::Erased => return,
+        };
+        if only_by != actor {
+            suspension.suspended_only_by = None;
+            suspension.deleted_only_by = None;
+        }
+        let repeats_previous_event =
+            facts.sessions_ended == Some(previous_event) && suspension.sessions_ended_by == actor;
+        suspension.has_left |= repeats_previous_event && is_same_instant;
+        suspension.sessions_ended_by = actor;
+    }
+
+    pub(super) fn note_creator_of_person(&mut self) {
+        let Some(creator) = self.acting_user_ix() else { return };
+        // Read first, because a write copies the page of the creator.
+        if self.policy.users.get(creator).is_some_and(|facts| !facts.has_created_person)
+            && let Some(Some(facts)) = self.policy.users.facts.get_mut(creator.as_usize())
+        {
+            facts.has_created_person = true;
+        }
+    }
+
+    fn acting_user_ix(&self) -> Option<UserIx> {
+        match &self.meta.actor {
+            Actor::User(id) | Actor::Service(id) => self.policy.user_ix(*id),
+            Actor::Module(_) | Actor::System => None,
+        }
+    }
+}

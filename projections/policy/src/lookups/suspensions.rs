@@ -1,0 +1,33 @@
+//! Who has suspended or deleted an account, and whether its user has left.
+
+use crate::{Policy, state::suspensions::Suspension};
+use charter_events::{UserId, UserKind};
+
+impl Policy {
+    /// Returns the user who suspended an account, unless another caller has suspended it too.
+    pub fn suspended_only_by(&self, user: UserId) -> Option<UserId> {
+        self.suspension(user)?.suspended_only_by.map(|by| self.user_id(by))
+    }
+
+    /// Returns the user who scheduled the deletion of an account, unless another caller has suspended it since.
+    pub fn deleted_only_by(&self, user: UserId) -> Option<UserId> {
+        self.suspension(user)?.deleted_only_by.map(|by| self.user_id(by))
+    }
+
+    /// Whether a user was offboarded, and has not been active since. Offboardings before release 0.5.0 don't count.
+    pub fn has_left(&self, user: UserId) -> bool {
+        self.suspension(user).is_some_and(|suspension| suspension.has_left)
+    }
+
+    /// Whether a user is a service that has created a person or provisions a group, and is no integration.
+    pub fn is_directory(&self, user: UserId) -> bool {
+        let Some(facts) = self.user_ix(user).and_then(|ix| self.users.get(ix)) else { return false };
+        facts.kind == UserKind::Service
+            && self.integration_of_service(user).is_none()
+            && (facts.has_created_person || self.groups().any(|group| self.provisions(user, group.id)))
+    }
+
+    fn suspension(&self, user: UserId) -> Option<&Suspension> {
+        Some(&self.users.get(self.user_ix(user)?)?.suspension)
+    }
+}

@@ -1,0 +1,16 @@
+//! Who has suspended or deleted an account, and whether its user has left.
+
+use crate::containers::index::UserIx;
+use serde::{Deserialize, Serialize};
+
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct Suspension {
+    /// The user who suspended the account, unless another caller has suspended it too.
+    pub(crate) suspended_only_by: Option<UserIx>,
+    /// The user who scheduled the deletion, unless another caller has suspended the account since.
+    pub(crate) deleted_only_by: Option<UserIx>,
+    /// The user who last ended the sessions of the suspended or deleted account.
+    pub(crate) sessions_ended_by: Option<UserIx>,
+    /// Whether the user was offboarded, and has not been active since.
+    pub(crate) has_left: bool,
+}
