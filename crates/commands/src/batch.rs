@@ -83,7 +83,9 @@ impl Decide for CommandBatch {
         let mut staged = StagedPolicy::new(policy);
         for subcommand in &self.subcommands {
             let command = &subcommand.to_command(created)?;
-            if command.consists_of_subcommands() || matches!(command, Command::OffboardUser(_)) {
+            if command.consists_of_subcommands()
+                || matches!(command, Command::OffboardUser(_) | Command::LockOut(_))
+            {
                 let detail = format!("`{}` can't be combined with other changes", command.name());
                 return Err(Refusal::new(Code::InvalidState, detail));
             }

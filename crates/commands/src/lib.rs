@@ -41,6 +41,7 @@ pub mod installation;
 pub mod integrations;
 mod item_result;
 mod limits;
+mod lock_out;
 pub mod modules;
 pub mod objects;
 pub mod offboarding;
@@ -168,6 +169,7 @@ commands! {
     "user.cancel_deletion" users::CancelDeletion;
     "user.erase" users::EraseUser;
     "user.offboard" offboarding::OffboardUser;
+    "user.lock_out" lock_out::LockOut;
     "credential.change_password" credentials::ChangePassword;
     "credential.issue_token" credentials::IssueToken;
     "credential.renew_token" credentials::RenewToken;

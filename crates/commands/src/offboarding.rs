@@ -1,5 +1,6 @@
 //! Takes everything from a user who leaves, in one command. Each subcommand is an ordinary command with every guard,
-//! and all are accepted or none. Denies stay, because they give nothing.
+//! and all are accepted or none. Denies stay, and so do the memberships that a ceiling binds, in case the user returns.
+//! After a refusal, the server sends [`crate::LockOut`].
 //!
 //! Passwords and invitations are the exception: each ends if the caller may end it, and holds nothing up otherwise. A
 //! leaver could block their offboarding by setting a colleague's password. They remain a keeper of such accounts.
@@ -19,7 +20,8 @@ use crate::{
     users::{find_user, require_owns_nothing},
 };
 use charter_events::{
-    CorePermission, Effect, EligibilityId, GrantId, GroupId, ObjectId, Subject, Timestamp, TokenId, UserId,
+    AgentBootstrapRevoked, AgentId, CorePermission, CredentialSessionsEnded, Effect, EligibilityId, Event,
+    GrantId, GroupId, ObjectId, Subject, Timestamp, TokenId, UserId,
 };
 use charter_policy::{Policy, UserStatus, work};
 
@@ -31,9 +33,6 @@ pub const OFFBOARDING_SUBCOMMANDS_MAX: usize = 10_000;
 pub enum AccountEnd {
     /// It stays, suspended.
     Suspend,
-    /// It is suspended and its credentials end, but it keeps its objects, grants and groups. This is for a leaver who
-    /// has too many of those for one command.
-    LockOut,
     /// It is erased at this time.
     Delete(Timestamp),
     /// It was only invited, and is erased at once.
@@ -53,10 +52,9 @@ pub struct OffboardUser {
     pub keeps_issued_tokens: bool,
 }
 
-impl OffboardUser {
-    pub(crate) fn only_locks_out(&self) -> bool {
-        self.account == AccountEnd::LockOut
-    }
+/// Returns the groups that a leaver is removed from. Leaving a group that a ceiling binds would lift the ceiling.
+pub(crate) fn groups_to_leave(policy: &Policy, user: UserId) -> impl Iterator<Item = GroupId> {
+    policy.joined_groups_of(user).filter(|group| !policy.is_bound_by_ceiling(*group))
 }
 
 /// What an offboarding takes from a user.
@@ -66,7 +64,7 @@ pub struct Belongings {
     pub objects: Vec<ObjectId>,
     /// Their allows, but for those of an owner.
     pub grants: Vec<GrantId>,
-    /// The groups that they were added to.
+    /// The groups that they were added to, except those that a ceiling binds.
     pub groups: Vec<GroupId>,
     /// The eligibilities that name them.
     pub eligibilities: Vec<EligibilityId>,
@@ -74,6 +72,8 @@ pub struct Belongings {
     pub tokens: Vec<TokenId>,
     /// The API tokens that they issued for other accounts.
     pub issued_tokens: Vec<TokenId>,
+    /// The nodes for which they issued a bootstrap token that is still valid.
+    pub bootstrap_tokens: Vec<AgentId>,
     /// The accounts that they keep. Only a handover takes an account from them for certain.
     pub kept_accounts: Vec<UserId>,
 }
@@ -90,13 +90,17 @@ impl Belongings {
         let issued = others
             .flat_map(|other| policy.tokens_of(other.id))
             .filter(|token| token.made_by == Some(user) && token.expires_at.is_none_or(|end| now < end));
+        let awaited_nodes = policy.agents().filter(|agent| {
+            agent.token.as_ref().is_some_and(|token| token.issued_by == user && now < token.expires_at)
+        });
         Self {
             objects: policy.owned_objects(user).collect(),
             grants: allows.map(|grant| grant.id).collect(),
-            groups: policy.joined_groups_of(user).collect(),
+            groups: groups_to_leave(policy, user).collect(),
             eligibilities: eligibilities.map(|it| it.id).collect(),
             tokens: policy.tokens_of(user).map(|token| token.id).collect(),
             issued_tokens: issued.map(|token| token.id).collect(),
+            bootstrap_tokens: awaited_nodes.map(|agent| agent.id).collect(),
             kept_accounts: policy.accounts_kept_by(user, now).collect(),
         }
     }
@@ -104,24 +108,21 @@ impl Belongings {
 
 impl Decide for OffboardUser {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        self.require_valid(policy, ctx)?;
+        self.require_may_send(policy, ctx)?;
+        self.require_successor(policy, ctx)?;
         let mut has = Belongings::of(policy, self.user, ctx.now);
         if self.account == AccountEnd::WithdrawInvitation {
             // Revoke the user's denies as well as their allows. Withdrawing an invitation erases the account at once,
-            // and an erased account must have no grants.
+            // and an erased account must have no grants and no groups.
             let all = policy.grants_of(Subject::User(self.user)).filter(|grant| !grant.is_owner_grant);
             has.grants = all.map(|grant| grant.id).collect();
-        }
-        let is_lock_out = self.account == AccountEnd::LockOut;
-        if is_lock_out {
-            has =
-                Belongings { tokens: has.tokens, issued_tokens: has.issued_tokens, ..Belongings::default() };
+            has.groups = policy.joined_groups_of(self.user).collect();
         }
         let subcommands = self.subcommands(has);
-        if subcommands.len() > OFFBOARDING_SUBCOMMANDS_MAX && !is_lock_out {
+        if subcommands.len() > OFFBOARDING_SUBCOMMANDS_MAX {
             let detail = format!(
                 "this user has more than {OFFBOARDING_SUBCOMMANDS_MAX} objects, grants, groups and tokens: \
-                 suspend them, and transfer or revoke some first"
+                 transfer or revoke some, and offboard them again"
             );
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
@@ -137,14 +138,15 @@ impl Decide for OffboardUser {
         if ctx.is_guard_enabled(Guard::OffboardingEndsWaysIn) {
             self.end_ways_in(&mut staged, ctx)?;
         }
+        self.record_leaving(&mut staged, ctx)?;
         Ok(CommandEvents::new(staged.events))
     }
 }
 
 impl OffboardUser {
-    fn require_valid(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
+    pub(crate) fn require_may_send(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
         let key = match self.account {
-            AccountEnd::Suspend | AccountEnd::LockOut => CorePermission::UserSuspend,
+            AccountEnd::Suspend => CorePermission::UserSuspend,
             AccountEnd::Delete(_) | AccountEnd::WithdrawInvitation => CorePermission::UserDelete,
         };
         require_global(policy, ctx, key)?;
@@ -153,6 +155,10 @@ impl OffboardUser {
         if ctx.caller.user() == Some(self.user) {
             return Err(Refusal::for_field(Code::InvalidState, "user", "another user has to offboard you"));
         }
+        Ok(())
+    }
+
+    fn require_successor(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
         match self.successor {
             Some(successor) if successor == self.user => {
                 Err(Refusal::for_field(Code::InvalidState, "successor", "the successor must be another user"))
@@ -168,12 +174,38 @@ impl OffboardUser {
         }
     }
 
-    /// Ends the leaver's password, and the passwords and invitations that they made for others. The reset links that
-    /// they were shown stop working with their account.
-    fn end_ways_in(&self, staged: &mut StagedPolicy, ctx: &mut Context<'_>) -> Result<(), Refusal> {
+    /// Ends the sessions twice in a row, which is how the log shows that a user has left (`Policy::has_left`). The
+    /// earlier steps have usually written the first of these events.
+    fn record_leaving(&self, staged: &mut StagedPolicy, ctx: &Context<'_>) -> Result<(), Refusal> {
+        if self.account == AccountEnd::WithdrawInvitation {
+            return Ok(());
+        }
+        let user = self.user;
+        let policy = staged.policy();
+        let suspension = SuspendUser { user };
+        if policy.has_left(user) && !suspension.repeats_that_of_another(policy, ctx) {
+            return Ok(());
+        }
+        let ended = Event::from(CredentialSessionsEnded { user });
+        let missing = if staged.events.last() == Some(&ended) { 1 } else { 2 };
+        staged.add(vec![ended; missing], ctx)
+    }
+
+    /// Ends the leaver's password and remaining tokens, and the passwords and invitations that they made for others.
+    /// The reset links that they were shown stop working with their account.
+    pub(crate) fn end_ways_in(
+        &self,
+        staged: &mut StagedPolicy,
+        ctx: &mut Context<'_>,
+    ) -> Result<(), Refusal> {
+        let has = Belongings::of(staged.policy(), self.user, ctx.now);
+        // A bootstrap token acts in its issuer's name, so it ends with their account and needs no further permission.
+        let revoked = has.bootstrap_tokens.iter().map(|agent| AgentBootstrapRevoked { agent: *agent }.into());
+        staged.add(revoked.collect(), ctx)?;
         let policy = staged.policy();
         let mut subcommands: Vec<Command> =
             vec![ChangePassword { user: self.user, has_password: false }.into()];
+        subcommands.extend(self.token_revocations(&has));
         for account in policy.users() {
             let user = account.id;
             if policy.password_set_by(user) == Some(self.user) {
@@ -192,11 +224,13 @@ impl OffboardUser {
         Ok(())
     }
 
+    fn token_revocations(&self, has: &Belongings) -> Vec<Command> {
+        let issued_tokens = has.issued_tokens.iter().filter(|_| !self.keeps_issued_tokens);
+        has.tokens.iter().chain(issued_tokens).map(|token| RevokeToken { token: *token }.into()).collect()
+    }
+
     fn subcommands(&self, has: Belongings) -> Vec<Command> {
-        let issued_tokens = if self.keeps_issued_tokens { Vec::new() } else { has.issued_tokens };
-        let mut subcommands: Vec<Command> = Vec::new();
-        subcommands
-            .extend(has.tokens.into_iter().chain(issued_tokens).map(|token| RevokeToken { token }.into()));
+        let mut subcommands = self.token_revocations(&has);
         subcommands.extend(
             has.eligibilities.into_iter().map(|eligibility| WithdrawEligibility { eligibility }.into()),
         );
@@ -212,7 +246,7 @@ impl OffboardUser {
     fn end_of_account(&self) -> Command {
         let user = self.user;
         match self.account {
-            AccountEnd::Suspend | AccountEnd::LockOut => SuspendUser { user }.into(),
+            AccountEnd::Suspend => SuspendUser { user }.into(),
             AccountEnd::Delete(erase_at) => ScheduleDeletion { user, erase_at }.into(),
             AccountEnd::WithdrawInvitation => WithdrawInvitation { user }.into(),
         }

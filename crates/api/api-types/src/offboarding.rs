@@ -61,7 +61,7 @@ pub struct Belongings {
     pub object_count: u64,
     /// The first 20 of those.
     pub objects: Vec<ObjectRef>,
-    /// Their groups.
+    /// The groups that they are removed from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub groups: Option<Vec<GroupRef>>,
@@ -81,6 +81,12 @@ pub struct Belongings {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub kept_accounts: Option<KeptAccounts>,
+    /// The groups that they stay in, because a ceiling binds those groups. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kept_groups: Vec<GroupRef>,
+    /// The names of the nodes for which they issued a bootstrap token that is still valid. Absent if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub bootstrap_tokens: Vec<String>,
 }
 
 /// The accounts that a user has opened, and may be able to use until each is handed over.
@@ -90,6 +96,9 @@ pub struct KeptAccounts {
     pub count: u64,
     /// How many of them are privileged. An offboarding is incomplete while there are any.
     pub privileged_count: u64,
+    /// How many of them a trusted user can accept, which ends no credential.
+    #[serde(default)]
+    pub acceptable_count: u64,
     /// The first 100 accounts, beginning with the privileged accounts.
     pub items: Vec<KeptAccount>,
 }
@@ -101,4 +110,7 @@ pub struct KeptAccount {
     pub user: UserRef,
     /// Whether the account is privileged.
     pub privileged: bool,
+    /// Whether a trusted user can accept the account. Otherwise it needs a handover.
+    #[serde(default)]
+    pub acceptable: bool,
 }

@@ -37,6 +37,9 @@ pub struct User {
     pub kind: UserKind,
     /// The status of the account.
     pub status: UserStatus,
+    /// Whether the user was offboarded, and has not been active since. Absent otherwise.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub has_left: bool,
     /// The username. Absent for an erased user.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub username: Option<String>,

@@ -2,7 +2,8 @@
 
 use super::not_undoable::NotUndoableReason;
 use charter_events::{
-    Area, CredentialEvent, EndedBy, Event, FeatureEvent, GrantEvent, IntegrationEvent, ObjectEvent, UserEvent,
+    AgentEvent, Area, CredentialEvent, EndedBy, Event, FeatureEvent, GrantEvent, IntegrationEvent,
+    ObjectEvent, UserEvent,
 };
 use charter_policy::features::undo_advice;
 
@@ -81,6 +82,10 @@ pub(super) fn never_undoable(event: &Event, command_changes_access: bool) -> Opt
         // be undone.
         Area::Feature(event @ (FeatureEvent::AccessRequest(_) | FeatureEvent::AccessReview(_))) => {
             EventStays(advice(event))
+        }
+        // An offboarding also revokes bootstrap tokens. They stay revoked, like the other credentials.
+        Area::Feature(FeatureEvent::Agent(AgentEvent::BootstrapRevoked(_))) if command_changes_access => {
+            EventStays(NotUndoableReason::Secret)
         }
         Area::Feature(event) => CommandStays(advice(event)),
     })

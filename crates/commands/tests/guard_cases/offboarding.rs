@@ -1,6 +1,6 @@
 //! Offboarding takes everything from a user, or nothing.
 
-use crate::{commands::*, escalation, fixture::*, undo::execute};
+use crate::{agents, ceilings, commands::*, escalation, fixture::*, undo::execute};
 use charter_commands::{
     offboarding::{AccountEnd, Belongings},
     *,
@@ -77,6 +77,74 @@ cases! {
         w.ok("b", reset("root"));
         w.ok("root", offboard("b", None));
         assert!(w.policy.has_untrusted_password(user("root"), w.now));
+    }
+
+    fn only_an_offboarded_user_has_left_and_only_until_they_return() {
+        let mut w = world();
+        w.ok("root", suspend("b"));
+        assert!(!w.policy.has_left(user("b")));
+
+        w.ok("root", offboard("b", Some("a")));
+
+        let reloaded = charter_policy::Policy::from_snapshot(&w.policy.to_snapshot().unwrap()).unwrap();
+        assert!(reloaded.has_left(user("b")));
+        w.ok("root", ReactivateUser { user: user("b") });
+        w.ok("root", suspend("b"));
+        assert!(!w.policy.has_left(user("b")));
+    }
+
+    fn bootstrap_token_of_a_leaver_is_listed_and_ends_for_good() {
+        let mut w = World::with(|h| h.administrator("b"));
+        let node = w.ok("b", agents::issue("eu-1")).created.unwrap().into();
+        assert_eq!(Belongings::of(&w.policy, user("b"), w.now).bootstrap_tokens, [node]);
+
+        let offboarded = execute(&mut w, "root", offboard("b", None));
+
+        w.ok("root", offboarded.undo());
+        w.refused("b", agents::enroll(node), Code::InvalidState);
+    }
+
+    fn membership_that_a_ceiling_binds_outlasts_an_offboarding() {
+        let mut w = World::with(|h| h.group("bound", ["b"]).group("free", ["b"]));
+        w.ok("root", ceilings::never("bound", &[START], Scope::Global));
+
+        w.ok("root", LockOut::Leaver { offboarding: offboard("b", None), ends_credentials: false });
+        w.ok("root", offboard("b", None));
+
+        assert_eq!(w.policy.joined_groups_of(user("b")).collect::<Vec<_>>(), [join("bound", "b").group]);
+    }
+
+    fn directory_lifts_only_its_own_suspension_and_deletion_unlike_another_service() {
+        let keys = ["core.user.suspend", "core.user.delete", "core.group.create"];
+        let mut w = World::with(|h| allow(h.service("scim"), "scim", &keys));
+        w.given(|h| allow(h.service("portal"), "portal", &keys));
+        w.ok("scim", CreateGroup { slug: "sales".parse().unwrap(), name: "Sales".parse().unwrap() });
+        let reactivate = || ReactivateUser { user: user("b") };
+        let restore = || CancelDeletion { user: user("b") };
+        let delete = || schedule("b", "2030-01-01T00:00:00Z");
+        w.ok("scim", suspend("b"));
+        w.accepts("scim", reactivate());
+
+        w.ok("root", suspend("b"));
+
+        w.ok("scim", suspend("b"));
+        w.ok("scim", delete());
+        w.ok("scim", restore());
+        w.refused("scim", reactivate(), Code::Forbidden);
+        w.ok("portal", reactivate());
+        w.ok("scim", delete());
+        w.ok("root", suspend("b"));
+        w.refused("scim", restore(), Code::Forbidden);
+    }
+
+    fn refused_deletion_counts_as_a_suspension() {
+        let mut w = World::with(|h| allow(h, "d", &["core.user.suspend", "core.user.read"]));
+        let offboarding = OffboardUser { account: AccountEnd::Delete(SOON.parse().unwrap()), ..offboard("b", None) };
+        w.refused("d", offboarding.clone(), Code::Forbidden);
+
+        w.ok("d", LockOut::Leaver { offboarding, ends_credentials: false });
+
+        assert!(!w.policy.user(user("b")).unwrap().is_active());
     }
 
     fn help_desk_takes_over_no_object_by_an_offboarding() {

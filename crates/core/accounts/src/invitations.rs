@@ -11,8 +11,8 @@ use crate::{
     users::PreparedUser,
 };
 use charter_commands::{
-    AcceptInvitation, Code, Command, CommandBatch, InviteUser, OffboardUser, Refusal, RenewInvitation,
-    WithdrawInvitation, offboarding::AccountEnd,
+    AcceptInvitation, Command, CommandBatch, InviteUser, OffboardUser, RenewInvitation, WithdrawInvitation,
+    offboarding::AccountEnd,
 };
 use charter_engine::{CommandError, Receipt, Request, RequestMeta};
 use charter_events::{DisplayName, Identity, Profile, SealedProfile, Timestamp, UserId, UserKind};
@@ -185,21 +185,11 @@ impl Accounts {
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
         let OffboardUser { user, account, .. } = command;
-        let request = Request::new(caller.clone(), command.clone().into(), meta.clone());
+        let request = Request::new(caller, command.into(), meta);
         if account == AccountEnd::WithdrawInvitation {
             return self.erase_invited(user, request).await;
         }
-        let refusal = match self.engine.submit(request).await {
-            Err(CommandError::Refused(it)) if it.code == Code::LimitExceeded && meta.preview.is_none() => it,
-            result => return Ok(result?),
-        };
-        // A leaver must not stay in by owning too much.
-        let lock_out = OffboardUser { account: AccountEnd::LockOut, ..command };
-        let meta = RequestMeta { idempotency: None, ..meta };
-        self.engine.submit(Request::new(caller, lock_out.into(), meta)).await?;
-        let detail = "the user is now suspended and their credentials have ended, but they have too many objects, \
-                      grants and groups for one offboarding: transfer or revoke some, and offboard them again";
-        Err(CommandError::Refused(Refusal { detail: detail.to_owned(), ..refusal }).into())
+        Ok(self.engine.submit(request).await?)
     }
 
     async fn erase_invited(&self, user: UserId, request: Request) -> Result<Receipt, IdentityError> {

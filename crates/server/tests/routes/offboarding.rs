@@ -109,6 +109,56 @@ async fn offboarding_ends_the_tokens_that_the_user_issued() {
     assert_eq!(left.body["status"], "awaiting_deletion");
     let nothing = json!({"owns_objects": false, "object_count": 0, "objects": [], "groups": [], "grant_count": 0,
         "eligibility_count": 0, "token_count": 0, "issued_tokens": [],
-        "kept_accounts": {"count": 0, "items": [], "privileged_count": 0}});
+        "kept_accounts": {"count": 0, "items": [], "privileged_count": 0, "acceptable_count": 0}});
     assert_eq!(api.admin("GET", "/users/kofi/belongings", Value::Null).await.ok(200).body, nothing);
+}
+
+#[tokio::test]
+async fn refused_offboarding_still_suspends_and_removes_as_far_as_its_caller_may() {
+    let api = with_kofi().await;
+    let session = api.token(api.id_of("kofi"), None).await;
+    api.admin("POST", "/objects/server/s2/transfer", json!({"owner": "kofi"})).await.ok(200);
+    api.admin("PUT", "/groups/support/members/kofi", Value::Null).await.ok(204);
+    api.grant("group:support", &[RESTART], "global").await;
+    let desk = api.user("desk").await;
+    let offboard = || api.by(&desk, "POST", "/users/kofi/offboard", json!({"successor": "desk"}));
+    api.grant("user:desk", &["core.user.read", "core.user.edit", "core.group.manage"], "global").await;
+    let head = api.head();
+    offboard().await.refused(403, "forbidden");
+    api.unchanged_since(head);
+    api.grant("user:desk", &["core.user.suspend"], "global").await;
+
+    let refused = offboard().await.refused(403, "forbidden");
+
+    assert!(refused.text.contains("the user is suspended, and 1 membership has ended"), "{}", refused.text);
+    api.by(&session, "GET", "/user/me", Value::Null).await.refused(401, "invalid_token");
+    let kofi = api.admin("GET", "/users/kofi", Value::Null).await.ok(200);
+    assert_eq!(kofi.texts("groups", "slug"), ["support"]);
+    assert!(kofi.body.get("has_left").is_none());
+}
+
+#[tokio::test]
+async fn unfit_successor_keeps_no_leaver_but_a_preview_changes_nothing() {
+    let api = with_kofi().await;
+    api.user("jun").await;
+    api.admin("POST", "/objects/server/s1/transfer", json!({"owner": "kofi"})).await.ok(200);
+    let ceiling = json!({"slug": "only-crew", "scope": "folder:eu", "excepts": ["crew"]});
+    api.admin("POST", "/ceilings", ceiling).await.ok(200);
+    for (body, status, code) in [
+        (json!({"successor": "jun"}), 409, "above_ceiling"),
+        (json!({"successor": "june"}), 404, "not_found"),
+        (json!({}), 409, "owns_objects"),
+    ] {
+        let head = api.head();
+        let preview = json!({"method": "POST", "path": "/api/v1/users/kofi/offboard", "body": body});
+        api.admin("POST", "/commands/preview", preview).await.refused(status, code);
+        api.admin("POST", "/users/kofi/schedule-deletion", json!({})).await.refused(409, "owns_objects");
+        api.admin("POST", "/users/ada/offboard", body.clone()).await;
+        api.unchanged_since(head);
+
+        api.admin("POST", "/users/kofi/offboard", body).await.refused(status, code);
+
+        assert_eq!(api.admin("GET", "/users/kofi", Value::Null).await.body["status"], "suspended");
+        api.admin("POST", "/users/kofi/reactivate", Value::Null).await.ok(200);
+    }
 }

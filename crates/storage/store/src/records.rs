@@ -25,11 +25,13 @@ pub enum RecordKind {
     Decisions,
     /// The time that a server's blocks of decisions cover.
     DecisionPeriod,
+    /// The last refused request of a directory about one user or group.
+    DirectoryRefusal,
 }
 
 impl RecordKind {
     /// All kinds.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::Factor,
         Self::Challenge,
         Self::Spent,
@@ -38,6 +40,7 @@ impl RecordKind {
         Self::Key,
         Self::Decisions,
         Self::DecisionPeriod,
+        Self::DirectoryRefusal,
     ];
 
     /// The text that stores save.
@@ -51,6 +54,7 @@ impl RecordKind {
             Self::Key => "key",
             Self::Decisions => "decisions",
             Self::DecisionPeriod => "decision_period",
+            Self::DirectoryRefusal => "directory_refusal",
         }
     }
 

@@ -113,6 +113,7 @@ pub fn user_without_profile(view: &UserView<'_>) -> dto::User {
         external_id: None,
         identity: None,
         has_password: None,
+        has_left: false,
         administrator: None,
         created_at: None,
         erase_at: None,
@@ -139,6 +140,7 @@ pub fn user(request: &AuthenticatedRequest, view: &UserView<'_>, names: &UserNam
         administrator: Some(request.policy.is_administrator(view.id, request.now)),
         created_at: Some(view.created_at),
         erase_at: view.erase_at,
+        has_left: request.policy.has_left(view.id),
         integration: request.policy.integration_of_user(view.id).map(|it| it.name.to_string()),
         ..user_without_profile(view)
     }

@@ -3,7 +3,8 @@
 use super::users::{path_user, respond_with_user};
 use charter_api_types as dto;
 use charter_commands::{
-    AddMember, Command, CommandBatch, IssueGrant, OffboardUser,
+    AddMember, Code, Command, CommandBatch, IssueGrant, LockOut, OffboardUser,
+    acceptance::is_acceptable,
     offboarding::{AccountEnd, Belongings},
 };
 use charter_events::{Content, CorePermission, GroupId, Scope, Subject, TokenId, UserId};
@@ -11,7 +12,7 @@ use charter_http::views::access::eligible_access;
 use charter_http_core::{
     body::Body,
     config::DELETION_GRACE_MICROSECONDS,
-    describe,
+    describe, lock_out,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
@@ -140,8 +141,19 @@ pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::
         token_count: None,
         issued_tokens: None,
         kept_accounts: None,
+        kept_groups: Vec::new(),
+        bootstrap_tokens: Vec::new(),
     };
-    shown.kept_accounts = Some(kept_accounts(&request, &has.kept_accounts).await);
+    if may(CorePermission::GroupRead) {
+        let bound = policy.joined_groups_of(user).filter(|group| policy.is_bound_by_ceiling(*group));
+        shown.kept_groups =
+            bound.filter_map(|id| policy.group(id)).map(|group| views::group_ref(&request, &group)).collect();
+    }
+    if may(CorePermission::AgentRead) {
+        let nodes = has.bootstrap_tokens.iter().filter_map(|id| policy.agent(*id));
+        shown.bootstrap_tokens = nodes.map(|node| node.name.to_string()).collect();
+    }
+    shown.kept_accounts = Some(kept_accounts(&request, user, &has.kept_accounts).await);
     if may(CorePermission::UserEdit) {
         shown.token_count = Some(has.tokens.len() as u64);
         shown.issued_tokens = Some(issued_tokens(&request, &has.issued_tokens).await);
@@ -149,16 +161,23 @@ pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::
     Ok(ApiResponse::ok(policy.version(), shown))
 }
 
-async fn kept_accounts(request: &AuthenticatedRequest, all: &[UserId]) -> dto::KeptAccounts {
+async fn kept_accounts(request: &AuthenticatedRequest, keeper: UserId, all: &[UserId]) -> dto::KeptAccounts {
+    let can_be_accepted = |user: UserId| is_acceptable(&request.policy, keeper, user, request.now);
     let is_privileged = |user: UserId| request.policy.is_privileged(user, request.now);
-    let (privileged, ordinary): (Vec<UserId>, Vec<UserId>) =
-        all.iter().partition(|user| is_privileged(**user));
-    let listed: Vec<UserId> = privileged.iter().chain(&ordinary).copied().take(LISTED_ACCOUNTS_MAX).collect();
+    let privileged_count = all.iter().filter(|user| is_privileged(**user)).count() as u64;
+    let mut listed = all.to_vec();
+    listed.sort_by_cached_key(|user| (!is_privileged(*user), can_be_accepted(*user)));
+    listed.truncate(LISTED_ACCOUNTS_MAX);
     let names = UserNames::of(request, listed.clone()).await;
-    let to_response = |user| dto::KeptAccount { user: names.user(user), privileged: is_privileged(user) };
+    let to_response = |user| dto::KeptAccount {
+        user: names.user(user),
+        privileged: is_privileged(user),
+        acceptable: can_be_accepted(user),
+    };
     dto::KeptAccounts {
         count: all.len() as u64,
-        privileged_count: privileged.len() as u64,
+        privileged_count,
+        acceptable_count: all.iter().filter(|user| can_be_accepted(**user)).count() as u64,
         items: listed.into_iter().map(to_response).collect(),
     }
 }
@@ -179,7 +198,11 @@ async fn issued_tokens(request: &AuthenticatedRequest, ids: &[TokenId]) -> Vec<d
 /// One command revokes their tokens and those that they issued, withdraws their eligibilities, transfers their objects,
 /// removes them from their groups, revokes their allows, and suspends or deletes the account. Each step needs its usual
 /// permissions, and all are made or none. Their password, and the passwords and invitations that they made for others,
-/// end as far as the caller may end them. `belongings` lists the accounts that they still keep.
+/// end as far as the caller may end them. `belongings` lists the accounts that they still keep. Memberships that a
+/// ceiling binds stay.
+///
+/// If the offboarding is refused, the user is still suspended and removed from their groups, as far as the caller may.
+/// The error says what was done.
 #[describe(operation_id = "offboard_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::OffboardRequest,
@@ -200,9 +223,25 @@ pub(crate) async fn offboard(
         _ if delete => AccountEnd::Delete(request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS)),
         _ => AccountEnd::Suspend,
     };
-    let successor = successor.map(find).transpose()?;
-    let command = OffboardUser { user, successor, account, keeps_issued_tokens: keep_issued_tokens };
-    let meta = request.begin_command(body.hash).await?;
-    let receipt = request.app.control.accounts().offboard(request.caller.clone(), command, meta).await?;
-    respond_with_user(&request, receipt.last, user).await
+    let offboarding =
+        OffboardUser { user, successor: None, account, keeps_issued_tokens: keep_issued_tokens };
+    let whole = async {
+        let command = OffboardUser { successor: successor.map(find).transpose()?, ..offboarding.clone() };
+        let meta = request.begin_command(body.hash).await?;
+        request
+            .app
+            .control
+            .accounts()
+            .offboard(request.caller.clone(), command, meta)
+            .await
+            .map_err(Problem::from)
+    };
+    let refusal = match whole.await {
+        Ok(receipt) => return respond_with_user(&request, receipt.last, user).await,
+        Err(refusal) => refusal,
+    };
+    // Too many belongings take long to clean up, so the credentials don't wait for the next offboarding.
+    let ends_credentials = refusal.code() == Code::LimitExceeded.as_str();
+    let leaver = LockOut::Leaver { offboarding, ends_credentials };
+    Err(lock_out::after_refusal(&request, refusal, leaver, body.hash).await.problem)
 }

@@ -47,6 +47,15 @@ pub(super) async fn offboard(app: &App, client: &Client, args: Offboard) -> Outc
         let account = token.user.username.clone().unwrap_or_else(|| token.user.id.to_string());
         app.out.warn(&format!("warning: the token `{}` that they issued for {account} {fate}", token.name));
     }
+    for node in &has.bootstrap_tokens {
+        app.out.warn(&format!("warning: the bootstrap token that they issued for the node {node} ends too"));
+    }
+    for group in &has.kept_groups {
+        app.out.warn(&format!(
+            "warning: their account stays in the group {}, because a ceiling binds it",
+            group.slug
+        ));
+    }
     if has.owns_objects && args.successor.is_none() {
         app.out.warn(&format!("{} owns objects: name their new owner with `--successor USER`.", args.user));
     }
@@ -71,10 +80,27 @@ fn warn_of_kept_accounts(app: &App, leaver: &str, kept: &KeptAccounts) {
     let state = if kept.privileged_count > 0 { "the offboarding is incomplete: " } else { "" };
     let accounts = counted(kept.count, "account");
     app.out.warn(&format!("warning: {state}{leaver} has opened {accounts}, and may still have a way in."));
-    let is_cut = (kept.items.len() as u64) < kept.count;
-    let which = if is_cut { format!("the first {}", kept.items.len()) } else { "the accounts".to_owned() };
+    if kept.acceptable_count > 0 {
+        let acceptable = counted(kept.acceptable_count, "account");
+        app.out.warn(&format!(
+            "To keep the credentials of the {acceptable} that {leaver} only created or invited, run:"
+        ));
+        app.out.warn(&format!("  charter user accept --from {leaver}"));
+    }
+    let other_count = kept.count.saturating_sub(kept.acceptable_count);
+    if other_count == 0 {
+        return;
+    }
+    let others: Vec<_> = kept.items.iter().filter(|account| !account.acceptable).collect();
+    let which = if (others.len() as u64) < other_count {
+        format!("the first {} of {other_count}", others.len())
+    } else if kept.acceptable_count > 0 {
+        "the other accounts".to_owned()
+    } else {
+        "the accounts".to_owned()
+    };
     app.out.warn(&format!("To take {which} from them, run:"));
-    for account in &kept.items {
+    for account in others {
         let name = account.user.username.clone().unwrap_or_else(|| account.user.id.to_string());
         let remark = if account.privileged { "  # privileged" } else { "" };
         app.out.warn(&format!("  charter user hand-over {name}{remark}"));

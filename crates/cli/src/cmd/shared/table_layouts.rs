@@ -13,6 +13,7 @@ pub(crate) const USER: TableLayout = TableLayout {
         column("INTEGRATION", "/integration").if_set(),
         column("KIND", "/kind"),
         column("STATUS", "/status"),
+        column("HAS LEFT", "/has_left").if_set(),
         column("ADMINISTRATOR", "/administrator"),
     ],
     name: "/username /id",
