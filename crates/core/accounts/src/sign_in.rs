@@ -105,6 +105,12 @@ pub(crate) fn with_short_user_agent(mut origin: SignInOrigin) -> SignInOrigin {
     origin
 }
 
+/// A temporary password stops working with the account of the user who set it, because that user knows it.
+fn has_password_from_leaver(policy: &Policy, user: UserId) -> bool {
+    let setter = policy.password_set_by(user).and_then(|setter| policy.user(setter));
+    setter.is_some_and(|setter| !setter.is_active())
+}
+
 impl Accounts {
     /// Begins a session for a user who gives their name and password.
     ///
@@ -190,7 +196,7 @@ impl Accounts {
         }
         // The policy is read before the password: a password that is changed meanwhile ends the session at once.
         let policy = self.engine.policy();
-        let user = self.user_by_login(&policy, name);
+        let user = self.user_by_login(&policy, name).filter(|user| !has_password_from_leaver(&policy, *user));
         // The store is read for unknown names too, so that it takes the same time.
         let hash = self.store.password(user.unwrap_or(UserId::UNKNOWN)).await?;
         let hash = hash.filter(|_| user.is_some());
