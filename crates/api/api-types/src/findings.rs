@@ -5,6 +5,7 @@ use crate::{
     decision_log::{DecisionCoverage, FollowerReach},
     escalations::Eligibility,
     grants::Grant,
+    leaver_findings::LeaverFindings,
 };
 use charter_events::Pattern;
 use serde::{Deserialize, Serialize};
@@ -31,6 +32,10 @@ pub struct FindingList {
     pub counts: Vec<FindingCount>,
     /// The findings of this page.
     pub items: Vec<Finding>,
+    /// The findings about leavers, if there are any. Only the first page has them, and only without `kind` and `id`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub leavers: Option<LeaverFindings>,
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]

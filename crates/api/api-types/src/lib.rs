@@ -34,6 +34,7 @@ mod integrations;
 mod invitation_draft;
 mod invitations;
 mod keys;
+mod leaver_findings;
 mod map;
 mod modules;
 mod objects;
@@ -129,6 +130,7 @@ pub use invitations::{
     PendingInvitation, ResetLink, ResetRequest,
 };
 pub use keys::{InstallationKey, RotateKeysRequest};
+pub use leaver_findings::{DirectoryRefusal, LeaverFinding, LeaverFindingKind, LeaverFindings};
 pub use map::{
     AccessMap, Activity, ActivityPeriod, MapAccess, MapCell, MapChange, MapColumn, MapEligibility, MapGap,
     MapRequest, MapRow,

@@ -1,4 +1,5 @@
 //! Findings: access that an administrator should look at.
 
+mod leavers;
 pub(crate) mod routes;
 mod views;

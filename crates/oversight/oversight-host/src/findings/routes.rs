@@ -1,6 +1,9 @@
 //! The route that lists findings.
 
-use super::views::{describe, id_of, kind_of};
+use super::{
+    leavers,
+    views::{describe, id_of, kind_of},
+};
 use charter_api_types::{self as dto, FindingKind};
 use charter_control::decision_log::{Finding, FindingsReport, Report, Usage};
 use charter_events::{CorePermission, Scope};
@@ -59,6 +62,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Findin
     let control = &request.app.control;
     // Nothing is hidden from a caller who may read the whole log.
     let reader = request.with_historical_policy(control.current());
+    let lists_leavers = kind.is_none() && id.is_none() && page.start.key.is_empty();
+    let leavers = if lists_leavers { leavers::find(&reader).await? } else { None };
     let examining =
         control.decision_log().findings(request.share, Arc::clone(&reader.policy), reader.now, days);
     let Report { found, coverage: covered } = examining.await?;
@@ -81,6 +86,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Findin
         denies_not_examined: findings.denies_not_examined,
         counts: counts(&findings.all, use_is_known),
         items,
+        leavers,
         next,
     };
     Ok(ApiResponse::ok(reader.policy.version(), list))
