@@ -22,7 +22,7 @@ pub(super) fn user(user: &mut Members) -> Result<(), String> {
         );
     }
     if user.contains_key("status") {
-        remove(user, &["administrator"]);
+        remove(user, &["administrator", "has_left"]);
     }
     keywords(user, &["kind", "status"]);
     Ok(())

@@ -8,6 +8,7 @@ pub(crate) mod export;
 mod file;
 mod grants;
 mod groups;
+mod leavers;
 mod listed;
 mod objects;
 mod report;

@@ -1,7 +1,13 @@
 //! Imports users from a file. They never get a password here: they are given a way to sign in afterwards.
 
-use super::{ImportContext, ImportKind, LineKind, ReportedLine, listed, report::LineResult};
-use crate::{client::route, exit::Outcome};
+use super::{
+    ImportContext, ImportKind, LineKind, ReportedLine, file::ImportFile, is_fatal, leavers::Leavers, listed,
+    report::LineResult,
+};
+use crate::{
+    client::route,
+    exit::{Failure, Outcome},
+};
 use charter_api_types::{UserCreate, UserPatch, UserStatus};
 use charter_events::{DisplayName, ExternalId, Slug, UserKind, unicode::composed};
 use charter_import_files::Columns;
@@ -83,9 +89,21 @@ impl ImportKind for Users {
             external_id: line.external_id.clone().map(Some),
             ..UserPatch::default()
         };
-        context.accept_preview(context.client.patch(&at, &current, &patch).await)?;
-        if differing.iter().any(|member| member == "status") {
-            set_status(context, line).await?;
+        let edited = if differing.iter().any(|member| member != "status") {
+            context.accept_preview(context.client.patch(&at, &current, &patch).await)
+        } else {
+            Ok(())
+        };
+        let changes_status = differing.iter().any(|member| member == "status");
+        match edited {
+            Ok(()) if changes_status => set_status(context, line).await?,
+            Ok(()) => {}
+            Err(refusal)
+                if changes_status && line.status == Some(UserStatus::Suspended) && !is_fatal(&refusal) =>
+            {
+                return Err(suspend_despite(context, &line.username, refusal).await);
+            }
+            Err(failure) => return Err(failure),
         }
         Ok(LineResult::changed(&differing))
     }
@@ -109,10 +127,52 @@ async fn create(context: &ImportContext, line: &Line) -> Outcome<LineResult> {
 }
 
 async fn set_status(context: &ImportContext, line: &Line) -> Outcome<()> {
-    let action = if line.status == Some(UserStatus::Suspended) { "suspend" } else { "reactivate" };
-    context.accept_preview(
-        context.client.send(Method::POST, &route(&["users", line.username.as_str(), action])?).await,
-    )
+    if line.status == Some(UserStatus::Suspended) {
+        return suspend(context, &line.username).await;
+    }
+    let at = route(&["users", line.username.as_str(), "reactivate"])?;
+    context.accept_preview(context.client.send(Method::POST, &at).await)
+}
+
+pub(super) async fn suspend(context: &ImportContext, username: &Slug) -> Outcome<()> {
+    let at = route(&["users", username.as_str(), "suspend"])?;
+    context.accept_preview(context.client.send(Method::POST, &at).await)
+}
+
+/// Suspends a user whose other changes were refused. Returns the refusal, which then also says what was done.
+async fn suspend_despite(context: &ImportContext, username: &Slug, refusal: Failure) -> Failure {
+    let outcome = match suspend(context, username).await {
+        Ok(()) if context.dry_run() => "despite this error, the user would be suspended".to_owned(),
+        Ok(()) => "despite this error, the user is suspended".to_owned(),
+        Err(failure) if is_fatal(&failure) => return failure,
+        Err(failure) => format!("the suspension was refused too: {}", failure.message),
+    };
+    Failure { message: format!("{}; {outcome}", refusal.message), ..refusal }
+}
+
+/// Reads only the username and the status of each line, so that no other value hides a leaver.
+struct Statuses;
+
+impl LineKind for Statuses {
+    type Line = Line;
+    const COLUMNS: Columns = Columns::USERS;
+
+    fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
+        members.retain(|name, _| name == "username" || name == "status");
+        listed::user(members)
+    }
+
+    fn unique(_: &Line) -> Option<String> {
+        None
+    }
+}
+
+pub(super) fn leavers(file: &ImportFile) -> Outcome<Leavers> {
+    let mut leavers = Leavers::default();
+    for line in file.lines::<Statuses>()?.into_iter().filter_map(|line| line.read.ok()) {
+        leavers.note(line.username, line.status == Some(UserStatus::Suspended));
+    }
+    Ok(leavers)
 }
 
 impl Line {
@@ -124,6 +184,10 @@ impl Line {
             Some(UserStatus::Suspended) => Some("suspended".to_owned()),
             _ => None,
         };
+        // A user who awaits deletion is suspended already. Suspending them again would keep a directory from restoring
+        // them.
+        let is_deleted = at_server.get("status").is_some_and(|status| status == "awaiting_deletion");
+        let status = status.filter(|_| !is_deleted || self.status != Some(UserStatus::Suspended));
         let named = [
             ("kind", kind),
             ("status", status),

@@ -10,7 +10,7 @@ use super::{
     file::{FileFormat, ImportFile},
     groups::Groups,
     import,
-    users::Users,
+    users::{self, Users},
 };
 use crate::{
     app::App,
@@ -43,6 +43,9 @@ pub(super) async fn import_users(app: &App, args: &UserArgs) -> Outcome {
     let file = args.import.read()?;
     if args.column.is_empty() && is_own_file_of_users(&file) {
         let lines = file.lines::<Users>().map_err(|failure| with_option(failure, &file))?;
+        if lines.iter().any(|line| line.read.is_err()) {
+            users::leavers(&file)?.suspend(app, &args.import).await?;
+        }
         return import(app, &args.import, Users, lines).await;
     }
     let export = read_export(&file, args)?;
@@ -53,8 +56,12 @@ pub(super) async fn import_users(app: &App, args: &UserArgs) -> Outcome {
     if !export.has_any(&[Field::Status, Field::Disabled, Field::AccountFlags]) {
         app.out.warn("No column says which accounts are disabled, so every new user is active.");
     }
-    let people = people::People(KnownUsers::read(&app.client()?).await?);
-    import(app, &args.import, people, people::lines(&export)).await
+    let known = KnownUsers::read(&app.client()?).await?;
+    let lines = people::lines(&export);
+    if lines.iter().any(|line| line.read.is_err()) {
+        people::leavers(&export, &known).suspend(app, &args.import).await?;
+    }
+    import(app, &args.import, people::People(known), lines).await
 }
 
 pub(super) async fn import_groups(app: &App, GroupArgs { users: args, group }: &GroupArgs) -> Outcome {

@@ -5,6 +5,7 @@ use crate::{
     cmd::manage::import::{
         ImportContext, ImportKind, ReportedLine,
         file::Line,
+        leavers::Leavers,
         report::LineResult,
         users::{self, Users},
     },
@@ -39,6 +40,19 @@ pub(super) fn lines(export: &Export) -> Vec<Line<Entry>> {
         Line { number: line.number, read }
     });
     checked.collect()
+}
+
+/// Returns the known users whom an export marks as disabled, whatever else their entries say.
+pub(super) fn leavers(export: &Export, known: &KnownUsers) -> Leavers {
+    let mut leavers = Leavers::default();
+    for line in export.entries() {
+        if let Ok(Entry::Person(person)) = line.read
+            && let Ok(Some(user)) = known.find(&person)
+        {
+            leavers.note(user.username.clone(), person.is_disabled);
+        }
+    }
+    leavers
 }
 
 fn user_line(person: &Person, username: Slug) -> Result<users::Line, InvalidName> {

@@ -1,0 +1,70 @@
+//! Suspends the leavers of a file that is not imported because a line is invalid. Otherwise one mistake in a nightly
+//! export would keep every leaver's access.
+
+use super::{
+    Args, ImportContext, ImportKind, ReportedLine, import_with_retries, is_fatal, report::LineResult, users,
+};
+use crate::{app::App, client::route, exit::Outcome};
+use charter_events::Slug;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// Whether the lines of a file suspend each user that they name.
+#[derive(Default)]
+pub(super) struct Leavers(BTreeMap<Slug, bool>);
+
+impl Leavers {
+    /// Notes one line. A user whose lines contradict each other is no leaver: the lines may mean two people.
+    pub(super) fn note(&mut self, username: Slug, is_suspended: bool) {
+        *self.0.entry(username).or_insert(true) &= is_suspended;
+    }
+
+    /// Suspends the leavers, if the import may change existing users, and says what became of each.
+    pub(super) async fn suspend(self, app: &App, args: &Args) -> Outcome<()> {
+        if !args.update || !self.0.values().any(|is_suspended| *is_suspended) {
+            return Ok(());
+        }
+        let context = ImportContext { client: app.client()?.with_preview(args.dry_run), update: true };
+        let verb = if args.dry_run { "would be" } else { "is" };
+        for (username, _) in self.0.iter().filter(|(_, is_suspended)| **is_suspended) {
+            match import_with_retries(&mut Suspensions, &context, username).await {
+                Ok(result) if result == LineResult::unchanged() => {}
+                Ok(_) => app.out.warn(&format!("Despite the invalid lines, {username} {verb} suspended.")),
+                Err(failure) if is_fatal(&failure) => return Err(failure),
+                Err(failure) => app.out.warn(&format!("{username} can't be suspended: {}", failure.message)),
+            }
+        }
+        Ok(())
+    }
+}
+
+impl ReportedLine for Slug {
+    const WHAT: &str = "users";
+
+    fn name(&self) -> String {
+        self.to_string()
+    }
+}
+
+struct Suspensions;
+
+impl ImportKind for Suspensions {
+    type Line = Slug;
+
+    async fn import_line(&mut self, context: &ImportContext, username: &Slug) -> Outcome<LineResult> {
+        let user = match context.client.get(&route(&["users", username.as_str()])?, &[]).await {
+            Ok(user) => user.body,
+            Err(failure) if failure.status == Some(404) => return Ok(LineResult::unchanged()),
+            Err(failure) => return Err(failure),
+        };
+        let text = |member: &str| user.get(member).and_then(Value::as_str);
+        // The name may be the external id of another user.
+        if text("username") != Some(username.as_str())
+            || !matches!(text("status"), Some("active" | "invited"))
+        {
+            return Ok(LineResult::unchanged());
+        }
+        users::suspend(context, username).await?;
+        Ok(LineResult::changed(&["status".to_owned()]))
+    }
+}
