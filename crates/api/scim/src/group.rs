@@ -3,14 +3,14 @@
 use crate::{
     attribute_selection::AttributeSelection,
     error::{ErrorType, bad_request},
-    filter::{Field, Filter, ListAttribute},
+    filter::{CompareOp, Field, Filter, ListAttribute, Literal},
     filter_eval::{AttributeValue, Filterable, matches},
     json_object::{self, JsonObject},
     location, response,
     user_update::{self, PatchOp},
 };
 use charter_control::{GroupChange, MemberChange, NewGroup, is_in_directory};
-use charter_events::{DisplayName, UserId};
+use charter_events::{DisplayName, UserId, UserKind};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 use charter_policy::{GroupView, Policy};
 use serde_json::{Map, Value, json};
@@ -36,6 +36,27 @@ impl<'a> GroupResource<'a> {
         policy
             .members(self.view.id)
             .filter(move |user| policy.user(*user).is_some_and(|user| is_in_directory(policy, &user)))
+    }
+
+    /// Adds to a change the removal of the members that a filter selects. Persons who await deletion count too, or they
+    /// would return to the group with their account.
+    pub(crate) fn remove_matching(&self, filter: &Filter, change: &mut MemberChange) {
+        let policy = self.policy;
+        let is_person = |user: &UserId| {
+            policy.user(*user).is_some_and(|user| user.kind == UserKind::Person)
+                && policy.integration_of_user(*user).is_none()
+        };
+        let candidates: Vec<UserId> = match filter {
+            // Providers send this filter once for each leaver, so it must not read a large group each time.
+            Filter::Compare(Field::Members, CompareOp::Eq, Literal::Text(id)) => {
+                uuid::Uuid::try_parse(id).ok().map(UserId::new).into_iter().collect()
+            }
+            // Users that an earlier operation of this patch added are members too.
+            _ => policy.members(self.view.id).chain(change.added()).collect(),
+        };
+        change.remove(
+            candidates.into_iter().filter(is_person).filter(|user| matches(filter, &Member(*user))).collect(),
+        );
     }
 
     pub(crate) fn etag(&self) -> String {
@@ -187,14 +208,9 @@ impl GroupUpdate {
             (None, PatchOp::Remove) => self.members = MemberChange::Replace(BTreeSet::new()),
             (None, PatchOp::RemoveValues(value)) => self.members.remove(parse_ids(value)?),
             (Some(filter), PatchOp::Remove | PatchOp::RemoveValues(_)) => {
-                let mut matching: BTreeSet<UserId> = resource
-                    .into_iter()
-                    .flat_map(GroupResource::visible_members)
-                    .filter(|user| matches(filter, &Member(*user)))
-                    .collect();
-                // Users that an earlier operation of this patch added are members too.
-                matching.extend(self.members.added().filter(|user| matches(filter, &Member(*user))));
-                self.members.remove(matching);
+                if let Some(resource) = resource {
+                    resource.remove_matching(filter, &mut self.members);
+                }
             }
             (Some(_), PatchOp::Add(_) | PatchOp::Replace(_)) => {
                 return Err(bad_request(ErrorType::Path, "members can be added and removed, not changed"));

@@ -6,14 +6,14 @@ use crate::{
     filter::ResourceType,
     group::{GroupResource, GroupUpdate, exact_id},
     json_object::JsonObject,
-    list,
+    leavers, list,
     list_request::{ATTRIBUTES, EXCLUDED_ATTRIBUTES, ListRequest},
     location, patch,
     response::{ScimResponse, ScimResult},
     users::acknowledge_unchanged,
 };
 use charter_api_types as dto;
-use charter_commands::DeleteGroup;
+use charter_commands::{DeleteGroup, LockOut};
 use charter_control::GroupChange;
 use charter_events::{CorePermission, GroupId, Hash, Scope};
 use charter_http_core::{
@@ -82,7 +82,8 @@ pub async fn get(request: AuthenticatedRequest) -> ScimResult {
 
 /// Replaces a group.
 ///
-/// If `members` is absent, the members stay; an empty list removes them all. If one part fails, nothing is changed.
+/// If `members` is absent, the members stay; an empty list removes them all. If one part fails, only the removals of
+/// members are made.
 #[describe(operation_id = "scim_replace_group", tag = "scim",
     params(("id" = String, Path, description = "The group's id")),
     request_body(content = dto::ScimGroup, content_type = "application/scim+json"),
@@ -90,13 +91,14 @@ pub async fn get(request: AuthenticatedRequest) -> ScimResult {
         content_type = "application/scim+json")))]
 pub async fn replace(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
     let view = editable(&request)?;
-    let update = GroupUpdate::from_message(&request, JsonObject::new(message.members)?)?;
-    change(&request, &view, update.into_change()?, message.hash).await
+    let update =
+        JsonObject::new(message.members.clone()).and_then(|sent| GroupUpdate::from_message(&request, sent));
+    change_or_lock_out(&request, view, update, message).await
 }
 
 /// Changes a group and its members.
 ///
-/// If one operation fails, nothing is changed.
+/// If one operation fails, only the removals of members are made.
 #[describe(operation_id = "scim_patch_group", tag = "scim",
     params(("id" = String, Path, description = "The group's id")),
     request_body(content = dto::ScimPatch, content_type = "application/scim+json"),
@@ -104,29 +106,42 @@ pub async fn replace(request: AuthenticatedRequest, message: ScimBody) -> ScimRe
         content_type = "application/scim+json")))]
 pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
     let view = editable(&request)?;
+    let update = JsonObject::new(message.members.clone()).and_then(|sent| patched(&request, view, sent));
+    change_or_lock_out(&request, view, update, message).await
+}
+
+fn patched(
+    request: &AuthenticatedRequest,
+    view: GroupView<'_>,
+    message: JsonObject,
+) -> Result<GroupUpdate, Problem> {
     let resource = GroupResource { view, policy: &request.policy };
     let mut update = GroupUpdate::default();
-    for operation in
-        patch::operations(ResourceType::Group, view.id.as_uuid(), JsonObject::new(message.members)?)?
-    {
+    for operation in patch::operations(ResourceType::Group, view.id.as_uuid(), message)? {
         let filter = operation.filter.as_ref();
         let part = operation.part.as_deref();
-        if !update.apply(&request, Some(&resource), &operation.name, filter, part, operation.op)? {
+        if !update.apply(request, Some(&resource), &operation.name, filter, part, operation.op)? {
             let detail = format!("unknown attribute `{}`", super::json_object::printable(&operation.name));
             return Err(bad_request(ErrorType::Path, detail));
         }
     }
-    change(&request, &view, update.into_change()?, message.hash).await
+    Ok(update)
 }
 
 /// Deletes a group, with its memberships and grants.
+///
+/// If the deletion is refused, the members are still removed, as far as the caller may remove them.
 #[describe(operation_id = "scim_delete_group", tag = "scim",
     params(("id" = String, Path, description = "The group's id")),
     responses((status = 204, description = "The group was deleted")))]
 pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {
     let group = path_group(&request, CorePermission::GroupDelete)?.id;
-    let receipt = request.submit(DeleteGroup { group }, body.hash).await?;
-    Ok(ScimResponse::done(receipt.last))
+    let refusal = match request.submit(DeleteGroup { group }, body.hash).await {
+        Ok(receipt) => return Ok(ScimResponse::done(receipt.last)),
+        Err(refusal) => refusal,
+    };
+    let users = request.policy.members(group).collect();
+    Err(leavers::lock_out(&request, refusal, LockOut::Members { group, users }, body.hash).await)
 }
 
 fn attributes(request: &AuthenticatedRequest) -> Result<AttributeSelection, Problem> {
@@ -149,6 +164,23 @@ fn path_group<'a>(
 fn editable(request: &AuthenticatedRequest) -> Result<GroupView<'_>, Problem> {
     request.require(CorePermission::GroupManage, Scope::Global)?;
     path_group(request, CorePermission::GroupRead)
+}
+
+async fn change_or_lock_out(
+    request: &AuthenticatedRequest,
+    view: GroupView<'_>,
+    update: Result<GroupUpdate, Problem>,
+    message: ScimBody,
+) -> ScimResult {
+    // Read the removals first, because the limit of work ends with the first command.
+    let users =
+        leavers::removed_members(request, &GroupResource { view, policy: &request.policy }, message.members);
+    let whole = async { change(request, &view, update?.into_change()?, message.hash).await };
+    let refusal = match whole.await {
+        Ok(response) => return Ok(response),
+        Err(refusal) => refusal,
+    };
+    Err(leavers::lock_out(request, refusal, LockOut::Members { group: view.id, users }, message.hash).await)
 }
 
 async fn change(

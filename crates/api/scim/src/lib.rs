@@ -16,10 +16,12 @@ mod filter_eval;
 mod group;
 pub mod groups;
 mod json_object;
+mod leavers;
 pub mod list;
 mod list_request;
 mod location;
 mod patch;
+mod refusals;
 mod response;
 mod user;
 mod user_update;
@@ -29,6 +31,7 @@ pub use access_table::ROUTES;
 pub use error::into_scim_error;
 #[doc(hidden)]
 pub use patch::check_patch;
+pub use refusals::note_outcome;
 
 /// The path that all SCIM routes begin with.
 const ROOT: &str = "/scim/v2";

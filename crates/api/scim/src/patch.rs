@@ -8,7 +8,7 @@ use crate::{
     user_update::{self, PatchOp, is_extension},
 };
 use charter_http_core::problem::Problem;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 /// The schema of a patch message.
 const SCHEMA: &str = "urn:ietf:params:scim:api:messages:2.0:PatchOp";
@@ -64,6 +64,38 @@ pub(crate) fn operations(
     };
     operations.retain(|one| !repeats_id(one));
     Ok(operations)
+}
+
+/// Returns the operations of a message that can be read, however many they are, and skips the others.
+pub(crate) fn readable_operations(kind: ResourceType, mut message: JsonObject) -> Vec<Operation> {
+    if json_object::require_schema(&mut message, SCHEMA).is_err() {
+        return Vec::new();
+    }
+    let read = |one: Value| {
+        let mut operations = Vec::new();
+        read_operation(kind, json_object::object("Operations", one).ok()?, &mut operations).ok()?;
+        Some(operations)
+    };
+    let sent = json_object::into_list(message.take("operations").unwrap_or_default());
+    sent.into_iter().flat_map(|one| split_by_attribute(kind, one)).filter_map(read).flatten().collect()
+}
+
+/// Makes an operation of each attribute that an operation sets, so that an invalid attribute hides no other attribute.
+fn split_by_attribute(kind: ResourceType, operation: Value) -> Vec<Value> {
+    let Ok(mut members) = json_object::object("Operations", operation.clone()) else { return Vec::new() };
+    let is_schema = |path: &str| path.eq_ignore_ascii_case(kind.schema_lowercase());
+    let is_whole_resource =
+        members.take("path").is_none_or(|path| path.is_null() || path.as_str().is_some_and(is_schema));
+    let sets = |op: &str| op.eq_ignore_ascii_case("add") || op.eq_ignore_ascii_case("replace");
+    match (members.take("op"), members.take("value")) {
+        (Some(Value::String(op)), Some(Value::Object(attributes))) if is_whole_resource && sets(&op) => {
+            attributes
+                .into_iter()
+                .map(|(path, value)| json!({"op": op, "path": path, "value": value}))
+                .collect()
+        }
+        _ => vec![operation],
+    }
 }
 
 /// Parses a message, and returns the filters in its paths.

@@ -91,6 +91,16 @@ impl Name {
     }
 }
 
+/// Who has suspended an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Suspender {
+    /// Only the caller.
+    Caller,
+    /// Only one other service, and the caller may suspend the account too.
+    OtherDirectory,
+    Others,
+}
+
 /// An operation on an attribute.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum PatchOp {
@@ -113,13 +123,13 @@ impl PatchOp {
 
 impl UserUpdate {
     /// Starts from the current attributes of a user, for a patch.
-    pub(crate) fn of_user(view: &UserView<'_>, profile: &Profile) -> Self {
+    pub(crate) fn of_user(profile: &Profile) -> Self {
         Self {
             user_name: Some(user_name(profile).to_owned()),
             display_name: profile.display_name.as_ref().map(ToString::to_string),
             external_id: profile.external_id.as_ref().map(ToString::to_string),
             email: profile.email.clone(),
-            active: Some(is_active(view)),
+            active: None,
             name: Name::default(),
             has_explicit_display_name: false,
         }
@@ -264,7 +274,8 @@ impl UserUpdate {
         })
     }
 
-    /// Returns the change to an existing account, or `None` if nothing changes.
+    /// Returns the change to an existing account, or `None` if nothing changes. `suspender` says who has suspended the
+    /// account, if it is suspended.
     ///
     /// # Errors
     /// `invalidValue`.
@@ -272,8 +283,9 @@ impl UserUpdate {
         self,
         view: &UserView<'_>,
         profile: &Profile,
+        suspender: Suspender,
     ) -> Result<Option<AccountChange>, Problem> {
-        let before = Self::of_user(view, profile);
+        let before = Self::of_user(profile);
         let now = self.with_derived_display_name();
         let mut names = ProfilePatch::default();
         if now.user_name != before.user_name {
@@ -288,7 +300,13 @@ impl UserUpdate {
         if now.email != before.email {
             names.email = Some(now.email);
         }
-        let active = now.active.filter(|active| Some(*active) != before.active);
+        let active = now.active.filter(|active| match (is_active(view), *active) {
+            (true, active) => !active,
+            // A directory lifts only its own suspension.
+            (false, true) => suspender == Suspender::Caller,
+            // Repeat the suspension of another directory, so that the other directory can't lift it alone.
+            (false, false) => suspender == Suspender::OtherDirectory,
+        });
         let unchanged = active.is_none()
             && names.login_name.is_none()
             && names.display_name.is_none()

@@ -6,17 +6,17 @@ use crate::{
     filter::ResourceType,
     group::exact_id,
     json_object::JsonObject,
-    list,
+    leavers, list,
     list_request::{ATTRIBUTES, EXCLUDED_ATTRIBUTES, ListRequest},
     location, patch,
     response::{ScimResponse, ScimResult},
     user::{self, UserResource},
-    user_update::UserUpdate,
+    user_update::{Suspender, UserUpdate},
 };
 use charter_api_types as dto;
-use charter_commands::{Code, ScheduleDeletion};
+use charter_commands::{Code, LockOut, ScheduleDeletion};
 use charter_control::{AccountChange, Precondition, Request, is_in_directory};
-use charter_events::{CorePermission, Hash, Offset, Profile, Scope, UserId};
+use charter_events::{CorePermission, Hash, Offset, Profile, Scope, UserId, UserKind};
 use charter_http_core::{
     body::{NoBody, ScimBody},
     config::DELETION_GRACE_MICROSECONDS,
@@ -56,7 +56,7 @@ pub async fn search(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
 
 /// Creates the account of a person.
 ///
-/// If the same person has an account that awaits deletion, that is restored.
+/// If the caller has deleted an account of the same person, and it is not erased yet, that account is restored.
 #[describe(operation_id = "scim_create_user", tag = "scim",
     request_body(content = dto::ScimUser, content_type = "application/scim+json"),
     responses((status = 201, description = "The new user", body = dto::ScimUser,
@@ -91,32 +91,32 @@ pub async fn get(request: AuthenticatedRequest) -> ScimResult {
 
 /// Replaces a user.
 ///
-/// Attributes that the message leaves out are removed, except for `active`.
+/// Attributes that the message leaves out are removed, except for `active`. If the request is refused, `active: false`
+/// still suspends the user. `active: true` lifts only a suspension by the caller.
 #[describe(operation_id = "scim_replace_user", tag = "scim",
     params(("id" = String, Path, description = "The user's id")),
     request_body(content = dto::ScimUser, content_type = "application/scim+json"),
     responses((status = 200, description = "The changed user", body = dto::ScimUser,
         content_type = "application/scim+json")))]
 pub async fn replace(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
-    let (view, profile) = editable(&request).await?;
-    let update = UserUpdate::from_message(JsonObject::new(message.members)?)?;
-    change(&request, &view, update.into_change(&view, &profile)?, message.hash).await
+    change_or_lock_out(&request, message, |_, _, sent| UserUpdate::from_message(sent)).await
 }
 
 /// Changes a user.
 ///
-/// If one operation fails, nothing is changed.
+/// If one operation fails, only `active: false` takes effect. `active: true` lifts only a suspension by the caller.
 #[describe(operation_id = "scim_patch_user", tag = "scim",
     params(("id" = String, Path, description = "The user's id")),
     request_body(content = dto::ScimPatch, content_type = "application/scim+json"),
     responses((status = 200, description = "The changed user", body = dto::ScimUser,
         content_type = "application/scim+json")))]
 pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResult {
-    let (view, profile) = editable(&request).await?;
-    let mut update = UserUpdate::of_user(&view, &profile);
-    for operation in
-        patch::operations(ResourceType::User, view.id.as_uuid(), JsonObject::new(message.members)?)?
-    {
+    change_or_lock_out(&request, message, patched).await
+}
+
+fn patched(user: UserId, profile: &Profile, message: JsonObject) -> Result<UserUpdate, Problem> {
+    let mut update = UserUpdate::of_user(profile);
+    for operation in patch::operations(ResourceType::User, user.as_uuid(), message)? {
         if !update.apply(
             &operation.name,
             operation.filter.as_ref(),
@@ -127,13 +127,13 @@ pub async fn patch(request: AuthenticatedRequest, message: ScimBody) -> ScimResu
             return Err(bad_request(ErrorType::Path, detail));
         }
     }
-    change(&request, &view, update.into_change(&view, &profile)?, message.hash).await
+    Ok(update)
 }
 
 /// Suspends an account and schedules its deletion.
 ///
 /// SCIM no longer shows the user. Until the account is erased, it can be restored with `POST
-/// /api/v1/users/{id}/restore`.
+/// /api/v1/users/{id}/restore`. If the deletion is refused, the user is still suspended, if the caller may do that.
 #[describe(operation_id = "scim_delete_user", tag = "scim",
     params(("id" = String, Path, description = "The user's id")),
     responses((status = 204, description = "The deletion is scheduled")))]
@@ -143,8 +143,10 @@ pub async fn delete(request: AuthenticatedRequest, body: NoBody) -> ScimResult {
     let precondition = request.if_match.map(|changed_at| Precondition::Account { user, changed_at });
     let command = ScheduleDeletion { user, erase_at }.into();
     let submission = Request::new(request.caller.clone(), command, request.begin_command(body.hash).await?);
-    let receipt = request.app.control.submit(Request { precondition, ..submission }).await?;
-    Ok(ScimResponse::done(receipt.last))
+    match request.app.control.submit(Request { precondition, ..submission }).await {
+        Ok(receipt) => Ok(ScimResponse::done(receipt.last)),
+        Err(error) => Err(leavers::lock_out(&request, error.into(), LockOut::Account(user), body.hash).await),
+    }
 }
 
 fn attributes(request: &AuthenticatedRequest) -> Result<AttributeSelection, Problem> {
@@ -163,13 +165,41 @@ fn path_user<'a>(
     view.ok_or_else(Problem::not_found)
 }
 
-/// Returns the user of the path and their profile for a change. The response contains the user, so reading users must
-/// be allowed too.
-async fn editable(request: &AuthenticatedRequest) -> Result<(UserView<'_>, Profile), Problem> {
+/// Changes the user of the path. The response contains the user, so reading users must be allowed too.
+async fn change_or_lock_out(
+    request: &AuthenticatedRequest,
+    message: ScimBody,
+    read: fn(UserId, &Profile, JsonObject) -> Result<UserUpdate, Problem>,
+) -> ScimResult {
     request.require(CorePermission::UserEdit, Scope::Global)?;
     let view = path_user(request, CorePermission::UserRead)?;
-    let profile = user::shown_profile(request, view.id).await?;
-    Ok((view, profile))
+    let whole = async {
+        let profile = user::shown_profile(request, view.id).await?;
+        let update = read(view.id, &profile, JsonObject::new(message.members.clone())?)?;
+        let wanted = update.into_change(&view, &profile, suspender(request, view.id))?;
+        change(request, &view, wanted, message.hash).await
+    };
+    let refusal = match whole.await {
+        Ok(response) => return Ok(response),
+        Err(refusal) => refusal,
+    };
+    if !leavers::deactivates(request, message.members) {
+        return Err(refusal);
+    }
+    Err(leavers::lock_out(request, refusal, LockOut::Account(view.id), message.hash).await)
+}
+
+fn suspender(request: &AuthenticatedRequest, user: UserId) -> Suspender {
+    let policy = &request.policy;
+    let may_suspend = || {
+        request.has_core_permission(CorePermission::UserSuspend, Scope::Global)
+            && !policy.is_or_will_be_administrator(user, request.now)
+    };
+    match policy.suspended_only_by(user).and_then(|by| policy.user(by)) {
+        Some(by) if by.id == request.user => Suspender::Caller,
+        Some(by) if by.kind == UserKind::Service && may_suspend() => Suspender::OtherDirectory,
+        _ => Suspender::Others,
+    }
 }
 
 async fn change(

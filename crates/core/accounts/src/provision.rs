@@ -1,5 +1,5 @@
 //! Provisioning: accounts and groups that an external directory synchronizes. All changes of one request are one
-//! command, so all or none of them happen.
+//! command, so all or none of them happen. After a refusal, the API makes the suspensions and removals alone.
 
 use crate::{
     accounts::Accounts,
@@ -67,7 +67,7 @@ pub struct GroupChange {
 pub enum MemberChange {
     /// Adds and removes users. No user is in both sets.
     Edit { add: BTreeSet<UserId>, remove: BTreeSet<UserId> },
-    /// Makes these users the members. Only members that the directory knows of are removed.
+    /// Makes these users the members. Only members that the directory knows of, or has deleted itself, are removed.
     Replace(BTreeSet<UserId>),
 }
 
@@ -107,21 +107,25 @@ impl MemberChange {
         }
     }
 
-    /// The users to add and to remove, compared with the current members.
-    fn diff(&self, policy: &Policy, group: GroupId) -> (Vec<UserId>, Vec<UserId>) {
-        let joining = self.added().filter(|user| !policy.is_member(group, *user)).collect();
-        let leaving = match self {
+    /// Returns the current members that this change of a directory removes.
+    pub fn removed(&self, policy: &Policy, group: GroupId, directory: &Caller) -> Vec<UserId> {
+        match self {
             Self::Edit { remove, .. } => {
                 remove.iter().copied().filter(|user| policy.is_member(group, *user)).collect()
             }
             Self::Replace(all) => {
-                let known =
-                    |user: &UserId| policy.user(*user).is_some_and(|user| is_in_directory(policy, &user));
-                policy.members(group).filter(|user| !all.contains(user)).filter(known).collect()
+                let is_known = |user: &UserId| {
+                    policy.user(*user).is_some_and(|user| is_in_directory(policy, &user))
+                        || is_by(policy.deleted_only_by(*user), directory)
+                };
+                policy.members(group).filter(|user| !all.contains(user)).filter(is_known).collect()
             }
-        };
-        (joining, leaving)
+        }
     }
+}
+
+fn is_by(actor: Option<UserId>, directory: &Caller) -> bool {
+    actor.is_some() && actor == directory.user()
 }
 
 /// Whether a directory knows of an account: it belongs to a person, is no integration's, and is neither erased
@@ -134,7 +138,7 @@ pub fn is_in_directory(policy: &Policy, user: &UserView<'_>) -> bool {
 
 impl Accounts {
     /// Creates an account of a person, with a username generated from the login name. An account that is not active is
-    /// created and suspended in one command. If the same person has an account that awaits deletion, that is restored.
+    /// created and suspended in one command. If the caller has deleted an account of the same person, that is restored.
     ///
     /// # Errors
     /// [`IdentityError`].
@@ -144,7 +148,9 @@ impl Accounts {
         new: NewAccount,
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
-        if let Some(user) = self.deleted_account_of(&new) {
+        if let Some(user) = self.deleted_account_of(&new)
+            && is_by(self.engine.policy().deleted_only_by(user), &caller)
+        {
             match self.restore_account(caller.clone(), user, new.clone(), meta.clone()).await {
                 // A caller who may not restore the account learns below that its name is taken.
                 Err(IdentityError::Command(CommandError::Refused(refusal)))
@@ -194,7 +200,14 @@ impl Accounts {
             ..ProfilePatch::default()
         };
         let (edit, precondition) = self.edit(user, names, self.directory_issuer()).await?;
-        let status = if active { ReactivateUser { user }.into() } else { SuspendUser { user }.into() };
+        let policy = self.engine.policy();
+        let stays_suspended = policy.status_before_deletion(user) == Some(UserStatus::Suspended)
+            && !is_by(policy.suspended_only_by(user), &caller);
+        let status = if active && !stays_suspended {
+            ReactivateUser { user }.into()
+        } else {
+            SuspendUser { user }.into()
+        };
         let batch = CommandBatch::of([CancelDeletion { user }.into(), edit.into(), status]);
         Ok(self.engine.submit(Request { precondition, ..Request::new(caller, batch.into(), meta) }).await?)
     }
@@ -357,7 +370,8 @@ impl Accounts {
         let external_id =
             external_id.clone().filter(|id| view.is_none_or(|view| view.external_id != id.as_ref()));
         let external_id = external_id.map(|external_id| SetGroupExternalId { group, external_id }.into());
-        let (joining, leaving) = members.diff(&policy, group);
+        let joining: Vec<UserId> = members.added().filter(|user| !policy.is_member(group, *user)).collect();
+        let leaving = members.removed(&policy, group, &caller);
         let join = joining.into_iter().map(|user| AddMember { group, user }.into());
         let leave = leaving.into_iter().map(|user| RemoveMember { group, user }.into());
         let commands: Vec<Command> = rename.into_iter().chain(external_id).chain(join).chain(leave).collect();

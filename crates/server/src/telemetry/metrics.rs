@@ -107,6 +107,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_publish_lag_seconds", Gauge, "Age of the oldest event that is not on the stream yet"),
     ("charter_published_events_total", Counter, "Events that this server published"),
     ("charter_publisher_leads", Gauge, "1 if this server publishes events"),
+    ("charter_scim_refusals_total", Counter, "Refused changes of directories"),
     ("charter_server_info", Gauge, "This server and its build; always 1"),
     ("charter_server_version", Gauge, "Last reported policy version of each server"),
     ("charter_servers", Gauge, "Running servers"),

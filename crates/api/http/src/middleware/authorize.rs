@@ -108,7 +108,7 @@ pub(super) async fn authorize(
         Some(caller) => {
             let sender = *client.user.get_or_init(|| caller.user);
             let handled = run_handler(&context, caller, request, handler, admission.as_ref()).await;
-            to_response(&context, sender, handled)
+            to_response(&context, sender, handled).await
         }
         None => {
             request.extensions_mut().insert(context);
@@ -119,10 +119,18 @@ pub(super) async fn authorize(
 }
 
 /// Returns the response to a signed-in user, and remembers it if it is a refusal.
-fn to_response(context: &RequestContext, sender: UserId, handled: Result<Response, Problem>) -> Response {
+async fn to_response(
+    context: &RequestContext,
+    sender: UserId,
+    handled: Result<Response, Problem>,
+) -> Response {
     let response = handled.into_response();
     if let Some(problem) = response.extensions().get::<Problem>() {
         context.remember_refusal(sender, problem);
+    }
+    if context.route.writes && context.preview.is_none() && scim::is_path(context.route.path) {
+        let problem = response.extensions().get::<Problem>().cloned();
+        Box::pin(scim::note_outcome(context, sender, problem)).await;
     }
     response
 }

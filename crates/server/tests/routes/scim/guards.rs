@@ -1,5 +1,5 @@
-//! An identity provider is a user like any other: the guards are those of the other routes, and a request succeeds as a
-//! whole or not at all.
+//! An identity provider is a user like any other: the guards are those of the other routes, and a refused request gives
+//! nothing.
 
 use super::{GROUP, Provider, ScimReply, USER};
 use crate::support::Api;
@@ -217,7 +217,7 @@ async fn response_without_permission_does_not_reveal_existence() {
 }
 
 #[tokio::test]
-async fn share_of_a_user_does_not_keep_the_directory_from_removing_a_member() {
+async fn allow_of_its_own_group_does_not_keep_the_directory_from_removing_a_member() {
     let api = Api::populated().await;
     let person = Provider::delegate(&api).await;
     let service =
@@ -231,7 +231,7 @@ async fn share_of_a_user_does_not_keep_the_directory_from_removing_a_member() {
     let with_deny = directory.group("Interns", &[&leaver]).await;
     let of_person = person.group("Board", &[&leaver]).await;
     for group in [&provisioned, &of_person] {
-        api.grant(&format!("group:{group}"), &["core.folder.read"], "folder:eu").await;
+        api.grant(&format!("group:{group}"), &["core.folder.read"], "global").await;
     }
     let deny = json!({"subject": format!("group:{with_deny}"), "permissions": ["core.folder.read"],
         "scope": "folder:eu", "effect": "deny"});

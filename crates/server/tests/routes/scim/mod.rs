@@ -3,6 +3,7 @@
 mod filters;
 mod groups;
 mod guards;
+mod leavers;
 mod messages;
 mod providers;
 mod users;
