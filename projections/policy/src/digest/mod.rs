@@ -204,7 +204,7 @@ impl Policy {
             Scope::Global => digest.text("global"),
             Scope::Object(id) => digest.tagged("object", id.as_uuid()),
         }
-        digest.number(u64::from(grant.flags.0));
+        digest.number(u64::from(grant.flags.digested_bits()));
         digest.optional(Self::begin(grant), |digest, begin| digest.number(begin.as_micros() as u64));
         digest.optional(grant.expires_at.time(), |digest, end| digest.number(end.as_micros() as u64));
         match self.grants.actors.get(details.issued_by.as_usize()).and_then(Option::as_ref) {

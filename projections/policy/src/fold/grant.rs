@@ -11,8 +11,8 @@ use crate::{
     },
 };
 use charter_events::{
-    Content, Effect, GrantId, GrantIssued, GrantKeysRemoved, Pattern, Reach, Scope, SeededRole, Subject,
-    Timestamp,
+    Actor, Content, Effect, GrantId, GrantIssued, GrantKeysRemoved, Pattern, Reach, Scope, SeededRole,
+    Subject, Timestamp,
 };
 
 impl Fold<'_> {
@@ -38,11 +38,15 @@ impl Fold<'_> {
         let content = self.content(e)?;
         let reach = Reach { affects: e.affects, child_types: e.child_types };
         let timed = e.not_before.is_some() || e.expires_at.is_some();
+        let mut flags = GrantFlags::new(e.effect, reach, timed);
+        if flags.is_deny() && subject.is_group() && self.issuer_is_administrator() {
+            flags = flags.marked_as_administrators_deny();
+        }
         let grant = Grant {
             subject,
             content,
             scope,
-            flags: GrantFlags::new(e.effect, reach, timed),
+            flags,
             not_before: e.not_before.unwrap_or(Timestamp::MIN),
             expires_at: End::new(e.expires_at),
         };
@@ -60,6 +64,16 @@ impl Fold<'_> {
         policy.add_to_indexes(GrantIx(ix), &grant);
         policy.set_owner_grant(GrantIx(ix), &grant);
         Ok(())
+    }
+
+    /// Modules and the control plane count as administrators here, because they hold every permission.
+    fn issuer_is_administrator(&self) -> bool {
+        match &self.meta.actor {
+            Actor::User(user) | Actor::Service(user) => {
+                self.policy.is_administrator(*user, self.meta.recorded_at)
+            }
+            Actor::Module(_) | Actor::System => true,
+        }
     }
 
     fn check_terms(&self, e: &GrantIssued, scope: ObjectIx) -> FoldResult {

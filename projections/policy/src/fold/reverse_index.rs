@@ -47,6 +47,9 @@ impl Policy {
         if grant.flags.is_timed() {
             self.grants.timed.insert((grant.subject, ix));
         }
+        if grant.flags.is_administrators_deny() {
+            self.grants.administrators_denies.insert((grant.subject, ix));
+        }
         if grant.expires_at != End::NEVER {
             self.grants.ending.insert((grant.expires_at, ix));
         }
@@ -85,6 +88,9 @@ impl Policy {
         }
         if grant.flags.is_timed() {
             self.grants.timed.remove(&(grant.subject, ix));
+        }
+        if grant.flags.is_administrators_deny() {
+            self.grants.administrators_denies.remove(&(grant.subject, ix));
         }
         if grant.expires_at != End::NEVER {
             self.grants.ending.remove(&(grant.expires_at, ix));

@@ -2,11 +2,11 @@
 
 use crate::{
     Policy,
-    containers::index::{GroupIx, KeyIx},
+    containers::index::{GroupIx, KeyIx, ObjectIx},
     state::ceilings::{Ceiling, CeilingOrigin},
     work,
 };
-use charter_events::{CeilingId, CeilingSet, GroupId, Scope, Slug, UserId};
+use charter_events::{CeilingId, CeilingSet, GroupId, ObjectId, Scope, Slug, UserId};
 use std::collections::BTreeSet;
 
 impl Policy {
@@ -63,6 +63,32 @@ impl Policy {
     pub fn ceilings_excepting(&self, group: GroupId) -> impl Iterator<Item = CeilingSet> {
         let group = self.group_ix(group);
         group.into_iter().flat_map(|group| self.ceilings.excepting(group)).map(|it| self.terms_of_ceiling(it))
+    }
+
+    /// Whether a ceiling binds a group. A leaver stays in such a group, so that they are still capped if they return.
+    pub fn is_bound_by_ceiling(&self, group: GroupId) -> bool {
+        self.group_ix(group).is_some_and(|group| self.ceilings.binding(group).next().is_some())
+    }
+
+    /// Returns the home of a group that holds a customer's members: a ceiling on that home caps all permissions for
+    /// everyone, and excepts the group.
+    pub fn customer_with_members(&self, group: GroupId) -> Option<ObjectId> {
+        let home = self.home_of_group(group)?;
+        let group = self.group_ix(group)?;
+        let mut on_home = self.ceilings.at(self.target(Scope::Object(home))?.object);
+        on_home
+            .any(|it| it.keys.is_none() && it.binds.is_none() && it.excepts.contains(&group))
+            .then_some(home)
+    }
+
+    /// Whether a ceiling on an object, or on a folder above it, binds a user and excepts none of their groups.
+    pub fn is_under_folder_ceiling(&self, user: UserId, object: ObjectId) -> bool {
+        self.known_principal(user).zip(self.target(Scope::Object(object))).is_some_and(
+            |(principal, target)| {
+                self.ceilings_over(target.object)
+                    .any(|it| it.scope != ObjectIx::NONE && it.applies_to(principal.groups))
+            },
+        )
     }
 
     /// Counts the ceilings that an integration has made.

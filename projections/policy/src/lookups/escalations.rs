@@ -122,7 +122,8 @@ impl Policy {
     fn holds_role_permanently(&self, user: UserId, role: RoleId, scope: Scope, now: Timestamp) -> bool {
         let Some(role) = self.role(role) else { return false };
         let duration = RequiredDuration::Until(None);
-        self.require_held(&Caller::of(user), role.permissions, scope, Reach::ALL, duration, now).is_ok()
+        self.require_content_held(&Caller::of(user), role.permissions, scope, Reach::ALL, duration, now)
+            .is_ok()
     }
 
     /// Returns a user and their groups.

@@ -107,6 +107,25 @@ impl Policy {
         grants.filter_map(|grant| self.grant_view(grant.grant))
     }
 
+    /// Returns the existing denies to a group whose issuers were administrators at the time.
+    pub fn administrators_denies_to(&self, group: GroupId) -> impl Iterator<Item = GrantView<'_>> {
+        let of_subject = move |subject: SubjectIx| {
+            let from_first = self.grants.administrators_denies.range_from(&(subject, GrantIx(0)));
+            from_first.take_while(move |(other, _)| *other == subject)
+        };
+        let denies = self.subject_ix(Subject::Group(group)).into_iter().flat_map(of_subject);
+        denies.filter_map(|(_, ix)| self.grant_view(ix))
+    }
+
+    /// Whether a grant is a deny to a group from which the group's managers may free a member without holding its
+    /// permissions: the deny lies below the group's own scope, and its issuer was no administrator.
+    pub fn deny_trusts_managers(&self, grant: &GrantView<'_>) -> bool {
+        let Subject::Group(group) = grant.subject else { return false };
+        let stored = self.grants.ids.get(grant.id.as_uuid()).and_then(|ix| self.grants.get(GrantIx(ix)));
+        stored.is_some_and(|it| it.flags.is_deny() && !it.flags.is_administrators_deny())
+            && grant.scope != self.scope_of_group(group)
+    }
+
     /// Returns the number of existing grants to a subject.
     pub fn grant_count_of(&self, subject: Subject) -> usize {
         self.subject_ix(subject).and_then(|subject| self.grant_list_of(subject)).map_or(0, PersistentSet::len)

@@ -57,11 +57,14 @@ impl Policy {
     /// Whether a caller could grant what another user asks for, at least for a moment.
     pub fn can_answer(&self, caller: &Caller, request: &AccessRequest, now: Timestamp) -> bool {
         let Some(scope) = self.requested_scope(request) else { return false };
-        let mut required = self.content_items(&request.asked.content);
-        required.push(CorePermission::GrantManage.into());
+        let content = self.content_items(&request.asked.content);
+        let manage = [CorePermission::GrantManage.into()];
         caller.user() != Some(request.asked.user)
             && self.is_known_requester(caller, request)
-            && self.require_held(caller, &required, scope, Reach::ALL, RequiredDuration::Now, now).is_ok()
+            && self.require_held(caller, &manage, scope, Reach::ALL, RequiredDuration::Now, now).is_ok()
+            && self
+                .require_content_held(caller, &content, scope, Reach::ALL, RequiredDuration::Now, now)
+                .is_ok()
     }
 
     /// Returns people who can answer a request: the owner, then others, then administrators.

@@ -11,6 +11,7 @@ use crate::{
         intern::Lookup,
     },
     state::{
+        ceilings::Ceiling,
         entries::{Entries, Entry},
         keys::KeyRow,
         subject_filter::SubjectFilter,
@@ -132,6 +133,25 @@ impl Evaluation {
     }
 }
 
+/// The ceilings that an evaluation takes into account. A decision always counts all of them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum CountedCeilings {
+    All,
+    /// Leaves out the ceilings that bind everyone without exception.
+    NamingGroups,
+    None,
+}
+
+impl CountedCeilings {
+    fn includes(self, ceiling: &Ceiling) -> bool {
+        match self {
+            Self::All => true,
+            Self::NamingGroups => ceiling.named_groups().next().is_some(),
+            Self::None => false,
+        }
+    }
+}
+
 /// Evaluates a policy at one time. It counts the entries visited: in a short list each entry; in a long one each
 /// look-up of a subject and each entry found for it.
 #[derive(Debug)]
@@ -139,17 +159,25 @@ pub(crate) struct Evaluator<'p> {
     pub(crate) policy: &'p Policy,
     pub(crate) now: Timestamp,
     pub(crate) visited: u64,
-    ignores_ceilings: bool,
+    counted_ceilings: CountedCeilings,
 }
 
 impl<'p> Evaluator<'p> {
     pub(crate) const fn new(policy: &'p Policy, now: Timestamp) -> Self {
-        Self { policy, now, visited: 0, ignores_ceilings: false }
+        Self { policy, now, visited: 0, counted_ceilings: CountedCeilings::All }
     }
 
     /// Creates an evaluator for explanations, which say what would be decided if there were no ceilings.
     pub(super) const fn of_grants_alone(policy: &'p Policy, now: Timestamp) -> Self {
-        Self { ignores_ceilings: true, ..Self::new(policy, now) }
+        Self::counting(policy, now, CountedCeilings::None)
+    }
+
+    pub(super) const fn counting(
+        policy: &'p Policy,
+        now: Timestamp,
+        counted_ceilings: CountedCeilings,
+    ) -> Self {
+        Self { counted_ceilings, ..Self::new(policy, now) }
     }
 
     /// Evaluates a registered key for an active user on a target.
@@ -223,9 +251,9 @@ impl<'p> Evaluator<'p> {
     /// It is not inlined, so that the evaluation of a policy without ceilings stays as short as it can be.
     #[inline(never)]
     fn is_capped(&self, question: &Question<'p>, target: Target) -> bool {
-        let mut ceilings = self.policy.ceilings_over(target.object);
-        !self.ignores_ceilings
-            && ceilings.any(|ceiling| ceiling.caps(question.principal.groups, question.requested.key))
+        let mut ceilings =
+            self.policy.ceilings_over(target.object).filter(|it| self.counted_ceilings.includes(it));
+        ceilings.any(|ceiling| ceiling.caps(question.principal.groups, question.requested.key))
             && !self.policy.is_above_ceilings(question.principal, self.now)
     }
 

@@ -4,7 +4,7 @@
 //! folder and an imaginary object, one and two levels down, without grants of their own.
 
 use super::{
-    evaluator::{Evaluator, Principal, RequestedPermission, Target, is_active, subjects_of},
+    evaluator::{CountedCeilings, Evaluator, Principal, RequestedPermission, Target, is_active, subjects_of},
     integration_callers::Standing,
 };
 use crate::{
@@ -16,6 +16,15 @@ use smallvec::{SmallVec, smallvec};
 use std::collections::BTreeSet;
 
 type Targets = SmallVec<[Target; 5]>;
+
+/// What has to be held, and where.
+#[derive(Clone, Copy)]
+struct Demand<'a> {
+    content: &'a [Pattern],
+    scope: Scope,
+    reach: Reach,
+    ceilings: CountedCeilings,
+}
 
 impl Policy {
     /// Checks that a caller holds permissions over a reach, for a duration. Modules and the system hold every
@@ -34,11 +43,43 @@ impl Policy {
         duration: RequiredDuration,
         now: Timestamp,
     ) -> Result<(), MissingPermissions> {
+        self.require_demand(
+            caller,
+            Demand { content, scope, reach, ceilings: CountedCeilings::All },
+            duration,
+            now,
+        )
+    }
+
+    /// Like [`Policy::require_held`], for permissions that the caller gives or takes away, and does not use. A ceiling
+    /// that binds everyone without exception does not count against the caller, because it caps the recipient too.
+    ///
+    /// # Errors
+    /// [`MissingPermissions`]: what is missing now, or else what will be missing before the end.
+    pub fn require_content_held(
+        &self,
+        caller: &Caller,
+        content: &[Pattern],
+        scope: Scope,
+        reach: Reach,
+        duration: RequiredDuration,
+        now: Timestamp,
+    ) -> Result<(), MissingPermissions> {
+        let demand = Demand { content, scope, reach, ceilings: CountedCeilings::NamingGroups };
+        self.require_demand(caller, demand, duration, now)
+    }
+
+    fn require_demand(
+        &self,
+        caller: &Caller,
+        demand: Demand<'_>,
+        duration: RequiredDuration,
+        now: Timestamp,
+    ) -> Result<(), MissingPermissions> {
+        let Demand { content, scope, .. } = demand;
         let missing: BTreeSet<&Pattern> = match self.standing(caller, scope) {
             Standing::ByGrants => {
-                return self
-                    .as_seen_by(caller)
-                    .require_held_by_grants(caller, content, scope, reach, duration, now);
+                return self.as_seen_by(caller).require_held_by_grants(caller, demand, duration, now);
             }
             Standing::Service => outside_token_permissions(content, caller.token_permissions()).collect(),
             Standing::Outside => content.iter().collect(),
@@ -97,7 +138,8 @@ impl Policy {
         if self.holds_everything(user, now) {
             return Vec::new();
         }
-        let missing: BTreeSet<&Pattern> = self.missing_items(user, content, scope, reach, now).collect();
+        let demand = Demand { content, scope, reach, ceilings: CountedCeilings::All };
+        let missing: BTreeSet<&Pattern> = self.missing_items(user, demand, now).collect();
         missing.into_iter().cloned().collect()
     }
 
@@ -142,18 +184,17 @@ impl Policy {
     fn require_held_by_grants(
         &self,
         caller: &Caller,
-        content: &[Pattern],
-        scope: Scope,
-        reach: Reach,
+        demand: Demand<'_>,
         duration: RequiredDuration,
         now: Timestamp,
     ) -> Result<(), MissingPermissions> {
+        let Demand { content, scope, .. } = demand;
         let Some(user) = caller.user() else { return Ok(()) };
         let mut missing: BTreeSet<&Pattern> =
             outside_token_permissions(content, caller.token_permissions()).collect();
         let holds_everything = self.holds_everything(user, now);
         if !holds_everything {
-            missing.extend(self.missing_items(user, content, scope, reach, now));
+            missing.extend(self.missing_items(user, demand, now));
         }
         if !missing.is_empty() {
             return Err(missing_permissions(false, &missing));
@@ -162,7 +203,7 @@ impl Policy {
         let boundaries =
             self.active_principal(user).into_iter().flat_map(|it| self.later_boundaries(it, scope, now));
         for boundary in boundaries.take_while(|boundary| end.is_none_or(|end| *boundary < end)) {
-            missing.extend(self.missing_items(user, content, scope, reach, boundary));
+            missing.extend(self.missing_items(user, demand, boundary));
         }
         if missing.is_empty() { Ok(()) } else { Err(missing_permissions(true, &missing)) }
     }
@@ -170,25 +211,33 @@ impl Policy {
     fn missing_items<'a>(
         &self,
         user: UserId,
-        content: &'a [Pattern],
-        scope: Scope,
-        reach: Reach,
+        demand: Demand<'a>,
         now: Timestamp,
     ) -> impl Iterator<Item = &'a Pattern> {
+        let Demand { content, scope, reach, ceilings } = demand;
         let principal = self.active_principal(user);
         let targets = self.targets_in_reach(scope, reach);
         content.iter().filter(move |item| match (principal, &targets) {
             (Some(principal), Some(targets)) => {
-                !targets.iter().all(|target| self.holds(principal, item, *target, now))
+                !targets.iter().all(|target| self.holds(principal, item, *target, ceilings, now))
             }
             (None, _) | (_, None) => true,
         })
     }
 
-    fn holds(&self, principal: Principal<'_>, item: &Pattern, target: Target, now: Timestamp) -> bool {
-        let Some(key) = item.as_key() else { return self.holds_wildcard(principal, item, target, now) };
+    fn holds(
+        &self,
+        principal: Principal<'_>,
+        item: &Pattern,
+        target: Target,
+        ceilings: CountedCeilings,
+        now: Timestamp,
+    ) -> bool {
+        let Some(key) = item.as_key() else {
+            return self.holds_wildcard(principal, item, target, ceilings, now);
+        };
         let Some(requested) = self.registered_permission(&key) else { return false };
-        self.holds_key(principal, requested, target, now)
+        self.holds_key(principal, requested, target, ceilings, now)
     }
 
     fn holds_key(
@@ -196,9 +245,10 @@ impl Policy {
         principal: Principal<'_>,
         requested: RequestedPermission<'_>,
         target: Target,
+        ceilings: CountedCeilings,
         now: Timestamp,
     ) -> bool {
-        Evaluator::new(self, now).evaluate(principal, requested, target).allowed()
+        Evaluator::counting(self, now, ceilings).evaluate(principal, requested, target).allowed()
             && (!self.is_capped_further_down(principal, requested.key, target.object)
                 || self.is_above_ceilings(principal, now))
     }
@@ -210,13 +260,14 @@ impl Policy {
         principal: Principal<'_>,
         wildcard: &Pattern,
         target: Target,
+        ceilings: CountedCeilings,
         now: Timestamp,
     ) -> bool {
         work::count(self.catalog.registered.len() as u64);
         self.has_covering_grant(principal, wildcard, target, now)
             && self.catalog.registered.iter().filter(|(key, _)| wildcard.matches(key)).all(|(_, ix)| {
                 self.registered_permission_by_ix(*ix)
-                    .is_some_and(|requested| self.holds_key(principal, requested, target, now))
+                    .is_some_and(|requested| self.holds_key(principal, requested, target, ceilings, now))
             })
     }
 }

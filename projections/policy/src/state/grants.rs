@@ -90,6 +90,8 @@ pub(crate) struct Grants {
     pub(crate) timed: PersistentSet<(SubjectIx, GrantIx)>,
     /// Existing grants with an end, by that end.
     pub(crate) ending: PersistentSet<(End, GrantIx)>,
+    /// Existing denies to groups that administrators issued, by subject.
+    pub(crate) administrators_denies: PersistentSet<(SubjectIx, GrantIx)>,
     pub(crate) actors: PersistentVec<Option<Actor>, 64>,
     actor_index: GenericHashMap<Actor, ActorIx, BuildHasherDefault<DefaultHasher>, DefaultSharedPtr>,
 }
