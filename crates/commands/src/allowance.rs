@@ -1,7 +1,7 @@
 //! How many steps of [work](charter_policy::work) one command or query of a caller may take.
 
 use crate::{Code, Command, Context, EscalationAction, Refusal};
-use charter_events::{CorePermission, Effect, GroupId, Scope, Subject, Timestamp};
+use charter_events::{CorePermission, Effect, Scope, Timestamp};
 use charter_policy::{AccessControl, Caller, Policy};
 
 /// About a tenth of a second, during which no other command is decided.
@@ -65,28 +65,21 @@ impl Allowance {
 pub(crate) fn steps_for(policy: &Policy, command: &Command, ctx: &Context<'_>) -> u64 {
     // Set no work limit for permanent administrators and the server's housekeeping, because no caller with a larger
     // budget could run the command for them. Commands that only remove access have no limit either.
-    if policy.holds_any_content(ctx.caller, ctx.now) || only_takes_away(policy, command) {
+    if policy.holds_any_content(ctx.caller, ctx.now) || only_takes_away(policy, ctx.caller, command) {
         return u64::MAX;
     }
     let steps = Allowance::of(policy, ctx.caller, ctx.now).command_steps();
-    if is_list_of_revocations(policy, command) { REVOCATIONS_FACTOR * steps } else { steps }
+    if is_list_of_revocations(policy, ctx.caller, command) { REVOCATIONS_FACTOR * steps } else { steps }
 }
 
 /// Such a command is never refused for its cost. Its guards ask only what the caller holds now, which is quick.
-fn only_takes_away(policy: &Policy, command: &Command) -> bool {
-    let has_deny =
-        |group: GroupId| policy.grants_of(Subject::Group(group)).any(|it| it.effect == Effect::Deny);
+fn only_takes_away(policy: &Policy, caller: &Caller, command: &Command) -> bool {
     match command {
         Command::RevokeGrant(it) => policy.grant(it.grant).is_some_and(|grant| grant.effect == Effect::Allow),
-        // Removing a member only takes access away if the group has no deny and no ceiling binds it. Rule out an
-        // integration's groups first, because they may have too many grants to scan for a deny.
-        Command::RemoveMember(it) => {
-            policy.integration_of_group(it.group).is_none()
-                && !has_deny(it.group)
-                && policy.ceilings_binding(it.group).next().is_none()
-        }
+        Command::RemoveMember(it) => it.is_quick_to_judge(policy, caller),
         Command::ActOnEscalation(it) => it.action == EscalationAction::Revoke,
-        Command::OffboardUser(it) => it.only_locks_out(),
+        // A lock-out limits the work of its steps itself.
+        Command::LockOut(_) => true,
         Command::SuspendUser(_)
         | Command::ScheduleDeletion(_)
         | Command::WithdrawEligibility(_)
@@ -100,8 +93,9 @@ fn only_takes_away(policy: &Policy, command: &Command) -> bool {
 }
 
 /// Without any limit, an owner could occupy the writer by revoking a thousand grants that are each costly to check.
-fn is_list_of_revocations(policy: &Policy, command: &Command) -> bool {
-    let revokes = |step: &Command| matches!(step, Command::RevokeGrant(_)) && only_takes_away(policy, step);
+fn is_list_of_revocations(policy: &Policy, caller: &Caller, command: &Command) -> bool {
+    let revokes =
+        |step: &Command| matches!(step, Command::RevokeGrant(_)) && only_takes_away(policy, caller, step);
     match command {
         Command::CommandBatch(batch) => batch.subcommands.iter().all(|it| it.command().is_some_and(revokes)),
         Command::ApplyChanges(changes) => changes.items.iter().all(|goal| goal.only_removes_allows()),

@@ -17,10 +17,11 @@ use crate::{
         factor_protection::require_no_way_past_factors,
         home_boundary::require_homes_respected,
         last_administrator::require_lasting_administrator,
-        privilege::{require_confirmed_gainers, require_trusted_opener},
+        privilege::{mark_unvouched_openings, require_confirmed_gainers, require_trusted_opener},
         purpose::require_purpose,
         size_limits::require_within_limits,
         step_up::require_demanded_proof,
+        taken_folders::require_no_folder_taken,
     },
 };
 use charter_events::Event;
@@ -59,6 +60,7 @@ fn decide_in_phases(
     let mut decided = decide_confined(policy, command, ctx)?;
     check_own_events(policy, command, &decided.events, ctx)?;
     add_consequences(policy, &mut decided.events, ctx)?;
+    mark_unvouched_openings(policy, command, &mut decided.events, ctx);
     prepend_origin(&mut decided.events, stated_purpose, ctx);
     check_outcome(policy, command, &decided, ctx)?;
     check_fresh_proof(policy, command, &decided.events, ctx)?;
@@ -108,6 +110,7 @@ fn check_outcome(
     if ctx.is_subcommand {
         return Ok(());
     }
+    ctx.guard(Guard::NoFolderTakenFromHome, || require_no_folder_taken(policy, decided, ctx))?;
     require_uncapped_allows(policy, command, decided, ctx)
 }
 

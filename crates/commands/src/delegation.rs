@@ -15,8 +15,24 @@ use charter_policy::{
     potential_grants,
 };
 
-/// Requires the caller to hold the content over a reach and for a duration.
+/// Requires the caller to hold permissions that they use themselves, over a reach and for a duration.
 pub(crate) fn require_held(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    permissions: &[Pattern],
+    scope: Scope,
+    reach: Reach,
+    duration: RequiredDuration,
+) -> Result<(), Refusal> {
+    let scope = scope_of_holding(policy, ctx, permissions, scope);
+    policy
+        .require_held(ctx.caller, permissions, scope, reach, duration, ctx.now)
+        .map_err(|missing| not_held_refusal(&missing))
+}
+
+/// Requires the caller to hold permissions that they give or take away. [`Policy::require_content_held`] explains the
+/// difference.
+pub(crate) fn require_content_held(
     policy: &Policy,
     ctx: &Context<'_>,
     content: &[Pattern],
@@ -24,41 +40,34 @@ pub(crate) fn require_held(
     reach: Reach,
     duration: RequiredDuration,
 ) -> Result<(), Refusal> {
-    // When an integration needs its own permissions platform-wide, for example to create a role, check them on its
-    // folder instead. Its roles and accounts have an effect only in that folder.
+    let scope = scope_of_holding(policy, ctx, content, scope);
+    policy
+        .require_content_held(ctx.caller, content, scope, reach, duration, ctx.now)
+        .map_err(|missing| not_held_refusal(&missing))
+}
+
+/// When an integration needs its own permissions platform-wide, for example to create a role, they are checked on its
+/// folder instead. Its roles and accounts have an effect only in that folder.
+fn scope_of_holding(policy: &Policy, ctx: &Context<'_>, content: &[Pattern], scope: Scope) -> Scope {
     let is_own = |integration: &&Integration| {
         content
             .iter()
             .all(|item| integration.covers(item.as_str()) || Integration::manages_with(item.as_str()))
     };
-    let scope = match policy.integration_served_by(ctx.caller).filter(is_own) {
+    match policy.integration_served_by(ctx.caller).filter(is_own) {
         Some(integration) if scope == Scope::Global => Scope::Object(integration.folder),
         _ => scope,
-    };
-    policy
-        .require_held(ctx.caller, content, scope, reach, duration, ctx.now)
-        .map_err(|missing| not_held_refusal(&missing))
+    }
 }
 
 /// Requires the caller to hold what a grant allows or denies, over the reach of that grant.
-pub(crate) fn require_content_held(
+pub(crate) fn require_grant_held(
     policy: &Policy,
     ctx: &Context<'_>,
     grant: &GrantView<'_>,
     duration: RequiredDuration,
 ) -> Result<(), Refusal> {
-    require_held(policy, ctx, &content(policy, grant), grant.scope, grant.reach, duration)
-}
-
-/// Requires the caller to hold the content of every unexpired grant and eligibility of a group, over its reach.
-pub(crate) fn require_group_content_held(
-    policy: &Policy,
-    ctx: &Context<'_>,
-    group: GroupId,
-    allows: RequiredDuration,
-) -> Result<(), Refusal> {
-    let potential = policy.potential_grants_of(Subject::Group(group));
-    require_group_grants_held(policy, ctx, group_grants_to_check(policy, ctx, group).chain(potential), allows)
+    require_content_held(policy, ctx, &content(policy, grant), grant.scope, grant.reach, duration)
 }
 
 /// Returns the grants of a group, without those on objects if the caller holds whatever these may give.
@@ -94,7 +103,7 @@ pub(crate) fn require_group_grants_held<'p>(
             Some(home) => GrantView { scope: Scope::Object(home), reach: Reach::ALL, ..grant },
             None => grant,
         };
-        require_content_held(policy, ctx, &grant, duration).map_err(|refusal| {
+        require_grant_held(policy, ctx, &grant, duration).map_err(|refusal| {
             refusal.describe_not_held("this group has permissions that you don't have yourself")
         })?;
     }
@@ -120,7 +129,7 @@ pub(crate) fn require_holds_each_of_user(
 ) -> Result<(), Refusal> {
     for grant in reachable_grants(policy, user) {
         if grant.effect == Effect::Allow && !grant.has_ended(ctx.now) {
-            require_content_held(policy, ctx, &grant, RequiredDuration::Until(until(&grant))).map_err(
+            require_grant_held(policy, ctx, &grant, RequiredDuration::Until(until(&grant))).map_err(
                 |refusal| refusal.describe_not_held("this user has permissions that you don't have yourself"),
             )?;
         }

@@ -68,11 +68,11 @@ guards! {
     ProtectedRole,
     /// To add a member, the caller holds the content of each grant of the group over its reach.
     HoldToAddMember,
-    /// To remove a member, the caller holds the content of each grant of the group over its reach.
+    /// To remove a member, the caller holds the group's grants at its own scope, and the denies of administrators.
     HoldToRemoveMember,
     /// Leaving a group with a deny requires the same as removing a member.
     LeaveWithDeny,
-    /// To delete a group, the caller holds the content of each of its grants over its reach.
+    /// To delete a group, the caller holds what removing its members takes, and the roles of its eligibilities.
     HoldToDeleteGroup,
     /// To move an object or turn its inheritance on, the caller has `core.grant.manage` on it.
     ManageToMove,
@@ -219,6 +219,13 @@ guards! {
     AdministratorForHome,
     /// The groups and roles of a home are used only at or below that home.
     StaysInHome,
+    /// To remove another user from a customer's members, the caller could admit members, and holds what that user is
+    /// allowed on the home.
+    HoldToRemoveFromCustomer,
+    /// A folder that becomes a home, or gets a ceiling, leaves no home in the same command.
+    NoFolderTakenFromHome,
+    /// A user under a folder's ceiling frees no external id there, unless they are a permanent administrator.
+    AdministratorToFreeName,
 }
 
 #[cfg(feature = "mutants")]

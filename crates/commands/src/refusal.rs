@@ -1,7 +1,7 @@
 //! The refusals of commands: one table of stable codes, and the structure that all refusals share.
 
 use charter_error_codes::ErrorCode;
-use charter_events::ObjectId;
+use charter_events::{GrantId, ObjectId};
 
 /// The kind of a refusal. It determines the HTTP status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -208,7 +208,7 @@ pub struct Refusal {
     /// The invalid field of the command, if a single field is invalid.
     pub field: Option<String>,
     /// The place of the refused item among the changes of a request, from 0.
-    pub item: Option<usize>,
+    pub item: Option<u16>,
     /// A description for users. It never reveals what the caller may not see.
     pub detail: String,
     /// The missing permissions, in byte order, at most the first 20.
@@ -217,6 +217,8 @@ pub struct Refusal {
     pub more: bool,
     /// For `owns_objects`: the objects that the caller may see, at most the first 20.
     pub objects: Vec<ObjectId>,
+    /// For a refused addition to a home's group: the first 20 shares in its way that the caller may revoke.
+    pub grants: Box<[GrantId]>,
 }
 
 impl Refusal {
@@ -230,6 +232,7 @@ impl Refusal {
             missing: Vec::new(),
             more: false,
             objects: Vec::new(),
+            grants: Box::default(),
         }
     }
 
@@ -252,6 +255,11 @@ impl Refusal {
     /// needed for helps more than the general text.
     pub(crate) fn describe_not_held(self, detail: impl Into<String>) -> Self {
         if self.code == Code::NotHeld { Self { detail: detail.into(), ..self } } else { self }
+    }
+
+    /// Says which of the changes of a request was refused.
+    pub(crate) fn at_item(self, index: Option<usize>) -> Self {
+        Self { item: index.and_then(|index| u16::try_from(index).ok()), ..self }
     }
 
     /// Adds a missing permission.

@@ -52,6 +52,9 @@ pub struct ProblemBody {
     /// For `owns_objects`: the ids of the first 20 objects that the caller may read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objects: Vec<String>,
+    /// For a refused addition to a home's group: the ids of the first 20 shares in its way that the caller may revoke.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub grants: Vec<String>,
     /// For `not_undoable`: the first 20 events that prevent the undo.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<super::UndoBlocker>,

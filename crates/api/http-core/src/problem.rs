@@ -50,6 +50,7 @@ struct ProblemData {
     missing: Vec<String>,
     more: bool,
     objects: Vec<String>,
+    grants: Vec<String>,
     events: Vec<UndoBlocker>,
     headers: Vec<(HeaderName, HeaderValue)>,
 }
@@ -79,6 +80,7 @@ impl Problem {
             missing: Vec::new(),
             more: false,
             objects: Vec::new(),
+            grants: Vec::new(),
             events: Vec::new(),
             headers: Vec::new(),
         }))
@@ -407,6 +409,7 @@ impl From<Refusal> for Problem {
         problem.0.field = refusal.field.map(|field| api_field(&field).to_owned());
         problem.0.missing = refusal.missing;
         problem.0.more = refusal.more;
+        problem.0.grants = refusal.grants.iter().map(ToString::to_string).collect();
         problem.0.objects = refusal.objects.iter().map(ToString::to_string).collect();
         problem
     }
@@ -521,6 +524,7 @@ impl IntoResponse for Problem {
             missing: data.missing,
             more: data.more,
             objects: data.objects,
+            grants: data.grants,
             events: data.events,
         };
         let text = serde_json::to_vec(&body).unwrap_or_default();

@@ -113,10 +113,14 @@ impl<'a> Reviewer<'a> {
 
     fn keeps_an_account_of(&self, subject: Subject) -> bool {
         let policy = self.policy;
-        let Some(user) = self.caller.user().filter(|user| !policy.is_trusted(*user, self.now)) else {
+        let Some(user) = self
+            .caller
+            .user()
+            .filter(|user| self.caller.token_permissions().is_some() || !policy.is_trusted(*user, self.now))
+        else {
             return false;
         };
-        policy.users_of(subject).into_iter().any(|account| policy.keepers(account, self.now).contains(&user))
+        policy.users_of(subject).into_iter().any(|account| policy.may_be_behind(user, account, self.now))
     }
 
     pub(super) fn require_independent(&mut self, item: &ReviewItem) -> Result<(), Refusal> {
@@ -144,10 +148,13 @@ impl<'a> Reviewer<'a> {
             revocation(&item.access).decide(self.policy, &mut ctx).map(drop)
         };
         match item.access {
-            ReviewedAccess::Membership(it) => {
+            // The answer is the same for all members of a group, unless they are the members of a customer.
+            ReviewedAccess::Membership(it) if self.policy.customer_with_members(it.group).is_none() => {
                 self.may_remove_from.entry(it.group).or_insert_with(decide).clone()
             }
-            ReviewedAccess::Grant(_) | ReviewedAccess::Eligibility(_) => decide(),
+            ReviewedAccess::Membership(_) | ReviewedAccess::Grant(_) | ReviewedAccess::Eligibility(_) => {
+                decide()
+            }
         }
     }
 }

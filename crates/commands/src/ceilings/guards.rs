@@ -2,7 +2,7 @@
 
 use crate::{
     Code, Context, Guard, Refusal,
-    delegation::{require_administrator_or_integration, require_held},
+    delegation::{require_administrator, require_administrator_or_integration, require_held},
 };
 use charter_events::{CeilingSet, GroupId, ObjectId, Pattern, Reach, Scope};
 use charter_policy::{ObjectView, Policy, RequiredDuration};
@@ -72,6 +72,30 @@ pub(crate) fn require_may_cross_ceilings(
         )
         .map_err(|refusal| refusal.describe_not_held(detail))
     })
+}
+
+/// Judges a rename or a deletion that frees an object's external id. Gateways know the object by that id, so a capped
+/// user who gave the id to an object elsewhere would have moved the object out from under the ceiling. An application
+/// chooses its ids itself, so its callers are exempt.
+pub(crate) fn require_may_free_external_id(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    object: &ObjectView<'_>,
+) -> Result<(), Refusal> {
+    let is_capped =
+        |user| policy.is_under_folder_ceiling(user, object.id) && !policy.holds_everything(user, ctx.now);
+    if object.external_id.is_none()
+        || policy.integration_of_caller(ctx.caller).is_some()
+        || !ctx.caller.user().is_some_and(is_capped)
+    {
+        return Ok(());
+    }
+    let detail = "a ceiling applies to you here, so you can't delete this object or change its external id: ask \
+                  a permanent administrator";
+    ctx.guard(Guard::AdministratorToFreeName, || {
+        require_administrator(policy, ctx, RequiredDuration::Until(None))
+    })
+    .map_err(|refusal| Refusal { detail: detail.to_owned(), ..refusal })
 }
 
 /// Requires that a folder which is to be deleted has no ceiling.

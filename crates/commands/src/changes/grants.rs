@@ -7,6 +7,7 @@ use super::{
 use crate::{
     IssueGrant, RevokeGrant,
     grants::require_manage_over,
+    homes::may_revoke_as_manager,
     item_result::{ItemOutcome, ItemResult},
     refusal::{Code, Refusal},
 };
@@ -136,7 +137,8 @@ impl StagedChanges<'_, '_> {
         // Callers may give up their own allows without the permission to manage grants. If no grant matched, that
         // exemption applies only to callers who may know whether the object exists, because success would reveal it.
         let may_know_scope = existed || self.may_know_missing_scope(goal);
-        if !(self.is_own_allow(&issue) && may_know_scope) {
+        let gives_up_own = self.is_own_allow(&issue) && may_know_scope;
+        if !gives_up_own && !self.revokes_as_manager(&alike) {
             require_manage_over(self.policy(), self.ctx, issue.scope, goal.reach, RequiredDuration::Now)?;
         }
         if !existed {
@@ -144,6 +146,12 @@ impl StagedChanges<'_, '_> {
         }
         self.revoke(alike)?;
         Ok(existed)
+    }
+
+    /// The grants have the same subject, scope and effect, so the first grant stands for all.
+    fn revokes_as_manager(&self, alike: &[GrantId]) -> bool {
+        let first = alike.first().and_then(|id| self.policy().grant(*id));
+        first.is_some_and(|grant| may_revoke_as_manager(self.policy(), self.ctx.caller, &grant, self.ctx.now))
     }
 
     /// Users may always give up an allow of their own.

@@ -97,6 +97,11 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn remove_member(&mut self, membership: &Membership) -> Result<ItemResult, Refusal> {
+        let named = self.policy().group_by_name(self.ctx.caller, &membership.group);
+        let removal = named.map(|group| RemoveMember { group, user: membership.user });
+        if let Some(own) = removal.filter(|it| it.is_own_membership(self.policy(), self.ctx.caller)) {
+            return self.send(own).map(|_| ItemResult::gone(true));
+        }
         if self.is_missing_in_home(&membership.group, CorePermission::GroupManage)? {
             return Ok(ItemResult::gone(false));
         }

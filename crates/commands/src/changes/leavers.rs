@@ -1,11 +1,12 @@
-//! Takes from a user their groups, allows and objects at or below a home. Their denies stay, in case they return. Their
-//! eligibilities stay too, because an integration can neither give nor withdraw those.
+//! Takes from a user their groups, allows and objects at or below a home. Their denies stay in case they return, and so
+//! do their memberships that a ceiling binds. Their eligibilities stay too, because an integration can neither give nor
+//! withdraw those.
 
 use super::{ItemResult, Leaver, staged::StagedChanges};
 use crate::{
     Code, Command, Refusal, RemoveMember, RevokeGrant, TransferObject, authorize::require_unrestricted_token,
 };
-use charter_events::{Effect, ObjectId, Scope, Subject};
+use charter_events::{Effect, GroupId, ObjectId, Scope, Subject, UserId};
 use charter_policy::Policy;
 
 impl StagedChanges<'_, '_> {
@@ -40,7 +41,27 @@ impl StagedChanges<'_, '_> {
                 _ => self.send_for("user", subcommand)?,
             }
         }
-        Ok(ItemResult::gone(had_anything))
+        let had_bound_access = self.end_access_through_bound_groups(leaver.user, home)?;
+        Ok(ItemResult::gone(had_anything || had_bound_access))
+    }
+
+    /// A home may have no ceiling that shuts the leaver out. They must then also leave the bound groups that give them
+    /// access. Returns whether there were any.
+    fn end_access_through_bound_groups(&mut self, user: UserId, home: ObjectId) -> Result<bool, Refusal> {
+        let policy = self.policy();
+        let gives_access = |group: &GroupId| {
+            let subject = Subject::Group(*group);
+            let mut grants = policy.grants_of(subject).chain(policy.potential_grants_of(subject));
+            !policy.is_shut_out(user, policy.scope_of_group(*group))
+                && (policy.ceilings_excepting(*group).next().is_some()
+                    || grants.any(|grant| grant.effect == Effect::Allow))
+        };
+        let groups: Vec<GroupId> = groups_within(policy, user, home).filter(gives_access).collect();
+        self.count_following_changes("user", groups.len())?;
+        for &group in &groups {
+            self.send_for("user", RemoveMember { group, user })?;
+        }
+        Ok(!groups.is_empty())
     }
 }
 
@@ -51,11 +72,19 @@ fn subcommands_of(policy: &Policy, leaver: &Leaver, home: ObjectId) -> Vec<Comma
     let allows = policy
         .grants_of(Subject::User(user))
         .filter(|grant| grant.effect == Effect::Allow && !grant.is_owner_grant && is_inside(grant.scope));
-    let groups = policy.joined_groups_of(user).filter(|group| is_inside(policy.scope_of_group(*group)));
+    let groups = groups_within(policy, user, home).filter(|group| {
+        !policy.is_bound_by_ceiling(*group) || policy.customer_with_members(*group).is_some()
+    });
 
     let mut subcommands: Vec<Command> = Vec::new();
     subcommands.extend(objects.map(|object| TransferObject { object, owner: leaver.heir }.into()));
     subcommands.extend(allows.map(|grant| RevokeGrant { grant: grant.id }.into()));
     subcommands.extend(groups.map(|group| RemoveMember { group, user }.into()));
     subcommands
+}
+
+fn groups_within(policy: &Policy, user: UserId, home: ObjectId) -> impl Iterator<Item = GroupId> {
+    policy
+        .joined_groups_of(user)
+        .filter(move |group| policy.is_within(policy.scope_of_group(*group), Scope::Object(home)))
 }

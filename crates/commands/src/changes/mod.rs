@@ -54,7 +54,7 @@ impl Decide for ApplyChanges {
         let mut staged = StagedChanges::new(policy, ctx);
         let mut items = Vec::with_capacity(self.items.len());
         for (index, goal) in self.items.iter().enumerate() {
-            items.push(reach(&mut staged, goal).map_err(|refusal| Refusal { item: Some(index), ..refusal })?);
+            items.push(reach(&mut staged, goal).map_err(|refusal| refusal.at_item(Some(index)))?);
         }
         let created = match items.as_slice() {
             [only] if only.outcome == ItemOutcome::Created => only.id,

@@ -273,15 +273,17 @@ fn resting_grants(
         .collect();
     if !suspects.is_empty() {
         let standing = without_escalations(before, ctx)?;
-        let manage = CorePermission::GrantManage;
+        let manage = [CorePermission::GrantManage.into()];
         let mut budgets = UserBudgets::new(STEPS_PER_USER);
         suspects.retain(|grant| {
             let (Actor::User(issuer) | Actor::Service(issuer)) = grant.issued_by else { return false };
-            let needed = [content(before, grant), vec![manage.into()]].concat();
+            let given = content(before, grant);
             let duration = RequiredDuration::Until(grant.expires_at);
             let caller = Caller::of(*issuer);
-            let check =
-                || standing.require_held(&caller, &needed, grant.scope, grant.reach, duration, ctx.now);
+            let check = || {
+                standing.require_held(&caller, &manage, grant.scope, grant.reach, duration, ctx.now)?;
+                standing.require_content_held(&caller, &given, grant.scope, grant.reach, duration, ctx.now)
+            };
             !matches!(budgets.check(*issuer, check), Ok(Ok(())))
         });
     }

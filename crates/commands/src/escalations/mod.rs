@@ -20,7 +20,7 @@ pub use request::{EscalationPlan, EscalationTarget, RequestEscalation, effective
 use crate::{
     Code, Context, Refusal,
     authorize::token_too_narrow,
-    delegation::require_held,
+    delegation::require_content_held,
     free_text::{cut_to_line, single_line},
 };
 use charter_events::{EscalationId, Pattern, Reach, RoleId, Scope};
@@ -47,7 +47,7 @@ fn require_role_held(
     scope: Scope,
     duration: RequiredDuration,
 ) -> Result<(), Refusal> {
-    require_held(policy, ctx, permissions(policy, role), scope, Reach::ALL, duration)
+    require_content_held(policy, ctx, permissions(policy, role), scope, Reach::ALL, duration)
 }
 
 /// A limited token acts on its user's escalation only if it could use the whole role.

@@ -14,7 +14,7 @@ use crate::{
     applicability::{require_keys_applicable, require_role_applicable},
     command::Decide,
     consequences::escalations::require_few_derived,
-    delegation::{items, require_administrator, require_held},
+    delegation::{items, require_administrator, require_content_held},
     groups::built_in::{built_in_subject, prepare_grant},
     refusal::{Code, Refusal},
 };
@@ -54,7 +54,7 @@ impl Decide for IssueGrant {
         self.require_reach_fits(object.as_ref())?;
         let (content, required) = self.valid_content(policy, ctx, object.as_ref())?;
         ctx.guard(Guard::HoldToIssue, || {
-            require_held(policy, ctx, &required, self.scope, reach, duration)
+            require_content_held(policy, ctx, &required, self.scope, reach, duration)
                 .map_err(|refusal| refusal.describe_not_held(self.not_held_detail(policy, ctx)))
         })?;
         self.require_owner_not_denied(policy, ctx, object.as_ref())?;

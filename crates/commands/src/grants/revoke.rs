@@ -3,14 +3,15 @@
 //! Refusals: `not_found` for a grant that does not exist or that the caller may not see; `forbidden` without
 //! `core.grant.manage` over its reach; `owner_grant`; `not_held` or `outlives_holder` for content that the caller does
 //! not hold over the reach of the grant, for a deny permanently; `last_administrator`. Users may always revoke an allow
-//! of their own.
+//! of their own, and a home's managers may revoke the allows to its groups below it.
 
 use super::require_manage_over;
 use crate::{
     CommandEvents, Context, Guard,
     authorize::{require_permission, require_token_permission},
     command::Decide,
-    delegation::require_content_held,
+    delegation::require_grant_held,
+    homes::may_revoke_as_manager,
     refusal::{Class, Code, Refusal},
 };
 use charter_events::{CorePermission, Effect, GrantId, GrantRevoked, Subject};
@@ -28,6 +29,7 @@ impl Decide for RevokeGrant {
         require_token_permission(ctx, CorePermission::GrantManage.key())?;
         let grant = policy.grant(self.grant).ok_or_else(|| Refusal::not_found("grant"))?;
         let is_own_allow = grant.effect == Effect::Allow && is_own_grant(&grant, ctx);
+        let is_exempt = is_own_allow || may_revoke_as_manager(policy, ctx.caller, &grant, ctx.now);
         // To lift a deny, the caller must hold its permissions permanently, because access widens permanently. To
         // revoke an allow, holding them now is enough.
         let duration = match grant.effect {
@@ -36,7 +38,7 @@ impl Decide for RevokeGrant {
             }
             Effect::Deny | Effect::Allow => RequiredDuration::Now,
         };
-        if !is_own_allow {
+        if !is_exempt {
             require_managed(policy, ctx, &grant, duration)?;
         }
         ctx.guard(Guard::OwnerGrantNotRevocable, || {
@@ -46,8 +48,8 @@ impl Decide for RevokeGrant {
             }
             Ok(())
         })?;
-        if !is_own_allow {
-            ctx.guard(Guard::HoldToRevoke, || require_content_held(policy, ctx, &grant, duration))?;
+        if !is_exempt {
+            ctx.guard(Guard::HoldToRevoke, || require_grant_held(policy, ctx, &grant, duration))?;
         }
         Ok(CommandEvents::single(GrantRevoked { grant: grant.id }))
     }

@@ -1,13 +1,16 @@
 //! Deletes a group and ends its memberships and grants.
 //!
-//! Refusals: `forbidden` without `core.group.delete`; `not_found`; `stale`; `not_held` or `outlives_holder` for the
-//! content of a grant that the caller does not hold over its reach, for a deny permanently; `too_many_consequences`;
+//! Refusals: `forbidden` without `core.group.delete`; `not_found`; `stale`; `not_held` or `outlives_holder` as for
+//! removing its members, and for the role of any eligibility that names the group; `too_many_consequences`;
 //! `last_administrator`; `in_use` while a ceiling names the group.
 
-use super::find_group;
+use super::{
+    find_group,
+    removal_guard::{denies_guarding_own_removal, grants_guarding_removal},
+};
 use crate::{
     CommandEvents, Context, Guard, authorize::require_unchanged, ceilings::guards::require_no_ceiling_naming,
-    command::Decide, context::require_event_limit, delegation::require_group_content_held,
+    command::Decide, context::require_event_limit, delegation::require_group_grants_held,
     homes::management::require_for_group, refusal::Refusal,
 };
 use charter_events::{
@@ -28,7 +31,13 @@ impl Decide for DeleteGroup {
         let group = find_group(policy, self.group)?;
         require_unchanged(ctx, group.changed_at)?;
         ctx.guard(Guard::HoldToDeleteGroup, || {
-            require_group_content_held(policy, ctx, group.id, RequiredDuration::Now)
+            // Count every eligibility, because it ends with its approvers' group, and a laxer one may then apply.
+            let eligibilities = policy.potential_grants_of(Subject::Group(group.id));
+            let mut grants: Vec<_> = grants_guarding_removal(policy, group.id).chain(eligibilities).collect();
+            if ctx.caller.user().is_some_and(|caller| policy.is_member(group.id, caller)) {
+                grants.extend(denies_guarding_own_removal(policy, ctx, group.id));
+            }
+            require_group_grants_held(policy, ctx, grants.into_iter(), RequiredDuration::Now)
         })?;
         require_no_ceiling_naming(policy, group.id)?;
         let subject = Subject::Group(group.id);

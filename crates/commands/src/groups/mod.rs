@@ -5,6 +5,7 @@ pub(crate) mod built_in;
 mod change_slug;
 mod create;
 mod delete;
+mod removal_guard;
 mod remove_member;
 mod rename;
 mod set_external_id;

@@ -4,9 +4,12 @@
 use crate::{
     Code, Context, Refusal,
     authorize::{object_with_permission, require_global, require_permission},
+    delegation::home_of_subject,
 };
-use charter_events::{CorePermission, GroupId, ObjectId, RoleId, Scope, Slug, SlugInHome};
-use charter_policy::Policy;
+use charter_events::{
+    CorePermission, Effect, GroupId, ObjectId, Reach, RoleId, Scope, Slug, SlugInHome, Timestamp,
+};
+use charter_policy::{Caller, GrantView, Policy, RequiredDuration};
 
 /// The most groups that belong to one folder.
 pub const GROUPS_PER_HOME_MAX: usize = 1_000;
@@ -71,4 +74,28 @@ pub(crate) fn require_may_create(
         return Err(Refusal::for_field(Code::InvalidState, "slug", detail));
     }
     Ok(Some(slug.home))
+}
+
+/// Whether a caller may revoke a grant because it is an allow to a group of a home that they manage, below that home.
+/// Otherwise an owner could stop all additions to the group, by sharing a permission that its managers lack.
+pub fn may_revoke_as_manager(
+    policy: &Policy,
+    caller: &Caller,
+    grant: &GrantView<'_>,
+    now: Timestamp,
+) -> bool {
+    home_of_subject(policy, grant.subject)
+        .is_some_and(|home| is_share_below(grant, home) && manages_shares_in(policy, caller, home, now))
+}
+
+/// Whether a grant to a group of a home is an allow further down. Such a group has no grants outside its home.
+pub(crate) fn is_share_below(grant: &GrantView<'_>, home: ObjectId) -> bool {
+    grant.effect == Effect::Allow && grant.scope != Scope::Object(home)
+}
+
+pub(crate) fn manages_shares_in(policy: &Policy, caller: &Caller, home: ObjectId, now: Timestamp) -> bool {
+    let needed = [CorePermission::GrantManage.into(), CorePermission::GroupManage.into()];
+    policy
+        .require_held(caller, &needed, Scope::Object(home), Reach::ALL, RequiredDuration::Until(None), now)
+        .is_ok()
 }

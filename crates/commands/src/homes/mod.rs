@@ -4,4 +4,4 @@ mod declare;
 pub(crate) mod management;
 
 pub use declare::DeclareHome;
-pub use management::{GROUPS_PER_HOME_MAX, ROLES_PER_HOME_MAX};
+pub use management::{GROUPS_PER_HOME_MAX, ROLES_PER_HOME_MAX, may_revoke_as_manager};

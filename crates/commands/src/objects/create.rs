@@ -73,7 +73,7 @@ impl CreateObject {
             Refusal::for_field(Code::UnknownObjectType, "object_type", detail)
         })?;
         require_may_create_in(policy, ctx, known.definition, self.parent)?;
-        self.require_no_escalation_needed(policy, ctx, &known.definition.create)?;
+        self.require_no_temporary_power(policy, ctx, &known.definition.create)?;
         require_depth(policy, ctx, self.parent, 1)?;
         let is_from_connector = self.is_from_connector(policy, ctx, &known.definition.create);
         match &self.external_id {
@@ -110,14 +110,18 @@ impl CreateObject {
             && !has_permission(policy, ctx, create, Scope::Global)
     }
 
-    /// The creator owns the object for good, so an escalation is not enough.
-    fn require_no_escalation_needed(
+    /// The creator owns the object for good, so neither an escalation nor an administrator's timed grant is enough.
+    fn require_no_temporary_power(
         &self,
         policy: &Policy,
         ctx: &Context<'_>,
         create: &PermissionKey,
     ) -> Result<(), Refusal> {
-        if ctx.caller.user().is_none_or(|user| policy.escalations_behind(user, ctx.now).next().is_none()) {
+        let may_be_temporary = |user| {
+            policy.escalations_behind(user, ctx.now).next().is_some()
+                || policy.as_seen_by(ctx.caller).is_administrator(user, ctx.now)
+        };
+        if !ctx.caller.user().is_some_and(may_be_temporary) {
             return Ok(());
         }
         let scope = self.parent.map_or(Scope::Global, Scope::Object);

@@ -1,12 +1,13 @@
 //! Deletes an object or an empty folder and ends the grants on it.
 //!
 //! Refusals: `forbidden` without the type's manage permission; `not_found`; `stale`; `not_empty`;
-//! `in_use` for a folder with a ceiling, a group or a role; `too_many_consequences`.
+//! `in_use` for a folder with a ceiling, a group or a role; `not_held` if a capped user would free an external id;
+//! `too_many_consequences`.
 
 use crate::{
     CommandEvents, Context, Guard,
     authorize::{object_to_manage, require_unchanged},
-    ceilings::guards::require_no_ceiling_on,
+    ceilings::guards::{require_may_free_external_id, require_no_ceiling_on},
     command::Decide,
     context::require_event_limit,
     refusal::{Code, Refusal},
@@ -38,6 +39,7 @@ impl Decide for DeleteObject {
         })?;
         require_no_ceiling_on(policy, object.id)?;
         require_no_groups_or_roles(policy, object.id)?;
+        require_may_free_external_id(policy, ctx, &object)?;
         let scope = Scope::Object(object.id);
         require_event_limit(ctx, policy.grant_count_at(scope).saturating_add(1))?;
         let by = EndedBy::Object(object.id);

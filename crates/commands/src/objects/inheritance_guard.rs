@@ -6,7 +6,7 @@
 
 use crate::{
     Context, Guard,
-    delegation::{content, items, require_held, uses_of_scope},
+    delegation::{content, items, require_content_held, uses_of_scope},
     refusal::Refusal,
 };
 use charter_events::{Effect, ObjectId, Pattern, Reach, Scope, Timestamp};
@@ -64,7 +64,7 @@ pub(super) fn require_widening_held(
     }
     let held = |wanted: &BTreeSet<Pattern>| {
         let wanted: Vec<_> = wanted.iter().cloned().collect();
-        require_held(
+        require_content_held(
             policy,
             ctx,
             &wanted,

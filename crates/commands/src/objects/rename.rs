@@ -1,13 +1,14 @@
 //! Changes the display name or the external id of an object.
 //!
 //! Refusals: `forbidden` without the type's manage permission; `not_found`; `stale`; `not_held` for an external id if
-//! the caller does not hold the create permission globally; `reserved_name`; `name_taken`.
+//! the caller does not hold the create permission globally, or is capped there; `reserved_name`; `name_taken`.
 
 use super::app_names::require_may_claim;
 use super::require_external_id;
 use crate::{
     CommandEvents, Context,
     authorize::{object_to_manage, require_unchanged},
+    ceilings::guards::require_may_free_external_id,
     command::Decide,
     refusal::Refusal,
 };
@@ -40,6 +41,7 @@ impl Decide for RenameObject {
                 .object_type(object.object_type.as_str())
                 .ok_or_else(|| Refusal::not_found("object"))?;
             require_external_id(policy, ctx, &known, external_id.as_ref())?;
+            require_may_free_external_id(policy, ctx, &object)?;
             require_may_claim(policy, ctx, object.object_type, external_id.as_ref())?;
         }
         let name = self.name.clone().unwrap_or_else(|| object.name.clone());

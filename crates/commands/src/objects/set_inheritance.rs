@@ -10,7 +10,7 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::{object_with_permission, require_unchanged},
     command::Decide,
-    delegation::require_held,
+    delegation::require_content_held,
     refusal::Refusal,
 };
 use charter_events::{CorePermission, ObjectId, ObjectInheritanceChanged, Pattern, Reach, Scope};
@@ -38,7 +38,14 @@ impl Decide for SetInheritance {
         } else {
             ctx.guard(Guard::HoldToStopInheritance, || {
                 let all = [Pattern::all()];
-                require_held(policy, ctx, &all, Scope::Object(object.id), Reach::ALL, RequiredDuration::Now)
+                require_content_held(
+                    policy,
+                    ctx,
+                    &all,
+                    Scope::Object(object.id),
+                    Reach::ALL,
+                    RequiredDuration::Now,
+                )
             })?;
         }
         Ok(CommandEvents::single(ObjectInheritanceChanged { object: object.id, inherits: self.inherits }))

@@ -10,7 +10,7 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::{object_with_permission, require_unchanged},
     command::Decide,
-    delegation::require_held,
+    delegation::require_content_held,
     refusal::{Code, Refusal},
 };
 use charter_events::{
@@ -38,7 +38,14 @@ impl Decide for TransferObject {
         }
         let scope = Scope::Object(object.id);
         ctx.guard(Guard::HoldToTransfer, || {
-            require_held(policy, ctx, &[Pattern::all()], scope, Reach::ALL, RequiredDuration::Until(None))
+            require_content_held(
+                policy,
+                ctx,
+                &[Pattern::all()],
+                scope,
+                Reach::ALL,
+                RequiredDuration::Until(None),
+            )
         })?;
         self.require_new_owner(policy, ctx)?;
         let by = EndedBy::Transfer(object.id);

@@ -13,7 +13,7 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::require_unchanged,
     command::Decide,
-    delegation::{require_held, uses_of_role},
+    delegation::{require_content_held, uses_of_role},
     homes::management::require_for_role,
     refusal::{Code, Refusal},
 };
@@ -96,7 +96,7 @@ fn require_may_add(
         return Ok(());
     }
     ctx.guard(Guard::HoldRoleGlobally, || {
-        require_held(
+        require_content_held(
             policy,
             ctx,
             added,
@@ -113,7 +113,7 @@ fn require_may_add(
     }
     ctx.guard(Guard::HoldRoleAtGrants, || {
         for grant in uses_of_role(policy, role.id).filter(|grant| !grant.has_ended(ctx.now)) {
-            require_held(
+            require_content_held(
                 policy,
                 ctx,
                 added,
@@ -138,7 +138,7 @@ pub(super) fn require_may_reduce(
         return Ok(());
     }
     ctx.guard(Guard::HoldToReduceRole, || {
-        require_held(
+        require_content_held(
             policy,
             ctx,
             role.permissions,

@@ -8,7 +8,7 @@ use super::content::{ADDED_NOT_HELD, valid_items};
 use crate::{
     CommandEvents, Context, Guard,
     command::Decide,
-    delegation::require_held,
+    delegation::require_content_held,
     homes::management::{ROLES_PER_HOME_MAX, require_may_create},
     refusal::{Code, Refusal},
     reserved::require_not_an_id,
@@ -58,7 +58,7 @@ impl Decide for CreateRole {
         let permissions = valid_items(policy, ctx, "permissions", &self.permissions)?;
         // The caller must hold the permissions permanently, because a role's permissions never expire.
         ctx.guard(Guard::HoldRoleGlobally, || {
-            require_held(policy, ctx, &permissions, scope, Reach::ALL, RequiredDuration::Until(None))
+            require_content_held(policy, ctx, &permissions, scope, Reach::ALL, RequiredDuration::Until(None))
                 .map_err(|refusal| refusal.describe_not_held(ADDED_NOT_HELD))
         })?;
         let role = RoleId::new(ctx.ids.next());

@@ -93,7 +93,7 @@ pub(crate) fn require_uncapped_allows(
         let Some(allow) = Allow::of_event(before, event) else { continue };
         allow.require_uncapped(&after, ctx).map_err(|refusal| match command {
             Command::Undo(_) => allow.refusal_of_undo(),
-            _ => Refusal { item: item_of(decided, event), ..refusal },
+            _ => refusal.at_item(item_of(decided, event)),
         })?;
     }
     Ok(())

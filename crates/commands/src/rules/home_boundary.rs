@@ -134,6 +134,7 @@ fn require_respected_by_feature(policy: &Policy, event: FeatureEvent<'_>) -> Res
         | FeatureEvent::Agent(_)
         | FeatureEvent::App(_)
         | FeatureEvent::Factor(_)
+        | FeatureEvent::Keeper(_)
         | FeatureEvent::AccessReview(_) => Ok(()),
     }
 }

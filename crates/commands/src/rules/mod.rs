@@ -13,3 +13,4 @@ pub(crate) mod privilege;
 pub(crate) mod purpose;
 pub(crate) mod size_limits;
 pub(crate) mod step_up;
+pub(crate) mod taken_folders;

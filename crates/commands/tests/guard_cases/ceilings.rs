@@ -8,7 +8,7 @@ use charter_testkit::{history::parsed, ids, to_user};
 const START: &str = "srv.server.start";
 const SEE: &str = "srv.server.read";
 
-fn never(group: &str, keys: &[&str], scope: Scope) -> SetCeiling {
+pub(crate) fn never(group: &str, keys: &[&str], scope: Scope) -> SetCeiling {
     SetCeiling {
         scope,
         slug: parsed("never"),

@@ -24,7 +24,7 @@ pub(crate) fn in_home(home: ObjectId, local: &str) -> Slug {
     SlugInHome { home, local }.to_slug().unwrap()
 }
 
-fn group_in(home: ObjectId, local: &str) -> CreateGroup {
+pub(crate) fn group_in(home: ObjectId, local: &str) -> CreateGroup {
     CreateGroup { slug: in_home(home, local), name: ids::shown(local) }
 }
 
@@ -32,7 +32,7 @@ fn role_in(home: ObjectId, local: &str, items: &[&str]) -> CreateRole {
     CreateRole { slug: in_home(home, local), ..new_role(local, RoleScope::Object, items) }
 }
 
-fn to_group(group: GroupId, keys: &[&str], scope: Scope) -> IssueGrant {
+pub(crate) fn to_group(group: GroupId, keys: &[&str], scope: Scope) -> IssueGrant {
     IssueGrant { subject: Subject::Group(group), ..issue("a", keys, scope) }
 }
 

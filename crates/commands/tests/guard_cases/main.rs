@@ -16,6 +16,7 @@ mod apps;
 mod batch;
 mod catalog;
 mod ceilings;
+mod ceilings_and_names;
 mod commands;
 mod escalation;
 mod escalation_below_folder;
@@ -43,6 +44,7 @@ mod modules;
 mod no_escalation;
 mod offboarding;
 mod random_commands;
+mod removals;
 #[cfg(feature = "mutants")]
 mod removed_guards;
 mod roles;
@@ -71,6 +73,8 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         all_people::CASES,
         catalog::CASES,
         ceilings::CASES,
+        ceilings_and_names::CASES,
+        removals::CASES,
         homes::CASES,
         expiry::CASES,
         factors::CASES,

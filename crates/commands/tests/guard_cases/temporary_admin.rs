@@ -14,6 +14,16 @@ pub(crate) fn with_temporary_administrator(more: impl FnOnce(History) -> History
 }
 
 cases! {
+    fn administrator_by_a_timed_grant_becomes_no_permanent_owner() {
+        let mut w = World::with(|h| h.folder("f", None));
+        w.ok("root", until(issue_role("a", "administrator", Scope::Global), SOON));
+        w.refused("a", create("folder", Some("f")), Code::OutlivesHolder);
+        w.ok("root", issue("a", &["core.folder.create"], on_folder("f")));
+        w.accepts("a", create("folder", Some("f")));
+        w.ok("root", until(issue("b", &["srv.server.create"], on_folder("f")), SOON));
+        w.accepts("b", create("server", Some("f")));
+    }
+
     fn temporary_admin_cannot_add_members_to_permanent_grants() {
         let mut w = with_temporary_administrator(|h| {
             h.group("ops", []).grant("ops", to_group("ops").keys(["srv.server.start"]))

@@ -159,3 +159,46 @@ async fn leaver_loses_an_escalation_and_the_ceiling_caps_the_eligibility_that_st
     docs.apply(membership).await;
     api.by(&mia, "POST", "/escalations", request).await.ok(201);
 }
+
+#[tokio::test]
+async fn preview_warns_an_owner_that_a_groups_managers_can_free_members_from_a_deny() {
+    let api = Api::populated().await;
+    let mia = api.user("mia").await;
+    let diary = json!({"type": "folder", "external_id": "diary", "owner": "mia"});
+    let changes = json!({"changes": [{"object": diary}, {"group": {"slug": "interns"}}]});
+    api.admin("POST", "/changes", changes).await.ok(200);
+    let deny = json!({
+        "subject": "group:interns", "permissions": ["core.folder.read"], "scope": "folder:diary", "effect": "deny",
+    });
+    for (caller, is_warned) in [(&mia, true), (&api.admin, false)] {
+        let request = json!({"method": "POST", "path": "/api/v1/grants", "body": deny});
+        let preview = api.by(caller, "POST", "/commands/preview", request).await.ok(200);
+        assert_eq!(preview.text.contains("the group's managers can free"), is_warned, "{}", preview.text);
+    }
+}
+
+/// `charter grant revoke` and the dashboard ask for this preview first.
+#[tokio::test]
+async fn managers_preview_of_revoking_a_private_share_names_no_object() {
+    let api = Api::populated().await;
+    make_home(&api, "eu").await;
+    let mia = api.user("mia").await;
+    let manages = ["core.grant.manage", "core.group.manage", "core.group.read"];
+    let changes = json!({"changes": [
+        {"object": {"type": "folder", "external_id": "diary", "parent": "folder:eu", "inherits": false}},
+        {"user": {"external_id": "ned", "username": "ned"}},
+        {"group": {"slug": "eu/team", "members": ["ned"]}},
+        {"grant": {"subject": "user:mia", "permissions": manages, "scope": "folder:eu"}},
+    ]});
+    api.admin("POST", "/changes", changes).await.ok(200);
+    let share =
+        json!({"subject": "group:eu/team", "permissions": ["core.folder.read"], "scope": "folder:diary"});
+    let shared = api.admin("POST", "/grants", share).await.ok(201);
+    let path = format!("/api/v1/grants/{}", shared.body["id"].as_str().unwrap());
+
+    let preview =
+        api.by(&mia, "POST", "/commands/preview", json!({"method": "DELETE", "path": path})).await.ok(200);
+
+    assert_eq!(preview.body["event_count"], 1);
+    assert!(!preview.text.contains("diary"), "{}", preview.text);
+}

@@ -36,6 +36,7 @@ mod ceilings;
 mod changes;
 mod clusters;
 mod cookies;
+mod customers;
 mod decision_log;
 mod decisions;
 mod diff;

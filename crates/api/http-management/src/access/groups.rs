@@ -192,7 +192,7 @@ pub(crate) async fn add_member(request: AuthenticatedRequest, body: NoBody) -> A
 
 /// Removes a user from a group.
 ///
-/// Users can always leave a group themselves, unless it has a deny.
+/// Users can leave a group themselves, unless that would free them from a deny or a ceiling.
 #[describe(operation_id = "remove_member", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug"),
            ("user" = String, Path,

@@ -34,7 +34,14 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Sha
     let policy = &request.policy;
     let holds = |items: &[Pattern]| {
         policy
-            .require_held(&request.caller, items, scope, Reach::ALL, RequiredDuration::Now, request.now)
+            .require_content_held(
+                &request.caller,
+                items,
+                scope,
+                Reach::ALL,
+                RequiredDuration::Now,
+                request.now,
+            )
             .is_ok()
     };
     let applicable: Vec<_> =

@@ -4,6 +4,7 @@ use crate::views::{self, GrantFilter, lists::filters};
 use charter_api_types as dto;
 use charter_commands::{
     Code, Command, CommandBatch, IssueGrant, Purpose, RevokeGrant, SetInheritance, TransferObject,
+    homes::may_revoke_as_manager,
 };
 use charter_control::{CommandError, Precondition, Request};
 use charter_events::{Content, CorePermission, GrantId, RoleId, Scope, Subject, UserId};
@@ -112,7 +113,8 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Grant> 
 
 /// Revokes a grant.
 ///
-/// Users can always give up an allow that was granted to themselves.
+/// Users can always give up an allow that was granted to themselves. A user who permanently has `core.grant.manage` and
+/// `core.group.manage` on a home can revoke the allows to its groups below it.
 #[describe(operation_id = "revoke_grant", tag = "grants",
     params(("id" = String, Path, description = "The grant's id")),
     responses((status = 204, description = "The grant was revoked")))]
@@ -253,6 +255,7 @@ fn precondition(
 fn may_know_to_revoke(request: &AuthenticatedRequest, view: &GrantView<'_>) -> bool {
     views::can_see_grant(request, view)
         || request.has_core_permission(CorePermission::GrantManage, view.scope)
+        || may_revoke_as_manager(&request.policy, &request.caller, view, request.now)
 }
 
 /// Returns the grant of the path. The error is the same for a grant that does not exist and one the caller may not

@@ -45,7 +45,10 @@ fn concerns_home(policy: &Policy, command: &Command, ctx: &Context<'_>) -> bool 
         Command::RenameGroup(it) => is_group(it.group),
         Command::DeleteGroup(it) => is_group(it.group),
         Command::AddMember(it) => is_group(it.group),
-        Command::RemoveMember(it) => is_group(it.group),
+        Command::RemoveMember(it) => {
+            is_group(it.group)
+                || (policy.home_of_group(it.group).is_some() && it.is_own_membership(policy, ctx.caller))
+        }
         Command::ChangeRole(it) => is_role(it.role),
         Command::DeleteRole(it) => is_role(it.role),
         _ => false,

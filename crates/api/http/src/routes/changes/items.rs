@@ -123,7 +123,8 @@ pub(super) struct ObjectItem {
 }
 
 /// A user who leaves a home. They leave its groups, their allows at or below the home are revoked, and their objects
-/// there go to the heir. Only an integration that acts as itself can send this.
+/// there go to the heir. They stay in a group that a ceiling binds, unless it would still give them access. Only an
+/// integration that acts as itself can send this.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct LeaverItem {

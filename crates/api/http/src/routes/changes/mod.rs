@@ -121,7 +121,7 @@ pub(crate) async fn put_object(
 
 fn to_problem(error: CommandError, changes: &[ChangeItem]) -> Problem {
     let index = match &error {
-        CommandError::Refused(refusal) => refusal.item,
+        CommandError::Refused(refusal) => refusal.item.map(usize::from),
         _ => None,
     };
     match index.and_then(|index| Some((index, changes.get(index)?))) {

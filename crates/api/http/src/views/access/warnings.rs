@@ -76,6 +76,9 @@ async fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>, subjec
     {
         warnings.extend(deny_without_effect(request, grant, &keys).await);
     }
+    if request.policy.deny_trusts_managers(grant) {
+        warnings.push("the group's managers can free a member from this deny by removing them".to_owned());
+    }
     warnings
 }
 
