@@ -143,22 +143,20 @@ impl Accounts {
 
     /// Whether a credential that was valid still is. This is for connections that stay open.
     pub async fn is_still_valid(&self, authenticated: &Authenticated) -> bool {
+        self.require_still_valid(authenticated).await.is_ok()
+    }
+
+    /// Like [`Self::is_still_valid`], but tells a credential that has ended from a credential that can't be checked.
+    ///
+    /// # Errors
+    /// [`AuthError`].
+    pub async fn require_still_valid(&self, authenticated: &Authenticated) -> Result<(), AuthError> {
         let kind = match authenticated.credential {
             Credential::Session(_) => CredentialKind::Session,
             Credential::Token(_) => CredentialKind::Token,
         };
-        let hash = *authenticated.hash.expose();
-        let Ok(cached) = self.find_credential(&hash, kind).await else { return false };
-        let now = self.engine.now();
-        if validate(&self.engine.policy(), &cached.row, authenticated.hash.clone(), now).is_err() {
-            return false;
-        }
         // An open connection counts as a use.
-        let active = self.require_not_idle(cached, &hash, now).await;
-        active.is_ok_and(|cached| {
-            self.last_uses.record(&cached, now);
-            true
-        })
+        self.valid_credential(*authenticated.hash.expose(), kind).await.map(drop)
     }
 
     /// Refuses a session that was idle for too long. Another server may have seen it in use, so the store is read

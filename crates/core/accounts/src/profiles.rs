@@ -24,8 +24,27 @@ impl Accounts {
 
     /// The profiles of several users. Unknown and erased users are left out.
     pub async fn profiles(&self, users: &[UserId]) -> HashMap<UserId, Profile> {
-        let policy = self.engine.policy();
         let mut found = HashMap::with_capacity(users.len());
+        if let Err(error) = self.find_profiles(users, &mut found).await {
+            tracing::error!(error = %causes(&error), "the names of users can't be read");
+        }
+        found
+    }
+
+    /// Brings profiles into the cache, for a caller that must fail rather than show users without their names.
+    ///
+    /// # Errors
+    /// If the users' keys can't be read.
+    pub async fn load_profiles(&self, users: &[UserId]) -> Result<(), StoreError> {
+        self.find_profiles(users, &mut HashMap::new()).await
+    }
+
+    async fn find_profiles(
+        &self,
+        users: &[UserId],
+        found: &mut HashMap<UserId, Profile>,
+    ) -> Result<(), StoreError> {
+        let policy = self.engine.policy();
         let mut missing = Vec::new();
         for user in users {
             let Some(encrypted) = encrypted_profile_of(&policy, *user) else { continue };
@@ -35,9 +54,9 @@ impl Accounts {
             }
         }
         for users in missing.chunks(charter_store::SECRET_WRITES_MAX) {
-            self.decrypt_profiles(&policy, users, &mut found).await;
+            self.decrypt_profiles(&policy, users, found).await?;
         }
-        found
+        Ok(())
     }
 
     async fn decrypt_profiles(
@@ -45,12 +64,8 @@ impl Accounts {
         policy: &Policy,
         users: &[UserId],
         found: &mut HashMap<UserId, Profile>,
-    ) {
-        let keys = match self.store.user_keys(users).await {
-            Ok(keys) => keys,
-            Err(error) => return tracing::error!(error = %causes(&error), "the names of users can't be read"),
-        };
-        for (user, key) in keys {
+    ) -> Result<(), StoreError> {
+        for (user, key) in self.store.user_keys(users).await? {
             let Some(encrypted) = encrypted_profile_of(policy, user) else { continue };
             match self.profile_cipher.decrypt(user, &key, encrypted) {
                 Some(profile) => {
@@ -65,5 +80,6 @@ impl Accounts {
                 None => tracing::error!(%user, "a profile can't be decrypted with its user's key"),
             }
         }
+        Ok(())
     }
 }
