@@ -6,6 +6,7 @@
 #![warn(missing_docs)]
 
 mod access;
+mod access_feed;
 mod access_requests;
 mod access_reviews;
 mod agents;
@@ -57,6 +58,9 @@ mod undo;
 mod users;
 
 pub use access::{ObjectAccess, PermissionEntry, PermissionSource, SharingOptions, SubjectAccess};
+pub use access_feed::{
+    AccessFeedCause, AccessFeedCauseKind, AccessFeedChange, AccessFeedPage, AccessFeedRow,
+};
 pub use access_requests::{
     AccessRequest, AccessRequestAnswer, AccessRequestCreate, AccessRequestDecline, AccessRequestGrant,
     AccessRequestOptions, AccessRequestState, RequestableRole,

@@ -14,6 +14,10 @@ error_codes! {
     STILL_REPLAYING 503 "still_replaying";
     /// No checkpoint has the event yet.
     CHECKPOINT_NOT_MADE 503 "checkpoint_not_made";
+    /// The history that a [feed's](access-feed.md) cursor follows was replaced. Start again without a cursor.
+    HISTORY_REPLACED 410 "history_replaced";
+    /// Too many requests for a [feed](access-feed.md#limits) are open.
+    TOO_MANY_CONSUMERS 503 "too_many_consumers";
 }
 
 error_codes! {

@@ -50,6 +50,7 @@ impl ControlPlane {
     pub async fn housekeeping(&self, delete_old_rows: bool) {
         let inner = &self.inner;
         inner.historical_policies.remove_idle();
+        inner.access_feeds.remove_idle();
         if !self.probe_store().await {
             return;
         }

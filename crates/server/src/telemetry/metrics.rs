@@ -30,6 +30,9 @@ enum Kind {
 
 /// Every metric of a server.
 const METRICS: &[(&str, Kind, &str)] = &[
+    ("charter_access_feed_consumers", Gauge, "Open requests for the changes of access"),
+    ("charter_access_feed_refusals_total", Counter, "Requests refused because too many consumers were open"),
+    ("charter_access_feed_rows_total", Counter, "Rows computed for consumers of the changes of access"),
     ("charter_agent_jobs_open", Gauge, "Jobs that are queued or running"),
     ("charter_agent_jobs_total", Counter, "Jobs whose end an agent reported to this server, by outcome"),
     (

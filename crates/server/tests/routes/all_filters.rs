@@ -4,7 +4,12 @@ use crate::support::{Api, access_table, parameter_names};
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 55] = [
+const MISSPELT: [(&str, &str, &str, u16); 60] = [
+    ("/access-changes", "permission", "minecraft.server.restrat", 422),
+    ("/access-changes", "type", "servr", 404),
+    ("/access-changes", "folder", "ue", 404),
+    ("/access-changes", "start", "today", 400),
+    ("/access-changes", "wait", "26", 400),
     ("/access-requests", "state", "pendng", 400),
     ("/access-requests", "view", "mine", 400),
     ("/access-reviews", "state", "opn", 400),
@@ -89,9 +94,13 @@ async fn misspelt_name_in_filter_is_an_error() {
     let review = crate::access_reviews::start(&api, "global").await;
     let from = format!("from={}&", api.head());
     for (path, parameter, name, status) in MISSPELT {
-        let from = if path == "/history/diff" { from.as_str() } else { "" };
+        let required = match path {
+            "/history/diff" => from.as_str(),
+            "/access-changes" if parameter != "permission" => "permission=core.user.read&",
+            _ => "",
+        };
         let path = path.replace("{type}/{id}", "server/s1").replace("{id}", &review);
-        let reply = api.admin("GET", &format!("{path}?{from}{parameter}={name}"), Value::Null).await;
+        let reply = api.admin("GET", &format!("{path}?{required}{parameter}={name}"), Value::Null).await;
         assert_eq!(reply.status, status, "{path} {parameter}={name}: {}", reply.text);
         // An earlier client looks this way whether a namespace is registered.
         if parameter == "namespace" {

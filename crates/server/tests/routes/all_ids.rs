@@ -181,7 +181,7 @@ async fn existing_and_missing_id_in_path_get_the_same_response() {
 }
 
 /// Query parameters that name a resource, with an existing and a missing one.
-const NAMING_PARAMETERS: [(&str, &str, &str); 12] = [
+const NAMING_PARAMETERS: [(&str, &str, &str); 13] = [
     ("caller", "olga", "ghost"),
     ("approvers", "night-shift", "ghost"),
     ("subject", "user:olga", "user:ghost"),
@@ -189,6 +189,7 @@ const NAMING_PARAMETERS: [(&str, &str, &str); 12] = [
     ("role", "administrator", "ghost"),
     ("parent", "folder:eu", "folder:ghost"),
     ("home", "folder:eu", "folder:ghost"),
+    ("folder", "eu", "ghost"),
     ("owner", "olga", "ghost"),
     ("user", "olga", "ghost"),
     ("object", "server:s1", "server:ghost"),
@@ -236,6 +237,7 @@ const OTHER_PARAMETERS: &[&str] = &[
     "attributes",
     "excludedAttributes",
     "follow",
+    "start",
     "wait",
     "view",
     "outcome",

@@ -244,6 +244,7 @@ impl RouteFixture {
         let path = row.path.trim_start_matches("/api/v1");
         prepared.query = match path {
             "/history/diff" => format!("?from={}", self.api.head()),
+            "/access-changes" => "?permission=core.user.read".to_owned(),
             "/log/proof" => "?offset=1".to_owned(),
             _ => String::new(),
         };

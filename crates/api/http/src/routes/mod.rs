@@ -1,6 +1,7 @@
 //! The access table of the routes that applications call often, and its handlers, one file for each area. A handler
 //! parses the request, calls a use case, and builds the response.
 
+mod access_feed;
 mod changes;
 mod check_batches;
 mod check_bodies;
@@ -93,6 +94,10 @@ pub(crate) static ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/who-can", Key(CorePermission::DecisionRead),
            [question_details::DETAILS, AS_OF], decisions::who_can + ForUsers + Restartable;
 
+    read   GET    "/api/v1/access-changes", Key(CorePermission::AuditRead),
+           [access_feed::PERMISSION, access_feed::TYPE, access_feed::FOLDER, access_feed::START, access_feed::CURSOR,
+            access_feed::WAIT, access_feed::LIMIT],
+           access_feed::changes + ForIntegrations + Monitored + Followed;
     read   GET    "/api/v1/events", Key(CorePermission::AuditRead), [history::AFTER, LIMIT], history::events + Followed;
     read   GET    "/api/v1/log", Key(CorePermission::AuditRead), [history::DIGEST], history::log + Monitored + Followed;
     read   GET    "/api/v1/servers", Key(CorePermission::ProjectionRead), [], health::servers;

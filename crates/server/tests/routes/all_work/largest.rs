@@ -31,6 +31,7 @@ impl Resources {
             prepared.query = "?limit=500".to_owned();
         }
         match (row.method, path) {
+            ("GET", "/access-changes") => prepared.query = "?permission=core.folder.read".to_owned(),
             ("GET", "/history/diff") => prepared.query = "?from=10".to_owned(),
             ("GET", "/users/{id}/belongings") => *prepared = prepared.with_segment("{id}", "ada"),
             ("GET" | "PUT", _) if path.starts_with("/groups/{id}") => {
