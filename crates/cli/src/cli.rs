@@ -111,6 +111,8 @@ pub(crate) enum Verb {
     Log(cmd::history::log::Verb),
     /// Follow the log, and decide in this process
     Follow(cmd::history::follow::Args),
+    /// Print who gains and loses a permission, or publish that to NATS
+    Feed(cmd::history::feed::Args),
 
     /// Sign in
     Login(cmd::account::login::Args),

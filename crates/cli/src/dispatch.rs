@@ -119,6 +119,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Events(verb) => history::events::run(app, verb).await,
         Verb::Log(verb) => history::log::run(app, verb).await,
         Verb::Follow(args) => history::follow::run(app, args).await,
+        Verb::Feed(args) => history::feed::run(app, args).await,
         Verb::Backup(args) => host::backup::run(app, args).await,
         Verb::Restore(args) => offline::restore::run(app, *args).await,
         Verb::AcceptLoss(args) => offline::accept_loss::run(app, args).await,

@@ -61,7 +61,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         Some(arguments) => Some(parse_check(&app.client()?, arguments).await?),
     };
     let mut config = FollowerConfig::new(target.server, Token::new(secret.expose()));
-    config.nats = nats(&args)?;
+    config.nats = nats_config(args.nats_url.as_ref(), args.nats_credentials, "charter follow")?;
     config.snapshot_dir = args.folder;
     let mut shutdown = std::pin::pin!(shutdown_signal()?);
     // The first start reads the whole log, which takes a while, so it can be interrupted too.
@@ -77,13 +77,17 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     result
 }
 
-fn nats(args: &Args) -> Outcome<Option<NatsConfig>> {
-    let Some(text) = args.nats_url.as_ref().and_then(SecretArg::given) else { return Ok(None) };
+/// Returns the connection that the options describe, or `None` without a URL. The NATS server shows `name` for it.
+pub(super) fn nats_config(
+    url: Option<&SecretArg>,
+    credentials_file: Option<PathBuf>,
+    name: &str,
+) -> Outcome<Option<NatsConfig>> {
+    let Some(text) = url.and_then(SecretArg::given) else { return Ok(None) };
     let url = text.parse().map_err(|error: InvalidNatsUrl| {
         Failure::usage(error_chain(&error)).hint("correct `CHARTER_NATS_URL`, or the flag given instead")
     })?;
-    let credentials_file = args.nats_credentials.clone();
-    Ok(Some(NatsConfig { credentials_file, ..NatsConfig::new(url, "charter follow") }))
+    Ok(Some(NatsConfig { credentials_file, ..NatsConfig::new(url, name) }))
 }
 
 fn not_started(error: &FollowerError) -> Failure {

@@ -4,6 +4,7 @@ pub(crate) mod audit;
 pub(crate) mod decisions;
 pub(crate) mod diff;
 pub(crate) mod events;
+pub(crate) mod feed;
 pub(crate) mod findings;
 pub(crate) mod follow;
 pub(crate) mod log;
