@@ -4,6 +4,7 @@
 //! This crate uses the product only as its users do: through its binary, its HTTP API and its stream. The log that it
 //! reads back is verified with the product's own hash chain and policy.
 
+mod access_index;
 mod caller;
 mod clock;
 mod fleet;
@@ -17,6 +18,7 @@ mod server;
 mod stream;
 mod tools;
 
+pub use access_index::AccessIndex;
 pub use caller::{Caller, Response};
 pub use clock::SettableClock;
 pub use fleet::Fleet;

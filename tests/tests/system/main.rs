@@ -2,6 +2,8 @@
 //!
 //! The modules that are only compiled on Linux need `/proc`, `LD_PRELOAD` or network namespaces.
 
+#[cfg(test)]
+mod access_feed;
 mod access_reviews;
 #[cfg(target_os = "linux")]
 mod account_security;

@@ -20,7 +20,7 @@ impl fmt::Display for Invariant {
             Self::ChangeHolds => "an acknowledged change, such as a revocation, holds on every server",
             Self::TimeIsTrue => "nothing lasts longer, and nothing is erased earlier",
             Self::LossIsReported => "a loss of events is never silent",
-            Self::CopiesEqualLog => "servers, tables, stream and follower catch up, and equal the log",
+            Self::CopiesEqualLog => "servers, tables, stream, follower and index catch up, and equal the log",
             Self::ChainVerifies => "the hash chain verifies",
             Self::ServiceContinues => "what a fault does not touch continues, and the rest recovers",
         };

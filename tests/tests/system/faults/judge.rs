@@ -92,6 +92,7 @@ impl Seen {
         }
         patiently("the tables are at the head", async || check_tables(fixture).await).await?;
         self.check_stream(fixture).await?;
+        patiently("the index is right", async || fixture.load.check_index().await).await?;
         self.check_follower(fixture).await
     }
 

@@ -1,12 +1,14 @@
-//! The load: callers who give and revoke access, and a watcher for each server. The policy keeps its size.
+//! The load: callers who give and revoke access, a watcher for each server, and a consumer of the changes of access.
+//! The policy keeps its size.
 
 use super::{
-    api::{Api, Command, Decision, true_time},
+    api::{Api, Command, Decision, PERMISSION, true_time},
     invariant::Invariant,
 };
 use anyhow::{Context, ensure};
 use charter_events::Timestamp;
 use charter_testkit::Rng;
+use charter_tests::AccessIndex;
 use futures_util::future::try_join_all;
 use reqwest::Method;
 use std::{
@@ -17,7 +19,7 @@ use std::{
     time::{Duration, Instant},
 };
 use tokio::{
-    sync::{OwnedRwLockWriteGuard, RwLock, watch},
+    sync::{Mutex, OwnedRwLockWriteGuard, RwLock, watch},
     task::JoinSet,
     time::{sleep, timeout},
 };
@@ -51,6 +53,7 @@ struct LoadState {
     gate: Arc<RwLock<()>>,
     resumed_at: watch::Sender<Instant>,
     may_time_be_ahead: AtomicBool,
+    index: Mutex<AccessIndex>,
 }
 
 impl Load {
@@ -59,10 +62,9 @@ impl Load {
         let gate = Arc::new(RwLock::new(()));
         let paused = Arc::clone(&gate).try_write_owned().ok();
         let resumed_at = watch::Sender::new(Instant::now());
-        Self {
-            state: Arc::new(LoadState { api, gate, resumed_at, may_time_be_ahead: AtomicBool::new(false) }),
-            paused,
-        }
+        let may_time_be_ahead = AtomicBool::new(false);
+        let index = Mutex::new(AccessIndex::new(PERMISSION));
+        Self { state: Arc::new(LoadState { api, gate, resumed_at, may_time_be_ahead, index }), paused }
     }
 
     pub(super) fn spawn(&self, seed: u64) -> Tasks {
@@ -86,7 +88,22 @@ impl Load {
                 }
             });
         }
+        let state = Arc::clone(&self.state);
+        tasks.spawn(async move {
+            loop {
+                for server in 0..state.api.admins.len() {
+                    state.follow_access(server).await?;
+                    sleep(WATCH_EVERY).await;
+                }
+            }
+        });
         tasks
+    }
+
+    /// Compares the consumer's index with "who can". The consumer keeps its cursor through every fault.
+    pub(super) async fn check_index(&self) -> anyhow::Result<()> {
+        let mut index = self.state.index.lock().await;
+        index.compare(&self.state.api.admins[0], &["global".to_owned()]).await.map(drop)
     }
 
     /// Returns once every command is acknowledged, and no user has access.
@@ -158,6 +175,12 @@ impl LoadState {
             self.api.repeat(command, rng.below(self.api.admins.len())).await?;
         }
         Ok(())
+    }
+
+    async fn follow_access(&self, server: usize) -> anyhow::Result<()> {
+        let _at_work = self.gate.read().await;
+        let advanced = self.index.lock().await.advance(&self.api.admins[server], 0).await;
+        advanced.map(drop).context(Invariant::CopiesEqualLog)
     }
 
     /// Checks without naming a version, as most clients do.
