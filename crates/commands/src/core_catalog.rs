@@ -14,7 +14,7 @@ pub use charter_policy::PRIVILEGED_KEYS;
 
 /// The revision of this catalog. Raise it by one with every change below or in [`CorePermission`], so that an older
 /// build never overwrites a newer catalog.
-pub const REVISION: u32 = 8;
+pub const REVISION: u32 = 9;
 
 /// The permissions of the operator besides those to read.
 const OPERATOR_PERMISSIONS: &[CorePermission] = &[

@@ -107,7 +107,7 @@ guards! {
     HoldToLink,
     /// To link or unlink themselves, the caller is a permanent administrator.
     OwnIdentity,
-    /// No link replaces the password of a privileged account.
+    /// The reset link of a privileged account is only shown to another, trusted user.
     NoLinkToPrivileged,
     /// The caller's own token does not outlast the grants of the caller.
     OwnTokenWithinGrants,
@@ -119,6 +119,12 @@ guards! {
     UsersIssueOwnTokens,
     /// Only a trusted user opens a privileged account.
     TrustedToOpen,
+    /// Only a trusted caller accepts the accounts of a former administrator.
+    TrustedToAccept,
+    /// An account is accepted only if its keeper just created it, and no secret from that keeper still works.
+    OnlyCreatedAccepted,
+    /// A limited token, or a caller without a demanded proof, leaves an untrusted keeper in the account that it opens.
+    MarkUnvouched,
     /// Only an account whose keepers are all trusted gains or prolongs a privileged permission.
     ConfirmedToGain,
     /// A link that was made earlier does not open an account that has become privileged.

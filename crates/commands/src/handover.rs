@@ -1,8 +1,8 @@
 //! Takes an account from all who have opened it. A handover ends the account's password, tokens, factors, sessions and
 //! links, sets its address and identity again, and gives it a new way in. Only the caller remains a keeper.
 //!
-//! There is no confirmation without all that, because a keeper could have left a token behind. The account's
-//! escalations end as a consequence.
+//! All of that has to end, because a keeper could have left a token behind. The account's escalations end as a
+//! consequence. Only the accounts that an administrator created can be [accepted](crate::acceptance) instead.
 //!
 //! Refusals: `forbidden` without `core.user.edit`; `not_trusted`; `not_found`; `invalid_state` for the caller's own
 //! account; `invalid_credential` if a person would have no way in; every refusal of the commands that it consists of.
@@ -14,7 +14,7 @@ use crate::{
     command::Decide,
     consequences::escalations::early_ends_of,
     delegation::require_administrator,
-    rules::privilege::is_trusted_caller,
+    rules::privilege::{is_trusted_caller, not_trusted},
     users::{find_existing_user, invalid_state},
 };
 use charter_events::{
@@ -41,9 +41,7 @@ impl Decide for HandOver {
             return Err(own_account_refusal());
         }
         if !is_trusted_caller(policy, ctx) {
-            let detail =
-                "to hand an account over, you need to be a permanent administrator or have `core.user.vouch`";
-            return Err(Refusal::new(Code::NotTrusted, detail));
+            return Err(not_trusted(ctx, "to hand an account over"));
         }
         let profile = self.profile.as_ref().or(user.profile).ok_or_else(|| invalid_state(&user))?;
         self.require_way_in(&user, profile)?;
@@ -138,6 +136,7 @@ impl Decide for ConfirmIdentity {
 
 /// Refuses a handover of the caller's own account, because a keeper who is signed in as the user could send it too.
 fn own_account_refusal() -> Refusal {
-    let detail = "you can't vouch for your own account: ask an administrator to hand it over";
+    let detail = "you can't hand over your own account: ask another administrator. If a former administrator only \
+                  created or invited it, a trusted user can run `charter user accept --from NAME`";
     Refusal::for_field(Code::InvalidState, "user", detail)
 }

@@ -8,6 +8,7 @@
 //! The list at the end of this file has one line for each command. [`Command`], the dispatch and the export follow from
 //! it.
 
+pub mod acceptance;
 pub mod access_requests;
 pub mod access_reviews;
 pub mod agents;
@@ -48,6 +49,7 @@ pub mod offboarding;
 pub mod operations;
 mod proof_demand;
 mod recorded_reason;
+mod recovery;
 mod refusal;
 mod reserved;
 pub mod roles;
@@ -163,6 +165,7 @@ commands! {
     "user.edit" users::EditUser;
     "user.confirm_identity" handover::ConfirmIdentity;
     "user.hand_over" handover::HandOver;
+    "user.accept_accounts" acceptance::AcceptAccounts;
     "user.suspend" users::SuspendUser;
     "user.reactivate" users::ReactivateUser;
     "user.schedule_deletion" users::ScheduleDeletion;

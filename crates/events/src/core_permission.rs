@@ -106,6 +106,7 @@ core_permissions! {
     UserEdit = "core.user.edit", Platform, "Edit users and reset their credentials";
     UserProtected = "core.user.protected", Platform, "Count as a privileged account. It allows nothing";
     UserRead = "core.user.read", Platform, "See users";
+    UserRecover = "core.user.recover", Platform, "Change the address and password of any unprivileged person";
     UserSuspend = "core.user.suspend", Platform, "Suspend and reactivate users";
     UserVouch = "core.user.vouch", Platform, "Open privileged accounts and hand them over, as an administrator can";
 }

@@ -2,17 +2,17 @@
 //! sessions of the user. A caller who changed their own password gets a new session.
 //!
 //! Refusals: for another user, `forbidden` without `core.user.edit`, and `not_held` or `outlives_holder` unless the
-//! caller permanently holds every present and future permission of that user and, to set a password,
-//! `core.user.edit`; `token_too_narrow` for the caller's own
-//! password through a token with limited permissions; `not_found`; `invalid_state`; `invalid_credential` for a service;
-//! `last_administrator`.
+//! caller may recover the account (`recovery.rs`) and, to set a password, permanently has `core.user.edit`;
+//! `token_too_narrow` for the caller's own password through a token with limited permissions; `not_found`;
+//! `invalid_state`; `invalid_credential` for a service; `last_administrator`.
 
 use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
     authorize::require_unrestricted_token,
     command::Decide,
-    delegation::{require_holds_all_of_user, require_lasting_way_in},
+    delegation::require_lasting_way_in,
+    recovery::require_may_recover,
     refusal::{Code, Refusal},
     users::find_existing_user,
 };
@@ -35,7 +35,7 @@ impl Decide for ChangePassword {
         let mut events = self.events(policy, ctx)?;
         if ctx.caller.user() == Some(self.user)
             && self.has_password
-            && self.link_would_add_keeper(policy, ctx)
+            && self.link_would_change_keepers(policy, ctx)
         {
             events.insert(0, CredentialSessionsEnded { user: self.user }.into());
         }
@@ -45,10 +45,10 @@ impl Decide for ChangePassword {
 
 impl ChangePassword {
     /// The fold takes a new password for the use of the pending link, unless that link has ended before.
-    fn link_would_add_keeper(&self, policy: &Policy, ctx: &Context<'_>) -> bool {
-        policy
-            .links_made_by(self.user)
-            .is_some_and(|maker| !policy.keepers(self.user, ctx.now).contains(&maker))
+    fn link_would_change_keepers(&self, policy: &Policy, ctx: &Context<'_>) -> bool {
+        policy.links_made_by(self.user).is_some_and(|maker| {
+            !policy.keepers(self.user, ctx.now).contains(&maker) || policy.has_only_created(maker, self.user)
+        })
     }
 
     /// Applies the guards, and returns the change itself.
@@ -61,7 +61,7 @@ impl ChangePassword {
         }
         let user = find_existing_user(policy, self.user)?;
         if !own {
-            ctx.guard(Guard::HoldToReset, || require_holds_all_of_user(policy, ctx, user.id))?;
+            ctx.guard(Guard::HoldToReset, || require_may_recover(policy, ctx, user.id))?;
         }
         if user.kind == UserKind::Service && self.has_password {
             return Err(Refusal::for_field(

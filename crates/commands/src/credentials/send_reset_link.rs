@@ -2,19 +2,20 @@
 //! to the caller. Sessions and links created earlier end.
 //!
 //! Refusals: `forbidden` without `core.user.edit`; `token_too_narrow` for the caller's own link through a token with
-//! limited permissions; `not_found`; `invalid_state` unless the user is active, and for a privileged
-//! account, whose password can't be replaced by a link; `invalid_credential` for a service. `not_held` or
-//! `outlives_holder` unless the caller permanently holds every present and future permission of the user: this applies
-//! if the link is shown to the caller, or if the user is an administrator. A link is shown only to a caller who has
-//! `core.user.edit` permanently.
+//! limited permissions; `not_found`; `invalid_state` unless the user is active, and for a privileged account unless the
+//! link is shown to another, trusted user; `invalid_credential` for a service. `not_held` or `outlives_holder` unless
+//! the caller may recover the account (`recovery.rs`): this applies if the link is shown to the caller, or if the user
+//! is an administrator. A link is shown only to a caller who has `core.user.edit` permanently.
 
 use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
     authorize::require_unrestricted_token,
     command::Decide,
-    delegation::{require_holds_all_of_user, require_lasting_way_in},
+    delegation::require_lasting_way_in,
+    recovery::require_may_recover,
     refusal::{Code, Refusal},
+    rules::privilege::is_trusted_caller,
     users::{find_user, invalid_state},
 };
 use charter_events::{CorePermission, CredentialSessionsEnded, UserId, UserKind};
@@ -39,7 +40,7 @@ impl Decide for SendResetLink {
         let administrator = policy.is_or_will_be_administrator(user.id, ctx.now);
         ctx.guard(Guard::HoldToReset, || {
             if self.show_link || administrator {
-                return require_holds_all_of_user(policy, ctx, user.id);
+                return require_may_recover(policy, ctx, user.id);
             }
             Ok(())
         })?;
@@ -54,9 +55,13 @@ impl Decide for SendResetLink {
             return Err(invalid_state(&user));
         }
         ctx.guard(Guard::NoLinkToPrivileged, || {
-            if policy.is_privileged(user.id, ctx.now) {
+            let is_shown_to_other =
+                self.show_link && ctx.caller.user().is_some_and(|caller| caller != user.id);
+            if policy.is_privileged(user.id, ctx.now)
+                && !(is_shown_to_other && is_trusted_caller(policy, ctx))
+            {
                 let detail =
-                    "a privileged account gets no reset link: set a password with `charter user reset-password`";
+                    "the reset link of a privileged account is shown only to another user who is trusted";
                 return Err(Refusal::for_field(Code::InvalidState, "user", detail));
             }
             Ok(())

@@ -295,6 +295,9 @@ fn undoability_of(effects: &CommandEffects, before: &Policy, event: &Event) -> O
         Area::User(UserEvent::ProfileChanged(changed)) if effects.handed_over.contains(&changed.user) => {
             Undoability::Impossible(NotUndoableReason::Handover)
         }
+        Area::User(UserEvent::ProfileChanged(changed)) if before.marks_unvouched_opening(changed) => {
+            Undoability::WithAnother
+        }
         Area::User(event) => user_undoability(before, event)?,
         Area::Credential(CredentialEvent::TokenIssued(issued)) => {
             Undoability::Undo(Inverse::TokenIssued { token: issued.token })

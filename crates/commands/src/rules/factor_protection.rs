@@ -1,7 +1,10 @@
 //! A help desk can't get past a second factor. A new password leaves the factors in place, so what remains is to remove
 //! them, or to make a credential that is used without them: an identity or a token.
 
-use crate::{Code, Context, Guard, Refusal, rules::privilege::is_trusted_caller};
+use crate::{
+    Code, Context, Guard, Refusal,
+    rules::privilege::{is_trusted_caller, not_trusted},
+};
 use charter_events::{Area, CredentialEvent, Event, FactorEvent, FeatureEvent, UserEvent, UserId};
 use charter_policy::Policy;
 
@@ -18,11 +21,8 @@ pub(crate) fn require_no_way_past_factors(
         if !opens_one || is_trusted_caller(policy, ctx) {
             return Ok(());
         }
-        Err(Refusal::new(
-            Code::ProtectedByFactor,
-            "this user has a second factor: to remove it, or to give them an identity or a token, you need to be a \
-             permanent administrator or have `core.user.vouch`",
-        ))
+        let purpose = "this user has a second factor: to remove it, or to give them an identity or a token";
+        Err(Refusal { code: Code::ProtectedByFactor, ..not_trusted(ctx, purpose) })
     })
 }
 
@@ -69,7 +69,8 @@ fn opened_account(policy: &Policy, event: &Event) -> Option<UserId> {
             | FeatureEvent::Integration(_)
             | FeatureEvent::AccessRequest(_)
             | FeatureEvent::AccessReview(_)
-            | FeatureEvent::Home(_),
+            | FeatureEvent::Home(_)
+            | FeatureEvent::Keeper(_),
         ) => None,
     }
 }

@@ -159,7 +159,8 @@ fn refusal_for_feature(
         | FeatureEvent::Integration(_)
         | FeatureEvent::AccessRequest(_)
         | FeatureEvent::AccessReview(_)
-        | FeatureEvent::Home(_) => None,
+        | FeatureEvent::Home(_)
+        | FeatureEvent::Keeper(_) => None,
     }
 }
 
@@ -173,7 +174,11 @@ fn avoids_a_demand(policy: &Policy, given: &Eligibility) -> bool {
 /// commands. Otherwise a caller could create an account, give it the permission, and sign in to it for a fresh proof.
 fn passes_privilege_on(policy: &Policy, command: &Command, events: &[Event], ctx: &Context<'_>) -> bool {
     let is_privileged = |user| policy.is_privileged(user, ctx.now);
-    events.iter().any(|event| puts_privilege_in_force(policy, event, ctx.now))
+    // Replacing an account's keepers clears the account for a promotion, so it counts as well.
+    let replaces_keepers =
+        matches!(command, Command::HandOver(_) | Command::ConfirmIdentity(_) | Command::AcceptAccounts(_));
+    (replaces_keepers && !events.is_empty())
+        || events.iter().any(|event| puts_privilege_in_force(policy, event, ctx.now))
         || !subjects_given_privileges(policy, events, ctx.now).is_empty()
         || opened_accounts(policy, command, events, ctx.caller).into_iter().any(is_privileged)
 }

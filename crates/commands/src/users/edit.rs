@@ -7,7 +7,7 @@
 //! `not_held` and `outlives_holder` protect other users. To change a name, an identity or the kind, the caller must
 //! permanently hold every present and future permission of the user, and for an address or an identity also
 //! `core.user.edit`. To edit an administrator in any way, the caller must be one. To change their own identity or kind,
-//! callers must be permanent administrators.
+//! callers must be permanent administrators. `recovery.rs` says when `core.user.recover` is enough.
 //!
 //! An identity authenticates the user it is linked to, so a change of the identity ends all sessions of the user in the
 //! same command, like a change of the password.
@@ -23,6 +23,7 @@ use crate::{
     authorize::require_unrestricted_token,
     command::Decide,
     delegation::{require_administrator, require_holds_all_of_user, require_lasting_way_in},
+    recovery::{require_may_recover, require_may_rename},
     refusal::Refusal,
 };
 use charter_events::{
@@ -89,10 +90,12 @@ impl EditUser {
         if own {
             require_unrestricted_token(ctx)?;
         }
-        // Require all permissions of the user to change a name or address. Gateways, providers and resets identify
-        // users by these fields, so the caller could take over the account.
-        if !own && changed.iter().any(identifies_user) {
-            ctx.guard(Guard::HoldToRename, || require_holds_all_of_user(policy, ctx, user.id))?;
+        // Guard the names and the address. Gateways, providers and resets identify users by these fields, so the
+        // caller could take over the account.
+        if !own && changed.iter().any(is_unique_name) {
+            ctx.guard(Guard::HoldToRename, || require_may_rename(policy, ctx, user.id))?;
+        } else if !own && changed.contains(&ProfileField::Email) {
+            ctx.guard(Guard::HoldToRename, || require_may_recover(policy, ctx, user.id))?;
         }
         let relinked = changed.contains(&ProfileField::Identity);
         if relinked {
@@ -150,13 +153,11 @@ impl EditUser {
     }
 }
 
-/// Whether other systems identify or contact the user by this field. The identity has a separate rule.
-const fn identifies_user(field: &ProfileField) -> bool {
+/// Whether other systems identify the user by this field. The address and the identity have separate rules.
+const fn is_unique_name(field: &ProfileField) -> bool {
     match field {
-        ProfileField::Username | ProfileField::Email | ProfileField::LoginName | ProfileField::ExternalId => {
-            true
-        }
-        ProfileField::DisplayName | ProfileField::Identity => false,
+        ProfileField::Username | ProfileField::LoginName | ProfileField::ExternalId => true,
+        ProfileField::DisplayName | ProfileField::Email | ProfileField::Identity => false,
     }
 }
 
@@ -170,7 +171,7 @@ fn require_may_change_kind(policy: &Policy, ctx: &Context<'_>, user: UserId) -> 
     })
 }
 
-/// A caller who links another user to an identity could sign in as that user, so this requires the same as a reset.
+/// A caller who links another user to an identity could sign in as that user, even without their second factor.
 /// Callers can't link themselves, because that would be a way to sign in without their password. Permanent
 /// administrators are exempt, because they could let another user do it.
 fn require_may_link(policy: &Policy, ctx: &Context<'_>, user: &UserView<'_>) -> Result<(), Refusal> {

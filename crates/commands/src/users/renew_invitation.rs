@@ -2,7 +2,7 @@
 //!
 //! Refusals: `forbidden` without `core.user.create`; `not_found`; `invalid_state` unless the user is invited;
 //! `invalid_state` for a link that would be sent to a privileged account at an address that an untrusted user set.
-//! `not_held` or `outlives_holder` unless the caller permanently holds the permissions of the account: this applies if
+//! `not_held` or `outlives_holder` unless the caller may recover the account (`recovery.rs`): this applies if
 //! the link is shown to the caller, who could sign in with it, or if the account will be an administrator.
 //! `outlives_holder` unless the caller has `core.user.create` permanently.
 
@@ -11,8 +11,10 @@ use crate::{
     CommandEvents, Context, Guard,
     authorize::require_global,
     command::Decide,
-    delegation::{require_holds_all_of_user, require_lasting_way_in},
+    delegation::require_lasting_way_in,
+    recovery::require_may_recover,
     refusal::{Code, Refusal},
+    rules::privilege::has_untrusted_address,
 };
 use charter_events::{CorePermission, CredentialSessionsEnded, UserId};
 use charter_policy::{Policy, UserStatus};
@@ -35,12 +37,12 @@ impl Decide for RenewInvitation {
         }
         ctx.guard(Guard::HoldToReset, || {
             if self.show_link || policy.is_or_will_be_administrator(user.id, ctx.now) {
-                return require_holds_all_of_user(policy, ctx, user.id);
+                return require_may_recover(policy, ctx, user.id);
             }
             Ok(())
         })?;
         ctx.guard(Guard::HoldToReset, || {
-            let is_doubtful = policy.address_set_by(user.id).is_some_and(|setter| !policy.is_trusted(setter, ctx.now));
+            let is_doubtful = has_untrusted_address(policy, user.id, ctx.now);
             if !self.show_link && is_doubtful && policy.is_privileged(user.id, ctx.now) {
                 let detail =
                     "a user who is not trusted set the address of this privileged account: hand it over first";

@@ -105,7 +105,7 @@ cases! {
         let ways: [Command; 8] = [
             issue_role(NEW, "most", Scope::Global).into(),
             from(promotion(), TOMORROW).into(),
-            issue(NEW, &["core.user.protected"], Scope::Global).into(),
+            issue(NEW, &["core.user.recover"], Scope::Global).into(),
             join("desk", NEW).into(),
             CommandBatch::of([join("desk", NEW).into(), leave("desk", NEW).into()]).into(),
             add_to_role("plain", &["core.role.edit"]).into(),

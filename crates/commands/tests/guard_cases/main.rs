@@ -29,6 +29,7 @@ mod fixture;
 mod goals;
 mod grants;
 mod groups;
+mod help_desks;
 mod homes;
 mod identity;
 mod integration_fixture;
@@ -52,6 +53,7 @@ mod rules_catalog_and_users;
 mod rules_grants_and_roles;
 mod rules_objects;
 mod step_up;
+mod successors;
 mod temporary_admin;
 mod tokens_of_services;
 mod transfer;
@@ -83,6 +85,8 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         groups::CASES,
         identity::CASES,
         keepers::CASES,
+        help_desks::CASES,
+        successors::CASES,
         integration_groups::CASES,
         integration_lifecycle::CASES,
         integrations::CASES,

@@ -125,11 +125,12 @@ cases! {
         w.accepts("root", link("c", true));
         // A user with a limited token can't create a link for themselves.
         w.refused_as(&limited_token("root", &["core.user.edit"]), link("root", false), Code::TokenTooNarrow);
-        // No caller can create a link for a present or future administrator.
+        // An administrator's link is only shown to another administrator.
         w.ok("root", issue_role("c", "administrator", charter_events::Scope::Global));
         w.refused("a", link("c", false), Code::NotHeld);
+        w.refused("root", link("c", false), Code::InvalidState);
+        w.accepts("root", link("c", true));
         for shown in [true, false] {
-            w.refused("root", link("c", shown), Code::InvalidState);
             w.refused("root", link("root", shown), Code::InvalidState);
         }
         w.ok("root", suspend("b"));

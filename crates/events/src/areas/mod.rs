@@ -23,6 +23,7 @@ mod history;
 mod home;
 mod installation;
 mod integration;
+mod keeper;
 mod module;
 mod object;
 mod operations;
@@ -212,6 +213,9 @@ areas! {
         }
         Home(HomeEvent) in home {
             Declared = "home.declared" v 1 HomeDeclared;
+        }
+        Keeper(KeeperEvent) in keeper {
+            Replaced = "keeper.replaced" v 1 KeeperReplaced;
         }
     }
 }

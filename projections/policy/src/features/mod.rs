@@ -13,6 +13,7 @@ pub mod factors;
 mod feature;
 mod homes;
 pub mod integrations;
+mod keepers;
 pub mod modules;
 
 pub use description::{Activity, AuditDetails, Operation, Target, UndoAdvice};
@@ -32,4 +33,5 @@ features! {
     Factor => factors::Factors;
     AccessReview => access_reviews::AccessReviews;
     Home => homes::Homes;
+    Keeper => keepers::Keepers;
 }

@@ -1,9 +1,12 @@
-//! Derives the keepers of each account from who caused its events. No event names a keeper, so the logs of earlier
-//! releases have keepers too.
+//! Derives the keepers of each account from who caused its events, so the logs of earlier releases have keepers too.
 
-use super::Fold;
-use crate::{UserStatus, containers::index::UserIx, state::keepers::Openers};
-use charter_events::{Actor, ProfileField, UserKind, UserProfileChanged};
+use super::{Fold, FoldResult};
+use crate::{
+    UserStatus,
+    containers::index::UserIx,
+    state::keepers::{Keeper, Openers, Opening},
+};
+use charter_events::{Actor, KeeperEvent, ProfileField, UserKind, UserProfileChanged};
 
 impl Fold<'_> {
     /// The creator of a person chooses their address. A new service has no way in until it gets a token.
@@ -14,45 +17,72 @@ impl Fold<'_> {
         status: UserStatus,
     ) -> Openers {
         let creator = self.actor_other_than(UserIx::NONE);
+        let opening = self.opening_of(creator, true);
         let mut openers = Openers {
+            creator,
+            is_unused: kind == UserKind::Person && !has_identity,
             identity: creator.filter(|_| has_identity),
             address: creator,
-            link: creator.filter(|_| status == UserStatus::Invited),
+            link: creator.filter(|_| status == UserStatus::Invited).map(|user| Keeper { user, opening }),
             ..Openers::default()
         };
-        openers.add_keeper(creator.filter(|_| kind == UserKind::Person));
+        openers.add_keeper(creator.filter(|_| kind == UserKind::Person), opening);
         openers
     }
 
     pub(super) fn note_used_link(&mut self, user: UserIx) {
         self.change_openers(user, |openers| {
-            let shown_to = openers.link.take();
-            openers.add_keeper(shown_to);
+            openers.is_unused = false;
+            if let Some(maker) = openers.link.take() {
+                openers.add_keeper(Some(maker.user), maker.opening);
+            }
         });
     }
 
     pub(super) fn note_profile(&mut self, user: UserIx, change: &UserProfileChanged) {
         let other = self.actor_other_than(user);
+        if self.policy.marks_unvouched_opening(change) {
+            self.change_openers(user, |openers| openers.add_keeper(other, Opening::Unvouched));
+        }
         if self.policy.is_handover_by(&self.meta.actor, change) {
-            self.change_openers(user, |openers| *openers = Openers::default());
+            self.change_openers(user, |openers| {
+                *openers = Openers { creator: openers.creator, ..Openers::default() }
+            });
             self.policy.escalations.unlink_user(change.user);
         }
+        let was_service = self.policy.users.get(user).is_some_and(|facts| facts.kind == UserKind::Service);
+        let sets_identity = change.changed.contains(&ProfileField::Identity);
+        let sets_address = change.changed.contains(&ProfileField::Email);
         self.change_openers(user, |openers| {
+            openers.is_unused &= change.kind == UserKind::Person && change.profile.identity.is_none();
             if change.profile.identity.is_none() {
                 openers.identity = None;
-            } else if change.changed.contains(&ProfileField::Identity) {
+            } else if sets_identity {
                 openers.identity = other;
             }
-            if change.changed.contains(&ProfileField::Email) {
+            if sets_address {
                 openers.address = other;
             }
             // Users who set a person's identity or e-mail address could sign in with it, so they become keepers. A
             // service can't sign in that way, so for a service this happens only once it is turned into a person.
             if change.kind == UserKind::Person {
-                openers.add_keeper(openers.identity);
-                openers.add_keeper(openers.address);
+                openers
+                    .add_keeper(openers.identity.filter(|_| sets_identity || was_service), Opening::Ordinary);
+                openers
+                    .add_keeper(openers.address.filter(|_| sets_address || was_service), Opening::Ordinary);
             }
         });
+    }
+
+    pub(super) fn keeper_event(&mut self, KeeperEvent::Replaced(e): KeeperEvent<'_>) -> FoldResult {
+        let user = self.unerased_user(e.user)?;
+        let former_keeper = self.user(e.keeper)?;
+        let successor = self.actor_other_than(user);
+        self.change_openers(user, |openers| {
+            openers.remove_keeper(former_keeper);
+            openers.add_keeper(successor, Opening::Creation);
+        });
+        Ok(())
     }
 
     /// The log does not show whether users chose their password with a link. So a command that used no shown link ends
@@ -62,9 +92,11 @@ impl Fold<'_> {
         if has_password && setter.is_none() {
             self.note_used_link(user);
         }
+        let opening = self.opening_of(setter, self.continues_creation(user));
         self.change_openers(user, |openers| {
+            openers.is_unused &= !has_password;
             openers.password = setter;
-            openers.add_keeper(setter);
+            openers.add_keeper(setter, opening);
         });
     }
 
@@ -73,12 +105,29 @@ impl Fold<'_> {
         let status = self.policy.users.get(user).map(|facts| facts.status);
         let may_get_link = matches!(status, Some(UserStatus::Active | UserStatus::Invited));
         let other = self.actor_other_than(user).filter(|_| may_get_link);
-        self.change_openers(user, |openers| openers.link = other);
+        let opening =
+            self.opening_of(other, status == Some(UserStatus::Invited) || self.continues_creation(user));
+        self.change_openers(user, |openers| openers.link = other.map(|user| Keeper { user, opening }));
     }
 
     /// A token that is issued while the account has another user's password counts as issued by that user.
     pub(super) fn issuer_of_token(&self, user: UserIx) -> Option<UserIx> {
         self.actor_other_than(user).or_else(|| self.policy.users.get(user)?.openers.password)
+    }
+
+    fn continues_creation(&self, account: UserIx) -> bool {
+        let actor = self.actor_other_than(account).map(|actor| self.policy.user_id(actor));
+        actor.is_some_and(|actor| self.policy.is_unused_creation_of(actor, self.policy.user_id(account)))
+    }
+
+    fn opening_of(&self, opener: Option<UserIx>, is_new_account: bool) -> Opening {
+        let is_administrator =
+            |user: UserIx| self.policy.holds_everything(self.policy.user_id(user), self.meta.recorded_at);
+        if is_new_account && opener.is_some_and(is_administrator) {
+            Opening::Creation
+        } else {
+            Opening::Ordinary
+        }
     }
 
     /// Returns `None` also for a module and for the control plane.

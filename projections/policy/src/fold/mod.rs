@@ -134,6 +134,9 @@ impl Fold<'_> {
         if let FeatureEvent::Integration(IntegrationEvent::Created(e)) = event {
             self.policy.count_adopted(e.integration, e.folder, self.meta.offset);
         }
+        if let FeatureEvent::Keeper(event) = event {
+            self.keeper_event(event)?;
+        }
         if let FeatureEvent::AccessRequest(_) = event {
             self.note_for_webhook();
         }

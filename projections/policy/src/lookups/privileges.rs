@@ -31,6 +31,7 @@ pub const PRIVILEGED_KEYS: &[&str] = &[
     CorePermission::UserDelete.as_str(),
     CorePermission::UserEdit.as_str(),
     CorePermission::UserProtected.as_str(),
+    CorePermission::UserRecover.as_str(),
     CorePermission::UserSuspend.as_str(),
     CorePermission::UserVouch.as_str(),
 ];

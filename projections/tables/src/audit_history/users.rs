@@ -32,7 +32,15 @@ impl<'a> Entry<'a> {
 
     pub(super) fn user_profile_changed(self, e: &UserProfileChanged) -> Result<Self, ApplyError> {
         let kind = self.known_user(e.user)?.kind;
+        let is_mark = self.before.marks_unvouched_opening(e);
         let entry = self.user(e.user).new_list("changed", e.changed.iter().copied().map(field));
+        if is_mark {
+            let summary = "opened the account with a limited token or without step-up";
+            return Ok(entry
+                .new_value("untrusted_keeper", true)
+                .new_value("summary", summary)
+                .search_term(summary));
+        }
         Ok(if kind == e.kind {
             entry
         } else {

@@ -40,8 +40,11 @@ fn add_examples(history: History) -> History {
         )
     };
     EVENT_TYPES.iter().map(example).filter(is_told_by_examples).fold(history, |history, event| match event {
-        // Only a user who exists can be linked.
+        // Only a user who exists can be linked or accepted.
         Event::ClusterLinked(link) => history.event(ClusterLinked { user: ids::user("tom"), ..link }),
+        Event::KeeperReplaced(_) => {
+            history.event(KeeperReplaced { user: ids::user("anna"), keeper: ids::user("tom") })
+        }
         event => history.event(event),
     })
 }

@@ -203,7 +203,8 @@ fn require_name_free(policy: &Policy, event: &Event, ctx: &Context<'_>) -> Resul
             | FeatureEvent::AccessRequest(_)
             | FeatureEvent::Factor(_)
             | FeatureEvent::AccessReview(_)
-            | FeatureEvent::Home(_),
+            | FeatureEvent::Home(_)
+            | FeatureEvent::Keeper(_),
         ) => Ok(()),
     }
 }

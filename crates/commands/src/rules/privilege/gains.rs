@@ -2,15 +2,19 @@
 
 use crate::{
     Code, Context, Guard, Refusal,
+    authorize::has_global,
     delegation::{items, uses_of_role},
     staging::policy_after,
 };
 use charter_events::{
-    Area, Content, Effect, EscalationEvent, Event, GrantEvent, GrantId, GroupEvent, Pattern, RoleEvent,
-    RoleId, Scope, Subject, Timestamp, UserId,
+    Area, Content, CorePermission, Effect, EscalationEvent, Event, GrantEvent, GrantId, GroupEvent, Pattern,
+    RoleEvent, RoleId, Scope, Subject, Timestamp, UserId,
 };
 use charter_policy::{Caller, Policy, Privilege, potential_grants, privileged_keys_in};
 use std::collections::BTreeSet;
+
+/// The most accounts that a refusal names.
+const NAMED_ACCOUNTS_MAX: usize = 20;
 
 /// Refuses the events of a command if an account with an untrusted keeper gains or prolongs a privileged permission.
 pub(crate) fn require_confirmed_gainers(
@@ -24,25 +28,51 @@ pub(crate) fn require_confirmed_gainers(
     }
     let after = policy_after(before, events, ctx)?;
     let users: BTreeSet<UserId> = subjects.into_iter().flat_map(|subject| after.users_of(subject)).collect();
-    for user in users.into_iter().filter(|user| !after.is_confirmed(*user, ctx.now)) {
+    // Granting `core.user.protected` only shields accounts from further keepers, so it is no gain. Joining a group
+    // that has the permission is a gain, because the keepers would reach what the group is protected for.
+    let joins_group = events.iter().any(|event| matches!(event, Event::GroupMemberAdded(_)));
+    let counts =
+        |privilege: &Privilege| joins_group || privilege.key != CorePermission::UserProtected.as_str();
+    let gains = |user: UserId| {
         let had = privileges(before, user, ctx.now);
-        let is_new = |privilege: &Privilege| !had.iter().any(|old| old.covers(privilege));
-        if privileges(&after, user, ctx.now).difference(&had).any(is_new) {
-            return Err(needs_handover(user, ctx.caller));
-        }
+        let is_new =
+            |privilege: &Privilege| counts(privilege) && !had.iter().any(|old| old.covers(privilege));
+        privileges(&after, user, ctx.now).difference(&had).any(is_new)
+    };
+    let unconfirmed = users.into_iter().filter(|user| !after.is_confirmed(*user, ctx.now) && gains(*user));
+    let accounts: Vec<UserId> = unconfirmed.take(NAMED_ACCOUNTS_MAX + 1).collect();
+    match accounts.split_first() {
+        Some((first, others)) => Err(needs_confirmation(before, *first, others, ctx)),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 fn privileges(policy: &Policy, user: UserId, now: Timestamp) -> BTreeSet<Privilege> {
     policy.subjects_of(user).flat_map(|subject| policy.privileges_of(subject, now)).collect()
 }
 
-fn needs_handover(user: UserId, caller: &Caller) -> Refusal {
-    let remedy = match caller {
+fn needs_confirmation(policy: &Policy, user: UserId, others: &[UserId], ctx: &Context<'_>) -> Refusal {
+    let mut sentences = vec![match ctx.caller {
         Caller::System => "Name another account, or a new username".to_owned(),
         _ => format!("An administrator has to hand the account over first: `charter user hand-over {user}`"),
-    };
+    }];
+    if ctx.caller.user().is_some() && has_global(policy, ctx, CorePermission::UserRead) {
+        let creator =
+            policy.untrusted_keepers(user, ctx.now).find(|keeper| policy.has_only_created(*keeper, user));
+        sentences.extend(creator.map(|keeper| {
+            format!(
+                "A former administrator created it, so try `charter user accept --from {keeper}` before that"
+            )
+        }));
+        if !others.is_empty() {
+            let which =
+                if others.len() < NAMED_ACCOUNTS_MAX { "these accounts" } else { "many accounts, including" };
+            let ids: Vec<String> =
+                others.iter().take(NAMED_ACCOUNTS_MAX - 1).map(ToString::to_string).collect();
+            sentences.push(format!("The same applies to {which}: {}", ids.join(", ")));
+        }
+    }
+    let remedy = sentences.join(". ");
     let detail = format!(
         "this would give a privileged permission to an account that a user who is not trusted has opened, and may \
          still be able to use. {remedy}"

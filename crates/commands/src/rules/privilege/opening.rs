@@ -2,14 +2,26 @@
 
 use crate::{Code, Command, Context, Guard, Refusal};
 use charter_events::{
-    Area, CredentialEvent, Event, FactorEvent, FeatureEvent, ProfileField, Timestamp, UserEvent, UserId,
-    UserKind, UserProfileChanged,
+    Area, CorePermission, CredentialEvent, Event, FactorEvent, FeatureEvent, KeeperEvent, ProfileField,
+    Timestamp, UserEvent, UserId, UserKind, UserProfileChanged,
 };
 use charter_policy::{Caller, Policy, UserStatus};
 
-/// The control plane is trusted, because access to the host is access to everything.
+/// The control plane is trusted, because access to the host is access to everything. A trusted user's limited token is
+/// trusted only if it includes `core.user.vouch`.
 pub(crate) fn is_trusted_caller(policy: &Policy, ctx: &Context<'_>) -> bool {
-    *ctx.caller == Caller::System || ctx.caller.user().is_some_and(|user| policy.is_trusted(user, ctx.now))
+    let is_trusted_user = ctx.caller.user().is_some_and(|user| policy.is_trusted(user, ctx.now));
+    *ctx.caller == Caller::System
+        || (is_trusted_user && ctx.caller.token_allows(CorePermission::UserVouch.key()))
+}
+
+/// Creates the refusal for a caller who is not trusted. The purpose begins its sentence.
+pub(crate) fn not_trusted(ctx: &Context<'_>, purpose: &str) -> Refusal {
+    let mut detail = format!("{purpose}, you need to be a permanent administrator or have `core.user.vouch`");
+    if !ctx.caller.token_allows(CorePermission::UserVouch.key()) {
+        detail.push_str(", and your token has to include that permission");
+    }
+    Refusal::new(Code::NotTrusted, detail)
 }
 
 /// Refuses a command that opens a privileged account, unless its caller is trusted.
@@ -24,9 +36,9 @@ pub(crate) fn require_trusted_opener(
         if !opened.iter().any(|user| policy.is_privileged(*user, ctx.now)) || is_trusted_caller(policy, ctx) {
             return Ok(());
         }
-        let detail = "this account is privileged: to give it a password, an address, an identity, a link or a token, \
-                      you need to be a permanent administrator or have `core.user.vouch`";
-        Err(Refusal::new(Code::NotTrusted, detail))
+        let purpose =
+            "this account is privileged: to give it a password, an address, an identity, a link or a token";
+        Err(not_trusted(ctx, purpose))
     })
 }
 
@@ -88,7 +100,8 @@ fn account_opened_by(policy: &Policy, event: &Event) -> Option<UserId> {
             | FeatureEvent::Integration(_)
             | FeatureEvent::AccessRequest(_)
             | FeatureEvent::AccessReview(_)
-            | FeatureEvent::Home(_),
+            | FeatureEvent::Home(_)
+            | FeatureEvent::Keeper(KeeperEvent::Replaced(_)),
         ) => None,
     }
 }
@@ -104,8 +117,8 @@ fn sets_way_in(policy: &Policy, change: &UserProfileChanged) -> bool {
 
 /// Whether a user's pending one-time link may still be used.
 ///
-/// A link that was shown stops working with the account of the user who saw it. A privileged account has no reset
-/// links, and its invitation works only while all who could have read the invitation are trusted.
+/// A link that was shown stops working with the account of the user who saw it. A privileged account's reset link
+/// must have been shown, and its links work only while all who could have read them are trusted.
 pub fn is_link_usable(policy: &Policy, user: UserId, was_shown: bool, now: Timestamp) -> bool {
     let maker = policy.links_made_by(user);
     if !policy.is_privileged(user, now) {
@@ -113,8 +126,18 @@ pub fn is_link_usable(policy: &Policy, user: UserId, was_shown: bool, now: Times
         return !was_shown || maker.is_none_or(is_active);
     }
     let is_invited = policy.user(user).is_some_and(|user| user.status == UserStatus::Invited);
-    let mailbox_reader = policy.address_set_by(user).filter(|_| !was_shown);
-    is_invited && maker.into_iter().chain(mailbox_reader).all(|other| policy.is_trusted(other, now))
+    let is_trusted = |maker: UserId| policy.is_trusted_keeper(maker, user, now);
+    if is_invited {
+        maker.is_none_or(is_trusted) && (was_shown || !has_untrusted_address(policy, user, now))
+    } else {
+        was_shown && maker.is_some_and(is_trusted)
+    }
+}
+
+/// Whether a keeper who is not trusted set the account's address, and so may read its e-mail.
+pub(crate) fn has_untrusted_address(policy: &Policy, user: UserId, now: Timestamp) -> bool {
+    let setter = policy.address_set_by(user);
+    policy.untrusted_keepers(user, now).any(|keeper| Some(keeper) == setter)
 }
 
 /// Refuses the use of a link that [is not usable](is_link_usable).
