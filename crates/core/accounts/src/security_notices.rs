@@ -6,7 +6,7 @@
 //! into the queue; those that don't fit are dropped.
 
 use charter_events::{DisplayName, Event, FactorKind, ProfileField, Sealed, Timestamp, UserId, UserKind};
-use charter_policy::{Caller, Policy};
+use charter_policy::{Caller, Policy, UserStatus};
 use std::collections::BTreeMap;
 
 /// A change to how a user's account is accessed.
@@ -61,7 +61,16 @@ pub(crate) fn for_events(
     let notice = |(id, changes): (UserId, Vec<SecurityChange>)| {
         // Services read no e-mail, and an account that the command itself created has no earlier state that could
         // change.
-        let user = before.user(id).filter(|user| user.kind == UserKind::Person && user.is_active())?;
+        let user = before.user(id).filter(|user| user.kind == UserKind::Person)?;
+        // Tell a stopped user about a new way in too. Otherwise a help desk could suspend the account, take it, and
+        // reactivate it unnoticed.
+        let ways_in = [SecurityChange::Address, SecurityChange::PasswordSet, SecurityChange::IdentityLinked];
+        let is_stopped = matches!(user.status, UserStatus::Suspended | UserStatus::AwaitingDeletion);
+        let is_told =
+            user.is_active() || (is_stopped && changes.iter().any(|change| ways_in.contains(change)));
+        if !is_told {
+            return None;
+        }
         let by = match caller {
             Caller::User { id: by, .. } if *by == id => ChangedBy::User,
             Caller::User { .. } | Caller::ActingFor { .. } | Caller::Module(_) => ChangedBy::Administrator,
