@@ -87,6 +87,10 @@ roles:
     permissions: [core.audit.read, core.decision.read, core.escalation.read, core.folder.read, core.grant.read,
                   core.group.read, core.permission.read, core.role.read, core.user.read,
                   minecraft.server.read, minecraft.world.read]
+  - slug: help-desk
+    name: Help desk
+    scope: global
+    permissions: [core.user.read, core.user.create, core.user.edit, core.user.recover, core.user.suspend]
 
 # Each region has each environment, and each of those has each of the folders, such as `eu-staging-lobbies`.
 regions:
@@ -135,6 +139,7 @@ grants:
   - {to: "group:interns", deny: true, keys: [minecraft.world.download], on: ["folder:eu-production"]}
   - {to: "group:analytics", role: game-viewer, on: ["folder:na"]}
   - {to: "group:auditors", role: company-auditor, on: [global]}
+  - {to: "user:eleni.papadaki", role: help-desk, on: [global]}
   - {to: "user:maximiliane", role: moderator, on: ["server:eu-production-lobbies-1"]}
   - {to: "user:yuki.tanaka", role: game-operator, on: ["server:ap-production-lobbies-1"]}
   - {to: "user:alex.kim", keys: [minecraft.server.read, minecraft.server.restart], on: ["server:sa-staging-lobbies-1"],
