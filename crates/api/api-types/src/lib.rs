@@ -5,6 +5,7 @@
 
 #![warn(missing_docs)]
 
+mod acceptance;
 mod access;
 mod access_feed;
 mod access_requests;
@@ -57,6 +58,7 @@ mod terminal;
 mod undo;
 mod users;
 
+pub use acceptance::{AcceptAccountsRequest, AcceptableAccounts, AcceptedAccounts};
 pub use access::{ObjectAccess, PermissionEntry, PermissionSource, SharingOptions, SubjectAccess};
 pub use access_feed::{
     AccessFeedCause, AccessFeedCauseKind, AccessFeedChange, AccessFeedPage, AccessFeedRow,

@@ -204,6 +204,10 @@ static ROUTES: &[Route] = routes! {
     write  POST   "/api/v1/users/{id}/offboard", Key(CorePermission::UserRead), [],
            offboarding::offboard + Names("user");
     write  POST   "/api/v1/users/{id}/handover", Key(CorePermission::UserEdit), [], handover::hand_over + Names("user");
+    read   GET    "/api/v1/users/{id}/acceptable-accounts", Key(CorePermission::UserRead), [],
+           handover::acceptable_accounts + Names("user");
+    write  POST   "/api/v1/users/{id}/accept-accounts", Key(CorePermission::UserEdit), [],
+           handover::accept_accounts + Names("user");
     write  POST   "/api/v1/users/{id}/copy-access", Key(CorePermission::UserRead), [],
            offboarding::copy_access + Names("user") + Restartable;
 

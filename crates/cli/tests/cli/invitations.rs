@@ -108,7 +108,7 @@ fn invited_user_signs_in_and_resets_password() {
     assert!(link.starts_with("https://charter.example/reset-password#chr_"), "{link}");
     use_link(&grace, &["reset-password"], &link, PASSWORD).done();
     grace.run_with(&["login", "grace", "--password-stdin"], PASSWORD).done();
-    ada.run("user reset-link ada").fails(5, "a privileged account gets no reset link");
+    ada.run("user reset-link ada").fails(5, "shown only to another user who is trusted");
     assert!(emails.try_recv().is_err(), "no other e-mail is sent");
 }
 

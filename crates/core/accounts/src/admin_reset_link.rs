@@ -26,7 +26,7 @@ pub struct IssuedResetLink {
 
 impl Accounts {
     /// Creates a link with which a user sets a new password, and sends it by e-mail. Without a mail server or an e-mail
-    /// address, the link is returned instead. The user's sessions end, and previous links become invalid.
+    /// address, and for a privileged account, the link is returned instead. The user's sessions and earlier links end.
     ///
     /// # Errors
     /// [`IdentityError`].
@@ -38,7 +38,10 @@ impl Accounts {
     ) -> Result<IssuedResetLink, IdentityError> {
         self.require_key(user).await?;
         let names = self.profile(user).await;
-        let delivery = self.delivery_to(&caller, names.as_ref().and_then(|names| names.email.as_deref()))?;
+        // Access to a mailbox must not be enough to take a privileged account.
+        let is_privileged = self.engine.policy().is_privileged(user, self.engine.now());
+        let address = names.as_ref().and_then(|names| names.email.as_deref()).filter(|_| !is_privileged);
+        let delivery = self.delivery_to(&caller, address)?;
         let shown = matches!(delivery, Delivery::Shown);
         let NewLink { secret, credential, row, expires_at } =
             self.new_link(LinkPurpose::Reset, user, names.as_ref(), shown)?;

@@ -86,7 +86,9 @@ async fn suspension_of_a_trusted_user_names_the_privileged_accounts_that_they_ke
 
     assert_eq!(
         warnings,
-        json!(["helen may be able to use these privileged accounts until they are handed over: carol"])
+        json!([
+            "helen may be able to use these privileged accounts until they are accepted or handed over: carol"
+        ])
     );
     let kept =
         api.admin("GET", "/users/helen/belongings", Value::Null).await.ok(200).body["kept_accounts"].clone();

@@ -54,6 +54,7 @@ mod generated_clients;
 mod grant_batches;
 mod grants;
 mod groups;
+mod help_desks;
 mod homes;
 mod homes_apart;
 mod integration_convergence;

@@ -6,7 +6,7 @@ use crate::{
 };
 use charter_api_types as dto;
 use charter_commands::{
-    CancelDeletion, Command, ConfirmIdentity, ReactivateUser, ScheduleDeletion, SuspendUser,
+    CancelDeletion, Command, ConfirmIdentity, LockOut, ReactivateUser, ScheduleDeletion, SuspendUser,
 };
 use charter_control::{IssuedResetLink, NewUser, ProfilePatch, SecretText};
 use charter_events::{CorePermission, Hash, Offset, Profile, Scope, UserId, UserKind};
@@ -14,11 +14,12 @@ use charter_http::views::lists::search::{self, ADMINISTRATOR, GROUP, KIND, STATU
 use charter_http_core::{
     body::{Body, NoBody, Patch},
     config::DELETION_GRACE_MICROSECONDS,
-    describe,
+    describe, lock_out,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
+use charter_policy::UserStatus;
 
 /// Lists all users.
 ///
@@ -129,13 +130,20 @@ pub(crate) async fn patch(
 
 /// Suspends an account.
 ///
-/// The user is signed out at once. Grants and memberships are kept.
+/// The user is signed out at once. Grants and memberships are kept. A directory can't lift the suspension, even if it
+/// had suspended the account first. An invited user can't be suspended, but their link stops working.
 #[describe(operation_id = "suspend_user", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The changed user", body = dto::User)))]
 pub(crate) async fn suspend(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::User> {
     let user = path_user(&request, CorePermission::UserSuspend)?;
-    submit_change(&request, user, SuspendUser { user }, body.hash).await
+    match request.submit(SuspendUser { user }, body.hash).await {
+        Ok(receipt) => respond_with_user(&request, receipt.last, user).await,
+        Err(refusal) if request.policy.user(user).is_some_and(|user| user.status == UserStatus::Invited) => {
+            Err(lock_out::after_refusal(&request, refusal, LockOut::Account(user), body.hash).await.problem)
+        }
+        Err(refusal) => Err(refusal),
+    }
 }
 
 /// Reactivates a suspended account.
@@ -243,8 +251,8 @@ pub(crate) async fn confirm_identity(request: AuthenticatedRequest, body: NoBody
 /// Creates a link with which a user sets a new password.
 ///
 /// The link is sent to the user's e-mail address. Without an address, or if the server sends no e-mail, the response
-/// contains the link, which is never shown again. All sessions of the user end, and earlier links stop working. There
-/// are no such links for privileged accounts: 409 `invalid_state`.
+/// contains the link, which is never shown again. All sessions of the user end, and earlier links stop working. The
+/// link of a privileged account is never sent, and is shown only to another user who is trusted (409 `invalid_state`).
 #[describe(operation_id = "send_reset_link", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     responses((status = 200, description = "The link, or how it is delivered", body = dto::ResetLink)))]
@@ -340,7 +348,7 @@ async fn user_details(request: &AuthenticatedRequest, id: UserId) -> Result<(dto
     if request.integration().is_none() {
         let to_keeper = |keeper| dto::Keeper {
             user: names.user(keeper),
-            trusted: policy.is_trusted(keeper, request.now),
+            trusted: policy.is_trusted_keeper(keeper, id, request.now),
         };
         user.keepers = Some(keepers.into_iter().map(to_keeper).collect());
         user.privileged = Some(policy.is_privileged(id, request.now));

@@ -1,5 +1,6 @@
 //! The verbs that manage access.
 
+mod acceptance;
 pub(crate) mod acl;
 pub(crate) mod agent;
 pub(crate) mod catalog;

@@ -54,7 +54,7 @@ pub(super) async fn run(app: &App, client: &Client, confirm: ConfirmArgs) -> Out
     match failures {
         0 => Ok(Exit::Done),
         count => Err(Failure::error(format!("{} got no link", counted(count, "user")))
-            .hint("a privileged user needs `charter user reset-password`")),
+            .hint("only a trusted user, such as an administrator, gets a privileged user's link")),
     }
 }
 

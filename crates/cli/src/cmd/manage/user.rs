@@ -1,6 +1,7 @@
 //! `charter user`: manages users: people and services.
 
 use super::{
+    acceptance::{Accept, accept},
     handover::{HandOver, hand_over},
     identity,
     invitation::{Invite, invite, reset_link},
@@ -100,7 +101,7 @@ pub(crate) enum Verb {
         verb: identity::Verb,
     },
     /// Let a user choose a new password: send a link to their e-mail address, or print it once. Their sessions end.
-    /// Not for privileged accounts
+    /// A privileged account's link is always printed
     ResetLink {
         /// Username, external id or id
         #[arg(required_unless_present = "everyone")]
@@ -113,6 +114,9 @@ pub(crate) enum Verb {
     },
     /// End an account's credentials, which other users may know, so that the account can become privileged
     HandOver(HandOver),
+    /// Replace a former administrator as the keeper of the accounts that they created. No credential ends
+    #[command(after_help = example(&["charter user accept --from ada"]))]
+    Accept(Accept),
     /// Give a user the groups and grants of another
     #[command(after_help = example(&["charter user copy-access jun --from chiara"]))]
     CopyAccess(CopyAccess),
@@ -218,6 +222,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             app.out.note("Their sessions ended. Their API tokens still work.");
         }
         Verb::HandOver(args) => hand_over(app, &client, args).await?,
+        Verb::Accept(args) => accept(app, &client, args).await?,
         Verb::CopyAccess(args) => copy_access(app, &client, args).await?,
         Verb::Offboard(args) => offboard(app, &client, args).await?,
         Verb::Identity { verb } => identity::run(app, &client, verb).await?,

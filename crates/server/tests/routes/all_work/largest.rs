@@ -64,7 +64,7 @@ impl Resources {
             (_, "keep") => list(500, |number| json!(self.maze.levels.min(190) * 99 + 2 + number)),
             (_, "inheritance") => list(100, |room| json!({"object": self.maze.room(room), "inherits": true})),
             (_, "transfers") => list(100, |room| json!({"object": self.maze.room(room), "owner": "ada"})),
-            (_, "add") => json!(maze::guests()[1..]),
+            (_, "add" | "accounts") => json!(maze::guests()[1..]),
             (_, "acts_for") | ("/invitations", "groups") => {
                 list(GROUPS, |number| json!(format!("many-{number}")))
             }

@@ -32,8 +32,12 @@ pub async fn for_preview(sides: &BeforeAndAfter, events: &[Event]) -> Vec<String
     let policy = &after.policy;
     let is_kept =
         |user: &UserId| policy.integration_of_user(*user).is_none() && !policy.is_confirmed(*user, after.now);
-    let kept: BTreeSet<UserId> =
-        events.iter().filter_map(|event| gainer(policy, event)).filter(is_kept).collect();
+    let kept: BTreeSet<UserId> = events
+        .iter()
+        .filter_map(|event| gainer(policy, event))
+        .flat_map(|subject| policy.users_of(subject))
+        .filter(is_kept)
+        .collect();
     let loses_trust =
         |user: &UserId| before.policy.is_trusted(*user, before.now) && !policy.is_trusted(*user, after.now);
     let losers: BTreeSet<Subject> = events.iter().filter_map(|event| loser(&before.policy, event)).collect();
@@ -55,12 +59,16 @@ pub async fn for_preview(sides: &BeforeAndAfter, events: &[Event]) -> Vec<String
     warnings
 }
 
-/// A grant to a service has a warning of its own.
-fn gainer(policy: &Policy, event: &Event) -> Option<UserId> {
+/// A grant to a service has a warning of its own. A grant to a group counts if it protects the members, because their
+/// present keepers stay.
+fn gainer(policy: &Policy, event: &Event) -> Option<Subject> {
     match event {
-        Event::GroupMemberAdded(e) => Some(e.user),
+        Event::GroupMemberAdded(e) => Some(Subject::User(e.user)),
         Event::GrantIssued(e) if e.effect == Effect::Allow => match e.subject {
-            Subject::User(user) if !is_service(policy, user) => Some(user),
+            Subject::User(user) if !is_service(policy, user) => Some(e.subject),
+            Subject::Group(_) if !policy.privileged_keys_of(&policy.grant(e.grant)?).is_empty() => {
+                Some(e.subject)
+            }
             _ => None,
         },
         _ => None,
@@ -97,7 +105,7 @@ async fn still_keeps(request: &AuthenticatedRequest, keeper: UserId) -> Option<S
     let keeper = listed(request, &[keeper]).await;
     let accounts = listed(request, &privileged).await;
     Some(format!(
-        "{keeper} may be able to use these privileged accounts until they are handed over: {accounts}"
+        "{keeper} may be able to use these privileged accounts until they are accepted or handed over: {accounts}"
     ))
 }
 

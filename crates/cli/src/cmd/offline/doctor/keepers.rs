@@ -20,7 +20,8 @@ pub(super) fn examine(policy: &Policy) -> Vec<Protection> {
         recommendation(
             unconfirmed.collect(),
             "privileged account",
-            "opened by a user who is not trusted; run `charter user hand-over ID` for each",
+            "opened by a user who is not trusted; run `charter user accept --from NAME` if a former administrator \
+             created them, or else `charter user hand-over ID` for each",
         ),
         recommendation(
             approvers.collect(),
@@ -50,7 +51,9 @@ fn dependent_approvers(policy: &Policy, eligibility: &Eligibility, at: Timestamp
         policy.users_of(eligibility.subject).into_iter().chain(approvers.clone()).collect();
     let is_dependent = |user: &UserId| {
         let counterparts = if approvers.contains(user) { &involved } else { &approvers };
-        policy.untrusted_keepers(*user, at).any(|keeper| counterparts.contains(&keeper))
+        policy
+            .untrusted_keepers(*user, at)
+            .any(|keeper| counterparts.contains(&keeper) && policy.may_be_behind(keeper, *user, at))
     };
     involved.iter().copied().filter(is_dependent).collect()
 }
