@@ -31,7 +31,7 @@ func pageFetcher[Row row](ctx context.Context, c *Client, route string, query ur
 		}
 		read := func(body []byte) bool {
 			fetched = page[Row]{}
-			return json.Unmarshal(body, &fetched) == nil && fetched.isWhole()
+			return json.Unmarshal(body, &fetched) == nil && areWhole(fetched.Items)
 		}
 		err = c.get(ctx, route+"?"+query.Encode(), read)
 		return fetched, err
@@ -54,11 +54,12 @@ func (p *pages[Row]) next() bool {
 	return true
 }
 
-func (p page[Row]) isWhole() bool {
-	for _, item := range p.Items {
+// areWhole reports whether the response had the list, and whether each of its items is whole.
+func areWhole[Row row](items []Row) bool {
+	for _, item := range items {
 		if !item.isWhole() {
 			return false
 		}
 	}
-	return p.Items != nil
+	return items != nil
 }

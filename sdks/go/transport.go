@@ -45,6 +45,10 @@ type call struct {
 	actingFor string
 	// Whether to send `If-Match: *`.
 	overwrites bool
+	// The feed sends no version. After a restore, a version would hide the news that the history was replaced.
+	isFeed bool
+	// How long the server may wait for a change, in addition to the timeout.
+	wait time.Duration
 	// read takes the body of a success, and reports whether it is a whole answer.
 	read func(body []byte) bool
 }
@@ -114,7 +118,7 @@ func (t *transport) header(call call) http.Header {
 }
 
 func (t *transport) attempt(ctx context.Context, call call, header http.Header, body []byte) *Error {
-	ctx, cancel := context.WithTimeout(ctx, t.timeout)
+	ctx, cancel := context.WithTimeout(ctx, t.timeout+call.wait)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, call.method, t.address+call.path, bytes.NewReader(body))
 	if err != nil {
@@ -126,7 +130,7 @@ func (t *transport) attempt(ctx context.Context, call call, header http.Header, 
 	id := hex.EncodeToString(randomBytes(16))
 	request.Header.Set(echo, id)
 	request.Header.Set(requestID, id)
-	if version := t.version.Load(); version > 0 {
+	if version := t.version.Load(); version > 0 && !call.isFeed {
 		request.Header.Set("Policy-Version-Min", strconv.FormatUint(version, 10))
 	}
 	response, err := t.http.Do(request)

@@ -4,10 +4,11 @@ import asyncio
 import inspect
 import json
 import sys
+from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
-from charter_sdk import AccessRequest, AsyncCharter, Charter, CharterError, Filter
+from charter_sdk import AccessRequest, AsyncCharter, Charter, CharterError, FeedPage, Filter
 from charter_sdk.access_requests import RequestAnswer
 
 Client = Charter | AsyncCharter
@@ -54,11 +55,32 @@ def describe_request(request: AccessRequest) -> dict[str, object]:
     }
 
 
+def describe_page(page: FeedPage) -> list[str]:
+    lines = ["reset"] if page.reset else []
+    for change in page.changes:
+        for sign, rows in (("-", change.lost), ("+", change.gained)):
+            lines += [f"{sign}{row.user} {row.type}:{row.object} {change.cause.kind}" for row in rows if row.user]
+    if page.outage:
+        lines.append(page.outage.code)
+    if page.caught_up:
+        lines.append("caught_up")
+    return lines
+
+
+async def follow(client: Client, arguments: dict[str, Any]) -> dict[str, object]:
+    count = arguments.pop("pages")
+    feed = client.feed(**arguments)
+    pages = [next(feed) if isinstance(feed, Iterator) else await anext(feed) for _ in range(count)]
+    return {"lines": [line for page in pages for line in describe_page(page)], "cursor": pages[-1].cursor}
+
+
 async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
     if "acting_for" in arguments:
         client = client.acting_for(arguments.pop("acting_for"))
     if name == "version":
         return client.version
+    if name == "feed":
+        return await follow(client, arguments)
     if "checks" in arguments:
         arguments["checks"] = [(check["permission"], check["object"]) for check in arguments["checks"]]
     if "expires_at" in arguments:

@@ -10,6 +10,8 @@ import {
 } from "./arguments.js";
 import * as customers from "./customers.js";
 import { ConflictError, denied, invalidArgument, NotFoundError } from "./errors.js";
+import type { FeedOptions, FeedPage } from "./feed-types.js";
+import { follow } from "./feed.js";
 import type { Filter } from "./filter.js";
 import {
   type Page,
@@ -129,6 +131,11 @@ export class Charter<Permission extends string = string, Type extends string = s
   ): Promise<Filter> {
     const within = options.within === undefined ? undefined : objectKey("within", options.within);
     return await this.#ask("filter", { user: nonEmpty("user", user), permission, type, within }, readFilter);
+  }
+
+  /** Yields who gains and loses the permission, after the cursor. It waits for more, and reconnects. */
+  feed(permission: Grantable<Permission>, options: FeedOptions<Type | "folder"> = {}): AsyncGenerator<FeedPage, void> {
+    return follow(this.#transport, permission, options);
   }
 
   /** Creates an object in a folder. A user who is acted for owns it, or gets `role` instead. */

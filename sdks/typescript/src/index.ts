@@ -9,6 +9,7 @@ export {
   UnauthenticatedError,
   UnavailableError,
 } from "./errors.js";
+export type * from "./feed-types.js";
 export { Filter, type RowKey } from "./filter.js";
 export { sqlFilter, type SqlOptions } from "./sql.js";
 export type * from "./types.js";

@@ -1,6 +1,7 @@
 // Reads the bodies of responses. What lacks a member, or has one of another type, is no answer.
 
 import { badResponse, type CharterError, errorOfStatus } from "./errors.js";
+import type { FeedCause, FeedChange, FeedPage, FeedRow } from "./feed-types.js";
 import { Filter } from "./filter.js";
 import type {
   CustomerContent,
@@ -78,6 +79,48 @@ export function readFilter(body: unknown): Filter {
     policyVersion: member(body, "policy_version", isInteger),
     validUntil: optionalTime(body, "valid_until"),
   });
+}
+
+export function readFeedPage(body: unknown): FeedPage {
+  return {
+    reset: member(body, "reset", isBoolean),
+    changes: member(body, "changes", listOf(isObject)).map(readFeedChange),
+    cursor: member(body, "cursor", isString),
+    caughtUp: member(body, "caught_up", isBoolean),
+  };
+}
+
+function readFeedChange(change: Json): FeedChange {
+  return {
+    version: member(change, "version", isInteger),
+    at: new Date(member(change, "at", isTime)),
+    cause: readFeedCause(member(change, "cause", isObject)),
+    lost: member(change, "lost", listOf(isObject)).map(readFeedRow),
+    gained: member(change, "gained", listOf(isObject)).map(readFeedRow),
+    continues: member(change, "continues", isBoolean),
+  };
+}
+
+function readFeedCause(cause: Json): FeedCause {
+  return {
+    kind: member(cause, "kind", isString),
+    event: optional(cause, "event", isString),
+    actorId: optional(cause, "actor_id", isString),
+    actor: optional(cause, "actor", isString),
+    reason: optional(cause, "reason", isString),
+    began: optional(cause, "began", listOf(isString)) ?? [],
+    ended: optional(cause, "ended", listOf(isString)) ?? [],
+  };
+}
+
+function readFeedRow(row: Json): FeedRow {
+  return {
+    userId: member(row, "user_id", isString),
+    user: optional(row, "user", isString),
+    objectId: optional(row, "object_id", isString),
+    type: optional(row, "type", isString),
+    object: optional(row, "object", isString),
+  };
 }
 
 export function readResults(body: unknown, count: number): ChangeResult[] {

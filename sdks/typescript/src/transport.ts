@@ -23,6 +23,8 @@ export interface Call<Answer> {
   actingFor?: string | undefined;
   /** Whether to send `If-Match: *`. */
   overwrites?: boolean;
+  /** Only a request of the feed has this: how long the server may wait for a change. */
+  feedWaitSeconds?: number;
   read: (body: unknown) => Answer;
 }
 
@@ -81,8 +83,10 @@ export class Transport {
   }
 
   async #attempt<Answer>(call: Call<Answer>, headers: Headers, body: string | null): Promise<Answer> {
-    if (this.#version > 0) headers.set("Policy-Version-Min", String(this.#version));
-    const { response, json } = await this.#exchange(call.path, { method: call.method, headers, body });
+    // The feed has its cursor instead. After a restore, a version would hide the news that the history was replaced.
+    const sendsVersion = this.#version > 0 && call.feedWaitSeconds === undefined;
+    if (sendsVersion) headers.set("Policy-Version-Min", String(this.#version));
+    const { response, json } = await this.#exchange(call, { method: call.method, headers, body });
     if (!response.ok) throw readProblem(json, response.status, secondsToWait(response));
     if (call.kind === "question" && response.headers.has("Policy-Stale") && !this.#allowStale) {
       throw new UnavailableError({ code: "stale_answer", detail: "the server has lost its database" });
@@ -92,7 +96,7 @@ export class Transport {
     return answer;
   }
 
-  async #exchange(path: string, request: RequestInit): Promise<{ response: Response; json: unknown }> {
+  async #exchange(call: Call<unknown>, request: RequestInit): Promise<{ response: Response; json: unknown }> {
     const id = crypto.randomUUID().replaceAll("-", "");
     const headers = new Headers(request.headers);
     headers.set(ECHO, id);
@@ -100,9 +104,10 @@ export class Transport {
     // A browser's `fetch` refuses to be called as a method of another object.
     const send = this.#fetch;
     const timeout = new AbortController();
-    const timer = setTimeout(() => timeout.abort(), this.#timeoutMs);
+    const timeoutMs = this.#timeoutMs + (call.feedWaitSeconds ?? 0) * 1000;
+    const timer = setTimeout(() => timeout.abort(), timeoutMs);
     try {
-      const response = await send(this.#address + path, {
+      const response = await send(this.#address + call.path, {
         ...request,
         headers,
         redirect: "manual",
@@ -117,7 +122,7 @@ export class Transport {
       return { response, json: await jsonOf(response) };
     } catch (cause) {
       if (cause instanceof CharterError) throw cause;
-      const what = timeout.signal.aborted ? `no response within ${this.#timeoutMs} ms` : "the connection failed";
+      const what = timeout.signal.aborted ? `no response within ${timeoutMs} ms` : "the connection failed";
       throw new UnavailableError({ code: "unreachable", detail: `${this.#address}: ${what}`, cause });
     } finally {
       clearTimeout(timer);

@@ -1,7 +1,7 @@
 // Makes the calls of the shared cases. sdks/cases/README.md has the protocol.
 
 import { createInterface } from "node:readline";
-import { type Access, type Change, Charter, CharterError } from "../src/index.js";
+import { type Access, type Change, Charter, CharterError, type FeedPage } from "../src/index.js";
 import type { AccessRequest, Check, FolderKey, ObjectKey, RequestAnswer, RequestView, Subject } from "../src/index.js";
 
 /** The members of all calls. Each has some of them. */
@@ -39,6 +39,9 @@ interface Call {
   reason: string;
   view?: RequestView;
   version: number;
+  start?: "state" | "now";
+  cursor?: string;
+  pages: number;
 }
 
 const accessOf = ({ role, permissions }: Call) => ({ role, permissions }) as Access;
@@ -85,6 +88,20 @@ function describeRequest(request: AccessRequest): Record<string, unknown> {
   };
 }
 
+function describePage(page: FeedPage): string[] {
+  const lines = page.reset ? ["reset"] : [];
+  for (const change of page.changes) {
+    for (const [sign, rows] of Object.entries({ "-": change.lost, "+": change.gained })) {
+      for (const { user, type = "", object = "" } of rows) {
+        if (user) lines.push(`${sign}${user} ${type}:${object} ${change.cause.kind}`);
+      }
+    }
+  }
+  if (page.outage) lines.push(page.outage.code);
+  if (page.caughtUp) lines.push("caught_up");
+  return lines;
+}
+
 const CALLS: Record<string, (charter: Charter, call: Call) => unknown> = {
   can: (charter, call) => charter.can(call.user, call.permission, call.object),
   require: (charter, call) => charter.require(call.user, call.permission, call.object),
@@ -94,6 +111,14 @@ const CALLS: Record<string, (charter: Charter, call: Call) => unknown> = {
     const { all, top, parents, allow, deny, complete } = filter;
     const selected = call.rows.map((row) => filter.selects(row.id, row.folder));
     return { all, top, parents, allow, deny, complete, selected };
+  },
+  async feed(charter, call) {
+    const pages = [];
+    for await (const page of charter.feed(call.permission, call)) {
+      pages.push(page);
+      if (pages.length === call.pages) break;
+    }
+    return { lines: pages.flatMap(describePage), cursor: pages.at(-1)?.cursor };
   },
   create: (charter, call) => charter.create(call.object, call),
   move: (charter, call) => charter.move(call.object, call.parent),

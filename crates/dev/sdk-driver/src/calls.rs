@@ -3,6 +3,7 @@
 use crate::{
     access_requests::{Asking, Granting, describe, request_ids},
     failure::{Failure, access_of},
+    feed::Following,
 };
 use charter_client::application::{Access, Charter, Error, Filter, List, Timestamp};
 use serde::{Deserialize, de::DeserializeOwned};
@@ -15,6 +16,7 @@ pub(crate) enum Call {
     Require { user: String, permission: String, object: String },
     CanEach { user: String, checks: Vec<Check> },
     Filter(FilterCall),
+    Feed(Following),
     Create { object: String, parent: String, name: Option<String> },
     Move { object: String, parent: String },
     Delete { object: String },
@@ -98,6 +100,7 @@ impl Call {
                     client.filter(&call.user, call.permission, call.object_type, call.within.as_deref());
                 applied_to(&filter.await?, &call.rows)
             }
+            Self::Feed(call) => call.follow(client).await?,
             Self::Create { object, parent, name } => {
                 client.create(&object, &parent, name.as_deref()).await?.into()
             }

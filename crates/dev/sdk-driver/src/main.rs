@@ -4,6 +4,7 @@
 mod access_requests;
 mod calls;
 mod failure;
+mod feed;
 
 use anyhow::Context;
 use calls::Call;

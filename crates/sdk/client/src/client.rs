@@ -259,7 +259,8 @@ impl Client {
     fn prepare(&self, request: Request) -> reqwest::RequestBuilder {
         let url = format!("{}/api/v1{}", self.server, request.path);
         let mut prepared = self.http.request(request.method.clone(), url);
-        prepared = prepared.timeout(request.timeout.unwrap_or(self.timeout));
+        let timeout = request.timeout.unwrap_or(self.timeout);
+        prepared = prepared.timeout(timeout.saturating_add(request.feed_wait.unwrap_or_default()));
         // A password change gives the session a new secret, which the server only returns if this header requests it.
         prepared = prepared.header("Prefer", "return=representation");
         if let Some(secret) = &self.secret {

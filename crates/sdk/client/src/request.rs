@@ -20,13 +20,23 @@ pub struct Request {
     pub(crate) body: Option<Vec<u8>>,
     pub(crate) timeout: Option<Duration>,
     pub(crate) is_change: bool,
+    /// Only a request of the feed has this: how long the server may wait for a change, in addition to the timeout.
+    pub(crate) feed_wait: Option<Duration>,
 }
 
 impl Request {
     /// Begins a request. [`route`] builds a path from names.
     pub fn new(method: Method, path: &str) -> Self {
         let is_change = method != Method::GET;
-        Self { method, path: path.to_owned(), headers: Vec::new(), body: None, timeout: None, is_change }
+        Self {
+            method,
+            path: path.to_owned(),
+            headers: Vec::new(),
+            body: None,
+            timeout: None,
+            is_change,
+            feed_wait: None,
+        }
     }
 
     /// Begins a `POST` request that changes nothing, such as a check. It gets no idempotency key.

@@ -20,7 +20,7 @@ type call struct {
 	User, Permission, Object    string
 	Type, Parent, Name, Subject string
 	Role, Slug, ID, Reason      string
-	Group                       string
+	Group, Start, Cursor        string
 	Heir                        *string
 	Revision                    *uint32
 	View                        charter.RequestView
@@ -30,7 +30,7 @@ type call struct {
 	Checks                      []charter.Check
 	Changes                     []charter.Change
 	Rows                        []struct{ ID, Folder string }
-	Retries                     int
+	Retries, Pages              int
 	Version                     uint64
 
 	TimeoutMs  time.Duration `json:"timeout_ms"`
@@ -120,6 +120,8 @@ func perform(client *charter.Client, c call) (any, error) {
 		return client.CanEach(ctx, c.User, c.Checks)
 	case "filter":
 		return filter(ctx, client, c)
+	case "feed":
+		return follow(ctx, client, c)
 	case "create":
 		return nil, client.Create(ctx, c.Object, charter.NewObject{Parent: c.Parent, Name: c.Name})
 	case "move":

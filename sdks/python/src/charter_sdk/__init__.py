@@ -5,6 +5,7 @@ from .access_requests import AccessRequest
 from .async_client import AsyncCharter
 from .client import Charter
 from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unauthenticated, Unavailable
+from .feed import FeedPage
 from .filter import Filter
 from .items import Change, ChangeResult
 
@@ -18,6 +19,7 @@ __all__ = [
     "Conflict",
     "CustomerContent",
     "Denied",
+    "FeedPage",
     "Filter",
     "Invalid",
     "NotFound",

@@ -31,6 +31,8 @@ class Call(Generic[T]):
     headers: Mapping[str, str] = field(default_factory=dict)
     # A question names its user in the body, and is never sent for the user who is acted for.
     is_question: bool = False
+    # Only a request of the feed has this: how long the server may wait for a change.
+    feed_wait_seconds: int | None = None
 
 
 @dataclass(frozen=True)

@@ -63,6 +63,9 @@ class Session:
         with self._lock.get():
             self.version = max(self.version, version)
 
+    def timeout_of(self, call: Call[T]) -> float:
+        return self.timeout + (call.feed_wait_seconds or 0)
+
     def request(self, call: Call[T], acting_for: str | None) -> httpx.Request:
         request_id = uuid4().hex
         headers = {
@@ -74,7 +77,8 @@ class Session:
             REQUEST_ID: request_id,
             **call.headers,
         }
-        if self.version:
+        # The feed has its cursor instead. After a restore, a version would hide the news that the history was replaced.
+        if self.version and call.feed_wait_seconds is None:
             headers["Policy-Version-Min"] = str(self.version)
         if acting_for is not None and not call.is_question:
             headers["Charter-Acting-For"] = acting_for
@@ -83,7 +87,7 @@ class Session:
             headers["Content-Type"] = "application/json"
             content = json.dumps(call.body, separators=(",", ":"))
         url = f"{self.url.rstrip('/')}/api/v1/{call.path}"
-        extensions = {"timeout": httpx.Timeout(self.timeout).as_dict()}
+        extensions = {"timeout": httpx.Timeout(self.timeout_of(call)).as_dict()}
         return httpx.Request(call.method, url, headers=headers, content=content, extensions=extensions)
 
     def read(self, call: Call[T], response: httpx.Response, content: bytearray) -> T:

@@ -13,9 +13,11 @@ import httpx
 from . import _calls, _customers
 from ._base import BaseClient, Permission
 from ._connections import PerProcess
+from ._feed import FeedPosition, feed_query
 from ._session import Session, append, require_response_to, unreachable
 from .access_requests import AccessRequest, RequestView
-from .errors import Conflict, NotFound, Unavailable
+from .errors import CharterError, Conflict, NotFound, Unavailable
+from .feed import FeedPage, FeedStart
 from .filter import Filter
 from .items import Change, ChangeResult
 
@@ -66,6 +68,26 @@ class Charter(BaseClient[Permission]):
     def filter(self, user: str, permission: Permission, type: str, *, within: str | None = None) -> Filter:
         """Returns the condition for the rows of a type on which the user has the permission."""
         return self._send(_calls.filter(user, permission, type, within))
+
+    def feed(
+        self,
+        permission: Permission,
+        *,
+        type: str | None = None,
+        within: str | None = None,
+        start: FeedStart = "state",
+        cursor: str | None = None,
+    ) -> Iterator[FeedPage]:
+        """Yields who gains and loses the permission, after the cursor. It waits for more, and reconnects."""
+        position = FeedPosition(feed_query(permission, type, within, start), cursor)
+        while True:
+            time.sleep(position.pause_seconds())
+            try:
+                page: FeedPage | None = position.advance(self._send(position.call()))
+            except CharterError as error:
+                page = position.recover(error)
+            if page is not None:
+                yield page
 
     def create(self, object: str, parent: str, *, name: str | None = None, role: str | None = None) -> None:
         """Creates an object in a folder, such as `folder:acme`. A user who is acted for owns it, or gets `role`."""
@@ -266,7 +288,7 @@ class Charter(BaseClient[Permission]):
             time.sleep(pause)
 
     def _attempt(self, call: _calls.Call[T]) -> T:
-        deadline = time.monotonic() + self._session.timeout
+        deadline = time.monotonic() + self._session.timeout_of(call)
         request = self._session.request(call, self._acting_for)
         content = bytearray()
         try:

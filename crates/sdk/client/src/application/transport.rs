@@ -100,7 +100,8 @@ impl Transport {
         fits: &impl Fn(&T) -> bool,
     ) -> Result<T, Error> {
         let version = self.version();
-        if version > 0 {
+        // The feed has its cursor instead. After a restore, a version would hide that the history was replaced.
+        if version > 0 && request.feed_wait.is_none() {
             request = request.header(POLICY_VERSION_MIN, version.to_string());
         }
         let accepts_stale = request.is_change || self.allows_stale;
