@@ -417,7 +417,7 @@ lint-python:
 	MYPYPATH=sdks/python/src python-with-componentize -m mypy --strict --no-error-summary \
 	  --cache-dir $(BUILT)/mypy-compat --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" \
 	  tests/compat/rolling_upgrade
-	python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy \
+	MYPYPATH=sdks/python/src python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy \
 	  --config-file docs/examples/mypy.ini --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" docs/examples
 
 lint-packaging: SOURCES := crates/cli/deploy tests/charts
