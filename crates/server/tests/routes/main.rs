@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
 mod access_feed;
+mod access_ends;
 mod access_requests;
 mod access_reviews;
 mod agents;
