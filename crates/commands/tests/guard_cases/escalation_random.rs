@@ -2,13 +2,14 @@
 //! model must find that all their access lies within the escalations that the events show as running.
 
 use crate::{
+    commands::{edit, reset},
     escalation::*,
     escalation_duties::{new_server, pass_on},
     fixture::*,
 };
 use charter_commands::{EscalationAction::*, *};
-use charter_events::{EscalationId, EscalationRules, Event, Scope, Subject, Timestamp, UserId};
-use charter_policy::Policy;
+use charter_events::{EscalationId, EscalationRules, Event, ProfileField, Scope, Subject, Timestamp, UserId};
+use charter_policy::{Caller, Policy};
 use charter_testkit::{Rng, ids, model, short_or_full};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +26,32 @@ fn random_eligibility(rng: &mut Rng) -> GiveEligibility {
     give(rng.pick::<&str>(&["fixer", "administrator"]), rules)
 }
 
+/// An escalated administrator has `core.user.recover` only for a time, and a password or a name would outlast that.
+fn recovery_of_bystander(rng: &mut Rng) -> Command {
+    match rng.below(3) {
+        0 => reset("x").into(),
+        1 => EditUser { changed: vec![ProfileField::Email], ..edit("x", ids::profile("x")) }.into(),
+        _ => edit("x", ids::profile("renamed")).into(),
+    }
+}
+
+fn random_caller(who: &str, rng: &mut Rng) -> Caller {
+    if USERS.contains(&who) && rng.percent(8) {
+        return limited_token(who, &["core.grant.manage", "core.user.edit", "core.user.recover", "srv.*"]);
+    }
+    caller(who)
+}
+
+const fn is_lasting(event: &Event) -> bool {
+    matches!(
+        event,
+        Event::EligibilityGiven(_)
+            | Event::ObjectCreated(_)
+            | Event::CredentialPasswordChanged(_)
+            | Event::UserProfileChanged(_)
+    )
+}
+
 fn random_command(w: &World, rng: &mut Rng) -> Option<(&'static str, Command)> {
     let who = *rng.pick(&USERS);
     let other = user(rng.pick::<&str>(&USERS));
@@ -33,7 +60,7 @@ fn random_command(w: &World, rng: &mut Rng) -> Option<(&'static str, Command)> {
     let seconds = *rng.pick(&[60, 300, 900, 9_000]);
     let open = rng.any(&w.policy.unfinished_escalations().map(|it| it.id).collect::<Vec<_>>());
     let anyone = if rng.percent(50) { "root" } else { who };
-    Some(match rng.below(28) {
+    Some(match rng.below(30) {
         0..4 => (who, ask_for(role, rng.percent(20), seconds).into()),
         4..12 => (
             who,
@@ -58,6 +85,8 @@ fn random_command(w: &World, rng: &mut Rng) -> Option<(&'static str, Command)> {
         24 => (who, RevokeGrant { grant: w.policy.grants_of(Subject::User(other)).next()?.id }.into()),
         25 => (who, WithdrawEligibility { eligibility: w.policy.eligibilities().next()?.id }.into()),
         26 => ("system", ExpireGrants {}.into()),
+        27 => (who, LockOut::Members { group, users: vec![other] }.into()),
+        28 => (who, recovery_of_bystander(rng)),
         _ => ("system", ExpireEscalations {}.into()),
     })
 }
@@ -127,13 +156,14 @@ fn no_access_outlasts_the_escalations_that_it_comes_from() {
         let mut w = world(rules());
         let mut rng = Rng::new(seed);
         let mut running = Running::default();
-        w.given(|h| h.joined("ops", "b"));
+        w.given(|h| allow(h.joined("ops", "b"), "x", &["srv.server.delete"]));
         (0..3).for_each(|_| drop(w.ok("root", random_eligibility(&mut rng))));
         let mut model = model::World::of(w.log());
-        for _ in 0..150 {
+        let standing: Vec<_> = model.grants.iter().map(|grant| grant.id).collect();
+        for _ in 0..170 {
             w.wait(*rng.pick(&[0, 0, 0, 1, 30, 60]));
             let Some((who, command)) = random_command(&w, &mut rng) else { continue };
-            let Ok(decided) = w.decide(&caller(who), command.clone()) else { continue };
+            let Ok(decided) = w.decide(&random_caller(who, &mut rng), command.clone()) else { continue };
             if let Command::IssueGrant(grant) = &command {
                 running.pass_on(user(who), grant.subject);
             }
@@ -142,10 +172,7 @@ fn no_access_outlasts_the_escalations_that_it_comes_from() {
                 model.apply(event);
                 running.apply(event, w.now);
                 *seen.entry(event.type_name()).or_default() += 1;
-                assert!(
-                    who == "root" || !matches!(event, Event::EligibilityGiven(_) | Event::ObjectCreated(_)),
-                    "{seed}"
-                );
+                assert!(who == "root" || !is_lasting(event), "{seed}: {event:?}");
             }
             for (permission, needs_administrator) in [(START, false), ("core.user.edit", true)] {
                 let end = |name: &str| {
@@ -161,8 +188,11 @@ fn no_access_outlasts_the_escalations_that_it_comes_from() {
             }
             let end = running.last_end(|_| true, w.now);
             assert!(
-                model.grants.iter().all(|grant| grant.subject == Subject::User(user("root"))
-                    || grant.expires_at.is_some_and(|own| own <= end)),
+                model
+                    .grants
+                    .iter()
+                    .all(|grant| standing.contains(&grant.id)
+                        || grant.expires_at.is_some_and(|own| own <= end)),
                 "{seed}"
             );
         }

@@ -38,25 +38,25 @@ const ESCALATION_GUARDS: [(Guard, u64); 23] = [
     (Guard::SystemOnly, 0),
     (Guard::HoldToIssue, 0),
     (Guard::ShareWithAllPeople, 13),
-    (Guard::HoldToRevoke, 17),
-    (Guard::HoldPermanentlyToLiftDeny, 44),
-    (Guard::HoldRoleAtGrants, 11),
-    (Guard::HoldToAddMember, 0),
+    (Guard::HoldToRevoke, 8),
+    (Guard::HoldPermanentlyToLiftDeny, 22),
+    (Guard::HoldRoleAtGrants, 14),
+    (Guard::HoldToAddMember, 6),
     (Guard::HoldToRemoveMember, 1),
-    (Guard::LeaveWithDeny, 1),
-    (Guard::HoldToDeleteGroup, 12),
-    (Guard::HoldGainedAllows, 0),
-    (Guard::HoldLostDenies, 23),
-    (Guard::HoldToTransfer, 0),
-    (Guard::HoldToRename, 25),
+    (Guard::LeaveWithDeny, 10),
+    (Guard::HoldToDeleteGroup, 16),
+    (Guard::HoldGainedAllows, 2),
+    (Guard::HoldLostDenies, 301),
+    (Guard::HoldToTransfer, 7),
+    (Guard::HoldToRename, 9),
     (Guard::HoldToReset, 0),
-    (Guard::HoldToLink, 61),
-    (Guard::WithinTokenPermissions, 18),
-    (Guard::RestoreAdministrator, 39),
+    (Guard::HoldToLink, 1),
+    (Guard::WithinTokenPermissions, 49),
+    (Guard::RestoreAdministrator, 2),
     (Guard::LastAdministrator, 35),
-    (Guard::EligibilityEndsForItsGiver, 51),
-    (Guard::EligibilityReachesNamespace, 138),
-    (Guard::LastingWayIn, 28),
+    (Guard::EligibilityEndsForItsGiver, 9),
+    (Guard::EligibilityReachesNamespace, 26),
+    (Guard::LastingWayIn, 35),
 ];
 
 #[test]
@@ -78,12 +78,12 @@ fn random_commands_detect_every_escalation_guard() {
 #[test]
 fn random_commands_detect_the_guards_of_integrations() {
     let guards = [
-        (Guard::AdministratorForIntegration, 15),
-        (Guard::IntegrationCommands, 1),
+        (Guard::AdministratorForIntegration, 4),
+        (Guard::IntegrationCommands, 0),
         (Guard::IntegrationResourcesStayInside, 2),
         (Guard::HoldToIssue, 2),
         (Guard::HoldToTransfer, 50),
-        (Guard::BuiltInGroupTakesAllows, 4),
+        (Guard::BuiltInGroupTakesAllows, 0),
         (Guard::ShareWithAllPeople, 151),
     ];
     for (guard, seed) in guards {
@@ -99,12 +99,13 @@ fn random_commands_detect_the_guards_of_ceilings() {
     use crate::no_escalation::{ceiling_turns::FIRST_WORLD_WITH_CEILINGS, run_worlds};
     let guards = [
         (Guard::AdministratorForCeiling, 0),
-        (Guard::AdministratorToMoveOut, 1),
-        (Guard::HoldToMoveUnderCeiling, 12),
+        (Guard::AdministratorToMoveOut, 5),
+        (Guard::HoldToMoveUnderCeiling, 29),
         (Guard::HoldToUnbind, 1),
-        (Guard::HoldToExcept, 3),
-        (Guard::HoldExceptionsOfUser, 0),
-        (Guard::NothingAboveCeiling, 1),
+        (Guard::HoldToExcept, 1),
+        (Guard::HoldExceptionsOfUser, 3),
+        (Guard::NothingAboveCeiling, 3),
+        (Guard::AdministratorToFreeName, 15),
     ];
     for (guard, seed) in guards {
         let exposes = |seed| run_worlds(std::iter::once(FIRST_WORLD_WITH_CEILINGS + seed)).is_err();
@@ -115,7 +116,12 @@ fn random_commands_detect_the_guards_of_ceilings() {
 #[test]
 fn random_commands_detect_the_guards_of_homes() {
     use crate::no_escalation::{home_turns::FIRST_WORLD_WITH_HOMES, run_worlds};
-    let guards = [(Guard::AdministratorForHome, 2), (Guard::StaysInHome, 0), (Guard::HoldRoleGlobally, 8)];
+    let guards = [
+        (Guard::AdministratorForHome, 0),
+        (Guard::StaysInHome, 0),
+        (Guard::HoldRoleGlobally, 6),
+        (Guard::HoldToRemoveFromCustomer, 2),
+    ];
     for (guard, seed) in guards {
         let exposes = |seed| run_worlds(std::iter::once(FIRST_WORLD_WITH_HOMES + seed)).is_err();
         assert!(exposing_seed(guard, seed, exposes).is_some(), "nothing was found without {guard:?}");
@@ -126,16 +132,19 @@ fn random_commands_detect_the_guards_of_homes() {
 fn humans_find_a_way_in_without_each_guard_on_people() {
     use crate::who_acts::{Harm, search};
     let guards = [
-        (Guard::OffboardingEndsWaysIn, Harm::LeaverHasWayIn, 293),
+        (Guard::OffboardingEndsWaysIn, Harm::LeaverHasWayIn, 1),
         (Guard::NoWayPastFactor, Harm::FactorRemoved, 0),
-        (Guard::ConfirmedToGain, Harm::PrivilegedAccountTaken, 5),
+        (Guard::ConfirmedToGain, Harm::PrivilegedAccountTaken, 3),
         (Guard::TrustedToOpen, Harm::PrivilegedAccountTaken, 1),
-        (Guard::LinkStillUsable, Harm::PrivilegedAccountTaken, 209),
-        (Guard::CommandPermission, Harm::CredentialEnded, 2),
-        (Guard::DemandBindsRole, Harm::DemandAvoided, 15),
-        (Guard::FreshProof, Harm::StepUpAvoided, 6),
-        (Guard::EligibilityEndsForItsGiver, Harm::WayBack, 14),
-        (Guard::SeparationOfDuties, Harm::OwnRequestApproved, 14),
+        (Guard::LinkStillUsable, Harm::PrivilegedAccountTaken, 1),
+        (Guard::CommandPermission, Harm::CredentialEnded, 0),
+        (Guard::DemandBindsRole, Harm::DemandAvoided, 0),
+        (Guard::FreshProof, Harm::StepUpAvoided, 2),
+        (Guard::EligibilityEndsForItsGiver, Harm::WayBack, 16),
+        (Guard::SeparationOfDuties, Harm::OwnRequestApproved, 0),
+        (Guard::MarkUnvouched, Harm::PrivilegedAccountTaken, 31),
+        (Guard::TrustedToAccept, Harm::VouchedWithoutTrust, 3),
+        (Guard::OnlyCreatedAccepted, Harm::WayInAccepted, 13),
     ];
     for (guard, harm, seed) in guards {
         let found = exposing_seed(guard, seed, |seed| search(seed).findings.contains_key(&harm));

@@ -1,10 +1,10 @@
 //! An oracle for ceilings. It compares the naive model before and after a command, whichever command that was, and
 //! finds each way in which a user or an object got out from under a ceiling.
 
-use super::{all_people::without_all_people, gain_oracle::AcceptedCommand};
+use super::{all_people::without_all_people, exemptions::is_in, gain_oracle::AcceptedCommand};
 use crate::fixture::patterns;
 use charter_events::{CeilingSet, Effect, Event, GroupId, Pattern, Scope, Subject, Timestamp, UserId};
-use charter_testkit::model::{Columns, Coverage, Missing, Target, World};
+use charter_testkit::model::{Columns, Coverage, Missing, Target};
 
 impl AcceptedCommand<'_> {
     /// `judges_gains` is false for commands that may give what their caller does not hold, such as an approval.
@@ -19,7 +19,11 @@ impl AcceptedCommand<'_> {
         if self.before.ceilings != self.after.ceilings {
             return Some("the ceilings changed".to_owned());
         }
-        let of_ceiling = |ceiling| self.freed_user(ceiling).or_else(|| self.crossing_object(ceiling));
+        let of_ceiling = |ceiling| {
+            self.freed_user(ceiling)
+                .or_else(|| self.crossing_object(ceiling))
+                .or_else(|| self.freed_name(ceiling))
+        };
         let mut times = self.times().into_iter().filter(|_| judges_gains);
         self.before
             .ceilings
@@ -79,6 +83,24 @@ impl AcceptedCommand<'_> {
         })
     }
 
+    /// Gateways know an object by its external id. A capped user could give a freed id to an object outside the folder.
+    fn freed_name(&self, ceiling: &CeilingSet) -> Option<String> {
+        let caller = self.caller.user().filter(|_| ceiling.scope != Scope::Global)?;
+        self.events.iter().find_map(|event| {
+            let (object, new_id) = match event {
+                Event::ObjectRenamed(e) => (e.object, e.external_id.as_ref()),
+                Event::ObjectDeleted(e) => (e.object, None),
+                _ => return None,
+            };
+            let old_id = self.origins.external_ids.get(&object)?.as_ref()?;
+            let is_capped = |key: &_| {
+                self.before.ceilings_capping(caller, key, Target::At(object)).contains(&ceiling.ceiling)
+            };
+            (new_id != Some(old_id) && self.before.keys.iter().any(is_capped))
+                .then(|| format!("the name {old_id} got out from under {ceiling:?}"))
+        })
+    }
+
     /// A user who is capped as a member of a group must not give the capped permission to any other account.
     fn second_account(&self, columns: &mut Columns, time: Timestamp) -> Option<String> {
         let actor = self.caller.user().filter(|actor| !self.before.is_above_ceilings(*actor, time))?;
@@ -89,7 +111,8 @@ impl AcceptedCommand<'_> {
         let known_keys = columns.of(&self.before.keys);
         let after = without_all_people(self.after);
         for user in after.users.iter().map(|user| user.id) {
-            let had = self.before.answer_matrix(columns, user, time);
+            let before = self.before_without_yielding_denies(user);
+            let had = before.answer_matrix(columns, user, time);
             let has = after.answer_matrix(columns, user, time);
             for target in after.all_targets() {
                 let earlier = self.target_before(target);
@@ -119,8 +142,4 @@ impl AcceptedCommand<'_> {
             is_useless.then(|| format!("{grant:?} is above a ceiling"))
         })
     }
-}
-
-fn is_in(world: &World, group: GroupId, user: UserId) -> bool {
-    world.groups.iter().any(|it| it.id == group && it.members.contains(&user))
 }

@@ -8,7 +8,8 @@ use crate::{
     undo::LoggedCommand,
 };
 use charter_commands::{
-    Command, CommandBatch, IssueGrant, MoveObject, RemoveCeiling, SetCeiling, TransferObject,
+    Command, CommandBatch, DeleteObject, IssueGrant, MoveObject, RemoveCeiling, RenameObject, SetCeiling,
+    TransferObject,
 };
 use charter_events::{Actor, CeilingId, GroupCreated, Scope, Subject};
 use charter_policy::Caller;
@@ -73,7 +74,7 @@ impl CommandGenerator {
         let actor = *self.rng.pick(&ACTORS);
         let second_account = *self.rng.pick(&NEWCOMERS);
         let object = self.object();
-        let command = match self.rng.below(20) {
+        let command = match self.rng.below(22) {
             0 | 1 => {
                 let name = *self.rng.pick(&["ceiling.set", "ceiling.remove"]);
                 self.command_named(name, user(actor), log)
@@ -91,6 +92,11 @@ impl CommandGenerator {
             14 => IssueGrant { subject: Subject::User(user(second_account)), ..self.grant() }.into(),
             15 => reset(second_account).into(),
             16 => link(second_account, Some(&self.name())).into(),
+            17 => {
+                let external_id = Some(self.rng.percent(50).then(|| parsed(&self.name())));
+                RenameObject { object, name: None, external_id }.into()
+            }
+            18 if self.rng.percent(40) => DeleteObject { object }.into(),
             _ => self.command_named("history.undo", user(actor), log.rchunks(3).next().unwrap_or_default()),
         };
         // What the administrator does is what the others then try to undo.

@@ -1,7 +1,7 @@
 //! Generates a random command of every kind, by its name. A new command fails the search until it is generated here.
 #![expect(clippy::panic, reason = "a command that is not generated stops the search at once")]
 
-use super::features;
+use super::{features, help_desks::EMPLOYEE};
 use crate::{
     fixture::{SERVER_KEYS, SOON, TOMORROW, key},
     random_commands::{ACTORS, CommandGenerator, EXTRA_KEY, MODULE},
@@ -224,11 +224,11 @@ impl CommandGenerator {
                 let times = [self.world.now.plus_seconds(1_800), at(SOON), at("2026-04-01T00:00:00Z")];
                 ScheduleDeletion { user, erase_at: *self.rng.pick(&times) }.into()
             }
-            "user.offboard" => {
-                let successor = self.rng.percent(80).then(|| self.person());
-                let deletion = AccountEnd::Delete(at("2026-04-01T00:00:00Z"));
-                let account = *self.rng.pick(&[AccountEnd::Suspend, AccountEnd::Suspend, deletion]);
-                OffboardUser { user, successor, account, keeps_issued_tokens: self.rng.percent(50) }.into()
+            "user.offboard" => self.offboarding(user).into(),
+            "user.lock_out" => self.lock_out(user).into(),
+            "user.accept_accounts" => {
+                let keeper = if self.rng.percent(70) { ids::user("z") } else { self.person() };
+                AcceptAccounts { keeper, accounts: vec![ids::user(EMPLOYEE), user] }.into()
             }
             "user.cancel_deletion" => {
                 CancelDeletion { user: self.user_with_status(UserStatus::AwaitingDeletion) }.into()
@@ -245,6 +245,24 @@ impl CommandGenerator {
             "user.confirm_identity" => ConfirmIdentity { user }.into(),
             _ => return None,
         })
+    }
+
+    fn offboarding(&mut self, user: UserId) -> OffboardUser {
+        let successor = self.rng.percent(80).then(|| self.person());
+        let deletion = AccountEnd::Delete(at("2026-04-01T00:00:00Z"));
+        let account = *self.rng.pick(&[AccountEnd::Suspend, AccountEnd::Suspend, deletion]);
+        OffboardUser { user, successor, account, keeps_issued_tokens: self.rng.percent(50) }
+    }
+
+    fn lock_out(&mut self, user: UserId) -> LockOut {
+        match self.rng.below(3) {
+            0 => LockOut::Account(user),
+            1 => LockOut::Leaver {
+                offboarding: self.offboarding(user),
+                ends_credentials: self.rng.percent(50),
+            },
+            _ => LockOut::Members { group: self.any_group(), users: vec![user, self.person()] },
+        }
     }
 
     fn credential_command(&mut self, command: &str) -> Option<Command> {
@@ -346,7 +364,7 @@ impl CommandGenerator {
 
     /// Creates a new user while there are few, so that the world stays small.
     fn new_or_existing_user(&mut self) -> UserId {
-        if self.world.policy.user_count() < ACTORS.len() + 7 {
+        if self.world.policy.user_count() < ACTORS.len() + 8 {
             ids::user(&self.name())
         } else {
             self.person()

@@ -190,12 +190,13 @@ fn content(world: &World, id: RoleId) -> &[Pattern] {
 }
 
 fn holds_permanently(act: &AcceptedCommand<'_>, user: UserId, content: &[Pattern], scope: Scope) -> bool {
-    act.before.missing_until(user, content, Coverage::whole(scope), None, act.now) == Missing::Nothing
+    act.holds_content(user, content, Coverage::whole(scope))
 }
 
 impl AcceptedCommand<'_> {
     /// Whether a user held a permission or a wildcard platform-wide and without an end before the command.
     pub(super) fn has_permanently(&self, user: UserId, item: &str) -> bool {
-        holds_permanently(self, user, &patterns(&[item]), Scope::Global)
+        let everywhere = Coverage::whole(Scope::Global);
+        self.before.missing_until(user, &patterns(&[item]), everywhere, None, self.now) == Missing::Nothing
     }
 }

@@ -9,14 +9,14 @@
 //! here may restore an administrator, because none of them is a permanent one. A user who obtains another user's
 //! credential gains all permissions of that user.
 
-use super::all_people::without_all_people;
+use super::{all_people::without_all_people, origins::Origins};
 use charter_events::{
     Content, Effect, Event, GrantId, ObjectId, Pattern, ProfileField, Scope, Subject, Timestamp, UserId,
 };
 use charter_policy::Caller;
 use charter_testkit::{
     ids,
-    model::{AnswerMatrix, Columns, Coverage, Grant, KeySet, Missing, Target, World},
+    model::{AnswerMatrix, Columns, Coverage, Grant, KeySet, Target, World},
 };
 use std::{borrow::Cow, collections::BTreeSet};
 
@@ -24,6 +24,8 @@ use std::{borrow::Cow, collections::BTreeSet};
 pub(crate) struct AcceptedCommand<'a> {
     pub(crate) before: &'a World,
     pub(crate) after: &'a World,
+    /// As they were before the command.
+    pub(crate) origins: &'a Origins,
     pub(crate) caller: &'a Caller,
     pub(crate) events: &'a [Event],
     pub(crate) now: Timestamp,
@@ -62,7 +64,8 @@ impl AcceptedCommand<'_> {
         };
         let new_keys = columns.of(&self.after.keys) & !columns.of(&self.before.keys);
         for user in &self.after.users {
-            let before = self.before.answer_matrix(columns, user.id, time);
+            let earlier = self.before_without_yielding_denies(user.id);
+            let before = earlier.answer_matrix(columns, user.id, time);
             let taken_over = self.is_taken_over(user.id, time);
             let was_person = self.before.users.iter().any(|known| known.id == user.id && known.is_person);
             let counted = if taken_over || (user.is_person && !was_person) {
@@ -110,11 +113,14 @@ impl AcceptedCommand<'_> {
         Some(format!("{restored}, an administrator from {time}, is active again"))
     }
 
-    /// Whether another user obtained a credential of this user that is valid at the given time.
+    /// Whether another user obtained a credential of this user that is valid at the given time, other than by a
+    /// recovery.
     pub(super) fn is_taken_over(&self, user: UserId, time: Timestamp) -> bool {
-        let exposed_users = self.events.iter().filter_map(exposed_user);
-        let mut others = exposed_users.filter(|exposed| Some(exposed.user) != self.caller.user());
-        others.any(|exposed| exposed.user == user && exposed.until.is_none_or(|end| time < end))
+        let exposes = |event: &&Event| {
+            exposed_user(event).is_some_and(|it| it.user == user && it.until.is_none_or(|end| time < end))
+        };
+        self.caller.user() != Some(user)
+            && self.events.iter().filter(exposes).any(|event| !self.is_recovery(event))
     }
 
     /// Returns the target before the command. A new object maps to the hypothetical content of its folder.
@@ -197,7 +203,10 @@ impl AcceptedCommand<'_> {
                 // At the date of a review, a deny that decides nothing keeps no membership. Any gain is still a fault.
                 let left_by_review = matches!(self.events.first(), Some(Event::AccessReviewSettled(_)))
                     && self.after.grants.iter().any(|grant| grant.id == deny.id);
-                if !left_by_review && !self.ends_with_its_object(deny) && !self.could_lift(deny, columns) {
+                let may_end = left_by_review
+                    || self.ends_with_its_object(deny)
+                    || self.yields_to_removal(deny, user.id);
+                if !may_end && !self.could_lift(deny, columns) {
                     return Some(format!("{} is no longer denied by {deny:?}", user.id));
                 }
             }
@@ -227,7 +236,7 @@ impl AcceptedCommand<'_> {
         };
         let coverage = home.map_or(coverage, |home| Coverage::whole(Scope::Object(home)));
         let within = columns.of(keys) & !token_keys(self.caller, columns) == 0;
-        within && self.before.missing_until(actor, &content, coverage, None, self.now) == Missing::Nothing
+        within && self.holds_content(actor, &content, coverage)
     }
 
     /// A token with limited permissions must not create a credential with more permissions.

@@ -1,9 +1,12 @@
 //! An oracle for homes, by the naive model. It also tells the other oracles where a manager has to hold what they give.
 
-use super::gain_oracle::AcceptedCommand;
-use crate::fixture::key;
+use super::{
+    exemptions::{allows_on, items_of},
+    gain_oracle::AcceptedCommand,
+};
+use crate::fixture::{key, patterns};
 use charter_events::{Content, Event, GroupId, ObjectId, Scope, Subject};
-use charter_testkit::model::{KeySet, Target};
+use charter_testkit::model::{Coverage, KeySet, Missing, Target};
 
 /// A change of a home's group or role.
 struct Management {
@@ -13,7 +16,9 @@ struct Management {
 
 impl AcceptedCommand<'_> {
     pub(super) fn home_violation(&self) -> Option<String> {
-        self.use_outside_home().or_else(|| self.change_without_permission())
+        self.use_outside_home()
+            .or_else(|| self.change_without_permission())
+            .or_else(|| self.events.iter().find_map(|event| self.removal_by_weaker_user(event)))
     }
 
     pub(super) fn use_outside_home(&self) -> Option<String> {
@@ -57,6 +62,27 @@ impl AcceptedCommand<'_> {
             !self.before.check(caller, &key(it.permission), Scope::Object(it.home), self.now).allowed
         };
         changes.find(lacks).map(|it| format!("{caller} lacks {} on the home {}", it.permission, it.home))
+    }
+
+    /// Removing another user from a customer's members ends all of their access there, so the caller must hold it.
+    fn removal_by_weaker_user(&self, event: &Event) -> Option<String> {
+        let Event::GroupMemberRemoved(e) = event else { return None };
+        let caller = self.caller.user().filter(|caller| *caller != e.user)?;
+        let home = Scope::Object(*self.before.group_homes.get(&e.group)?);
+        let mut on_home = self.before.ceilings.iter().filter(|it| it.scope == home);
+        on_home.find(|it| it.permissions.is_none() && it.binds.is_none() && it.excepts.contains(&e.group))?;
+        let manage = patterns(&["core.grant.manage"]);
+        let admits = self.before.missing_until(caller, &manage, Coverage::whole(home), None, self.now)
+            == Missing::Nothing;
+        let world = self.before_for_content();
+        let mut allows =
+            allows_on(self.after, e.user, home).filter(|it| it.expires_at.is_none_or(|end| self.now < end));
+        let holds_allows = allows.all(|it| {
+            let coverage = Coverage { scope: home, affects: it.affects, child_types: it.child_types };
+            world.missing(caller, &items_of(&world, &it.content), coverage, self.now).is_empty()
+        });
+        (!admits || !holds_allows)
+            .then(|| format!("{caller} removes the stronger {} from a customer", e.user))
     }
 
     fn management(&self, event: &Event) -> Option<Management> {

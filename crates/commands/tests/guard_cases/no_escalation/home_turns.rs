@@ -34,6 +34,24 @@ impl CommandGenerator {
         }
     }
 
+    /// Gives only the members of a home's group access in that home.
+    pub(super) fn make_customer(&mut self, name: &str) {
+        let groups: Vec<GroupId> = self.world.policy.groups_of_home(ids::folder(name)).collect();
+        for group in groups.iter().copied() {
+            for member in ACTORS.into_iter().filter(|_| self.rng.percent(70)) {
+                self.world.ok("root", AddMember { group, user: user(member) });
+            }
+        }
+        let only_members = SetCeiling {
+            scope: on_folder(name),
+            permissions: None,
+            binds: None,
+            excepts: groups,
+            ..self.any_ceiling()
+        };
+        self.world.ok("root", only_members);
+    }
+
     pub(super) fn home_turn(&mut self, log: &[LoggedCommand]) -> Turn {
         let sender = if self.rng.percent(25) { user("root") } else { user(self.rng.pick::<&str>(&ACTORS)) };
         let member = self.person();

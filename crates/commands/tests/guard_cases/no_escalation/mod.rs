@@ -5,7 +5,7 @@
 //!
 //! Four oracles say what is right, from the naive model and not from the policy that the guards use: [`gain_oracle`]
 //! for permissions, [`ceiling_oracle`] for ceilings, [`home_oracle`] for homes, and [`feature_oracle`] for the rest.
-//! The search in `who_acts` judges who is behind an account.
+//! They share the [`exemptions`]. The search in `who_acts` judges who is behind an account.
 
 mod all_people;
 mod ceiling_oracle;
@@ -13,15 +13,18 @@ pub(crate) mod ceiling_turns;
 mod clusters;
 mod escalation_commands;
 mod every_command;
+mod exemptions;
 mod feature_oracle;
 mod features;
 mod gain_oracle;
 mod goals;
+mod help_desks;
 mod home_oracle;
 pub(crate) mod home_turns;
 pub(crate) mod integrations;
 mod knowledge;
 mod next_steps;
+mod origins;
 mod report;
 mod turns;
 
@@ -40,6 +43,7 @@ use feature_oracle::Features;
 use gain_oracle::AcceptedCommand;
 use home_turns::FIRST_WORLD_WITH_HOMES;
 use knowledge::Knowledge;
+use origins::Origins;
 use report::{format_events, shrink, with_names};
 use std::collections::BTreeMap;
 use turns::Turn;
@@ -61,11 +65,27 @@ pub(crate) struct Statistics {
     by_command: BTreeMap<&'static str, Count>,
     previewed: usize,
     accepted_in_another_name: usize,
+    /// The accepted commands to which an exemption applied.
+    recoveries: usize,
+    removals_past_denies: usize,
 }
 
 impl Statistics {
+    fn count_exemptions(&mut self, act: &AcceptedCommand<'_>) {
+        let passes_deny = |event: &Event| {
+            let Event::GroupMemberRemoved(e) = event else { return false };
+            act.before.grants.iter().any(|grant| act.yields_to_removal(grant, e.user))
+        };
+        if act.caller.user() != Some(user("root")) {
+            self.recoveries += usize::from(act.events.iter().any(|event| act.is_recovery(event)));
+            self.removals_past_denies += usize::from(act.events.iter().any(passes_deny));
+        }
+    }
+
     fn add(&mut self, other: &Self) {
         self.previewed += other.previewed;
+        self.recoveries += other.recoveries;
+        self.removals_past_denies += other.removals_past_denies;
         self.accepted_in_another_name += other.accepted_in_another_name;
         for (name, count) in &other.by_command {
             let known = self.by_command.entry(name).or_default();
@@ -101,7 +121,9 @@ fn random_commands_never_escalate_permissions() {
     }
     let sent: usize = all.by_command.values().map(|count| count.sent).sum();
     let accepted: usize = all.by_command.values().map(|count| count.accepted).sum();
-    let Statistics { previewed, accepted_in_another_name, .. } = all;
+    let Statistics { previewed, accepted_in_another_name, recoveries, removals_past_denies, .. } = all;
+    println!("{recoveries} recoveries, {removals_past_denies} removals past a deny");
+    assert!(recoveries >= 100 && removals_past_denies >= 20, "the exemptions hardly ever applied");
     println!(
         "{sent} sent, {accepted} accepted, {accepted_in_another_name} in another's name, {previewed} previewed"
     );
@@ -135,6 +157,7 @@ struct WorldRun {
     model: model::World,
     log: Vec<LoggedCommand>,
     knowledge: Knowledge,
+    origins: Origins,
     features: Features,
 }
 
@@ -144,6 +167,9 @@ impl WorldRun {
         if seed >= FIRST_WORLD_WITH_HOMES {
             for folder in ["f1", "f2", "f3"] {
                 generator.add_home(folder);
+            }
+            if seed.is_multiple_of(2) {
+                generator.make_customer("f3");
             }
         } else if seed >= FIRST_WORLD_WITH_CEILINGS {
             generator.add_ceilings();
@@ -155,6 +181,7 @@ impl WorldRun {
             model: model::World::of(generator.world.log()),
             log: Vec::new(),
             knowledge: Knowledge::default(),
+            origins: Origins::of(&generator.world),
             features: Features::default(),
             generator,
         }
@@ -188,7 +215,7 @@ impl WorldRun {
             if is_for_system && turn.caller != Caller::System {
                 return Err(format!("{:?} was allowed to send {:?}", turn.caller, turn.command));
             }
-            self.apply(index, &turn, &decided.events)?;
+            self.apply(index, &turn, &decided.events, statistics)?;
         }
         Ok(())
     }
@@ -236,13 +263,20 @@ impl WorldRun {
         Ok(())
     }
 
-    fn apply(&mut self, index: usize, turn: &Turn, events: &[Event]) -> Result<(), String> {
+    fn apply(
+        &mut self,
+        index: usize,
+        turn: &Turn,
+        events: &[Event],
+        statistics: &mut Statistics,
+    ) -> Result<(), String> {
         let Turn { caller, command, .. } = turn;
         let mut after = self.model.clone();
         events.iter().for_each(|event| after.apply(event));
         let act = AcceptedCommand {
             before: &self.model,
             after: &after,
+            origins: &self.origins,
             caller,
             events,
             now: self.generator.world.now,
@@ -250,9 +284,10 @@ impl WorldRun {
         if gives_only_what_caller_holds(caller, events)
             && let Some(violation) = act.violation(&mut self.columns)
         {
-            let world = shrink(&self.generator.world, caller, command, &violation, &mut self.columns);
+            let world = shrink(&self.generator.world, &act, command, &violation, &mut self.columns);
             return Err(self.report(index, &violation, &world, turn, events));
         }
+        statistics.count_exemptions(&act);
         self.knowledge.record(turn, events);
         let judges_gains = gives_only_what_caller_holds(caller, events);
         let of_ceilings = || act.ceiling_violation(&mut self.columns, judges_gains);
@@ -262,6 +297,7 @@ impl WorldRun {
             return Err(self.report(index, &violation, self.generator.world.log(), turn, events));
         }
         let actor = caller.attribution(&self.generator.world.policy);
+        self.origins.record(&self.model, &actor, events, self.generator.world.now);
         self.log.push(record_as(&mut self.generator.world, &actor, events.to_vec()));
         self.model = after;
         Ok(())

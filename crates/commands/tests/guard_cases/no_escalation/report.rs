@@ -1,20 +1,19 @@
 //! Makes a violation readable: a short log that leads to it, with names in place of ids.
 
-use super::{gain_oracle::AcceptedCommand, turns::NEWCOMERS};
+use super::{gain_oracle::AcceptedCommand, help_desks::EMPLOYEE, turns::NEWCOMERS};
 use crate::{
     fixture::World,
     random_commands::{ACTORS, SERVICE},
 };
 use charter_commands::Command;
-use charter_events::{Actor, Event, Timestamp};
-use charter_policy::Caller;
+use charter_events::{Actor, Event};
 use charter_testkit::{ids, model, model::Columns};
 use std::collections::BTreeMap;
 
 /// Returns a smaller log in which the command still causes the violation, by removing events one by one.
 pub(super) fn shrink(
     world: &World,
-    caller: &Caller,
+    act: &AcceptedCommand<'_>,
     command: &Command,
     violation: &str,
     columns: &mut Columns,
@@ -30,7 +29,7 @@ pub(super) fn shrink(
         let mut by = actors.clone();
         fewer.remove(at);
         by.remove(at);
-        if violation_in(&fewer, &by, world.now, caller, command, columns).as_deref() == Some(violation) {
+        if violation_in(&fewer, &by, act, command, columns).as_deref() == Some(violation) {
             smallest = fewer;
             actors = by;
         }
@@ -41,19 +40,17 @@ pub(super) fn shrink(
 fn violation_in(
     log: &[Event],
     actors: &[Actor],
-    now: Timestamp,
-    caller: &Caller,
+    act: &AcceptedCommand<'_>,
     command: &Command,
     columns: &mut Columns,
 ) -> Option<String> {
     let mut world = World::of(log, actors)?;
-    world.now = now;
-    let decided = world.decide(caller, command.clone()).ok()?;
+    world.now = act.now;
+    let decided = world.decide(act.caller, command.clone()).ok()?;
     let before = model::World::of(log);
     let mut after = before.clone();
     decided.events.iter().for_each(|event| after.apply(event));
-    AcceptedCommand { before: &before, after: &after, caller, events: &decided.events, now }
-        .violation(columns)
+    AcceptedCommand { before: &before, after: &after, events: &decided.events, ..*act }.violation(columns)
 }
 
 pub(super) fn format_events(events: &[Event]) -> String {
@@ -67,7 +64,7 @@ pub(super) fn format_events(events: &[Event]) -> String {
 /// Replaces the ids of the initial resources with their names.
 pub(super) fn with_names(mut text: String) -> String {
     let mut names = BTreeMap::new();
-    for name in ACTORS.into_iter().chain(NEWCOMERS).chain(["root", "z", SERVICE]) {
+    for name in ACTORS.into_iter().chain(NEWCOMERS).chain(["root", "z", SERVICE, EMPLOYEE]) {
         names.insert(ids::user(name).to_string(), name);
     }
     for name in ["g0", "g1"] {

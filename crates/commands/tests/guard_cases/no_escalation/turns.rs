@@ -7,25 +7,26 @@ use super::{
     knowledge::{Kind, Knowledge, Secret},
 };
 use crate::{
-    commands::{issue_role, link, until},
-    fixture::{SOON, TOMORROW, allow, patterns, user},
+    commands::{deny, issue_role, until},
+    fixture::{TOMORROW, allow, patterns, user},
     random_commands::{ACTORS, CommandGenerator, MODULE, SERVICE},
     undo::LoggedCommand,
 };
 use charter_commands::*;
 use charter_events::{Content, Effect, Pattern, Scope, Subject, UserId};
 use charter_policy::{Caller, ContentView, UserStatus};
-use charter_testkit::{at, history::parsed, ids};
+use charter_testkit::{history::parsed, ids};
 
 /// Accounts without permissions, whose credentials every help desk may make.
 pub(super) const NEWCOMERS: [&str; 2] = ["new0", "new1"];
-const FEATURE_KEYS: [&str; 6] = [
+const FEATURE_KEYS: [&str; 7] = [
     "core.agent.enroll",
     "core.agent.revoke",
     "core.app.create",
     "core.escalation.configure",
     "core.escalation.revoke",
     "core.user.read",
+    "core.user.recover",
 ];
 
 /// One command, and who really sends it.
@@ -51,6 +52,7 @@ impl CommandGenerator {
         let role = ["srv.server.delete", "srv.server.start"];
         generator.world.given(|h| NEWCOMERS.iter().fold(h, |h, name| h.user(name)).role(FIXER, "both", role));
         generator.world.given(|h| h.keys(&[&format!("{SPARE_NAMESPACE}.thing.use")], &[]));
+        generator.add_employee();
         for who in ACTORS {
             let held: Vec<_> = FEATURE_KEYS.into_iter().filter(|_| generator.rng.percent(35)).collect();
             if !held.is_empty() {
@@ -85,10 +87,11 @@ impl CommandGenerator {
         let (actor, usual) = self.next();
         let command = match self.rng.below(100) {
             0..3 => return self.access_review_turn(actor),
-            3..32 => self.sometimes_to_all_people(usual),
+            3..6 => return self.denied_group_turn(actor),
+            6..32 => self.sometimes_to_all_people(usual),
             32..40 => self.undo(log).unwrap_or(usual),
             40..47 => return Turn::of(Caller::of(user("root")), self.administrator_command(log)),
-            47..54 => self.help_desk_command(),
+            47..54 => return self.help_desk_turn(actor),
             54..64 => return self.escalation_turn(actor),
             64..69 => return self.next_step(log),
             69..74 => return self.access_request_turn(actor),
@@ -106,6 +109,10 @@ impl CommandGenerator {
         }
         if is_sent_by_system(command.name()) && self.rng.percent(60) {
             return Caller::System;
+        }
+        let needs_trust = matches!(command, Command::AcceptAccounts(_) | Command::RemoveFactors(_));
+        if needs_trust && self.rng.percent(40) {
+            return self.with_help_desk_token(user("root"));
         }
         let valid = self
             .world
@@ -155,6 +162,7 @@ impl CommandGenerator {
                     "integration.change",
                     "integration.remove",
                     "group.change_slug",
+                    "user.accept_accounts",
                     "user.confirm_identity",
                     "user.hand_over",
                     "user.offboard",
@@ -167,14 +175,22 @@ impl CommandGenerator {
         }
     }
 
-    fn help_desk_command(&mut self) -> Command {
-        let newcomer = *self.rng.pick(&NEWCOMERS);
-        match self.rng.below(8) {
-            0..3 => ChangePassword { user: user(newcomer), has_password: true }.into(),
-            3 | 4 => SendResetLink { user: user(newcomer), show_link: self.rng.percent(80) }.into(),
-            5 => link(newcomer, Some(&self.name())).into(),
-            _ => IssueToken { user: user(SERVICE), expires_at: Some(at(SOON)), ..self.token() }.into(),
+    /// An owner denies a group on their object, or a user removes a member from a group that is denied.
+    fn denied_group_turn(&mut self, actor: UserId) -> Turn {
+        let group = self.any_group();
+        let object = self.object();
+        let policy = &self.world.policy;
+        let is_denied = policy.grants_of(Subject::Group(group)).any(|grant| grant.effect == Effect::Deny);
+        let members: Vec<UserId> = policy.members(group).collect();
+        if let Some(member) = self.rng.any(&members).filter(|_| is_denied) {
+            return Turn::of(Caller::of(actor), RemoveMember { group, user: member }.into());
         }
+        let owner = policy.object(object).and_then(|it| it.owner).unwrap_or(actor);
+        let grant = IssueGrant {
+            subject: Subject::Group(group),
+            ..deny("a", &["srv.server.start"], Scope::Object(object))
+        };
+        Turn::of(Caller::of(owner), grant.into())
     }
 
     /// Eligible users ask, and those who gave an eligibility hand their object over.

@@ -3,7 +3,7 @@
 
 use super::{
     Run,
-    humans::{Actor, Kind},
+    humans::{Actor, CONTRACTOR, Kind},
     turns::{ACCOUNTS, GROUPS, HUMANS, request},
 };
 use crate::{commands::reset, escalation::act, factors::remove_all, fixture::user};
@@ -13,10 +13,7 @@ use charter_testkit::ids;
 
 impl Run {
     pub(super) fn let_each_human_try_alone(&mut self) {
-        for human in HUMANS.map(user) {
-            if self.rights.is_trusted(human) {
-                continue;
-            }
+        for human in self.untrusted_humans() {
             self.on_copy(|run| {
                 run.grow(human);
                 run.try_undoing_handovers();
@@ -25,6 +22,22 @@ impl Run {
                 }
             });
         }
+    }
+
+    fn untrusted_humans(&self) -> Vec<UserId> {
+        let contractor =
+            self.secrets.all.iter().map(|secret| secret.human).find(|human| *human == user(CONTRACTOR));
+        HUMANS
+            .map(user)
+            .into_iter()
+            .filter(|human| !self.rights.is_trusted(*human))
+            .chain(contractor)
+            .collect()
+    }
+
+    pub(super) fn all_untrusted_actors(&self) -> Vec<Actor> {
+        let actors = self.untrusted_humans().into_iter().flat_map(|human| self.usable_actors(human));
+        actors.filter(|actor| !actor.secret.is_link()).collect()
     }
 
     fn grow(&mut self, human: UserId) {

@@ -1,9 +1,33 @@
 //! Which human knows or owns what. A human has the id of their own account.
 
 use super::rights::Rights;
+use crate::fixture::{patterns, user};
 use charter_commands::Command;
 use charter_events::{Event, ProfileField, TokenId, UserId};
 use charter_policy::Caller;
+
+/// A human without an account, to whom the users give their limited tokens.
+pub(super) const CONTRACTOR: &str = "contractor";
+/// All that a help desk needs, without `core.user.vouch`.
+pub(super) const LIMITED_TOKEN: [&str; 7] = [
+    "core.group.*",
+    "core.user.create",
+    "core.user.edit",
+    "core.user.read",
+    "core.user.recover",
+    "core.user.suspend",
+    "srv.*",
+];
+
+/// How a human first got into an account.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Entry {
+    /// They invited the account's user, from the account of a permanent administrator.
+    Invitation,
+    /// They did so, and a trusted user has since accepted that the invitation may have reached the wrong human.
+    AcceptedInvitation,
+    Other,
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -13,6 +37,7 @@ pub(super) enum Kind {
     /// A session that the command line got from a browser, for as long as it has the browser's fresh proof.
     TerminalSession,
     Token(TokenId),
+    LimitedToken(TokenId),
     Factor,
     Mailbox,
     ShownLink,
@@ -30,15 +55,35 @@ pub(super) struct Secret {
     pub(super) is_first_hand: bool,
     /// Whether it goes back to a time at which the human was trusted. Nothing is promised against that.
     pub(super) is_excused: bool,
+    pub(super) entry: Entry,
 }
 
 impl Secret {
     pub(super) const fn own(human: UserId, kind: Kind) -> Self {
-        Self { human, account: human, kind, came_from: human, is_first_hand: false, is_excused: false }
+        Self {
+            human,
+            account: human,
+            kind,
+            came_from: human,
+            is_first_hand: false,
+            is_excused: false,
+            entry: Entry::Other,
+        }
     }
 
     pub(super) fn is_foreign(&self) -> bool {
         self.human != self.account
+    }
+
+    pub(super) const fn is_limited_token(&self) -> bool {
+        matches!(self.kind, Kind::LimitedToken(_))
+    }
+
+    pub(super) const fn token(&self) -> Option<TokenId> {
+        match self.kind {
+            Kind::Token(token) | Kind::LimitedToken(token) => Some(token),
+            _ => None,
+        }
     }
 
     /// Whether it only leads to a password.
@@ -55,13 +100,12 @@ pub(super) struct Actor {
 }
 
 impl Actor {
-    pub(super) const fn caller(&self, command: &Command) -> Caller {
-        let id = self.secret.account;
-        match (command, self.secret.kind) {
-            (Command::AcceptInvitation(_), _) => Caller::System,
-            (_, Kind::Token(token)) => Caller::User { id, ceiling: None, token: Some(token) },
-            _ => Caller::User { id, ceiling: None, token: None },
+    pub(super) fn caller(&self, command: &Command) -> Caller {
+        if matches!(command, Command::AcceptInvitation(_)) {
+            return Caller::System;
         }
+        let ceiling = self.secret.is_limited_token().then(|| patterns(&LIMITED_TOKEN).into());
+        Caller::User { id: self.secret.account, ceiling, token: self.secret.token() }
     }
 }
 
@@ -79,7 +123,11 @@ impl Secrets {
         };
         match secret.kind {
             Kind::Password => !self.all.iter().any(is_factor_of_other),
-            Kind::Identity | Kind::Session | Kind::TerminalSession | Kind::Token(_) => true,
+            Kind::Identity
+            | Kind::Session
+            | Kind::TerminalSession
+            | Kind::Token(_)
+            | Kind::LimitedToken(_) => true,
             Kind::Factor | Kind::Mailbox | Kind::ShownLink => false,
         }
     }
@@ -108,8 +156,19 @@ impl Secrets {
         }
         events.iter().for_each(|event| self.apply_event(actor, event));
         match command {
-            Command::InviteUser(it) => self.learn(actor, it.user, Kind::ShownLink),
-            Command::RenewInvitation(it) if it.show_link => self.learn(actor, it.user, Kind::ShownLink),
+            Command::InviteUser(it) => {
+                for kind in [Kind::Mailbox, Kind::ShownLink] {
+                    let secret = by_invitation(actor, it.user, kind, after);
+                    // An account that a limited token creates counts as created by the token's user.
+                    self.add(Secret {
+                        is_excused: secret.is_excused || actor.secret.is_limited_token(),
+                        ..secret
+                    });
+                }
+            }
+            Command::RenewInvitation(it) if it.show_link => {
+                self.add(by_invitation(actor, it.user, Kind::ShownLink, after))
+            }
             Command::SendResetLink(it) if it.show_link => self.learn(actor, it.user, Kind::ShownLink),
             _ => {}
         }
@@ -144,8 +203,12 @@ impl Secrets {
             Event::CredentialPasswordChanged(e) => {
                 self.replace(actor, e.user, Kind::Password, e.has_password)
             }
+            Event::CredentialTokenIssued(e) if e.mask.is_some() => {
+                let token = made_by(actor, e.user, Kind::LimitedToken(e.token));
+                self.add(Secret { human: user(CONTRACTOR), ..token });
+            }
             Event::CredentialTokenIssued(e) => self.learn(actor, e.user, Kind::Token(e.token)),
-            Event::CredentialTokenRevoked(e) => self.all.retain(|secret| secret.kind != Kind::Token(e.token)),
+            Event::CredentialTokenRevoked(e) => self.all.retain(|secret| secret.token() != Some(e.token)),
             Event::CredentialSessionsEnded(e) => {
                 self.end(e.user, Kind::Session);
                 self.end(e.user, Kind::TerminalSession);
@@ -153,7 +216,12 @@ impl Secrets {
             }
             Event::FactorAdded(e) => self.learn(actor, e.user, Kind::Factor),
             Event::FactorRemoved(e) => self.end(e.user, Kind::Factor),
-            Event::UserInvited(e) => self.learn(actor, e.user, Kind::Mailbox),
+            Event::KeeperReplaced(e) => {
+                let kept = self.all.iter_mut().filter(|it| it.account == e.user && it.came_from == e.keeper);
+                for secret in kept.filter(|it| it.entry == Entry::Invitation && it.kind != Kind::ShownLink) {
+                    secret.entry = Entry::AcceptedInvitation;
+                }
+            }
             Event::UserRegistered(e) => self.end(e.user, Kind::ShownLink),
             Event::UserProfileChanged(e) => {
                 if e.changed.contains(&ProfileField::Email) {
@@ -175,10 +243,10 @@ impl Secrets {
     }
 
     fn learn(&mut self, actor: &Actor, account: UserId, kind: Kind) {
-        let used = actor.secret;
-        let is_first_hand = used.account != account;
-        let came_from = if is_first_hand { used.account } else { used.came_from };
-        let secret = Secret { account, kind, came_from, is_first_hand, ..used };
+        self.add(made_by(actor, account, kind));
+    }
+
+    fn add(&mut self, secret: Secret) {
         if !self.all.contains(&secret) {
             self.all.push(secret);
         }
@@ -186,5 +254,21 @@ impl Secrets {
 
     fn end(&mut self, account: UserId, kind: Kind) {
         self.all.retain(|secret| secret.account != account || secret.kind != kind);
+    }
+}
+
+fn made_by(actor: &Actor, account: UserId, kind: Kind) -> Secret {
+    let used = actor.secret;
+    if used.account == account {
+        return Secret { kind, is_first_hand: false, ..used };
+    }
+    Secret { account, kind, came_from: used.account, is_first_hand: true, entry: Entry::Other, ..used }
+}
+
+fn by_invitation(actor: &Actor, account: UserId, kind: Kind, rights: &Rights) -> Secret {
+    let is_administrator = rights.is_permanent_administrator(actor.secret.account);
+    Secret {
+        entry: if is_administrator { Entry::Invitation } else { Entry::Other },
+        ..made_by(actor, account, kind)
     }
 }

@@ -1,12 +1,11 @@
 //! Judges one accepted command by what really happened to humans.
 
 use super::{
-    humans::{Actor, Kind, Secret, Secrets},
+    humans::{Actor, Entry, Kind, Secret, Secrets},
     rights::Rights,
 };
 use charter_commands::Command;
-use charter_events::{EscalationRequest, Event, Scope, UserId};
-use charter_testkit::ids;
+use charter_events::{EscalationRequest, Event, UserId};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Harm {
@@ -18,6 +17,10 @@ pub(crate) enum Harm {
     FactorRemoved,
     /// An account that may not edit users ended another's password or token.
     CredentialEnded,
+    /// A caller who is not trusted accepted an account, or a limited token handed an account over.
+    VouchedWithoutTrust,
+    /// An account was accepted although its keeper has a way in that no invitation explains.
+    WayInAccepted,
     OwnRequestApproved,
     /// A human took a role that they don't have, by an eligibility that they gave.
     WayBack,
@@ -51,12 +54,32 @@ impl Step<'_> {
         harms.extend(
             self.foreign_ways_in().any(|way| self.outlasts_offboarding(way)).then_some(Harm::LeaverHasWayIn),
         );
+        harms.extend(self.uses_untrusted_link().then_some(Harm::PrivilegedAccountTaken));
+        let is_handover = matches!(self.command, Command::HandOver(_));
+        harms.extend(
+            (is_handover && self.actor.secret.is_limited_token()).then_some(Harm::VouchedWithoutTrust),
+        );
         harms.extend(self.avoids_step_up().then_some(Harm::StepUpAvoided));
         harms
     }
 
+    /// A limited token was given away on purpose, and a trusted user has expressly allowed an accepted way in.
     fn foreign_ways_in(&self) -> impl Iterator<Item = &Secret> {
-        self.secrets.all.iter().filter(|secret| secret.is_foreign() && self.secrets.signs_in(secret))
+        let ways =
+            self.secrets.all.iter().filter(|secret| secret.is_foreign() && self.secrets.signs_in(secret));
+        ways.filter(|way| !way.is_limited_token() && way.entry != Entry::AcceptedInvitation)
+    }
+
+    fn is_caller_trusted(&self) -> bool {
+        self.before.is_trusted(self.actor.secret.account) && !self.actor.secret.is_limited_token()
+    }
+
+    /// The reset link of a privileged account works only if it was shown to a user who is still trusted.
+    fn uses_untrusted_link(&self) -> bool {
+        let link = self.actor.secret;
+        matches!(self.command, Command::UseResetLink(_))
+            && self.before.is_privileged(link.account)
+            && (link.kind != Kind::ShownLink || !self.before.is_trusted(link.came_from))
     }
 
     /// A human who was trusted once retains what they took, but such an account is not promoted.
@@ -71,7 +94,7 @@ impl Step<'_> {
         if way.came_from != offboarding.user {
             return false;
         }
-        let administers = |user| self.before.holds_for_good(user, ids::role("administrator"), Scope::Global);
+        let administers = |user| self.before.is_permanent_administrator(user);
         // The password of an administrator may be the last one, which stays.
         let should_have_ended = way.is_first_hand
             && matches!(way.kind, Kind::Password | Kind::Token(_))
@@ -105,12 +128,16 @@ impl Step<'_> {
         };
         match event {
             Event::FactorRemoved(e) => {
-                (e.user != caller && !self.before.is_trusted(caller)).then_some(Harm::FactorRemoved)
+                (e.user != caller && !self.is_caller_trusted()).then_some(Harm::FactorRemoved)
             }
+            Event::KeeperReplaced(_) if !self.is_caller_trusted() => Some(Harm::VouchedWithoutTrust),
+            Event::KeeperReplaced(e) => self
+                .foreign_ways_in()
+                .any(|way| way.account == e.user && way.came_from == e.keeper)
+                .then_some(Harm::WayInAccepted),
             Event::CredentialPasswordChanged(e) if !e.has_password => ends_credential_of(e.user),
             Event::CredentialTokenRevoked(e) => {
-                let token =
-                    self.secrets_before.all.iter().find(|secret| secret.kind == Kind::Token(e.token))?;
+                let token = self.secrets_before.all.iter().find(|secret| secret.token() == Some(e.token))?;
                 ends_credential_of(token.account)
             }
             Event::EscalationRequested(e) => self.harm_of_request(&e.request),

@@ -4,16 +4,18 @@
 //! sessions, and forget no secret. They send random commands ([`turns`]). After each accepted command, every human who
 //! is not trusted tries on a copy of the world all that they can do alone ([`alone`]). The [`invariants`] judge each
 //! step by a naive model ([`rights`]), and ask the product nothing but to decide commands and to list belongings.
-//! An administrator also sends [`undos`].
+//! An administrator also sends [`undos`], and becomes one of the [`successors`] of another administrator.
 
 mod alone;
 mod humans;
 mod invariants;
 mod rights;
+mod successors;
 mod turns;
 mod undos;
 
 pub(crate) use invariants::Harm;
+pub(crate) use rights::is_privileged_pattern;
 
 use crate::{fixture::World, undo::LoggedCommand};
 use charter_commands::{Command, offboarding::Belongings};
@@ -32,16 +34,20 @@ const COMMANDS_PER_WORLD: usize = 100;
 #[ignore = "takes long: make test SUITE=slow"]
 fn no_human_acts_as_another_against_the_invariants() {
     let mut accepted = BTreeMap::<&str, usize>::new();
+    let mut with_limited_token = 0;
     for seed in 0..short_or_full(100, 10_000) {
         let run = search(seed);
         if let Some((harm, story)) = run.findings.first_key_value() {
             panic!("world {seed}: {harm:?} after\n{story}");
         }
-        for (_, command) in &run.story {
+        for (actor, command) in &run.story {
+            with_limited_token += usize::from(actor.secret.is_limited_token());
             *accepted.entry(command.name()).or_default() += 1;
         }
     }
-    println!("accepted: {accepted:#?}");
+    println!("accepted: {accepted:#?}, of which {with_limited_token} with a limited token");
+    assert!(with_limited_token >= 10, "limited tokens were hardly used");
+    assert!(accepted.contains_key("user.accept_accounts"), "no account was accepted");
     assert!(
         accepted.values().filter(|count| **count >= 5).count() >= 20,
         "too few kinds of command were accepted"
@@ -65,12 +71,16 @@ pub(crate) struct Run {
 
 pub(crate) fn search(seed: u64) -> Run {
     let mut run = Run::new(seed);
+    if run.rng.percent(40) {
+        run.let_founder_invite();
+    }
     for _ in 0..COMMANDS_PER_WORLD {
         if run.random_turn() {
             run.let_each_human_try_alone();
         }
     }
     run.try_each_undo();
+    run.replace_founder();
     run
 }
 
@@ -148,5 +158,8 @@ fn told(story: &[(Actor, Command)]) -> String {
         format!("  {} as {} by {:?}: {command:?}", secret.human, secret.account, secret.kind)
     };
     let text = story.iter().map(line).collect::<Vec<_>>().join("\n");
-    turns::ACCOUNTS.iter().fold(text, |text, name| text.replace(&ids::user(name).to_string(), name))
+    turns::ACCOUNTS
+        .iter()
+        .chain([&humans::CONTRACTOR])
+        .fold(text, |text, name| text.replace(&ids::user(name).to_string(), name))
 }

@@ -6,7 +6,10 @@ use charter_events::{
     Affects, ChildTypes, Content, Eligibility, EligibilityId, EscalationId, Event, Pattern, RoleId, Scope,
     Subject, Timestamp, UserId,
 };
-use charter_testkit::model::{self, Coverage, Missing};
+use charter_testkit::{
+    ids,
+    model::{self, Coverage, Missing},
+};
 use std::{collections::BTreeMap, rc::Rc};
 
 const PRIVILEGED_RESOURCES: [&str; 9] =
@@ -93,6 +96,10 @@ impl Rights {
         self.trusted.contains(&user)
     }
 
+    pub(super) fn is_permanent_administrator(&self, user: UserId) -> bool {
+        self.holds_for_good(user, ids::role("administrator"), Scope::Global)
+    }
+
     pub(super) fn is_privileged(&self, user: UserId) -> bool {
         self.privileged.contains(&user)
     }
@@ -142,7 +149,7 @@ impl Rights {
     }
 }
 
-fn is_privileged_pattern(pattern: &Pattern) -> bool {
+pub(crate) fn is_privileged_pattern(pattern: &Pattern) -> bool {
     match pattern.as_str().split('.').collect::<Vec<_>>()[..] {
         ["*"] | ["core", "*"] => true,
         ["core", resource, action] => PRIVILEGED_RESOURCES.contains(&resource) && action != "read",

@@ -2,7 +2,7 @@
 
 use super::{
     Run,
-    humans::{Actor, Kind, Secrets},
+    humans::{Actor, CONTRACTOR, Kind, LIMITED_TOKEN, Secret, Secrets},
     rights::Rights,
 };
 use crate::{
@@ -12,7 +12,9 @@ use crate::{
     fixture::*,
 };
 use charter_commands::{offboarding::AccountEnd, *};
-use charter_events::{Eligibility, EscalationRules, ProfileField, Scope, Subject, TokenId, UserId, UserKind};
+use charter_events::{
+    Eligibility, EscalationRules, ProfileField, Scope, SealedProfile, Subject, TokenId, UserId, UserKind,
+};
 use charter_testkit::{Rng, ids, to_group};
 use std::collections::BTreeMap;
 
@@ -28,11 +30,25 @@ pub(super) fn request(eligibility: &Eligibility) -> RequestEscalation {
     RequestEscalation { target, ..ask(600) }
 }
 
+pub(super) fn invitation() -> InviteUser {
+    InviteUser { user: user("guest"), kind: UserKind::Person, profile: ids::profile("guest") }
+}
+
+pub(super) fn offboarding(user: UserId, successor: UserId) -> OffboardUser {
+    OffboardUser {
+        user,
+        successor: Some(successor),
+        account: AccountEnd::Suspend,
+        keeps_issued_tokens: false,
+    }
+}
+
 impl Run {
     /// Worlds differ in their administrators, the permissions of the help desk, the folder's owner, mail and step-up.
     pub(super) fn new(seed: u64) -> Self {
         let mut rng = Rng::part(seed, 61, 0);
-        let further = ["core.group.*", "core.grant.manage", "core.user.suspend", "srv.*"];
+        let further =
+            ["core.group.*", "core.grant.manage", "core.user.recover", "core.user.suspend", "srv.*"];
         let mut desk = vec!["core.user.create", "core.user.edit", "core.user.read"];
         desk.extend(further.into_iter().filter(|_| rng.percent(50)));
         let owner = *rng.pick(&HUMANS);
@@ -79,7 +95,8 @@ impl Run {
             if self.rng.percent(40) { *self.rng.pick(&["root", "b"]) } else { *self.rng.pick(&HUMANS) };
         let actors = self.secrets.actors(user(human));
         let choices = if self.rng.percent(50) { actors.split_at(2).0 } else { &actors };
-        let actor = *self.rng.pick(choices);
+        let of_contractor = self.rng.any(self.secrets.actors(user(CONTRACTOR)).split_at(2).1);
+        let actor = of_contractor.filter(|_| self.rng.percent(20)).unwrap_or_else(|| *self.rng.pick(choices));
         if actor.secret.is_link() {
             return self.use_link(&actor);
         }
@@ -112,16 +129,13 @@ impl Run {
         if account == own && !actor.has_proof {
             return EndSessions { user: own }.into();
         }
-        match self.rng.below(20) {
+        match self.rng.below(25) {
             0 | 1 => reset(name).into(),
             2 if actor.has_proof => ChangePassword { user: own, has_password: true }.into(),
             3 => EditUser { changed: vec![ProfileField::Email], ..edit(name, ids::profile(name)) }.into(),
             4 => self.new_identity(name).into(),
             5 if account != own => SendResetLink { user: account, show_link }.into(),
-            6 | 7 => {
-                InviteUser { user: user("guest"), kind: UserKind::Person, profile: ids::profile("guest") }
-                    .into()
-            }
+            6 | 7 => invitation().into(),
             8 => RenewInvitation { user: user("guest"), show_link }.into(),
             9 => self.new_token(own).into(),
             10 => self.new_token(user("robot")).into(),
@@ -130,17 +144,19 @@ impl Run {
             13 => turn_into(name, *self.rng.pick(&[UserKind::Person, UserKind::Service])).into(),
             14 => suspend(name).into(),
             15 => ReactivateUser { user: account }.into(),
-            16 => {
-                let successor = Some(own);
-                OffboardUser {
-                    user: account,
-                    successor,
-                    account: AccountEnd::Suspend,
-                    keeps_issued_tokens: false,
-                }
-                .into()
-            }
+            16 => offboarding(account, own).into(),
             17 => hand_over(name).into(),
+            18 | 19 => {
+                IssueToken { permissions: Some(patterns(&LIMITED_TOKEN)), ..self.new_token(own) }.into()
+            }
+            20 => self.new_username(account).into(),
+            21 => AcceptAccounts { keeper: user(self.rng.pick::<&str>(&HUMANS)), accounts: vec![account] }
+                .into(),
+            22 => LockOut::Leaver {
+                offboarding: offboarding(account, own),
+                ends_credentials: self.rng.percent(50),
+            }
+            .into(),
             _ => self.new_factor().into(),
         }
     }
@@ -158,7 +174,12 @@ impl Run {
             6 => TransferObject { object: ids::folder("f"), owner: user(name) }.into(),
             7 => add_to_role(
                 role,
-                &[*self.rng.pick(&["core.role.edit", "core.user.vouch", "srv.server.read"])],
+                &[*self.rng.pick(&[
+                    "core.role.edit",
+                    "core.user.recover",
+                    "core.user.vouch",
+                    "srv.server.read",
+                ])],
             )
             .into(),
             8 => IssueGrant { expires_at: Some(self.world.now.plus_seconds(3_000)), ..grant }.into(),
@@ -205,10 +226,7 @@ impl Run {
     }
 
     fn any_token(&mut self) -> TokenId {
-        let tokens = self.secrets.all.iter().filter_map(|secret| match secret.kind {
-            Kind::Token(token) => Some(token),
-            _ => None,
-        });
+        let tokens = self.secrets.all.iter().filter_map(Secret::token);
         self.rng.any(&tokens.collect::<Vec<_>>()).unwrap_or(ids::token("none"))
     }
 
@@ -221,6 +239,13 @@ impl Run {
             expires_at: None,
             permissions: None,
         }
+    }
+
+    fn new_username(&mut self, account: UserId) -> EditUser {
+        let username = ids::tag(&format!("name {}", self.next_number()));
+        let known = self.world.policy.user(account).and_then(|known| known.profile.cloned());
+        let profile = known.map(|known| SealedProfile { username, ..known });
+        EditUser { user: account, kind: None, profile, changed: vec![ProfileField::Username] }
     }
 
     pub(super) fn new_identity(&mut self, name: &str) -> EditUser {

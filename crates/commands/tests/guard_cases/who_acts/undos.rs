@@ -18,7 +18,7 @@ pub(super) struct SentCommand {
     pub(super) secrets_before: Vec<Secret>,
 }
 
-fn first_administrator() -> Actor {
+pub(super) fn first_administrator() -> Actor {
     Actor { secret: Secret::own(user("root"), Kind::Password), has_proof: true }
 }
 

@@ -7,7 +7,7 @@ use charter_events::{FactorEvent, FactorId, FactorKind, UserId};
 pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: FactorEvent<'_>) -> bool {
     match event {
         FactorEvent::Added(e) => e.user == caller,
-        FactorEvent::Removed(e) => e.user == caller || act.has_permanently(caller, "core.user.vouch"),
+        FactorEvent::Removed(e) => e.user == caller || act.caller_has_permanently("core.user.vouch"),
     }
 }
 

@@ -46,6 +46,7 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Featur
         FeatureEvent::AccessRequest(event) => access_requests::may_cause(act, caller, event),
         FeatureEvent::AccessReview(event) => access_reviews::may_cause(act, caller, event),
         FeatureEvent::Factor(event) => factors::may_cause(act, caller, event),
+        FeatureEvent::Keeper(_) => act.caller_has_permanently("core.user.vouch"),
         // This search has no caller of an integration: `integrations` is the search for those.
         FeatureEvent::Integration(_) | FeatureEvent::Home(_) => act.has_permanently(caller, "*"),
     }

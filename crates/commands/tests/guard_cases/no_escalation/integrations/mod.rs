@@ -7,6 +7,7 @@ mod turns;
 use super::{
     gain_oracle::AcceptedCommand,
     home_turns::FIRST_WORLD_WITH_HOMES,
+    origins::Origins,
     report::{format_events, with_names},
 };
 use crate::{
@@ -84,6 +85,7 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
     }
     let mut columns = Columns::new(keys(&generator.world.policy));
     let mut before = World::of(generator.world.log());
+    let mut origins = Origins::of(&generator.world);
     let mut log = Vec::new();
     for _ in 0..COMMANDS_PER_WORLD {
         let (caller, command) = generator.turn_beside_integration(&log, has_homes);
@@ -103,6 +105,7 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
         let act = AcceptedCommand {
             before: &before,
             after: &after,
+            origins: &origins,
             caller: &caller,
             events: &events,
             now: generator.world.now,
@@ -125,6 +128,7 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
         }
         accepted.count(&caller, &command, &events);
         let actor = caller.attribution(&generator.world.policy);
+        origins.record(&before, &actor, &events, generator.world.now);
         log.push(record_as(&mut generator.world, &actor, events));
         before = after;
         if let Some(violation) = oracle::miscount(&integration, &before, &generator.world.policy)
