@@ -1,7 +1,8 @@
 //! `charter follow`: what it prints, that it continues from its snapshot, and how it ends.
 
 use crate::support::{Home, Server, earlier_build, finish};
-use serde_json::Value;
+use reqwest::Method;
+use serde_json::{Value, json};
 use std::{
     io::{BufRead, BufReader, Lines, Read},
     process::{Child, ChildStdout, Stdio},
@@ -122,6 +123,86 @@ fn follower_decides_until_an_unreadable_event() {
         assert!(decision["allowed"].is_null(), "{decision}");
         assert!(why.contains("can't be read by this build") && why.contains("use a newer one"), "{why}");
     }
+}
+
+/// The events with which release 0.4.0 took access away. Its follower stops at an event that it can't read.
+const EVENTS_OF_LEAVING: [&str; 10] = [
+    "credential.password_changed",
+    "credential.sessions_ended",
+    "credential.token_revoked",
+    "grant.ended",
+    "grant.issued",
+    "grant.revoked",
+    "group.member_removed",
+    "object.transferred",
+    "user.deletion_scheduled",
+    "user.suspended",
+];
+
+/// Creates a directory, and five members of a group who each own a folder. Returns the directory's token.
+fn add_leavers(home: &Home) -> String {
+    home.run("group create crew").done();
+    home.run("grant allow group:crew -p core.group.read").done();
+    for name in ["bob", "cleo", "dan", "eve", "finn"] {
+        home.run(&format!("user create {name}")).done();
+        home.run(&format!("group add crew {name}")).done();
+        home.run(&format!("object create folder:{name}")).done();
+        home.run(&format!("object transfer folder:{name} {name}")).done();
+    }
+    home.run("user create directory --kind service").done();
+    home.run("grant allow user:directory -p core.user.read -p core.user.edit").done();
+    home.run("grant allow user:directory -p core.user.suspend -p core.user.delete").done();
+    home.run("account token create scim --user directory").done().stdout.trim().to_owned()
+}
+
+async fn send_scim(home: &Home, token: &str, method: Method, user: &str) -> u16 {
+    drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
+    let shown = home.run(&format!("user show {user} -o json")).done().json();
+    let url = format!("{}/scim/v2/Users/{}", home.server.as_deref().unwrap(), shown["id"].as_str().unwrap());
+    let mut request = reqwest::Client::new().request(method.clone(), url).bearer_auth(token);
+    if method == Method::PUT {
+        let schemas = ["urn:ietf:params:scim:schemas:core:2.0:User"];
+        let renamed = json!({"schemas": schemas, "userName": "gone", "active": false});
+        request = request.header("content-type", "application/scim+json").body(renamed.to_string());
+    }
+    request.send().await.unwrap().status().as_u16()
+}
+
+/// `make compat` runs this test with the command line and the follower of 0.4.0. Other runs rely on the list of events.
+#[tokio::test]
+async fn follower_of_0_4_0_follows_suspensions_removals_and_offboardings() {
+    if matches!(earlier_build().as_deref(), Some("90bed61" | "7371cec" | "5e98c12")) {
+        // The command lines of these releases lack some of the verbs below.
+        return;
+    }
+    let data = Home::new();
+    let server = Server::start(&data.path("data"));
+    let home = server.set_up();
+    let token = add_leavers(&home);
+    let mut events = FollowProcess::start(&home, "");
+    let mut decisions = FollowProcess::start(&home, "--check finn core.group.read");
+    events.next("status");
+    assert_eq!(decisions.next("decision")["allowed"], true);
+
+    assert_eq!(send_scim(&home, &token, Method::PUT, "bob").await, 403);
+    assert_eq!(send_scim(&home, &token, Method::DELETE, "cleo").await, 409);
+    home.run("user suspend bob").done();
+    home.run("group remove crew cleo").done();
+    home.run("user offboard cleo --successor ada --yes").done();
+    home.run("user offboard dan --successor ada --delete --yes").done();
+    let file = home.file("users.csv", "username,email,status\neve,eve@example.org,suspended\n");
+    // The import of 0.4.0 gives up after the refused address, so this build has to send the suspension.
+    let mut import = home.command_of_this_build();
+    import.env("CHARTER_TOKEN", &token).args(["import", "users", &file, "--update"]);
+    assert_eq!(finish(&mut import, "").code, 3);
+    home.run("user offboard finn --successor ada --yes").done();
+    home.run("group create end").done();
+
+    assert_eq!(decisions.next("decision")["because"], "inactive_subject");
+    let types: Vec<Value> =
+        std::iter::repeat_with(|| events.next("type")).take_while(|it| it != "group.created").collect();
+    assert!(types.iter().all(|it| EVENTS_OF_LEAVING.contains(&it.as_str().unwrap())), "{types:?}");
+    assert_eq!(types.iter().filter(|it| *it == "user.suspended").count(), 4, "{types:?}");
 }
 
 #[test]
