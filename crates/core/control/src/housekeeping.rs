@@ -50,7 +50,7 @@ impl ControlPlane {
     pub async fn housekeeping(&self, delete_old_rows: bool) {
         let inner = &self.inner;
         inner.historical_policies.remove_idle();
-        inner.access_feeds.remove_idle();
+        inner.feed_resources.remove_idle();
         if !self.probe_store().await {
             return;
         }

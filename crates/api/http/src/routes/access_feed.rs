@@ -216,7 +216,8 @@ fn problem_of(error: FeedError) -> Problem {
         ),
         FeedError::Behind => Problem::overloaded(codes::UNAVAILABLE, error.to_string()),
         FeedError::State(error) => error.into(),
-        FeedError::Rows(error) => error.into(),
+        FeedError::Busy => Problem::overloaded(codes::OVERLOADED, error.to_string()),
+        FeedError::Failed => Problem::internal(),
     }
 }
 

@@ -1,11 +1,11 @@
 //! A consumer's place in the log: how it is found from a cursor, and which command follows it.
 
-use super::{
-    cursor::{ChangeKind, FeedCursor},
-    error::FeedError,
-    recent::{AppliedCommand, read_commands},
+use super::cursor::{ChangeKind, FeedCursor};
+use crate::{
+    control::ControlPlane,
+    feed_resources::{AppliedCommand, FeedError, read_commands},
+    replays,
 };
-use crate::{control::ControlPlane, diff::DiffError, replays};
 use charter_engine::{ClientKey, Folding, State, fold_to};
 use charter_events::{Head, Offset};
 use charter_store::as_of;
@@ -46,7 +46,7 @@ impl LogPosition {
             Some(state) if state.head == head => Ok(Self::published(state)),
             Some(state) => {
                 let folding = Folding::new((*state.policy).clone(), state.head);
-                let _turn = inner.access_feeds.take_turn(client).await?;
+                let _turn = inner.feed_resources.take_turn(client).await?;
                 Ok(Self::published(fold_to(inner.store.as_ref(), folding, head).await?))
             }
             None => {
@@ -63,13 +63,13 @@ impl LogPosition {
     ) -> Result<Arc<AppliedCommand>, FeedError> {
         if self.upcoming.is_empty() {
             let commands = if self.shares_memory {
-                control.inner.access_feeds.recent.commands_after(control, &self.state).await?
+                control.inner.feed_resources.recent.commands_after(control, &self.state).await?
             } else {
                 read_commands(control, &self.state).await?
             };
             self.upcoming = commands.into();
         }
-        self.upcoming.front().cloned().ok_or(FeedError::Rows(DiffError::Failed))
+        self.upcoming.front().cloned().ok_or(FeedError::Failed)
     }
 
     /// Moves past the command that [`Self::next_command`] returned.
@@ -82,7 +82,7 @@ impl LogPosition {
     pub(super) fn keep(&self, control: &ControlPlane, unfinished: Option<&AppliedCommand>) {
         if self.shares_memory {
             let state = unfinished.map_or(&self.state, |command| &command.before);
-            control.inner.access_feeds.recent.keep(state, control.version());
+            control.inner.feed_resources.recent.keep(state, control.version());
         }
     }
 }
@@ -92,7 +92,7 @@ fn nearest(control: &ControlPlane, offset: Offset) -> Option<Arc<State>> {
     if latest.head.offset <= offset {
         Some(latest)
     } else {
-        control.inner.access_feeds.recent.nearest(offset)
+        control.inner.feed_resources.recent.nearest(offset)
     }
 }
 

@@ -1,6 +1,6 @@
 //! What a consumer follows, and what an application may learn of it.
 
-use super::recent::AppliedCommand;
+use crate::feed_resources::AppliedCommand;
 use charter_events::{
     Actor, Event, ObjectId, ObjectType, PermissionKey, ProfileField, Scope, UserId, UserProfileChanged,
 };

@@ -1,14 +1,15 @@
 //! Moves one consumer's position through commands and through time, for the length of one request.
 
 use super::{
-    ConsumerPlace,
     cursor::{ChangeKind, FeedCursor, NextRow, UnfinishedChange},
-    error::FeedError,
     position::LogPosition,
     question::FeedQuestion,
     step::{FeedCause, FeedRow, Step},
 };
-use crate::{control::ControlPlane, diff::DiffError};
+use crate::{
+    control::ControlPlane,
+    feed_resources::{ConsumerPlace, FeedError},
+};
 use charter_commands::CLOCK_TOLERANCE_MICROS;
 use charter_engine::{BlockingError, ClientKey, State};
 use charter_events::{Offset, Timestamp};
@@ -79,7 +80,7 @@ impl FeedReader {
         question: FeedQuestion,
         start: FeedStart,
     ) -> Result<Self, FeedError> {
-        let place = control.inner.access_feeds.admit(client)?;
+        let place = control.inner.feed_resources.admit(client)?;
         let position = LogPosition::published(control.state());
         let mut reader = Self {
             control: control.clone(),
@@ -258,14 +259,15 @@ impl FeedReader {
     async fn compute<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> T + Send + 'static,
-    ) -> Result<T, DiffError> {
+    ) -> Result<T, FeedError> {
         let inner = &self.control.inner;
-        let computed = inner.access_feeds.threads.run(self.client, inner.config.historical_wait, work).await;
+        let computed =
+            inner.feed_resources.threads.run(self.client, inner.config.historical_wait, work).await;
         computed.map_err(|error| match error {
-            BlockingError::Busy => DiffError::Busy,
+            BlockingError::Busy => FeedError::Busy,
             BlockingError::Failed(error) => {
                 tracing::error!(%error, "the changes of access can't be computed");
-                DiffError::Failed
+                FeedError::Failed
             }
         })
     }

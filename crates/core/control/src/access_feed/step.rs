@@ -6,8 +6,8 @@
 use super::{
     cursor::{ChangeKind, NextRow},
     question::{FeedQuestion, Renamed},
-    recent::AppliedCommand,
 };
+use crate::feed_resources::AppliedCommand;
 use charter_engine::State;
 use charter_events::{Actor, Event, GrantId, ObjectId, Scope, Timestamp, UserId};
 use charter_policy::{

@@ -1,6 +1,6 @@
 //! Why a feed can't be read.
 
-use crate::{diff::DiffError, replays::AsOfError};
+use crate::replays::AsOfError;
 use charter_engine::LoadError;
 use charter_store::StoreError;
 use std::sync::Arc;
@@ -21,8 +21,12 @@ pub enum FeedError {
     Behind,
     #[error(transparent)]
     State(#[from] AsOfError),
-    #[error(transparent)]
-    Rows(#[from] DiffError),
+    /// No thread became free in time (503).
+    #[error("the server is busy with other consumers: try again later")]
+    Busy,
+    /// The computation failed (500).
+    #[error("the changes of access can't be computed")]
+    Failed,
 }
 
 impl From<LoadError> for FeedError {

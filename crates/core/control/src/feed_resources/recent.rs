@@ -4,7 +4,6 @@
 //! consumer that is further behind gets its state like any question about the past, within the limits of those.
 
 use super::error::FeedError;
-use crate::diff::DiffError;
 use charter_engine::{Engine, Folding, LoadError, State};
 use charter_events::{CommandMeta, Event, EventMeta, Head, Offset, StoredEvent};
 use charter_store::{Fault, FaultKind, background::discard};
@@ -23,21 +22,21 @@ const DISTANCE_EVENTS_MAX: u64 = 20_000;
 const IDLE_MAX: Duration = Duration::from_secs(10 * 60);
 
 /// A command with the states on both sides.
-pub(super) struct AppliedCommand {
-    pub(super) before: Arc<State>,
-    pub(super) after: Arc<State>,
-    pub(super) meta: CommandMeta,
-    pub(super) events: Vec<(EventMeta, Event)>,
+pub(crate) struct AppliedCommand {
+    pub(crate) before: Arc<State>,
+    pub(crate) after: Arc<State>,
+    pub(crate) meta: CommandMeta,
+    pub(crate) events: Vec<(EventMeta, Event)>,
 }
 
 impl AppliedCommand {
-    pub(super) fn corrects_clock(&self) -> bool {
+    pub(crate) fn corrects_clock(&self) -> bool {
         self.after.policy.clock_corrections().len() > self.before.policy.clock_corrections().len()
     }
 }
 
 #[derive(Default)]
-pub(super) struct RecentStates {
+pub(crate) struct RecentStates {
     kept: Mutex<Kept>,
     /// Held while commands are read, so that the consumers who wake together wait for one read.
     reading: tokio::sync::Mutex<()>,
@@ -54,7 +53,7 @@ struct Kept {
 
 impl RecentStates {
     /// Returns the latest kept state up to an offset, if that state is near the offset.
-    pub(super) fn nearest(&self, offset: Offset) -> Option<Arc<State>> {
+    pub(crate) fn nearest(&self, offset: Offset) -> Option<Arc<State>> {
         let kept = self.kept();
         let of_commands = kept.commands.iter().flat_map(|command| [&command.before, &command.after]);
         let earlier = of_commands.chain(kept.states.values()).filter(|state| state.head.offset <= offset);
@@ -62,7 +61,7 @@ impl RecentStates {
     }
 
     /// Keeps the state at which a response ends. To make room, it removes the state that is cheapest to compute again.
-    pub(super) fn keep(&self, state: &Arc<State>, head: Offset) {
+    pub(crate) fn keep(&self, state: &Arc<State>, head: Offset) {
         let mut kept = self.kept();
         kept.used_at = Some(Instant::now());
         kept.states.retain(|_, state| is_near(state, head));
@@ -77,7 +76,7 @@ impl RecentStates {
     }
 
     /// Returns at least one command after a state that descends from a published policy.
-    pub(super) async fn commands_after(
+    pub(crate) async fn commands_after(
         &self,
         engine: &Engine,
         state: &Arc<State>,
@@ -100,7 +99,7 @@ impl RecentStates {
         Ok(commands)
     }
 
-    pub(super) fn remove_idle(&self) {
+    pub(crate) fn remove_idle(&self) {
         let mut kept = self.kept();
         if kept.used_at.is_some_and(|used_at| used_at.elapsed() > IDLE_MAX) {
             discard(std::mem::take(&mut *kept));
@@ -122,7 +121,7 @@ fn is_near(state: &State, offset: Offset) -> bool {
 }
 
 /// Reads, verifies and applies at least one command after a state that is behind the published head.
-pub(super) async fn read_commands(
+pub(crate) async fn read_commands(
     engine: &Engine,
     state: &Arc<State>,
 ) -> Result<Vec<Arc<AppliedCommand>>, FeedError> {
@@ -142,7 +141,7 @@ pub(super) async fn read_commands(
     let state = Arc::clone(state);
     let applied = tokio::task::spawn_blocking(move || apply(state, &events)).await.map_err(|error| {
         tracing::error!(%error, "the commands of a feed can't be applied");
-        DiffError::Failed
+        FeedError::Failed
     })?;
     Ok(applied?)
 }
