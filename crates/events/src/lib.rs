@@ -22,6 +22,7 @@ mod text;
 pub mod time;
 pub mod unicode;
 pub mod users;
+pub mod written_time;
 
 pub use access::{Affects, ChildTypes, Content, Effect, Reach, RoleScope, Scope, Subject};
 // The registry names what it exports, so a new area changes no other file.

@@ -120,12 +120,7 @@ fn of_class<T: FromStr<Err: std::error::Error + Send + Sync + 'static>>(
 }
 
 pub(crate) fn duration(text: &str) -> Result<Duration> {
-    let units = [("ms", 1), ("s", 1_000), ("m", 60_000)];
-    let milliseconds = units
-        .iter()
-        .find_map(|(unit, factor)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(*factor));
-    milliseconds
-        .map(Duration::from_millis)
+    charter_input::parse_duration(text)
         .filter(|time| (Duration::from_millis(10)..=DURATION_MAX).contains(time))
         .context("write a time from 10ms to 60m, such as 3s")
 }

@@ -21,7 +21,7 @@ pub const LIST_ITEMS_MAX: usize = 100_000;
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
     pub(crate) name: DisplayName,
-    #[serde(default, deserialize_with = "crate::time::deserialize")]
+    #[serde(default, deserialize_with = "charter_events::written_time::optional_start")]
     pub(crate) at: Option<Timestamp>,
     #[serde(default)]
     pub(crate) catalog: List<KeyEntry>,
@@ -99,9 +99,9 @@ pub(crate) struct GrantEntry {
     pub(crate) on: Option<ObjectRef>,
     #[serde(default)]
     pub(crate) effect: Effect,
-    #[serde(default, deserialize_with = "crate::time::deserialize")]
+    #[serde(default, deserialize_with = "charter_events::written_time::optional_start")]
     pub(crate) not_before: Option<Timestamp>,
-    #[serde(default, deserialize_with = "crate::time::deserialize")]
+    #[serde(default, deserialize_with = "charter_events::written_time::optional_end")]
     pub(crate) expires_at: Option<Timestamp>,
     #[serde(default)]
     pub(crate) affects: Affects,

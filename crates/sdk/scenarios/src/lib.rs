@@ -23,7 +23,6 @@ mod questions;
 mod references;
 mod report;
 mod run;
-mod time;
 mod types;
 
 pub use build::BuiltScenario;

@@ -1,80 +1,61 @@
-//! Times and versions of the log, as people type them.
+//! What a date, a time or a duration means in each kind of option.
 
 use charter_control::{Clock, SystemClock};
-use charter_events::Timestamp;
+use charter_events::{Timestamp, written_time::WrittenTime};
+use charter_input::parse_duration;
 use charter_store::AsOf;
 
-const SECOND_MICROS: i64 = 1_000_000;
-const DAY_SECONDS: i64 = 86_400;
+const TIME_FORMS: &str = "use a date such as 2026-12-31, a time such as 2026-03-01T12:00:00Z, or a duration such as 90m, 12h or 30d";
+const VERSION_FORMS: &str =
+    "use an offset, a time such as 2026-03-01T12:00:00Z, a date, or how long ago, such as 90m, 12h or 30d";
 
 pub(crate) fn now() -> Timestamp {
     SystemClock.now()
 }
 
-/// Parses the start of something: RFC 3339, a duration from now such as `90m`, or a date, which is its start in UTC.
+/// Parses the start of something: a time, a duration from now such as `90m`, or a date, which is its start in UTC.
 pub(crate) fn parse_start(text: &str) -> Result<Timestamp, String> {
-    start_of_date(text).map_or_else(|| time_from(text, now()), Ok)
+    text.parse().map(WrittenTime::start).or_else(|_| time_after(now(), text))
 }
 
 /// Parses the end of something: the same, but a date is its end.
 pub(crate) fn parse_end(text: &str) -> Result<Timestamp, String> {
-    end_of_date(text).map_or_else(|| time_from(text, now()), Ok)
+    text.parse().map(WrittenTime::end).or_else(|_| time_after(now(), text))
 }
 
-/// Parses a version of the log: an offset, a time, or a duration before now.
+/// Parses a version of the log: an offset, a time, a duration before now, or a date, which is its end in UTC. A day
+/// that has not begun stays in the future, so that the question is refused and not answered for today.
 pub(crate) fn parse_version(text: &str) -> Result<AsOf, String> {
-    text.parse().or_else(|_| past_time_from(text, now()).map(AsOf::Time)).map_err(|_| {
-        "use an offset, a time such as 2026-03-01T12:00:00Z, or how long ago, such as 90m, 12h or 30d"
-            .to_owned()
-    })
+    version(text, |time| time.last_instant(now()).max(time.start()))
 }
 
 /// Parses the first version of a range. A date is its start in UTC.
 pub(crate) fn parse_first_version(text: &str) -> Result<AsOf, String> {
-    start_of_date(text).map_or_else(|| parse_version(text), |time| Ok(AsOf::Time(time)))
+    version(text, WrittenTime::start)
 }
 
 /// Parses the last version of a range. A date is its end in UTC, or now if it has not ended.
 pub(crate) fn parse_last_version(text: &str) -> Result<AsOf, String> {
-    end_of_date(text).map_or_else(|| parse_version(text), |time| Ok(AsOf::Time(time.min(now()))))
+    version(text, |time| time.last_instant(now()))
 }
 
-fn start_of_date(text: &str) -> Option<Timestamp> {
-    if text.len() == "2026-12-31".len() { format!("{text}T00:00:00Z").parse().ok() } else { None }
-}
-
-fn end_of_date(text: &str) -> Option<Timestamp> {
-    start_of_date(text).map(|start| start.saturating_add_micros(DAY_SECONDS * SECOND_MICROS - SECOND_MICROS))
-}
-
-fn past_time_from(text: &str, now: Timestamp) -> Result<Timestamp, String> {
-    if text.parse::<Timestamp>().is_ok() {
-        return time_from(text, now);
+fn version(text: &str, instant_of: impl FnOnce(WrittenTime) -> Timestamp) -> Result<AsOf, String> {
+    match text.parse().ok().map(instant_of).or_else(|| time_before(now(), text)) {
+        Some(time) => Ok(AsOf::Time(time)),
+        None => text.parse().map_err(|_| VERSION_FORMS.to_owned()),
     }
-    let span = time_from(text, now)?.as_micros().saturating_sub(now.as_micros());
-    Ok(now.saturating_add_micros(-span))
 }
 
-fn time_from(text: &str, now: Timestamp) -> Result<Timestamp, String> {
-    let unit = |unit: char| match unit {
-        's' => Some(1),
-        'm' => Some(60),
-        'h' => Some(3_600),
-        'd' => Some(DAY_SECONDS),
-        'w' => Some(604_800),
-        _ => None,
-    };
-    let relative = text.char_indices().last().and_then(|(at, last)| {
-        let count: i64 = text.get(..at)?.parse().ok().filter(|c| *c >= 0)?;
-        count.checked_mul(unit(last)?)?.checked_mul(SECOND_MICROS)
-    });
-    match relative {
-        Some(micros) => Ok(now.saturating_add_micros(micros)),
-        None => text.parse().map_err(|_| {
-            "use a date such as 2026-12-31, a time such as 2026-03-01T12:00:00Z, or a duration such as 90m, 12h or 30d"
-                .to_owned()
-        }),
-    }
+fn time_after(now: Timestamp, duration: &str) -> Result<Timestamp, String> {
+    Ok(now.saturating_add_micros(micros_of(duration).ok_or(TIME_FORMS)?))
+}
+
+fn time_before(now: Timestamp, duration: &str) -> Option<Timestamp> {
+    Some(now.saturating_add_micros(-micros_of(duration)?))
+}
+
+fn micros_of(duration: &str) -> Option<i64> {
+    parse_duration(duration)?.as_micros().try_into().ok()
 }
 
 #[cfg(test)]
@@ -82,24 +63,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn time_is_absolute_or_relative_to_now() {
+    fn duration_counts_from_now() {
         let now: Timestamp = "2026-03-01T12:00:00Z".parse().unwrap();
         for (text, expected) in [
             ("90m", "2026-03-01T13:30:00Z"),
-            ("12h", "2026-03-02T00:00:00Z"),
+            ("1h30m", "2026-03-01T13:30:00Z"),
             ("30d", "2026-03-31T12:00:00Z"),
+            ("2w", "2026-03-15T12:00:00Z"),
             ("0s", "2026-03-01T12:00:00Z"),
-            ("2027-01-01T00:00:00+01:00", "2026-12-31T23:00:00Z"),
         ] {
-            assert_eq!(time_from(text, now).unwrap().to_string(), expected, "{text}");
+            assert_eq!(time_after(now, text).unwrap().to_string(), expected, "{text}");
         }
-        for (text, expected) in
-            [("90m", "2026-03-01T10:30:00Z"), ("2026-02-01T00:00:00Z", "2026-02-01T00:00:00Z")]
-        {
-            assert_eq!(past_time_from(text, now).unwrap().to_string(), expected, "{text}");
-        }
-        for text in ["", "m", "-5m", "5y", "tomorrow", "2026-03-01", "99999999999999999999d"] {
-            assert!(time_from(text, now).is_err(), "{text}");
+        assert_eq!(time_before(now, "90m").unwrap().to_string(), "2026-03-01T10:30:00Z");
+        for text in ["", "m", "-5m", "5y", "tomorrow", "99999999999999999999d"] {
+            assert!(time_after(now, text).is_err(), "{text}");
         }
     }
 
@@ -108,8 +85,8 @@ mod tests {
         assert_eq!(parse_start("2026-12-31").unwrap().to_string(), "2026-12-31T00:00:00Z");
         assert_eq!(parse_end("2026-12-31").unwrap().to_string(), "2026-12-31T23:59:59Z");
         assert_eq!(parse_first_version("2024-02-29").unwrap().to_string(), "2024-02-29T00:00:00Z");
-        assert_eq!(parse_last_version("2024-02-29").unwrap().to_string(), "2024-02-29T23:59:59Z");
-        for text in ["2026-02-30", "31.12.2026", "2026-12-1", "2026-12-31T"] {
+        assert_eq!(parse_last_version("2024-02-29").unwrap().to_string(), "2024-02-29T23:59:59.999999Z");
+        for text in ["2026-02-30", "31.12.2026", "2026-12-1", "2026-12-31T", "2026-12-31T12:00"] {
             assert!(parse_end(text).is_err(), "{text}");
         }
     }

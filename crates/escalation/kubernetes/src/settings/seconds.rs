@@ -3,7 +3,7 @@
 use k8s_openapi::jiff::SignedDuration;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// A length of time, written as in Go: `90s`, `1h30m` or `1.5h`.
+/// A length of time, such as `90s`, `1h30m` or `1.5h`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Seconds(pub(crate) u32);
 
@@ -11,9 +11,13 @@ impl std::str::FromStr for Seconds {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        // `1:30` could be hours or minutes.
-        let duration = text.parse::<SignedDuration>().ok().filter(|_| !text.contains(':'));
-        let seconds = duration.and_then(|duration| u32::try_from(duration.as_secs()).ok());
+        // Settings of earlier releases may also have the other forms of jiff, such as `PT1H`. The form `1:30` is
+        // refused, because it could be hours or minutes.
+        let other_form = || text.parse::<SignedDuration>().ok().filter(|_| !text.contains(':'));
+        let seconds = match charter_input::parse_duration(text) {
+            Some(duration) => u32::try_from(duration.as_secs()).ok(),
+            None => other_form().and_then(|duration| u32::try_from(duration.as_secs()).ok()),
+        };
         seconds
             .filter(|seconds| *seconds > 0)
             .map(Self)

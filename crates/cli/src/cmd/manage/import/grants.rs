@@ -38,9 +38,9 @@ pub(super) struct Line {
     scope: Option<String>,
     #[serde(default)]
     effect: Option<Effect>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "charter_events::written_time::optional_start")]
     not_before: Option<Timestamp>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "charter_events::written_time::optional_end")]
     expires_at: Option<Timestamp>,
     #[serde(default)]
     affects: Option<Affects>,
