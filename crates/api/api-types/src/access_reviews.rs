@@ -77,6 +77,11 @@ pub struct RemainingAccess {
     pub known: bool,
     /// Up to ten grants, eligibilities or memberships that give the access, in words.
     pub through: Vec<String>,
+    /// For the item of a group: how many members keep some of the access. Absent if that is not known, or if the caller
+    /// may not read the group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub members: Option<u32>,
 }
 
 /// Answers to at most 500 items. All of them are accepted, or none.
@@ -135,6 +140,9 @@ pub struct AccessReviewCounts {
     /// The ended and revoked items whose access was not known to be gone at the close.
     #[serde(default)]
     pub still_have: u32,
+    /// The kept items whose role gained permissions between the start and the close.
+    #[serde(default)]
+    pub roles_grew: u32,
 }
 
 /// An access review.
@@ -210,6 +218,9 @@ pub struct AccessReview {
     /// The first 100 of those ceilings. The evidence has all of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ceilings: Vec<Ceiling>,
+    /// Whether an earlier release closed it, whose `still_has` ignored the members of groups and edits of roles.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub members_unchecked: bool,
 }
 
 /// What an item is.
@@ -360,6 +371,9 @@ pub struct ReviewItem {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub still_has: Option<RemainingAccess>,
+    /// For a kept grant or eligibility: whether its role gained permissions while the review was open.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub role_grew: bool,
 }
 
 /// One page of the items of a review.

@@ -14,7 +14,7 @@ use charter_events::{
 };
 use charter_policy::{
     AccessReview, Caller, Completeness, DiffChange, DiffFilter, GrantView, Policy, RemainingAccess,
-    ReviewOutcome, SummaryOptions, UserStatus, work,
+    ReviewOutcome, SummaryOptions, UserStatus, features::access_reviews::ROLE_GREW, work,
 };
 
 /// The most items in one event. It also limits how long the revocations of one command hold the writer.
@@ -98,10 +98,16 @@ fn add_close(
 ) -> Result<(), Refusal> {
     let after = policy_after(before, events, ctx)?;
     let review = find(&after, id)?;
-    let has_ended = |item: &&ReviewItem| review.outcome(item.number).is_some_and(ReviewOutcome::is_end);
-    let ended: Vec<&ReviewItem> = review.items().iter().filter(has_ended).collect();
+    let needs_record = |item: &&ReviewItem| match review.outcome(item.number) {
+        Some(ReviewOutcome::Kept(_)) => after.has_role_grown(review, &item.access),
+        outcome => outcome.is_some_and(ReviewOutcome::is_end),
+    };
+    let checked: Vec<&ReviewItem> = review.items().iter().filter(needs_record).collect();
     let last_step = work::steps_taken() + STEPS_OF_CHECK_MAX;
     let remains = |item: &&ReviewItem| {
+        if review.is_kept(item.number) {
+            return Some(UnansweredItem { item: item.number, cause: Some(ROLE_GREW.to_owned()) });
+        }
         let remaining = if work::steps_taken() < last_step {
             after.remaining_access(review, &item.access, ctx.now)?
         } else {
@@ -110,7 +116,10 @@ fn add_close(
         Some(UnansweredItem { item: item.number, cause: Some(remaining.to_cause()) })
     };
     let mut step = review.next_step();
-    for items in ended.chunks(SETTLED_ITEMS_MAX) {
+    // End with an empty event, which tells this check from the narrower check of release 0.4.0. A new member or type of
+    // event would stop the followers of that release.
+    let end_of_check: Option<&[&ReviewItem]> = (!checked.is_empty()).then_some(&[]);
+    for items in checked.chunks(AccessReview::ITEMS_OF_CHECK_EVENT).chain(end_of_check) {
         let unanswered = items.iter().filter_map(remains).collect();
         events.push(
             AccessReviewSettled { review: id, step, ended: Vec::new(), revoked: Vec::new(), unanswered }

@@ -223,7 +223,11 @@ payload! {
     /// Once every item has an outcome, a further such event says that the access behind the ended and revoked items was
     /// checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is
     /// `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a
-    /// source, it is not known whether the access remains.
+    /// source, it is not known whether the access remains. For a group, `members:<count>` says how many members keep
+    /// access. A kept item whose role has gained permissions is listed with the cause `role_grew`.
+    ///
+    /// The check takes one event for every 200 items. One more event, which is empty, says that it covered the members
+    /// of groups, and used the roles as they were at the start. Releases up to 0.4.0 did neither.
     AccessReviewSettled {
         /// The review.
         review: AccessReviewId,

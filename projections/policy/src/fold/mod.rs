@@ -59,7 +59,7 @@ impl Policy {
 impl Fold<'_> {
     fn fold(mut self, event: &Event) -> FoldResult {
         self.note_derived_from_escalations(event);
-        self.policy.note_departure_for_reviews(event, self.meta.offset);
+        self.policy.note_for_open_reviews(event, self.meta.offset);
         self.policy.count_for_integrations(event, self.meta.offset);
         match event.area() {
             Area::Installation(InstallationEvent::Created(e)) => self.installation_created(e),

@@ -1,16 +1,20 @@
 //! Whether the subject of a review's item still has any of its access, whatever has become of the item itself.
 //!
 //! Access remains if the subject is allowed one of the item's permissions somewhere in its reach, now or later, or may
-//! escalate to one there. A group has what is granted to the group itself, whatever the ceilings, because its
-//! members may be excepted through other groups.
+//! escalate to one there. A role counts with what it contained at the review's start.
+//!
+//! A group has what is granted to the group itself, whatever the ceilings, and what any of its members has. Users who
+//! have left the group during the review still count as members.
 //!
 //! An invited or suspended user counts as active, because their grants return with the account.
 
 use super::evaluator::{Evaluator, Principal, RequestedPermission, Target};
-use crate::{AccessReview, AccessSource, Policy, RemainingAccess, state::escalations::subject_uuid, work};
+use crate::{
+    AccessReview, AccessSource, ContentView, Policy, RemainingAccess, state::escalations::subject_uuid, work,
+};
 use charter_events::{
-    CeilingSet, Content, Effect, GroupId, Pattern, Reach, ReviewedAccess, ReviewedMembership, Scope, Subject,
-    Timestamp,
+    CeilingSet, Content, Effect, GroupId, Pattern, Reach, ReviewedAccess, ReviewedMembership, RoleId, Scope,
+    Subject, Timestamp,
 };
 use std::collections::BTreeSet;
 
@@ -19,10 +23,17 @@ const STEPS_OF_ITEM_MAX: u64 = 5_000_000;
 
 /// Permissions over a reach.
 struct Given {
-    /// `None` for a role that was deleted.
+    /// `None` for a role whose content is not known.
     content: Option<Vec<Pattern>>,
     scope: Scope,
     reach: Reach,
+}
+
+/// What a search has found so far. The sources stay true if the search runs out of steps.
+#[derive(Default)]
+struct Found {
+    sources: BTreeSet<AccessSource>,
+    members: Option<u32>,
 }
 
 impl Policy {
@@ -33,25 +44,42 @@ impl Policy {
         access: &ReviewedAccess,
         now: Timestamp,
     ) -> Option<RemainingAccess> {
-        match work::within(STEPS_OF_ITEM_MAX, || self.sources_of(review, access, now)) {
-            Ok(Some(sources)) if sources.is_empty() => None,
-            Ok(Some(sources)) => {
-                Some(RemainingAccess { sources: sources.into_iter().take(SOURCES_MAX).collect() })
-            }
-            Ok(None) | Err(_) => Some(RemainingAccess::default()),
+        let mut found = Found::default();
+        let searched = work::within(STEPS_OF_ITEM_MAX, || self.find_sources(review, access, now, &mut found));
+        let is_gone = searched == Ok(Some(())) && found.sources.is_empty();
+        let sources = found.sources.into_iter().take(SOURCES_MAX).collect();
+        (!is_gone).then_some(RemainingAccess { sources, members: found.members })
+    }
+
+    /// Whether the role of a grant or an eligibility has gained a permission since the start of an open review.
+    pub fn has_role_grown(&self, review: &AccessReview, access: &ReviewedAccess) -> bool {
+        let has_grown = |role: RoleId| {
+            review.earlier_content(role).zip(self.role(role)).is_some_and(|(earlier, present)| {
+                // Compare only the new items with the earlier wildcards, because a role may have many items.
+                let unchanged: BTreeSet<&str> = earlier.iter().map(Pattern::as_str).collect();
+                let mut added = present.permissions.iter().filter(|item| !unchanged.contains(item.as_str()));
+                added.any(|item| !earlier.iter().any(|old| old.covers(item)))
+            })
+        };
+        match access {
+            ReviewedAccess::Grant(it) => matches!(it.content, Content::Role(role) if has_grown(role)),
+            ReviewedAccess::Eligibility(it) => has_grown(it.role),
+            ReviewedAccess::Membership(_) => false,
         }
     }
 
     /// Returns `None` if it is not known what the item gave.
-    fn sources_of(
+    fn find_sources(
         &self,
         review: &AccessReview,
         access: &ReviewedAccess,
         now: Timestamp,
-    ) -> Option<BTreeSet<AccessSource>> {
+        found: &mut Found,
+    ) -> Option<()> {
         let all_given = match access {
             ReviewedAccess::Membership(it) if self.is_member(it.group, it.user) => {
-                return Some([AccessSource::Membership(it.group)].into());
+                found.sources.insert(AccessSource::Membership(it.group));
+                return Some(());
             }
             ReviewedAccess::Membership(it) => {
                 let mut given = self.given_to_group(review, it.group, now);
@@ -59,19 +87,42 @@ impl Policy {
                 given
             }
             ReviewedAccess::Grant(_) | ReviewedAccess::Eligibility(_) => {
-                Vec::from_iter(self.given_by(access))
+                Vec::from_iter(self.given_by(review, access))
             }
         };
+        if all_given.is_empty() {
+            return Some(());
+        }
+        found.sources = self.sources_of(access.subject(), &all_given, now)?;
+        if let Subject::Group(group) = access.subject() {
+            let former = review.former_members(group).filter(|user| !self.is_member(group, *user));
+            let mut keeping = 0;
+            for user in self.members(group).chain(former) {
+                let sources = self.sources_of(Subject::User(user), &all_given, now)?;
+                keeping += u32::from(!sources.is_empty());
+                found.sources.extend(sources);
+            }
+            found.members = Some(keeping);
+        }
+        Some(())
+    }
+
+    fn sources_of(
+        &self,
+        subject: Subject,
+        all_given: &[Given],
+        now: Timestamp,
+    ) -> Option<BTreeSet<AccessSource>> {
         let only_group;
-        let (principal, subjects) = match access.subject() {
+        let (principal, subjects) = match subject {
             Subject::User(user) => (self.known_principal(user), self.subjects_of(user).collect()),
-            subject @ Subject::Group(group) => {
+            Subject::Group(group) => {
                 only_group = self.group_ix(group);
                 (Some(Principal::member_of(only_group.as_slice())), vec![subject])
             }
         };
         let Some(principal) = principal else { return Some(BTreeSet::new()) };
-        let is_group = matches!(access.subject(), Subject::Group(_));
+        let is_group = matches!(subject, Subject::Group(_));
         let mut search =
             Search { policy: self, principal, is_group, subjects, now, sources: BTreeSet::new() };
         for given in all_given.iter().filter(|given| self.target(given.scope).is_some()) {
@@ -80,10 +131,13 @@ impl Policy {
         Some(search.sources)
     }
 
-    fn given_by(&self, access: &ReviewedAccess) -> Option<Given> {
+    fn given_by(&self, review: &AccessReview, access: &ReviewedAccess) -> Option<Given> {
         let items = |content: &Content| match content {
-            Content::Role(role) if self.role(*role).is_none() => None,
-            _ => Some(self.content_items(content)),
+            Content::Role(role) => {
+                let present = self.role(*role).map(|it| it.permissions);
+                review.earlier_content(*role).or(present).map(<[Pattern]>::to_vec)
+            }
+            Content::Keys(_) => Some(self.content_items(content)),
         };
         match access {
             ReviewedAccess::Grant(it) if it.effect == Effect::Allow => {
@@ -97,21 +151,23 @@ impl Policy {
         }
     }
 
-    /// Returns what a group has now, and what the review lists for it and has ended since.
+    /// Returns what a group has now, what its roles have lost, and what the review lists for it and has ended since.
     fn given_to_group(&self, review: &AccessReview, group: GroupId, now: Timestamp) -> Vec<Given> {
         let subject = Subject::Group(group);
         let allows = self.grants_of(subject).filter(|it| it.effect == Effect::Allow && !it.has_ended(now));
-        let present = allows.map(|it| Given {
-            content: Some(self.grant_content(it.id)),
-            scope: it.scope,
-            reach: it.reach,
+        let present = allows.map(|it| {
+            let mut content = self.grant_content(it.id);
+            if let ContentView::Role(role) = it.content {
+                content.extend_from_slice(review.earlier_content(role).unwrap_or_default());
+            }
+            Given { content: Some(content), scope: it.scope, reach: it.reach }
         });
         work::count(review.items().len() as u64);
         let listed =
             review.items().iter().map(|item| &item.access).filter(|access| access.subject() == subject);
         let others =
             listed.filter(|it| matches!(it, ReviewedAccess::Eligibility(_)) || !self.still_has(it, now));
-        present.chain(others.filter_map(|access| self.given_by(access))).collect()
+        present.chain(others.filter_map(|access| self.given_by(review, access))).collect()
     }
 
     /// Returns what an ended membership freed from ceilings, as far as another group of the user does the same.

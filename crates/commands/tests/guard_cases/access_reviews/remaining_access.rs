@@ -1,7 +1,7 @@
 //! Users under review try to keep their access. The evidence must not call it gone while the naive model allows it.
 
 use super::*;
-use charter_events::{Affects, ChildTypes, Effect, GrantId, ReviewedGrant, Timestamp};
+use charter_events::{Affects, ChildTypes, Content, Effect, GrantId, ReviewedGrant, Timestamp};
 use charter_policy::AccessSource;
 use charter_testkit::{Rng, model, short_or_full};
 
@@ -65,6 +65,62 @@ fn access_that_remains_through_an_exception_of_a_ceiling_is_not_called_gone() {
     assert_eq!(revoked.map(sources), [only(above), only(of_d), None]);
 }
 
+#[test]
+fn evidence_counts_the_members_who_keep_the_access_of_a_group() {
+    let mut w = world();
+    w.given(|h| h.group("staff", ["c", "d"]));
+    for who in ["a", "d"] {
+        w.ok("root", join("ops", who));
+    }
+    let revoked = given(&mut w, to_ops(starts("a")));
+    let other = given(&mut w, IssueGrant { subject: Subject::Group(ids::group("staff")), ..starts("a") });
+    let review = start(&mut w, of(on_folder("f")));
+    w.ok("root", review.revoke(&w, revoked));
+    w.ok("d", leave("ops", "d"));
+
+    w.ok("root", CloseAccessReview { review: review.0 });
+
+    let remaining = review.state(&w).remaining_access(review.number(&w, revoked)).unwrap();
+    assert_eq!(remaining.sources, [AccessSource::Grant(other.into())]);
+    assert_eq!(remaining.members, Some(2));
+    assert!(!review.state(&w).are_members_unchecked());
+}
+
+#[test]
+fn role_that_is_emptied_or_deleted_counts_as_it_was_at_the_start() {
+    let emptying: Command = take_from_role("fixer", &[START]).into();
+    for edit in [emptying, DeleteRole { role: ids::role("fixer") }.into()] {
+        let mut w = world();
+        let items = ["a", "d"].map(|who| given(&mut w, issue_role(who, "fixer", on_folder("f"))));
+        let review = start(&mut w, of(on_folder("f")));
+        let copy = w.ok("a", starts("a")).created.unwrap();
+        w.ok("root", edit);
+
+        review.settle_at(&mut w, SOON);
+
+        let sources =
+            |id| review.state(&w).remaining_access(review.number(&w, id)).map(|it| it.sources.clone());
+        assert_eq!(items.map(sources), [Some(vec![AccessSource::Grant(copy.into())]), None]);
+    }
+}
+
+#[test]
+fn kept_item_is_marked_only_if_its_role_grew() {
+    for (edit, grew) in [(add_to_role("fixer", &[READ]), true), (take_from_role("fixer", &[START]), false)] {
+        let mut w = world();
+        let kept = given(&mut w, issue_role("a", "fixer", on_folder("f")));
+        let review = start(&mut w, of(on_folder("f")));
+        w.ok("root", review.keep(&w, kept));
+        w.ok("root", edit);
+
+        review.settle_at(&mut w, SOON);
+
+        assert_eq!(review.outcome(&w, kept), "kept");
+        assert_eq!(review.state(&w).role_grew(1), grew);
+        assert_eq!(review.state(&w).remaining_access(1), None);
+    }
+}
+
 fn scopes() -> [Scope; 5] {
     [on_folder("f"), on_folder("inner"), on_server("o"), on_server("deep"), Scope::Global]
 }
@@ -72,6 +128,9 @@ fn scopes() -> [Scope; 5] {
 fn any_grant(rng: &mut Rng, now: Timestamp) -> IssueGrant {
     let keys: &[&str] = rng.pick::<&[&str]>(&[MANAGES, &[START], &[READ]]);
     let mut grant = issue(rng.pick::<&str>(&REVIEWED), keys, *rng.pick(&scopes()));
+    if rng.percent(25) {
+        grant.content = Content::Role(ids::role("fixer"));
+    }
     if rng.percent(25) {
         grant.subject = Subject::Group(ids::group(rng.pick::<&str>(&["ops", "leads"])));
     }
@@ -87,13 +146,15 @@ fn any_grant(rng: &mut Rng, now: Timestamp) -> IssueGrant {
 fn any_trick(w: &World, rng: &mut Rng, who: &str) -> Command {
     let grants: Vec<GrantId> = w.policy.grants_of(Subject::User(user(who))).map(|grant| grant.id).collect();
     let group = *rng.pick(&["ops", "leads"]);
-    match rng.below(10) {
+    match rng.below(12) {
         0 | 1 => RevokeGrant { grant: rng.any(&grants).unwrap_or(GrantId::UNKNOWN) }.into(),
         2 => join(group, rng.pick::<&str>(&REVIEWED)).into(),
         3 => leave(group, who).into(),
         4 => IssueGrant { effect: Effect::Deny, ..any_grant(rng, w.now) }.into(),
         5 => transfer("deep", who).into(),
         6 => inherits(ids::object("folder", "inner"), rng.percent(50)).into(),
+        7 => take_from_role("fixer", &[*rng.pick(MANAGES)]).into(),
+        8 => add_to_role("fixer", &[READ]).into(),
         _ => any_grant(rng, w.now).into(),
     }
 }
@@ -149,14 +210,20 @@ fn search_finds_no_evidence_that_calls_remaining_access_gone() {
 
         let closed = review.state(&w);
         for item in closed.items().iter().filter(|item| closed.outcome(item.number).unwrap().is_end()) {
-            let Subject::User(holder) = item.access.subject() else { continue };
+            let holders = match item.access.subject() {
+                Subject::User(holder) => vec![holder],
+                Subject::Group(_) => ["a", "c", "d", "x"].map(user).to_vec(),
+            };
+            let is_kept = |grant: &ReviewedGrant| {
+                holders.iter().any(|holder| keeps_any(&at_start, &w, began, *holder, grant))
+            };
             let is_behind_item = |grant: &ReviewedGrant| match &item.access {
                 ReviewedAccess::Membership(it) => grant.subject == Subject::Group(it.group),
                 access => *access == ReviewedAccess::Grant(grant.clone()),
             };
             let remains = closed.items().iter().any(|other| {
                 matches!(&other.access, ReviewedAccess::Grant(grant)
-                    if is_behind_item(grant) && keeps_any(&at_start, &w, began, holder, grant))
+                    if is_behind_item(grant) && is_kept(grant))
             });
             let is_called_gone = closed.remaining_access(item.number).is_none();
             assert!(!(remains && is_called_gone), "seed {seed}: {item:?}");

@@ -44,9 +44,15 @@ pub(super) fn details(before: &Policy, event: AccessReviewEvent<'_>) -> AuditDet
             .new_value("without_memberships", e.without_memberships)
             .new_value("repeats", e.repeats),
         AccessReviewEvent::Settled(e)
+            if before.access_review(e.review).is_some_and(|it| it.is_end_of_check(e)) =>
+        {
+            AuditDetails::of(format!("checked the members of groups and the changed roles in {review}"))
+        }
+        AccessReviewEvent::Settled(e)
             if before.access_review(e.review).is_some_and(|it| it.has_all_outcomes()) =>
         {
-            let remaining = items(e.unanswered.len());
+            let is_kept = |item| before.access_review(e.review).is_some_and(|it| it.is_kept(item));
+            let remaining = items(e.unanswered.iter().filter(|it| !is_kept(it.item)).count());
             AuditDetails::of(format!("checked what ended in {review}: access may remain for {remaining}"))
         }
         AccessReviewEvent::Settled(e) => {

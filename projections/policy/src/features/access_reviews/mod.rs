@@ -4,7 +4,7 @@ mod audit;
 mod remaining;
 mod review;
 
-pub use remaining::{AccessSource, RemainingAccess};
+pub use remaining::{AccessSource, ROLE_GREW, RemainingAccess};
 pub use review::{AccessReview, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome};
 
 use super::{
@@ -12,7 +12,7 @@ use super::{
     feature::{Feature, FoldContext, as_entries},
 };
 use crate::{FoldError, Policy, digest::writer::DigestWriter};
-use charter_events::{AccessReviewEvent, AccessReviewId, Event, Offset, ReviewedMembership};
+use charter_events::{AccessReviewEvent, AccessReviewId, Event, Offset, ReviewedMembership, RoleId};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -30,15 +30,32 @@ impl Policy {
         self.features.access_reviews.all.get(&id).map(Arc::as_ref)
     }
 
-    /// Notes in each open review that a user has left a group, whose access so stays their own until the close.
-    pub(crate) fn note_departure_for_reviews(&mut self, event: &Event, offset: Offset) {
-        let Event::GroupMemberRemoved(removed) = event else { return };
-        let membership = ReviewedMembership { group: removed.group, user: removed.user };
+    /// Notes in each open review what an event is about to remove. The access of a group stays a former member's own
+    /// until the close, and the close judges by what roles contained at the start.
+    pub(crate) fn note_for_open_reviews(&mut self, event: &Event, offset: Offset) {
+        match event {
+            Event::GroupMemberRemoved(e) => self.change_open_reviews(|review| {
+                review.departures.insert(ReviewedMembership { group: e.group, user: e.user }, offset);
+            }),
+            Event::RolePermissionsChanged(e) => self.note_role_for_reviews(e.role),
+            Event::RoleDeleted(e) => self.note_role_for_reviews(e.role),
+            _ => {}
+        }
+    }
+
+    fn note_role_for_reviews(&mut self, role: RoleId) {
+        let Some(content) = self.role(role).map(|it| it.permissions.to_vec()) else { return };
+        self.change_open_reviews(|review| {
+            review.earlier_roles.entry(role).or_insert_with(|| content.clone());
+        });
+    }
+
+    fn change_open_reviews(&mut self, change: impl Fn(&mut AccessReview)) {
         let open: Vec<_> =
             self.access_reviews().filter(|it| it.closed.is_none()).map(AccessReview::id).collect();
         for id in open {
             if let Some(review) = self.features.access_reviews.all.get_mut(&id) {
-                Arc::make_mut(review).departures.insert(membership, offset);
+                change(Arc::make_mut(review));
             }
         }
     }
@@ -77,7 +94,7 @@ impl Feature for AccessReviews {
             digest.optional(review.closed, |digest, closed| digest.debug(&closed.by));
             for item in review.items() {
                 digest.debug(item);
-                review.remaining_access(item.number).iter().for_each(|remaining| digest.debug(remaining));
+                review.remaining.get(&item.number).iter().for_each(|remaining| remaining.digest(digest));
                 digest.optional(review.outcome(item.number), |digest, outcome| {
                     digest.text(outcome.as_str());
                     digest.debug(&outcome.answer().map(|answer| answer.by));

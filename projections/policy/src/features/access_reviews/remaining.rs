@@ -3,11 +3,15 @@
 //! A review closes by itself, and followers of earlier releases would stop at a new kind of event. So the record has
 //! the form of an item that stayed, with a cause that only this file writes and reads.
 
+use crate::digest::writer::DigestWriter;
 use charter_events::{EligibilityId, GrantId, GroupId};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
 const CAUSE: &str = "still_has";
+const MEMBERS: &str = "members:";
+/// The cause that the close records for a kept item whose role has gained permissions since the review's start.
+pub const ROLE_GREW: &str = "role_grew";
 
 /// What gives a subject some of the access of an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -35,12 +39,23 @@ impl fmt::Display for AccessSource {
 pub struct RemainingAccess {
     /// The first sources of the access. Without any, it is not known whether the access remains.
     pub sources: Vec<AccessSource>,
+    /// For the item of a group: how many of its members keep some of the access. `None` if they were not all checked.
+    #[serde(default)]
+    pub members: Option<u32>,
 }
 
 impl RemainingAccess {
     /// Returns the cause to record.
     pub fn to_cause(&self) -> String {
-        self.sources.iter().fold(CAUSE.to_owned(), |cause, source| format!("{cause} {source}"))
+        let mut words = vec![CAUSE.to_owned()];
+        words.extend(self.sources.iter().map(ToString::to_string));
+        words.extend(self.members.map(|count| format!("{MEMBERS}{count}")));
+        words.join(" ")
+    }
+
+    /// Writes only the sources, because followers of release 0.4.0 read no more, and must reach the same digest.
+    pub(super) fn digest(&self, digest: &mut DigestWriter) {
+        digest.text(format!("RemainingAccess {{ sources: {:?} }}", self.sources));
     }
 
     /// A source that this build can't read is left out, which never makes the access count as gone.
@@ -51,6 +66,7 @@ impl RemainingAccess {
             ("group", id) => id.parse().ok().map(AccessSource::Membership),
             _ => None,
         };
-        Self { sources: cause.split(' ').filter_map(source).collect() }
+        let members = cause.split(' ').find_map(|word| word.strip_prefix(MEMBERS)?.parse().ok());
+        Self { sources: cause.split(' ').filter_map(source).collect(), members }
     }
 }

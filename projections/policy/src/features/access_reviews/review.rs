@@ -4,8 +4,8 @@ use super::RemainingAccess;
 use crate::features::feature::as_entries;
 use charter_events::{
     AccessReviewAnswered, AccessReviewEvent, AccessReviewId, AccessReviewSettled, AccessReviewStarted,
-    AccessReviewTermsSet, CeilingSet, EventMeta, Offset, ReviewItem, ReviewedAccess, ReviewedMembership,
-    Timestamp, UserId,
+    AccessReviewTermsSet, CeilingSet, EventMeta, GroupId, Offset, Pattern, ReviewItem, ReviewedAccess,
+    ReviewedMembership, RoleId, Timestamp, UserId,
 };
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
@@ -33,7 +33,12 @@ pub struct AccessReview {
     #[serde(with = "as_json")]
     ceilings: Arc<Vec<CeilingSet>>,
     #[serde(with = "as_entries")]
-    remaining: OrdMap<u32, RemainingAccess>,
+    pub(super) remaining: OrdMap<u32, RemainingAccess>,
+    /// How many events have recorded the check of the remaining access.
+    check_events: usize,
+    /// What the roles contained that were changed or deleted while it was open.
+    #[serde(with = "as_entries")]
+    pub(super) earlier_roles: OrdMap<RoleId, Vec<Pattern>>,
     /// The memberships that ended while it was open. They are no part of its evidence.
     #[serde(with = "as_entries")]
     pub(super) departures: OrdMap<ReviewedMembership, Offset>,
@@ -140,6 +145,9 @@ pub enum ReviewFault {
 }
 
 impl AccessReview {
+    /// How many items one event of the check at the close covers. Stored evidence depends on this number.
+    pub const ITEMS_OF_CHECK_EVENT: usize = 200;
+
     /// Returns the review after its first event.
     pub fn new(started: AccessReviewStarted, meta: &EventMeta) -> Self {
         Self {
@@ -147,6 +155,8 @@ impl AccessReview {
             first_due_at: started.due_at,
             is_access_checked: false,
             remaining: OrdMap::new(),
+            check_events: 0,
+            earlier_roles: OrdMap::new(),
             departures: OrdMap::new(),
             started,
             started_at: meta.recorded_at,
@@ -222,6 +232,7 @@ impl AccessReview {
 
     fn record_remaining_access(&mut self, e: &AccessReviewSettled) -> Result<(), ReviewFault> {
         self.is_access_checked = true;
+        self.check_events += 1;
         for stayed in &e.unanswered {
             self.item(stayed.item).ok_or(ReviewFault::WrongItem(stayed.item))?;
             let cause = stayed.cause.as_deref().unwrap_or_default();
@@ -288,7 +299,46 @@ impl AccessReview {
 
     /// Returns what the subject of an ended or revoked item still had at the close.
     pub fn remaining_access(&self, number: u32) -> Option<&RemainingAccess> {
-        self.remaining.get(&number)
+        self.remaining.get(&number).filter(|_| !self.is_kept(number))
+    }
+
+    /// Whether the close found that the role of a kept item had gained permissions since the start.
+    pub fn role_grew(&self, number: u32) -> bool {
+        self.is_kept(number) && self.remaining.contains_key(&number)
+    }
+
+    /// Whether a reviewer has kept an item.
+    pub fn is_kept(&self, number: u32) -> bool {
+        matches!(self.outcome(number), Some(ReviewOutcome::Kept(_)))
+    }
+
+    /// Whether an earlier release checked the remaining access, and ignored the members of groups and edits of roles.
+    pub fn are_members_unchecked(&self) -> bool {
+        self.is_access_checked && self.check_events <= self.check_events_of_ended_items()
+    }
+
+    /// Whether the next event is the empty event that ends the check of the remaining access.
+    pub(super) fn is_end_of_check(&self, next: &AccessReviewSettled) -> bool {
+        self.is_access_checked
+            && next.unanswered.is_empty()
+            && self.check_events >= self.check_events_of_ended_items()
+    }
+
+    fn check_events_of_ended_items(&self) -> usize {
+        self.outcomes.values().filter(|outcome| outcome.is_end()).count().div_ceil(Self::ITEMS_OF_CHECK_EVENT)
+    }
+
+    /// Returns what a role contained at the start, if it has changed since. A role that was created later has its first
+    /// content.
+    pub(crate) fn earlier_content(&self, role: RoleId) -> Option<&[Pattern]> {
+        self.earlier_roles.get(&role).map(Vec::as_slice)
+    }
+
+    /// Returns the users who have left a group while the review was open.
+    pub(crate) fn former_members(&self, group: GroupId) -> impl Iterator<Item = UserId> {
+        let first = ReviewedMembership { group, user: UserId::from_u128(0) };
+        let ended = self.departures.range(first..).map(|(membership, _)| membership);
+        ended.take_while(move |it| it.group == group).map(|it| it.user)
     }
 
     /// Whether a membership has ended while the review was open.

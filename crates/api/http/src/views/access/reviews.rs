@@ -82,25 +82,39 @@ pub async fn warnings(after: &AuthenticatedRequest, review: AccessReviewId, revo
 async fn warning(after: &AuthenticatedRequest, review: AccessReviewId, number: u32) -> Option<String> {
     let review = after.policy.access_review(review)?;
     let access = &review.item(number)?.access;
-    let remaining = describe(after, &after.policy.remaining_access(review, access, after.now)?);
+    let remaining =
+        describe(after, access.subject(), &after.policy.remaining_access(review, access, after.now)?);
     let holder = match access.subject() {
         Subject::User(user) => UserNames::of(after, [user]).await.user(user).username,
         Subject::Group(group) => after.policy.group(group).map(|group| group.name.to_string()),
     };
     let holder = holder.unwrap_or_else(|| "its subject".to_owned());
     Some(if remaining.known {
-        format!("item {number}: {holder} keeps some of this access, through {}", remaining.through.join("; "))
+        let who_keeps = match remaining.members {
+            None | Some(0) => format!("{holder} keeps"),
+            Some(1) => format!("1 member of {holder} keeps"),
+            Some(count) => format!("{count} members of {holder} keep"),
+        };
+        format!("item {number}: {who_keeps} some of this access, through {}", remaining.through.join("; "))
     } else {
         format!("item {number}: it is not known whether {holder} keeps this access in another way")
     })
 }
 
 /// Names the sources of some access, as far as the caller may see them.
-pub fn describe(request: &AuthenticatedRequest, remaining: &RemainingAccess) -> dto::RemainingAccess {
+pub fn describe(
+    request: &AuthenticatedRequest,
+    holder: Subject,
+    remaining: &RemainingAccess,
+) -> dto::RemainingAccess {
     let policy = &request.policy;
     let sees_all = request.has_core_permission(CorePermission::AuditRead, Scope::Global);
-    let to_group = |subject| match subject {
-        Subject::User(_) => Some(String::new()),
+    // What the members of a group keep would reveal who they are.
+    let hides_members = matches!(holder, Subject::Group(id) if !sees_all && !request.reads_group(id));
+    let to_group = |subject: Subject| match subject {
+        _ if hides_members => None,
+        Subject::User(_) if subject == holder => Some(String::new()),
+        Subject::User(_) => Some(" to a member".to_owned()),
         Subject::Group(id) => {
             let group = policy.group(id).filter(|_| sees_all || request.reads_group(id));
             group.map(|it| format!(" to the group {}", it.name))
@@ -131,7 +145,11 @@ pub fn describe(request: &AuthenticatedRequest, remaining: &RemainingAccess) -> 
         remaining.sources.iter().map(|it| in_words(it).unwrap_or_else(|| unnamed(it))).collect();
     through.sort();
     through.dedup();
-    dto::RemainingAccess { known: !through.is_empty(), through }
+    dto::RemainingAccess {
+        known: !through.is_empty(),
+        through,
+        members: remaining.members.filter(|_| !hides_members),
+    }
 }
 
 fn content_of(request: &AuthenticatedRequest, grant: &GrantView<'_>) -> String {

@@ -189,7 +189,20 @@ impl Converter<'_> {
             can_answer: standing.can_answer,
             subject_invited: self.is_subject_invited(&item.access),
             without_approval: false,
-            still_has: self.remaining_access(item, standing).map(|it| reviews::describe(request, &it)),
+            still_has: self
+                .remaining_access(item, standing)
+                .map(|it| reviews::describe(request, item.access.subject(), &it)),
+            role_grew: self.role_grew(item),
+        }
+    }
+
+    fn role_grew(&self, item: &ReviewItem) -> bool {
+        match self.review.closed {
+            Some(_) => self.review.role_grew(item.number),
+            None => {
+                self.review.is_kept(item.number)
+                    && self.request.policy.has_role_grown(self.review, &item.access)
+            }
         }
     }
 

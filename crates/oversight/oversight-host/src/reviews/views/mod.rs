@@ -80,6 +80,7 @@ fn convert(
         left_out: complete.then_some(started.left_out),
         ceiling_count: (!ceilings.is_empty()).then_some(ceilings.len() as u64),
         ceilings: ceilings.iter().take(CEILINGS_SHOWN_MAX).map(|terms| ceiling(request, terms)).collect(),
+        members_unchecked: review.are_members_unchecked(),
         uncounted: counts.is_none(),
         counts: counts.unwrap_or_default(),
         can_close: is_administrator && review.is_open(request.now),
@@ -103,6 +104,7 @@ fn counts(request: &AuthenticatedRequest, review: &AccessReview) -> dto::AccessR
         *of_state += 1;
         counts.items += 1;
         counts.still_have += u32::from(review.remaining_access(item.number).is_some());
+        counts.roles_grew += u32::from(review.role_grew(item.number));
         counts.waiting_for_you += u32::from(standing.waits_for(request.user));
         counts.answerable += u32::from(standing.is_answerable());
         counts.without_reviewer += u32::from(standing.is_without_reviewer());
