@@ -5,7 +5,6 @@
 use crate::refusal::{Code, Refusal};
 use charter_events::{Offset, envelope::REASON_BYTES_MAX};
 
-const UNDO_MARK: &str = "undoes";
 const APPLY_MARK: &str = "acl set";
 
 /// What a command is for.
@@ -27,6 +26,9 @@ pub struct RecordedReason<'a> {
 }
 
 impl<'a> RecordedReason<'a> {
+    /// The word with which the reason of every undo begins.
+    pub const UNDO_MARK: &'static str = "undoes";
+
     /// Splits a reason as it is recorded.
     pub fn parse(recorded: &'a str) -> Self {
         let (beginning, given) = match recorded.split_once(": ") {
@@ -34,7 +36,7 @@ impl<'a> RecordedReason<'a> {
             None => (recorded, None),
         };
         let after = |mark: &str| beginning.strip_prefix(mark)?.strip_prefix(' ');
-        let undone = after(UNDO_MARK).and_then(|offset| Offset::new(offset.parse().ok()?));
+        let undone = after(Self::UNDO_MARK).and_then(|offset| Offset::new(offset.parse().ok()?));
         match undone.map(Purpose::Undo).or(after(APPLY_MARK).map(Purpose::ApplySet)) {
             Some(purpose) => Self { purpose: Some(purpose), given },
             None => Self { purpose: None, given: Some(recorded) },
@@ -49,7 +51,7 @@ impl Purpose<'_> {
     /// [`Code::LimitExceeded`] if the caller's reason does not fit. It is never truncated.
     pub fn to_reason(self, given: Option<&str>) -> Result<String, Refusal> {
         let beginning = match self {
-            Self::Undo(first) => format!("{UNDO_MARK} {first}"),
+            Self::Undo(first) => format!("{} {first}", RecordedReason::UNDO_MARK),
             Self::ApplySet(set) => format!("{APPLY_MARK} {set}"),
         };
         let Some(why) = given else { return Ok(beginning) };
@@ -80,8 +82,9 @@ impl Undoes {
 
     /// Whether a reason looks to a person like one that an undo records.
     pub fn is_claimed_by(reason: &str) -> bool {
-        let rest =
-            reason.split_once(char::is_whitespace).filter(|(word, _)| word.eq_ignore_ascii_case(UNDO_MARK));
+        let rest = reason
+            .split_once(char::is_whitespace)
+            .filter(|(word, _)| word.eq_ignore_ascii_case(RecordedReason::UNDO_MARK));
         rest.is_some_and(|(_, rest)| rest.trim_start().starts_with(|next: char| next.is_ascii_digit()))
     }
 }

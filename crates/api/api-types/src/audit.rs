@@ -77,6 +77,69 @@ pub struct AuditEntry {
     pub undoable: bool,
 }
 
+/// A command of the history, with what one sentence about it needs.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct AuditCommand {
+    /// Whether the caller sees whole commands. Otherwise all members describe only the events of the requested object.
+    pub complete: bool,
+    /// The offset of the command's first event.
+    #[schema(value_type = u64)]
+    pub first: Offset,
+    /// The offset of its last event.
+    #[schema(value_type = u64)]
+    pub last: Offset,
+    /// The number of its events.
+    pub event_count: u64,
+    /// The kind of sentence that describes the command.
+    pub action: AuditAction,
+    /// How many changes the command made, without their consequences. Above 5,000 events, each event counts.
+    pub changes: u64,
+    /// The event that the sentence is about. Its `new` also has the `reason` of a step of an escalation, the `content`
+    /// of an access request, or the `name` of a review or a ceiling.
+    pub main: AuditEntry,
+    /// Whether more events match the filters than `matched` has.
+    pub more_matched: bool,
+    /// The last 100 events of the command that match the filters, oldest first.
+    pub matched: Vec<AuditEntry>,
+    /// Whether an undo of the command is worth offering.
+    pub undoable: bool,
+    /// The later command that undid this command. It may be missing if it came more than 100,000 events later, or if
+    /// 5,000 further undos followed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub undone_by: Option<AuditUndo>,
+}
+
+/// What a command did, judged by its events.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum AuditAction {
+    /// It made the change of `main`. Its other events follow from that change.
+    Single,
+    /// It made the change of `main` for several users.
+    ForUsers,
+    /// It made different changes, of which `main` is only an example.
+    Several,
+    /// It ended the account of the user of `main`, and took access from them.
+    Offboarding,
+    /// It undid the command that `main.undoes` names.
+    Undo,
+    /// It applied the set that `main.set` names.
+    Set,
+}
+
+/// A command that undid another command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AuditUndo {
+    /// The offset of its first event.
+    #[schema(value_type = u64)]
+    pub offset: Offset,
+    /// When it was recorded.
+    #[schema(value_type = String, format = DateTime)]
+    pub at: Timestamp,
+}
+
 /// Who made a change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AuditActor {

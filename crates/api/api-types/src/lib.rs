@@ -79,7 +79,7 @@ pub use apps::{
     AppSummary, AppSwitch, AppVersion, CollectRequest, CollectResult, DEPLOY_COMPONENTS_BYTES_MAX,
     DeployRequest, DeployResult, DeployWarning, RollbackRequest,
 };
-pub use audit::{AuditActor, AuditEntry, AuditResource};
+pub use audit::{AuditAction, AuditActor, AuditCommand, AuditEntry, AuditResource, AuditUndo};
 pub use catalog::{
     CatalogApplied, CatalogDocument, CatalogObjectType, CatalogPermission, NamespaceNode, ObjectTypeInfo,
     Permission, Permissions, ResourceNode,

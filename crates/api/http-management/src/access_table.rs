@@ -8,7 +8,7 @@ use crate::{
     },
     applications::{demo, integrations, permissions},
     first_application::{connection, draft},
-    history::{audit, diff, home_history, preview, transparency_log, undo},
+    history::{audit, audit_commands, diff, home_history, preview, transparency_log, undo},
     revision::REVISION,
     sign_in::{attempt, oidc, proofs, provider_sign_out, session, setup, terminal, visitors},
     upkeep::{backups, clock, keys, operations, projections},
@@ -219,6 +219,10 @@ static ROUTES: &[Route] = routes! {
            [LIMIT, CURSOR, audit::ACTOR, audit::SUBJECT, audit::OBJECT, audit::TYPE, audit::FROM, audit::TO,
             search::TEXT, audit::INHERITED],
            audit::list;
+    read   GET    "/api/v1/audit/commands", Key(CorePermission::AuditRead),
+           [LIMIT, CURSOR, audit::ACTOR, audit::SUBJECT, audit::OBJECT, audit::TYPE, audit::FROM, audit::TO,
+            search::TEXT, audit::INHERITED],
+           audit_commands::list;
     read   GET    "/api/v1/homes/{id}/history", Key(CorePermission::GrantRead), [LIMIT, CURSOR],
            home_history::list + ForUsers;
 

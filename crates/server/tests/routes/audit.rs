@@ -330,6 +330,100 @@ async fn inherited_history_has_what_reached_the_object_while_it_applied() {
     assert_eq!(all_pages(&api, &format!("{query}&to={to}")).await, expected);
 }
 
+/// Makes a change, and returns the offset of its last event.
+async fn change(api: &Api, method: &str, path: &str, body: Value) -> u64 {
+    let reply = api.admin(method, path, body).await;
+    assert!(reply.status < 300, "{method} {path}: {}", reply.text);
+    api.head().get()
+}
+
+/// Turns inheritance off for `server:s1`, and returns the query for its inherited history from now on.
+async fn seal_server(api: &Api) -> String {
+    api.user_without_token("bob").await;
+    change(api, "POST", "/groups", json!({"slug": "crew"})).await;
+    let sealed = change(api, "POST", "/objects/server/s1/inheritance", json!({"inherits": false})).await;
+    format!("object=server:s1&inherited=true&from={}", sealed + 1)
+}
+
+#[tokio::test]
+async fn later_edit_of_a_role_removes_nothing_from_the_inherited_history() {
+    let api = Api::populated().await;
+    let query = seal_server(&api).await;
+    let member = "/groups/crew/members/bob";
+    change(
+        &api,
+        "POST",
+        "/roles",
+        json!({"slug": "wide", "scope": "global", "permissions": ["minecraft.*"]}),
+    )
+    .await;
+    let granted =
+        change(&api, "POST", "/grants", json!({"subject": "group:crew", "role": "wide", "scope": "global"}))
+            .await;
+    let joined = change(&api, "PUT", member, Value::Null).await;
+    let left = change(&api, "DELETE", member, Value::Null).await;
+    assert_eq!(all_pages(&api, &query).await, [left, joined, granted]);
+
+    let narrowed =
+        change(&api, "PATCH", "/roles/wide", json!({"permissions": ["minecraft.server.read"]})).await;
+    change(&api, "PUT", member, Value::Null).await;
+
+    assert_eq!(all_pages(&api, &query).await, [narrowed, left, joined, granted]);
+}
+
+#[tokio::test]
+async fn inherited_history_has_ceilings_and_their_groups_even_without_inheritance() {
+    let api = Api::populated().await;
+    let query = seal_server(&api).await;
+    let member = "/groups/crew/members/bob";
+    change(&api, "POST", "/objects", json!({"type": "folder", "name": "Top", "external_id": "top"})).await;
+    change(&api, "POST", "/objects/folder/eu/move", json!({"parent": "folder:top"})).await;
+    let terms = json!({"slug": "only-crew", "scope": "folder:top", "excepts": ["crew"]});
+    let ceiling = api.admin("POST", "/ceilings", terms).await.body;
+    let mut expected = vec![
+        api.head().get(),
+        change(&api, "PUT", member, Value::Null).await,
+        change(&api, "DELETE", member, Value::Null).await,
+        change(&api, "POST", "/objects/folder/eu/move", json!({"parent": null})).await,
+        change(&api, "POST", "/objects/folder/eu/move", json!({"parent": "folder:top"})).await,
+        change(&api, "DELETE", &format!("/ceilings/{}", ceiling["id"].as_str().unwrap()), Value::Null).await,
+    ];
+    change(&api, "PUT", member, Value::Null).await;
+
+    expected.reverse();
+    assert_eq!(all_pages(&api, &query).await, expected);
+}
+
+#[tokio::test]
+#[ignore = "writes 102,000 events: make test SUITE=slow"]
+async fn inherited_history_works_after_51_000_platform_wide_grants() {
+    let api = Api::populated().await;
+    let query = seal_server(&api).await;
+    let keys = ["minecraft.server.read"];
+    api.grant("group:crew", &keys, "server:s1").await;
+    let mut expected = vec![api.head().get()];
+    let grant = |year| {
+        let end = format!("{year}-01-01T00:00:00Z");
+        json!({"subject": "user:bob", "permissions": keys, "scope": "global", "expires_at": end})
+    };
+    for round in 0..510 {
+        change(&api, "POST", "/grants/batch", json!({"issue": Vec::from_iter((2_100..2_200).map(grant))}))
+            .await;
+        let bob = charter_events::Subject::User(api.id_of("bob"));
+        let issued: Vec<_> = api.control.policy().grants_of(bob).map(|grant| grant.id).collect();
+        change(&api, "POST", "/grants/batch", json!({"revoke": issued})).await;
+        if round % 127 == 0 {
+            let method = if round % 2 == 0 { "PUT" } else { "DELETE" };
+            expected.insert(0, change(&api, method, "/groups/crew/members/bob", Value::Null).await);
+        }
+    }
+    while api.admin("GET", "/audit?limit=1", Value::Null).await.body["code"] == "tables_behind" {}
+
+    assert_eq!(all_pages(&api, &query).await, expected);
+    let inheriting = read(&api, "?object=server:s2&inherited=true&limit=1").await;
+    assert_eq!(offsets(&inheriting), [api.head().get()]);
+}
+
 #[tokio::test]
 async fn undo_is_offered_where_its_preview_succeeds() {
     let api = Api::populated().await;

@@ -27,6 +27,7 @@ mod all_work;
 mod apps;
 mod as_of;
 mod audit;
+mod audit_commands;
 mod authzen;
 mod authzen_agreement;
 mod authzen_bad_input;

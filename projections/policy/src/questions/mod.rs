@@ -11,6 +11,7 @@ mod capped_access;
 mod caps;
 mod check;
 pub(crate) mod evaluator;
+mod events_reaching;
 pub(crate) mod held_permissions;
 mod hidden_in_homes;
 mod integration_callers;

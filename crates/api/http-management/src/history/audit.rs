@@ -2,9 +2,8 @@
 
 use super::{
     audit_entries::entries,
-    audit_rows::{Selection, area_filters, int},
-    inherited_history::InheritedHistory,
-    undo_offers,
+    audit_rows::{Found, Selection, area_filters, int},
+    inherited_history, undo_offers,
 };
 use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};
@@ -36,10 +35,12 @@ error_codes! {
     INVALID_RANGE 422 "invalid_range";
 }
 
-/// How many rows are read at once if only some of them reached an object.
+/// How many rows are read at once if the caller may see only some of them.
 const CANDIDATE_ROWS: usize = 1_000;
 /// How often that is done for one page. Then the page ends, and its cursor continues the search.
 const CANDIDATE_READS_MAX: usize = 20;
+/// The most types and areas in one filter. Each of them takes a query.
+const TYPES_MAX: usize = 8;
 /// The longest search text, in characters.
 const SEARCH_CHARS_MAX: usize = 200;
 /// An id that nothing has. A filter by an unknown name uses it if the caller may not know which users exist: the result
@@ -58,14 +59,14 @@ pub(crate) const OBJECT: Parameter =
     Parameter::text("object", "Only changes that concern this object, as `<type>:<id or external id>`");
 pub(crate) const TYPE: Parameter = Parameter::text(
     "type",
-    "Only events of this type, such as `grant.issued`, or of this area, such as `grant`",
+    "Only events of this type, such as `grant.issued`, or of this area, such as `grant`. Commas separate up to 8",
 );
 pub(crate) const FROM: Parameter =
     Parameter::text("from", "Only changes from this offset or RFC 3339 time on");
 pub(crate) const TO: Parameter = Parameter::text("to", "Only changes up to this offset or RFC 3339 time");
 pub(crate) const INHERITED: Parameter = Parameter::flag(
     "inherited",
-    "With `object`: whether to add the changes on its folders, groups and roles",
+    "With `object`: whether to add the changes on its folders, groups, roles and ceilings",
 );
 
 /// Lists the changes in the log, newest first.
@@ -83,8 +84,8 @@ pub(crate) const INHERITED: Parameter = Parameter::flag(
 /// with `invalid_range`.
 ///
 /// `inherited` adds the changes that reached the object while they applied to it: of grants and escalations on its
-/// folders and the platform, of the members and roles of its grants, and moves and inheritance of its folders. A page
-/// can then be short or empty, and still have a `next`.
+/// folders and the platform, of the ceilings over it, of the groups and roles that those name, and moves and
+/// inheritance of its folders. A page can then be short or empty, and still have a `next`.
 ///
 /// Entries show current names, or the last names of deleted resources. Erased users have no name. A deleted group or
 /// object can be named by its id in `subject` and `object`.
@@ -92,54 +93,51 @@ pub(crate) const INHERITED: Parameter = Parameter::flag(
     responses((status = 200, description = "One page of entries", body = dto::List<dto::AuditEntry>)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AuditEntry>> {
     let page = request.page_from_query()?;
-    let (object, may_read_all) = object_filter(&request)?;
-    let inherited = inherited_history(&request, object).await?;
-    let own = object.filter(|_| inherited.is_none());
-    let mut filters: Vec<Filter> = own.iter().map(|id| Filter::Is("object_id", Value::Uuid(*id))).collect();
-    let actors = actor_filters(&request)?;
-    filters.extend(subject_filter(&request)?);
-    filters.extend(type_filter(&request)?);
-    filters.extend(range_filters(&request).await?);
-    let texts = text_filters(&request, may_read_all).await?;
-    let selection = Selection::of(filters).and_any_of(&actors).and_any_of(&texts);
-    let found = match inherited {
-        Some(history) => {
-            read_matching(&request, &page, &history.narrow(selection), |offset, row| {
-                history.includes(offset, row)
-            })
-            .await?
-        }
-        None => read_page(&request, &page, &selection).await?,
-    };
-    let mut items = entries(&request, &found.rows, may_read_all).await;
+    let search = Search::of(&request).await?;
+    let found = search.read(&request, page.after().map(Position::get), page.limit).await?;
+    let mut items = entries(&request, &found.rows, search.readable_object.is_none()).await;
     undo_offers::mark(&request, &found.rows, &mut items).await?;
     let next = found.continues_before.map(|offset| page.next_cursor(Position::new(offset)));
     Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
 }
 
-/// The rows of one page.
-pub(super) struct Found {
-    pub(super) rows: Vec<Row>,
-    /// The offset before which the next page begins, if there may be one.
-    pub(super) continues_before: Option<u64>,
+/// The entries that the parameters of a request select.
+pub(super) struct Search {
+    /// The only object whose entries the caller gets. `None` if they may read all entries.
+    pub(super) readable_object: Option<Uuid>,
+    /// The object whose inherited history is requested. The selection is then not limited to that object.
+    inherited_by: Option<Uuid>,
+    selection: Selection,
 }
 
-impl Found {
-    fn first_of(mut rows: Vec<(u64, Row)>, limit: usize) -> Self {
-        let has_more = rows.len() > limit;
-        rows.truncate(limit);
-        let continues_before = rows.last().filter(|_| has_more).map(|(offset, _)| *offset);
-        Self { rows: rows.into_iter().map(|(_, row)| row).collect(), continues_before }
+impl Search {
+    pub(super) async fn of(request: &AuthenticatedRequest) -> Result<Self, Problem> {
+        let (object, may_read_all) = object_filter(request)?;
+        let inherited_by = inheriting_object(request, object)?;
+        let own = object.filter(|_| inherited_by.is_none());
+        let mut filters: Vec<Filter> =
+            own.iter().map(|id| Filter::Is("object_id", Value::Uuid(*id))).collect();
+        let actors = actor_filters(request)?;
+        filters.extend(subject_filter(request)?);
+        let types = type_filters(request)?;
+        filters.extend(range_filters(request).await?);
+        let texts = text_filters(request, may_read_all).await?;
+        let selection = Selection::of(filters).and_any_of(&actors).and_any_of(&types).and_any_of(&texts);
+        Ok(Self { readable_object: object.filter(|_| !may_read_all), inherited_by, selection })
     }
-}
 
-async fn read_page(
-    request: &AuthenticatedRequest,
-    page: &PageRequest,
-    selection: &Selection,
-) -> Result<Found, Problem> {
-    let rows = selection.read(request, page.after().map(Position::get), page.limit.saturating_add(1)).await?;
-    Ok(Found::first_of(rows, page.limit))
+    /// Returns the newest rows before an offset.
+    pub(super) async fn read(
+        &self,
+        request: &AuthenticatedRequest,
+        before: Option<u64>,
+        limit: usize,
+    ) -> Result<Found, Problem> {
+        if let Some(object) = self.inherited_by {
+            return inherited_history::read(request, object, &self.selection, before, limit).await;
+        }
+        Ok(Found::first_of(self.selection.read(request, before, limit.saturating_add(1)).await?, limit))
+    }
 }
 
 pub(super) async fn read_matching(
@@ -162,12 +160,9 @@ pub(super) async fn read_matching(
     Ok(Found { continues_before: before, ..Found::first_of(rows, page.limit) })
 }
 
-/// Returns what reached the object, if that is requested. It names folders, groups and their members, so it requires
-/// the permission to read all entries.
-async fn inherited_history(
-    request: &AuthenticatedRequest,
-    object: Option<Uuid>,
-) -> Result<Option<InheritedHistory>, Problem> {
+/// Returns the object if its inherited history is requested. That history names folders, groups and their members, so
+/// it requires the permission to read all entries.
+fn inheriting_object(request: &AuthenticatedRequest, object: Option<Uuid>) -> Result<Option<Uuid>, Problem> {
     if !request.params.is_true(INHERITED)? {
         return Ok(None);
     }
@@ -175,7 +170,7 @@ async fn inherited_history(
         .require(CorePermission::AuditRead, Scope::Global)
         .map_err(|problem| problem.with_field("inherited"))?;
     let object = object.ok_or_else(|| Problem::invalid_parameter(INHERITED.name, "needs `object`"))?;
-    InheritedHistory::of(request, object).await.map(Some)
+    Ok(Some(object))
 }
 
 /// Returns the requested object, and whether the caller may read all entries. Refuses callers who may
@@ -257,9 +252,20 @@ fn subject_filter(request: &AuthenticatedRequest) -> Result<Option<Filter>, Prob
     }
 }
 
+/// Returns one alternative for each requested type or area.
+fn type_filters(request: &AuthenticatedRequest) -> Result<Vec<Vec<Filter>>, Problem> {
+    let Some(text) = request.params.text(TYPE) else { return Ok(vec![Vec::new()]) };
+    if text.split(',').count() > TYPES_MAX {
+        return Err(Problem::invalid_parameter(
+            TYPE.name,
+            format!("must name at most {TYPES_MAX} types or areas"),
+        ));
+    }
+    text.split(',').map(type_filter).collect()
+}
+
 /// Returns the filters for one event type, or for all types of an area.
-fn type_filter(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Problem> {
-    let Some(text) = request.params.text(TYPE) else { return Ok(Vec::new()) };
+fn type_filter(text: &str) -> Result<Vec<Filter>, Problem> {
     if EVENT_TYPES.iter().any(|kind| kind.name == text) {
         return Ok(vec![Filter::Is("event_type", Value::text(text))]);
     }

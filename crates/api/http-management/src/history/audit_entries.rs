@@ -30,6 +30,7 @@ pub(crate) async fn entries(
 }
 
 /// Reads the cells of a row by column name.
+#[derive(Clone, Copy)]
 pub(super) struct Cells<'a>(pub(super) &'a Row);
 
 impl<'a> Cells<'a> {
@@ -52,7 +53,7 @@ impl<'a> Cells<'a> {
         }
     }
 
-    fn int(&self, column: &str) -> Option<i64> {
+    pub(crate) fn int(&self, column: &str) -> Option<i64> {
         match self.cell(column)? {
             Value::Int(number) => Some(*number),
             _ => None,
@@ -61,6 +62,15 @@ impl<'a> Cells<'a> {
 
     pub(crate) fn offset(&self) -> Option<Offset> {
         Offset::new(u64::try_from(self.int("event_offset")?).ok()?)
+    }
+
+    pub(crate) fn event_type(&self) -> &'a str {
+        self.text("event_type").unwrap_or_default()
+    }
+
+    /// Returns the offset of the first event of the row's command.
+    pub(crate) fn first_of_command(&self) -> Option<u64> {
+        u64::try_from(self.int("event_offset")? - self.int("command_index")?).ok()
     }
 
     pub(crate) fn json(&self, column: &str) -> Option<Map<String, Json>> {

@@ -1,274 +1,140 @@
-//! Finds the changes elsewhere that reached an object: of the grants that it inherited, of the groups and roles of its
-//! grants, and of the folders above it. Each counts only for the time in which it applied, which the history itself
-//! records. So the result is the same after a move or a deletion.
+//! Finds the entries of an object together with the changes elsewhere that reached it. It replays a part of the log,
+//! and asks the policy of that time about each event. So nothing that happens later changes the result.
 
-use super::{
-    audit_entries::Cells,
-    audit_rows::{Selection, area_filters, int},
-};
-use charter_events::{Reach, RoleId};
+use super::audit_rows::{Found, Selection, as_offset, end_in_log};
+use charter_control::AsOfError;
+use charter_events::{ObjectId, StoredEvent};
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
-use charter_store::Filter;
+use charter_policy::{Policy, work};
+use charter_store::{
+    AsOf, Filter,
+    chain::{self, Verifier},
+};
 use charter_tables::{Row, Value};
-use serde_json::Value as Json;
-use std::collections::HashMap;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    error::Error,
+};
 use uuid::Uuid;
 
-/// The most entries about the object, its folders and their grants that are read for one request.
-const ROWS_MAX: usize = 100_000;
-/// How many of them are read at once.
-const PAGE_ROWS: usize = 5_000;
-/// The most periods that the object spent below a folder, counted for each folder.
-const SOURCES_MAX: usize = 1_000;
+/// A page replays the log from a multiple of this offset, so that the following pages find the same cached policy.
+const PART_EVENTS: u64 = 50_000;
+/// A part has at least this many events, unless the object is younger.
+const PART_EVENTS_MIN: u64 = 1_000;
+const EVENTS_PER_READ: u64 = 2_000;
+const ROWS_PER_READ: usize = 200;
+/// What replaying one event costs in the budget of work.
+const STEPS_OF_EVENT: u64 = 500;
 
-/// The offsets from `first` to `last`, both included.
-#[derive(Clone, Copy)]
-struct Period {
-    first: u64,
-    last: u64,
-}
-
-impl Period {
-    const fn since(first: u64) -> Self {
-        Self { first, last: u64::MAX }
-    }
-
-    fn overlap(self, other: Self) -> Option<Self> {
-        let both = Self { first: self.first.max(other.first), last: self.last.min(other.last) };
-        (both.first <= both.last).then_some(both)
-    }
-
-    const fn contains(self, offset: u64) -> bool {
-        self.first <= offset && offset <= self.last
-    }
-}
-
-/// Where an object was during a period.
-#[derive(Clone, Copy)]
-struct Placement {
-    period: Period,
-    parent: Option<Uuid>,
-    inherits: bool,
-    is_folder: bool,
-}
-
-/// A scope whose grants applied to the object during a period.
-#[derive(Clone, Copy)]
-struct Source {
-    /// The object itself or a folder; `None` for the platform.
-    scope: Option<Uuid>,
-    /// How many levels the scope is above the object.
-    distance: usize,
-    period: Period,
-}
-
-/// What reached one object, and when.
-pub(crate) struct InheritedHistory {
+/// Returns the newest rows of a selection that are about the object or reached it, from one part of the log.
+pub(super) async fn read(
+    request: &AuthenticatedRequest,
     object: Uuid,
-    lifetime: Period,
-    is_folder: bool,
-    sources: Vec<Source>,
-    /// The periods in which each grant applied to the object, and those of the groups and roles of these grants.
-    periods: HashMap<Uuid, Vec<Period>>,
-    groups: Vec<Uuid>,
-    roles: Vec<Uuid>,
+    selection: &Selection,
+    before: Option<u64>,
+    limit: usize,
+) -> Result<Found, Problem> {
+    let nothing = Found { rows: Vec::new(), continues_before: None };
+    let is_own = Filter::Is("object_id", Value::Uuid(object));
+    let all_own = Selection::of(vec![is_own.clone()]);
+    let creation = all_own.and(Filter::Is("event_type", Value::text("object.created")));
+    let Some(created) = newest(request, &creation, None).await? else { return Ok(nothing) };
+    let mut end = end_in_log(request, before).await?;
+    if request.policy.object(ObjectId::new(object)).is_none() {
+        // Nothing reaches a deleted object after its last entry.
+        end = end.min(newest(request, &all_own, None).await?.unwrap_or(created) + 1);
+    }
+    let selection = selection.since(created);
+    let Some(last) = newest(request, &selection, Some(end)).await? else { return Ok(nothing) };
+
+    let start = (last.saturating_sub(PART_EVENTS_MIN) / PART_EVENTS * PART_EVENTS).max(created - 1);
+    // Count the work first, so that a long replay moves to a blocking thread before it begins.
+    work::count((last - start) * STEPS_OF_EVENT);
+    let replay = Replay::at(request, ObjectId::new(object), start).await?;
+    let first = replay.policy.version().get() + 1;
+    let reaching = replay.until(request, last).await?;
+
+    let in_part = selection.since(first);
+    let mut rows = rows_at(request, &in_part, &reaching, limit + 1).await?;
+    rows.extend(in_part.and(is_own).read(request, Some(last + 1), limit + 1).await?);
+    let mut found = Found::first_of(rows.into_iter().rev().collect(), limit);
+    if found.continues_before.is_none() && newest(request, &selection, Some(first)).await?.is_some() {
+        found.continues_before = Some(first);
+    }
+    Ok(found)
 }
 
-impl InheritedHistory {
-    /// # Errors
-    /// 400, if more than the limits of this module would have to be read.
-    pub(crate) async fn of(request: &AuthenticatedRequest, object: Uuid) -> Result<Self, Problem> {
-        let mut reader = Reader { request, rows_left: ROWS_MAX };
-        let own = reader.placements(object).await?;
-        let lifetime = Period {
-            first: own.first().map_or(u64::MAX, |it| it.period.first),
-            last: own.last().map_or(u64::MAX, |it| it.period.last),
-        };
-        let itself = Source { scope: Some(object), distance: 0, period: lifetime };
-        let mut history = Self {
-            object,
-            lifetime,
-            is_folder: own.iter().any(|it| it.is_folder),
-            sources: reader.sources(itself).await?,
-            periods: HashMap::new(),
-            groups: Vec::new(),
-            roles: Vec::new(),
-        };
-        let grants = Selection::of(area_filters("grant")).and_any_of(&history.scope_filters());
-        history.add_grants(request, &reader.all(&grants).await?);
-        Ok(history)
-    }
-
-    fn scope_filters(&self) -> [Vec<Filter>; 2] {
-        let objects = self.sources.iter().filter_map(|source| source.scope).collect();
-        [vec![Filter::OneOf("object_id", objects)], vec![Filter::Is("scope", Value::text("global"))]]
-    }
-
-    /// Takes the entries of grants, oldest first.
-    fn add_grants(&mut self, request: &AuthenticatedRequest, rows: &[(u64, Row)]) {
-        let mut ends = HashMap::new();
-        for (offset, row) in rows.iter().rev() {
-            let cells = Cells(row);
-            let Some(grant) = cells.id("grant_id") else { continue };
-            match cells.text("event_type") {
-                Some("grant.issued") => {
-                    let existed = Period { first: *offset, last: ends.remove(&grant).unwrap_or(u64::MAX) };
-                    let periods = self.periods_of_grant(request, &cells, existed);
-                    if periods.is_empty() {
-                        continue;
-                    }
-                    let group = cells.id("group_id");
-                    let role = cells.id("role_id");
-                    self.groups.extend(group.filter(|id| !self.periods.contains_key(id)));
-                    self.roles.extend(role.filter(|id| !self.periods.contains_key(id)));
-                    for id in [Some(grant), group, role].into_iter().flatten() {
-                        self.periods.entry(id).or_default().extend(&periods);
-                    }
-                }
-                Some("grant.revoked" | "grant.ended" | "grant.expired") => {
-                    ends.insert(grant, *offset);
-                }
-                _ => {}
-            }
-        }
-    }
-
-    fn periods_of_grant(
-        &self,
-        request: &AuthenticatedRequest,
-        issued: &Cells<'_>,
-        existed: Period,
-    ) -> Vec<Period> {
-        let scope = issued.id("object_id");
-        // A platform-wide wildcard also applies where inheritance is off. A deleted role may have had one.
-        let has_wildcard = |role: Uuid| {
-            let role = request.policy.role(RoleId::new(role));
-            role.is_none_or(|role| role.permissions.iter().any(|item| item.as_str().ends_with('*')))
-        };
-        if scope.is_none() && issued.id("role_id").is_some_and(has_wildcard) {
-            return existed.overlap(self.lifetime).into_iter().collect();
-        }
-        let terms = issued.json("new_value").unwrap_or_default();
-        let term = |name: &str| terms.get(name).cloned().unwrap_or_default();
-        // An entry leaves out the terms that are the default.
-        let reach = Reach {
-            affects: serde_json::from_value(term("affects")).unwrap_or_default(),
-            child_types: serde_json::from_value(term("child_types")).unwrap_or_default(),
-        };
-        self.sources
-            .iter()
-            .filter(|source| source.scope == scope && reach.reaches(source.distance, self.is_folder))
-            .filter_map(|source| source.period.overlap(existed))
-            .collect()
-    }
-
-    /// Limits a selection to the rows that [`Self::includes`] may accept.
-    pub(crate) fn narrow(&self, selection: Selection) -> Selection {
-        let [objects, platform] = self.scope_filters();
-        let members = [vec![Filter::OneOf("group_id", self.groups.clone())], area_filters("group")].concat();
-        let roles = [vec![Filter::OneOf("role_id", self.roles.clone())], area_filters("role")].concat();
-        selection
-            .and_any_of(&[vec![Filter::AtLeast("event_offset", int(self.lifetime.first))]])
-            .and_any_of(&[objects, platform, members, roles])
-    }
-
-    /// Returns whether an entry is about the object, or reached it.
-    pub(crate) fn includes(&self, offset: u64, row: &Row) -> bool {
-        let cells = Cells(row);
-        let scope = cells.id("object_id");
-        let applied = |column: &str| {
-            let periods = cells.id(column).and_then(|id| self.periods.get(&id));
-            periods.is_some_and(|periods| periods.iter().any(|period| period.contains(offset)))
-        };
-        let is_above = || self.sources.iter().any(|it| it.scope == scope && it.period.contains(offset));
-        match cells.text("event_type").unwrap_or_default() {
-            _ if scope == Some(self.object) => true,
-            "group.member_added" | "group.member_removed" => applied("group_id"),
-            "role.permissions_changed" => applied("role_id"),
-            "object.moved" | "object.inheritance_changed" => is_above(),
-            name if name.starts_with("escalation.") => is_above(),
-            name => name.starts_with("grant.") && applied("grant_id"),
-        }
-    }
+async fn newest(
+    request: &AuthenticatedRequest,
+    selection: &Selection,
+    before: Option<u64>,
+) -> Result<Option<u64>, Problem> {
+    Ok(selection.read(request, before, 1).await?.first().map(|(offset, _)| *offset))
 }
 
-/// Reads entries within the limit of one request.
-struct Reader<'a> {
-    request: &'a AuthenticatedRequest,
-    rows_left: usize,
+/// Reads the rows of a selection that have one of these offsets, from the newest, until it has `wanted` rows.
+async fn rows_at(
+    request: &AuthenticatedRequest,
+    selection: &Selection,
+    offsets: &BTreeSet<u64>,
+    wanted: usize,
+) -> Result<BTreeMap<u64, Row>, Problem> {
+    let mut rows = BTreeMap::new();
+    let mut unread = offsets.last();
+    while let Some(offset) = unread.filter(|_| rows.len() < wanted) {
+        let read = selection.read(request, Some(offset + 1), ROWS_PER_READ).await?;
+        unread = read.last().and_then(|(oldest, _)| offsets.range(..*oldest).next_back());
+        rows.extend(read.into_iter().filter(|(offset, _)| offsets.contains(offset)));
+    }
+    Ok(rows)
 }
 
-impl Reader<'_> {
-    /// Returns all rows of a selection, oldest first.
-    async fn all(&mut self, selection: &Selection) -> Result<Vec<(u64, Row)>, Problem> {
-        let mut rows: Vec<(u64, Row)> = Vec::new();
-        loop {
-            let before = rows.last().map(|(offset, _)| *offset);
-            let page = selection.read(self.request, before, PAGE_ROWS).await?;
-            self.rows_left = self.rows_left.checked_sub(page.len()).ok_or_else(too_long)?;
-            let is_last = page.len() < PAGE_ROWS;
-            rows.extend(page);
-            if is_last {
-                rows.reverse();
-                return Ok(rows);
-            }
-        }
-    }
-
-    /// Returns where an object has been, oldest first.
-    async fn placements(&mut self, object: Uuid) -> Result<Vec<Placement>, Problem> {
-        let filters = [vec![Filter::Is("object_id", Value::Uuid(object))], area_filters("object")].concat();
-        let mut placements: Vec<Placement> = Vec::new();
-        for (offset, row) in self.all(&Selection::of(filters)).await? {
-            let cells = Cells(&row);
-            let new = cells.json("new_value").unwrap_or_default();
-            let parent = new.get("parent").and_then(Json::as_str).and_then(|id| id.parse().ok());
-            let inherits = new.get("inherits").and_then(Json::as_bool).unwrap_or(true);
-            let period = Period::since(offset);
-            let next = match (cells.text("event_type"), placements.last().copied()) {
-                (Some("object.created"), _) => {
-                    let is_folder = new.get("object_type").and_then(Json::as_str) == Some("folder");
-                    Some(Placement { period, parent, inherits, is_folder })
-                }
-                (Some("object.moved"), Some(last)) => Some(Placement { period, parent, ..last }),
-                (Some("object.inheritance_changed"), Some(last)) => {
-                    Some(Placement { period, inherits, ..last })
-                }
-                (Some("object.deleted"), _) => None,
-                _ => continue,
-            };
-            if let Some(last) = placements.last_mut() {
-                last.period.last = offset;
-            }
-            placements.extend(next);
-        }
-        Ok(placements)
-    }
-
-    /// Returns an object as a source, and all that it has inherited from.
-    async fn sources(&mut self, itself: Source) -> Result<Vec<Source>, Problem> {
-        let mut sources = Vec::new();
-        let mut unvisited = vec![itself];
-        while let Some(source) = unvisited.pop() {
-            sources.push(source);
-            if sources.len() > SOURCES_MAX {
-                return Err(too_long());
-            }
-            let Some(object) = source.scope else { continue };
-            let distance = source.distance.saturating_add(1);
-            for placement in self.placements(object).await?.iter().filter(|it| it.inherits) {
-                let period = placement.period.overlap(source.period);
-                unvisited.extend(period.map(|period| Source { scope: placement.parent, distance, period }));
-            }
-        }
-        Ok(sources)
-    }
+struct Replay {
+    object: ObjectId,
+    policy: Policy,
+    verifier: Verifier,
+    reaching: BTreeSet<u64>,
 }
 
-fn too_long() -> Problem {
-    let detail = format!(
-        "can't be used for this object: the scopes above it have more than {ROWS_MAX} changes, or were rearranged \
-         more than {SOURCES_MAX} times"
-    );
-    Problem::invalid_parameter("inherited", detail)
+impl Replay {
+    /// Begins after the last command that was complete at an offset.
+    async fn at(request: &AuthenticatedRequest, object: ObjectId, offset: u64) -> Result<Self, Problem> {
+        let control = &request.app.control;
+        let (policy, head) = match control.as_of_for(request.share, AsOf::Offset(as_offset(offset))).await {
+            Ok(past) => (Policy::clone(&past.policy), past.head),
+            Err(AsOfError::BeforeFirstEvent { .. }) => (Policy::new(), chain::empty(control.head().log_id)),
+            Err(error) => return Err(error.into()),
+        };
+        Ok(Self { object, policy, verifier: Verifier::between_commands(head), reaching: BTreeSet::new() })
+    }
+
+    /// Returns the offsets of the events up to `last` that reached the object.
+    async fn until(mut self, request: &AuthenticatedRequest, last: u64) -> Result<BTreeSet<u64>, Problem> {
+        while self.policy.version().get() < last {
+            let after = self.policy.version();
+            let count = (last - after.get()).min(EVENTS_PER_READ) as usize;
+            let events = request.app.control.events(after, count).await?;
+            self.apply(&events).map_err(|error| {
+                tracing::error!(%error, after = %self.policy.version(), "the log can't be replayed");
+                Problem::internal()
+            })?;
+        }
+        Ok(self.reaching)
+    }
+
+    fn apply(&mut self, events: &[StoredEvent]) -> Result<(), Box<dyn Error>> {
+        if events.is_empty() {
+            return Err("the next event is missing".into());
+        }
+        for stored in events {
+            self.verifier.next(stored)?;
+            let event = stored.decode()?;
+            let reached_before = self.policy.is_reached_by(self.object, &event);
+            self.policy.apply(&stored.meta(), &event)?;
+            if reached_before || self.policy.is_reached_by(self.object, &event) {
+                self.reaching.insert(stored.offset.get());
+            }
+        }
+        Ok(())
+    }
 }

@@ -1,8 +1,10 @@
 //! The audit history, the preview, comparison and undo of changes, and the proofs of the log.
 
 pub(crate) mod audit;
+pub(crate) mod audit_commands;
 mod audit_entries;
 mod audit_rows;
+mod command_action;
 pub(crate) mod diff;
 pub(crate) mod home_history;
 mod inherited_history;

@@ -19,14 +19,14 @@ use std::collections::{BTreeMap, BTreeSet};
 /// One read of the log fetches the listed events within this many offsets, and the unlisted events between them.
 const EVENTS_PER_READ_MAX: u64 = 64;
 
-/// Sets `undoable` in the entries that were made from these rows.
+/// Sets `undoable` in the entries that were made from these rows. Returns whether any row has an offer.
 pub(crate) async fn mark(
     request: &AuthenticatedRequest,
     rows: &[Row],
     entries: &mut [AuditEntry],
-) -> Result<(), Problem> {
+) -> Result<bool, Problem> {
     if !request.has_core_permission(CorePermission::AuditRead, Scope::Global) {
-        return Ok(());
+        return Ok(false);
     }
     let mut offered: BTreeSet<Offset> = BTreeSet::new();
     for command in listed_commands(request, rows).await? {
@@ -35,7 +35,7 @@ pub(crate) async fn mark(
     for entry in entries {
         entry.undoable = offered.contains(&entry.offset);
     }
-    Ok(())
+    Ok(!offered.is_empty())
 }
 
 async fn listed_commands(
