@@ -9,7 +9,7 @@ use crate::{
     reporter::Reporter,
     server::Server,
 };
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 use tempfile::TempDir;
 
 const DECISION_DAYS_MIN: u16 = 90;
@@ -41,10 +41,21 @@ impl DemoServer {
         self.server.banner()
     }
 
-    /// Moves on to a later day. The clock never goes back.
-    pub async fn advance_to(&self, days_ago: u8) -> Result<()> {
-        self.clock.advance_to(days_ago);
-        self.server.control.decision_log().flush().await.context("store the decisions of the demo")
+    /// Moves on to a later day, and to a time of that day in UTC. The clock never goes back.
+    pub async fn advance_to(&self, days_ago: u8, time_of_day: Option<Duration>) -> Result<()> {
+        let control = &self.server.control;
+        let target = DemoClock::time_in_past(days_ago, time_of_day);
+        // Stop where a grant ends on the way, so that the history records each expiry at its time.
+        let mut reached = None;
+        while let Some(end) =
+            control.policy().next_grant_end().filter(|end| reached < Some(*end) && *end < target)
+        {
+            self.clock.advance_to(end);
+            control.housekeeping(false).await;
+            reached = Some(end);
+        }
+        self.clock.advance_to(target);
+        control.decision_log().flush().await.context("store the decisions of the demo")
     }
 
     pub async fn stop(self) -> Result<()> {

@@ -13,14 +13,18 @@ pub const PAST_DAYS: u8 = 42;
 pub struct PastStep {
     /// When they sent it.
     pub days_ago: u8,
+    /// The time since midnight in UTC, such as `9h30m`.
+    pub at: String,
     /// Their username.
     pub by: String,
     /// The reason for the history.
     pub reason: String,
-    /// The path below `/api/v1`. `{id}` stands for the id in the response to the step before.
+    /// The path below `/api/v1`. In the path and the body, `{id}` stands for the last id that a response had.
     pub path: String,
     /// The body, if the route has one.
     pub body: Option<Value>,
+    /// For an undo, in place of a body: the reason of the step that it undoes.
+    pub undoes: Option<String>,
 }
 
 /// What a member of a group does each day. The grants of other groups stay unused.

@@ -4,17 +4,18 @@
 use super::dev_server::first_administrator;
 use crate::{
     app::App,
-    client::Client,
+    client::{ApiResponse, Client},
     cmd::{set_up::demo_company::send_stages, shared::times::now},
     exit::{Outcome, ResultExt},
     output::text_of,
 };
 use charter_api_types::{DemoSignIn, Secret, SessionStarted, TokenIssued};
-use charter_demo::{Company, PAST_DAYS};
+use charter_demo::{Company, PAST_DAYS, PastStep};
 use charter_events::CorePermission;
+use charter_input::parse_duration;
 use charter_server::{DemoServer, Options, Reporter, shutdown_signal};
 use reqwest::Method;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::sync::Arc;
 use uuid::Uuid;
 
@@ -38,6 +39,13 @@ async fn fill_and_serve(app: &App, server: &DemoServer) -> Outcome<()> {
     let password = Secret::new(Uuid::new_v4().simple().to_string());
     let session = first_administrator(server.banner(), ADMINISTRATOR, &password).await?;
     let administrator = Client::new(url.clone(), Some(session), None)?;
+    administrator
+        .patch(
+            &format!("/users/{ADMINISTRATOR}"),
+            &ApiResponse::with_etag(None),
+            &json!({"display_name": "Ada"}),
+        )
+        .await?;
     let company = Company::new().context("read the company")?;
     send_stages(app, &administrator, company.plan(now()).stages).await?;
     live_through_past(server, &company, &game_panel(&administrator).await?).await?;
@@ -67,20 +75,31 @@ async fn live_through_past(server: &DemoServer, company: &Company, panel: &Clien
     let steps = Company::past().context("read the past of the company")?;
     let mut last_id = String::new();
     for days_ago in (0..PAST_DAYS).rev() {
-        server.advance_to(days_ago).await?;
         for step in steps.iter().filter(|step| step.days_ago == days_ago) {
+            server.advance_to(days_ago, parse_duration(&step.at)).await?;
             let person = as_person(server, &step.by, Some(step.reason.clone())).await?;
             let path = step.path.replace("{id}", &last_id);
-            let sent = person.send_or_preview(Method::POST, &path, None, step.body.clone()).await;
+            let body = body_of(step, &person, &last_id).await?;
+            let sent = person.send_or_preview(Method::POST, &path, None, body).await;
             let response =
                 sent.map_err(|failure| failure.hint(format!("the demo sent {path} as {}", step.by)))?;
-            last_id = response.body.get("id").map(text_of).unwrap_or_default();
+            last_id = response.body.get("id").map_or(last_id, text_of);
         }
+        server.advance_to(days_ago, None).await?;
         for check in company.checks(days_ago) {
             panel.post_query("/check", &[], &check).await?;
         }
     }
     Ok(())
+}
+
+async fn body_of(step: &PastStep, person: &Client, last_id: &str) -> Outcome<Option<Value>> {
+    if let Some(reason) = &step.undoes {
+        let found = person.get("/audit", &[("q", reason.clone())]).await?;
+        return Ok(Some(json!({"offset": found.body.pointer("/items/0/offset")})));
+    }
+    let text = step.body.as_ref().map(|body| body.to_string().replace("{id}", last_id));
+    text.map(|text| serde_json::from_str(&text)).transpose().context("read the past of the company")
 }
 
 async fn as_person(server: &DemoServer, username: &str, reason: Option<String>) -> Outcome<Client> {
