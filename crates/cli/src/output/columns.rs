@@ -12,6 +12,8 @@ pub(crate) struct Column {
     /// shown with a colon between them.
     pub(crate) pointer: &'static str,
     pub(super) csv: CsvColumn,
+    /// Whether a table shows the microseconds of a time.
+    pub(super) is_exact: bool,
 }
 
 /// The column in CSV, which programs read. It keeps its name when a heading is reworded.
@@ -27,13 +29,18 @@ pub(super) enum CsvColumn {
 
 /// Creates a column with its heading and the pointer to its value.
 pub(crate) const fn column(heading: &'static str, pointer: &'static str) -> Column {
-    Column { heading, pointer, csv: CsvColumn::Heading }
+    Column { heading, pointer, csv: CsvColumn::Heading, is_exact: false }
 }
 
 impl Column {
     /// Names the column in CSV.
     pub(crate) const fn csv(self, name: &'static str) -> Self {
         Self { csv: CsvColumn::Named(name), ..self }
+    }
+
+    /// Shows the microseconds of a time, so that `--as-of` with that time includes the row's change.
+    pub(crate) const fn exact(self) -> Self {
+        Self { is_exact: true, ..self }
     }
 
     /// Shows the column only in tables, and only if a row has a value.

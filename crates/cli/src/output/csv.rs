@@ -1,6 +1,6 @@
 //! Formats rows as comma-separated values (RFC 4180). No cell can pass for a formula in a spreadsheet.
 
-use super::columns::{Column, CsvColumn, TableLayout};
+use super::columns::{Column, CsvColumn, TableLayout, text_of};
 use crate::exit::{Outcome, ResultExt};
 use charter_import_files::escape_formula;
 use serde_json::Value;
@@ -16,6 +16,21 @@ pub(super) fn rows(shape: &TableLayout, rows: &[Value], is_incomplete: bool) -> 
         csv.write_record(cells.map(|(_, cell)| escape_formula(cell.unwrap_or_default())).chain(mark("yes")))
             .context("write CSV")?;
     }
+    into_text(csv)
+}
+
+/// Formats the heading of a report. A file gets a byte order mark in any case, because its rows are not known yet.
+pub(super) fn heading(lines: &[(&str, String)]) -> Outcome<String> {
+    let mut csv = csv::Writer::from_writer(Vec::new());
+    for (label, text) in lines {
+        csv.write_record([*label, escape_formula(text_of(&text.as_str().into())).as_str()])
+            .context("write CSV")?;
+    }
+    let mark = if is_stdout_an_empty_file() { "\u{feff}" } else { "" };
+    Ok(format!("{mark}{}", into_text(csv)?))
+}
+
+fn into_text(csv: csv::Writer<Vec<u8>>) -> Outcome<String> {
     let bytes = csv.into_inner().map_err(csv::IntoInnerError::into_error).context("write CSV")?;
     String::from_utf8(bytes).context("write CSV")
 }
@@ -30,9 +45,11 @@ fn name(column: &Column) -> Option<String> {
 
 /// Adds the byte order mark without which Excel misreads other text than ASCII. Programs that read a pipe get none.
 pub(super) fn for_stdout(text: String) -> String {
-    let is_file =
-        || std::fs::metadata("/dev/stdout").is_ok_and(|target| target.is_file() && target.len() == 0);
-    if !text.is_ascii() && is_file() { format!("\u{feff}{text}") } else { text }
+    if !text.is_ascii() && is_stdout_an_empty_file() { format!("\u{feff}{text}") } else { text }
+}
+
+fn is_stdout_an_empty_file() -> bool {
+    std::fs::metadata("/dev/stdout").is_ok_and(|target| target.is_file() && target.len() == 0)
 }
 
 #[cfg(test)]
@@ -67,9 +84,11 @@ mod tests {
 
     #[test]
     fn formula_after_a_separator_is_escaped_and_restored() {
-        for (cell, escaped) in
-            [("x;=A1", "x;'=A1"), ("-x", "'-x"), ("'-x", "''-x"), ("'t Hart; b", "'t Hart; b")]
-        {
+        // The dashboard's writer is tested with the same examples.
+        let examples = include_str!("../../../sdk/import-files/formula-examples.json");
+        for example in serde_json::from_str::<Vec<Value>>(examples).unwrap() {
+            let cell = example["cell"].as_str().unwrap();
+            let escaped = example["written"].as_str().unwrap();
             assert_eq!(escape_formula(cell.to_owned()), escaped);
             assert_eq!(unescape_formula(escaped), cell);
         }

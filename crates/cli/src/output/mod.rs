@@ -55,6 +55,18 @@ impl Out {
         self.format
     }
 
+    pub(crate) const fn is_quiet(&self) -> bool {
+        self.quiet
+    }
+
+    /// Prints the labelled lines of a report's heading, and an empty line.
+    pub(crate) fn heading(&self, lines: &[(&str, String)]) -> Outcome<()> {
+        match self.format {
+            Format::Csv => self.line(&csv::heading(lines)?),
+            _ => self.line(&table::heading(lines)),
+        }
+    }
+
     /// Prints rows of one kind.
     pub(crate) fn rows(&self, shape: &TableLayout, rows: &[Value]) -> Outcome<()> {
         match self.format {

@@ -37,21 +37,32 @@ pub(super) fn rows(shape: &TableLayout, rows: &[Value]) -> String {
     let mut table = plain();
     table.set_header(shown.iter().map(|(_, column)| column.heading));
     for row in &cells {
-        table.add_row(
-            shown.iter().map(|(at, _)| to_the_second(text_or_dash(row.get(*at).cloned().flatten()))),
-        );
+        table.add_row(shown.iter().map(|(at, column)| {
+            with_precision(text_or_dash(row.get(*at).cloned().flatten()), column.is_exact)
+        }));
     }
     trimmed(&table)
 }
 
-/// Leaves out the microseconds of a time.
-fn to_the_second(cell: String) -> String {
-    match cell.split_once('.') {
-        Some((seconds, _)) if cell.ends_with('Z') && cell.parse::<Timestamp>().is_ok() => {
-            format!("{seconds}Z")
-        }
-        _ => cell,
+/// Writes a time with all six decimals, or with none.
+fn with_precision(cell: String, is_exact: bool) -> String {
+    let Some(time) = cell.strip_suffix('Z').filter(|_| cell.parse::<Timestamp>().is_ok()) else {
+        return cell;
+    };
+    let (seconds, fraction) = time.split_once('.').unwrap_or((time, ""));
+    if is_exact { format!("{seconds}.{fraction:0<6}Z") } else { format!("{seconds}Z") }
+}
+
+/// Formats the heading of a report. Of several lines with the same label, only the first shows it.
+pub(super) fn heading(lines: &[(&str, String)]) -> String {
+    let mut table = plain();
+    let mut previous = "";
+    for (label, text) in lines {
+        let shown = if *label == previous { "" } else { label };
+        table.add_row([shown.to_owned(), text_of(&text.as_str().into())]);
+        previous = label;
     }
+    trimmed(&table)
 }
 
 /// Formats one resource, a member a line: first the columns of its kind, then its other members.

@@ -50,13 +50,14 @@ fn diff_lists_gained_and_lost_permissions() {
     let given = head();
     ada.run("user suspend bob").done();
     let shown = ada.run(&format!("diff --from {start} --to {given}")).done();
+    let (heading, changes) = shown.stdout.split_once("\n\n").unwrap();
     assert_eq!(
-        shown.stdout,
+        changes,
         "1 user gains access.\n\
          + bob gains minecraft.server.read, minecraft.server.restart on server:s1\n    \
          through an allow for user:bob on server:s1 (it begins)\n"
     );
-    assert!(shown.stderr.starts_with(&format!("Compared version {start} (")), "{}", shown.stderr);
+    assert!(heading.contains(&format!("Offset {start} (")), "{heading}");
     let lost =
         ada.run(&format!("diff --from {given} --permission minecraft.server.read -o json")).done().json();
     assert_eq!(lost["changes"][0]["change"], "lost");

@@ -55,7 +55,7 @@ fn temporary_installation_prints_one_line_and_leaves_nothing() {
         !exported.stdout.contains("alice") && exported.stderr.contains("leaves out 1 user "),
         "{exported:?}"
     );
-    assert!(run("admin_token", "audit --subject docs:alice").stdout.contains("user.registered"));
+    assert!(run("admin_token", "audit --events -q --subject docs:alice").stdout.contains("user.registered"));
     let shown = run("admin_token", "-o json integration show docs").json();
     assert_eq!((&shown["usage"]["users"], &ready["folder"]), (&Value::from(1), &Value::from("folder:docs")));
 

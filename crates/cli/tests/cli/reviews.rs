@@ -197,7 +197,7 @@ fn review_lists_everything_a_user_has() {
 
     let paper = ada.run("what bob --all").done().stdout;
     for line in [
-        "Access of bob",
+        "Which access does bob",
         "Groups: 1",
         "Grants: 4",
         "Roles in these grants: 2",
@@ -253,10 +253,13 @@ fn reviewer(server: &Server, ada: &Home, granted: &str) -> Home {
     vera
 }
 
-/// Returns the text of a report, without the line that has its version and time.
+/// Returns the text of a report, without the lines that have its version and time.
 fn review_text(home: &Home, arguments: &str) -> Vec<String> {
     let text = home.run(&format!("what {arguments} --all")).done().stdout;
-    text.lines().filter(|line| !line.starts_with("At version")).map(str::to_owned).collect()
+    text.lines()
+        .filter(|line| !line.starts_with("Period") && !line.starts_with("Made"))
+        .map(str::to_owned)
+        .collect()
 }
 
 fn assert_has_lines(text: &[String], lines: &[&str]) {
@@ -286,7 +289,7 @@ fn readers_review_says_first_what_may_be_missing_and_reveals_none_of_it() {
 
     let text = review_text(&vera, "bob");
     assert_eq!(text, without_access, "the hidden grant shows");
-    assert_eq!(text[2], "Not in this report", "{text:#?}");
+    assert!(text[1].starts_with("Not included"), "{text:#?}");
     let headings = [
         "Groups: 0",
         "Grants: unknown",
@@ -338,7 +341,7 @@ fn review_lists_tokens_for_a_caller_who_may_list_them() {
     vera.run("token create laptop --until 7d -q").done();
     let text = review_text(&ada, "vera");
     assert_has_lines(&text, &["API tokens: 1"]);
-    assert!(!text.iter().any(|line| line == "Not in this report"), "{text:#?}");
+    assert!(!text.iter().any(|line| line.starts_with("Not included")), "{text:#?}");
     assert_eq!(ada.run("what vera --all -o json").done().json()["tokens"][0]["name"], "laptop");
     let sheet = ada.run("what vera --all -o csv").done().stdout;
     assert!(sheet.contains("\ntoken,,laptop,"), "{sheet}");
@@ -351,7 +354,7 @@ fn own_review_says_that_a_limited_token_hides_permissions() {
     let ada = set_up_with_catalog(&server);
     let secret = ada.run("token create narrow --only core.* -q").done().stdout;
     let text = ada.run_in(&[("CHARTER_TOKEN", secret.trim())], "what me --all").done().stdout;
-    assert!(text.contains("\npermissions that your token does not allow\n"), "{text}");
+    assert!(text.contains("  permissions that your token does not allow\n"), "{text}");
     assert!(text.contains("\nResulting permissions: may be incomplete\n"), "{text}");
 }
 

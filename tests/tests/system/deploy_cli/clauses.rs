@@ -162,7 +162,8 @@ pub(super) async fn same_classes_again_get_a_new_directory(fixture: &Fixture) {
     assert_eq!(fixture.manifest().await.previous.as_ref(), Some(&versions[1]));
     fixture.deploy("--rollback").await.done();
     assert_eq!(fixture.current().await.to_string(), format!("{} 4", versions[1]));
-    let audit = async || fixture.run("audit --type app.rolled_back --limit 1").await.done().stdout;
+    let audit =
+        async || fixture.run("audit --events -q --type app.rolled_back --limit 1").await.done().stdout;
     let sentence = format!("  rolled {} back to version {}  ", fixture.app, versions[1]);
     charter_tests::eventually("the audit says it in a sentence", 60, async || {
         audit().await.contains(&sentence)

@@ -92,7 +92,7 @@ async fn escalation_without_a_length_is_not_shortened_and_is_no_own_grant() {
     let team = Team::new().await;
     team.run(&team.nina, BREAK_GLASS);
     assert_eq!(team.newest_escalation().await["seconds"], 1_800);
-    let history = team.run(&team.admin, "audit --type escalation");
+    let history = team.run(&team.admin, "audit --events -q --type escalation");
     assert!(history.contains("escalation.activated") && !history.contains("clamped"), "{history}");
 
     let who = team.run(&team.admin, "who minecraft.server.restart server:lobby");

@@ -36,7 +36,7 @@ async fn direct_escalation_begins_and_ends(fixture: &Fixture, case: &str) {
 async fn history_has(fixture: &Fixture, count: usize) {
     let script = "echo count $(charter escalate history --user alice | grep -c 'needs review.*all is down')";
     fixture.prints("admin", script, &format!("count {count}\n")).await;
-    let alarms = fixture.ok("admin", "charter audit --type escalation.alarm_raised");
+    let alarms = fixture.ok("admin", "charter audit --events -q --type escalation.alarm_raised");
     assert_eq!(alarms.matches("escalation.alarm_raised").count(), count, "{alarms}");
 }
 

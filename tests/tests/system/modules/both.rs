@@ -44,7 +44,7 @@ async fn from_install_to_uninstall(module: &'static str) {
     fixture.call(&friend, "POST servers", json!({"name": "other"}), 403).await;
     let forbidden = fixture.call(&friend, "POST servers/survival/start", json!({}), 403).await;
     assert_eq!(fixture.call(&friend, "POST servers/missing/start", json!({}), 403).await, forbidden);
-    fixture.until_printed("audit --actor finn", "module restarted server survival").await;
+    fixture.until_printed("audit --events -q --actor finn", "module restarted server survival").await;
     let refused = fixture.admin.get("/api/v1/decisions?user=finn&verdict=deny").await.unwrap().body;
     let last = ["via", "permission", "count"].map(|member| &refused["items"][0][member]);
     assert_eq!(json!(last), json!(["module", format!("{module}.server.start"), 1]));
@@ -90,7 +90,7 @@ async fn crashes_leave_only_the_games(module: &'static str) {
     let games = fixture.games();
     let before = fixture.processes("");
     signal(fixture.processes("charter-module-")[0], "KILL").unwrap();
-    fixture.until_printed("audit", "module stopped: the program ended (signal: 9").await;
+    fixture.until_printed("audit --events -q", "module stopped: the program ended (signal: 9").await;
     fixture.until_printed("module ls", "running").await;
     assert!(fixture.processes("").iter().all(|process| games.contains(process) || !before.contains(process)));
 
@@ -102,7 +102,7 @@ async fn crashes_leave_only_the_games(module: &'static str) {
         fixture.fleet.restart(0).await.unwrap();
         fixture.until_printed("module ls", "running").await;
     }
-    fixture.until_printed("audit", "module stopped: its server stopped").await;
+    fixture.until_printed("audit --events -q", "module stopped: its server stopped").await;
     assert_eq!(fixture.games(), games);
     fixture.cli("module uninstall NAME --yes");
     fixture.until_no_process_is_left().await;
@@ -113,7 +113,7 @@ async fn one_of_two_servers_runs_it(module: &'static str) {
     fixture.admin = fixture.fleet.admin(1).unwrap();
     let olga = olga.with_url(fixture.admin.url());
     fixture.call(&olga, "POST servers/survival/start", json!({}), 200).await;
-    fixture.until_printed("audit --actor olga", "module started server survival").await;
+    fixture.until_printed("audit --events -q --actor olga", "module started server survival").await;
     assert_eq!(fixture.processes("charter-module-").len(), 1);
 
     fixture.fleet.kill(0).unwrap();

@@ -36,7 +36,7 @@ async fn module_takes_over_a_catalog_and_runs_only_the_installed_bytes() {
 
     let old = fixture.processes("");
     fixture.cli(&format!("module upgrade echo {}", fixture.program()));
-    fixture.until_printed("audit", "deprecated=echo.new.key").await;
+    fixture.until_printed("audit --events -q", "deprecated=echo.new.key").await;
     assert!(!fixture.processes("").contains(&old[0]));
 }
 
@@ -46,7 +46,7 @@ async fn module_that_hangs_is_restarted() {
     let (fixture, olga) = Fixture::with_server("echo", 1).await;
     charter_test_services::signal(fixture.processes("")[0], "STOP").unwrap();
     fixture.call(&olga, "GET echo", Value::Null, 502).await;
-    fixture.until_printed("audit", "does not pass its health check").await;
+    fixture.until_printed("audit --events -q", "does not pass its health check").await;
     fixture.until_printed("module ls", "running").await;
     let metrics = charter_tests::Metrics::fetch(&fixture.admin).await.unwrap();
     assert_eq!(
@@ -77,7 +77,7 @@ async fn uninstallation_needs_a_current_preview_and_survives_a_crash() {
     fixture.cli("object get echo-server:survival");
     fixture.fleet.kill(0).unwrap();
     fixture.fleet.restart(0).await.unwrap();
-    fixture.until_printed("audit", "the Echo module was uninstalled").await;
+    fixture.until_printed("audit --events -q", "the Echo module was uninstalled").await;
     assert_eq!(fixture.cli("object ls -o name"), "");
 }
 

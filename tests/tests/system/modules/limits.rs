@@ -117,14 +117,14 @@ async fn games_stay_within_their_quota_and_the_reserve_and_no_start_waits_for_an
     fixture.refused_call(&fixture.admin, "POST servers/second/start", "quota_exceeded").await;
 
     fixture.set_host(&format!("{settings}reserve_mib = {}", u32::MAX));
-    fixture.until_printed("audit", "stopped, for lack of disk space, server survival").await;
+    fixture.until_printed("audit --events -q", "stopped, for lack of disk space, server survival").await;
     assert!(fixture.processes("minetestserver").is_empty());
     fixture.refused_call(&fixture.admin, "POST servers/other/start", "no_space").await;
     fixture.set_host(&settings);
     fixture.until_game_answers().await;
 
     fixture.set_host(&format!("{settings}mib_per_owner = 0"));
-    fixture.until_printed("audit", "stopped, for its owner's quota, server survival").await;
+    fixture.until_printed("audit --events -q", "stopped, for its owner's quota, server survival").await;
     fixture.until_printed("module call NAME GET servers/survival/console", "exceed their quota").await;
     assert!(fixture.processes("minetestserver").is_empty());
 }

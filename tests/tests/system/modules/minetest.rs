@@ -68,7 +68,10 @@ async fn module_restarts_a_crashed_game_and_stops_a_deleted_one() {
     assert_ne!(fixture.processes("minetestserver"), first);
     charter_test_services::signal(fixture.processes("minetestserver")[0], "KILL").unwrap();
     fixture
-        .until_printed("audit --actor module:minetest", "the Minetest module restarted server survival")
+        .until_printed(
+            "audit --events -q --actor module:minetest",
+            "the Minetest module restarted server survival",
+        )
         .await;
     fixture.until_game_answers().await;
     fixture.cli("object rm minetest-server:survival --yes");
@@ -93,7 +96,7 @@ async fn restore_is_recorded_and_deletes_no_newer_world() {
     let server = charter_tests::Server::start(&restored).await.unwrap();
     fixture.admin = server.sign_in(charter_tests::ADMIN, PASSWORD).await.unwrap();
     fixture.until_printed("module ls", "running").await;
-    fixture.until_printed("audit", "operations.backup_restored").await;
+    fixture.until_printed("audit --events -q", "operations.backup_restored").await;
     fixture.call(&olga.with_url(&server.url), "GET servers", Value::Null, 401).await;
     fixture.call(&fixture.admin, "GET servers/newer", Value::Null, 404).await;
     fixture.until_no_game_is_left().await;

@@ -1,19 +1,23 @@
 //! `charter audit`: prints the audit history: who changed what, when and why.
 
+use super::audit_sentences::{COMMAND, rows_of};
 use crate::{
     app::App,
-    client::Client,
+    client::{Client, Rows},
     cmd::shared::{
         args::LimitArgs,
-        lists::list,
+        heading::{Heading, HeadingArgs},
         names::user_name,
         object_names::resolve_optional,
         table_layouts::AUDIT,
         times::{parse_first_version, parse_last_version},
     },
     example::example,
-    exit::{Exit, Outcome},
+    exit::{Exit, Outcome, ResultExt},
+    output::Format,
 };
+use charter_api_types::AuditCommand;
+use charter_events::written_time::WrittenTime;
 use charter_store::AsOf;
 
 #[derive(Debug, clap::Args)]
@@ -31,10 +35,10 @@ pub(crate) struct Args {
     /// Only changes of this object (`type:id`) and of its grants
     #[arg(long, value_name = "OBJECT")]
     object: Option<String>,
-    /// Also show changes to folders, groups and roles that affected the object
+    /// Also show changes to folders, groups, roles and ceilings that affected the object
     #[arg(long, requires = "object")]
     inherited: bool,
-    /// Only changes of this type, such as `grant.issued`, or of an area, such as `grant`
+    /// Only changes of this type, such as `grant.issued`, or of an area, such as `grant`. Commas separate several
     #[arg(long = "type", value_name = "TYPE")]
     kind: Option<String>,
     /// Start at an offset, a date, a time, or some time ago, such as `12h` or `30d`
@@ -46,8 +50,13 @@ pub(crate) struct Args {
     /// Only changes with this text in their type, reason, permissions, or the names of users, roles, groups and objects
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
+    /// List each event instead of one sentence for each command. All formats other than a table do so anyway
+    #[arg(long)]
+    events: bool,
     #[command(flatten)]
     limit: LimitArgs,
+    #[command(flatten)]
+    heading: HeadingArgs,
 }
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
@@ -73,8 +82,48 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         ("q", args.search),
     ];
     let query: Vec<_> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
-    list(app, &client, "/audit", &query, args.limit, &AUDIT).await?;
+    if let Some(date) = args.to.and_then(date_with_same_digits) {
+        app.out.warn(&format!("warning: a number is read as an offset: for the date, write `--to {date}`"));
+    }
+    let mut heading = Heading::new("Who changed what, when and why?").query(&query);
+    if args.inherited {
+        heading = heading.caveat("Changes to accounts, such as a suspension, and to the catalog.");
+    } else if query.iter().any(|(name, _)| *name == "object") {
+        heading =
+            heading.caveat("Changes to its folders, groups, roles and ceilings, which `--inherited` adds.");
+    }
+    let limit = args.limit.limit;
+    if app.out.format() == Format::Table && !args.events {
+        match client.list("/audit/commands", &query, limit).await {
+            Ok(found) => return print_commands(app, heading.cut(found.has_more, limit), args.heading, found),
+            // A server of an earlier release lists only events. If a name is unknown, that request says so again.
+            Err(failure) if failure.status == Some(404) => {}
+            Err(failure) => return Err(failure),
+        }
+    }
+    let found = client.list("/audit", &query, limit).await?;
+    heading.cut(found.has_more, limit).print(app, args.heading)?;
+    app.out.rows(&AUDIT, &found.rows)?;
     Ok(Exit::Done)
+}
+
+fn print_commands(app: &App, mut heading: Heading, args: HeadingArgs, found: Rows) -> Outcome {
+    let commands: Vec<AuditCommand> =
+        serde_json::from_value(found.rows.into()).context("understand the history")?;
+    if commands.iter().any(|command| !command.complete) {
+        heading = heading.omission("You see only what each command did to this object.");
+    }
+    heading.print(app, args)?;
+    app.out.rows(&COMMAND, &commands.iter().flat_map(rows_of).collect::<Vec<_>>())?;
+    Ok(Exit::Done)
+}
+
+/// Returns the date that an offset such as 20261231 may have been meant as.
+fn date_with_same_digits(bound: AsOf) -> Option<String> {
+    let AsOf::Offset(offset) = bound else { return None };
+    let digits = offset.get();
+    let date = format!("{}-{:02}-{:02}", digits / 10_000, digits / 100 % 100, digits % 100);
+    (date.starts_with("20") && date.parse::<WrittenTime>().is_ok()).then_some(date)
 }
 
 /// The API names a deleted group by its id. This finds the one that was deleted last with a slug.

@@ -8,7 +8,7 @@ use crate::{
     cmd::shared::{
         args::LimitArgs,
         decision_log_text::{user_text, what_is_missing},
-        lists::note_more,
+        heading::{Heading, HeadingArgs},
         names::{parse_permission, user_name},
         table_layouts::{GRANT, scope_name},
         times::{parse_first_version, parse_last_version},
@@ -51,6 +51,8 @@ pub(crate) struct Args {
     filter: DecisionFilterArgs,
     #[command(flatten)]
     limit: LimitArgs,
+    #[command(flatten)]
+    heading: HeadingArgs,
 }
 
 #[derive(Debug, clap::Subcommand)]
@@ -62,6 +64,8 @@ enum Verb {
         filter: DecisionFilterArgs,
         #[command(flatten)]
         limit: LimitArgs,
+        #[command(flatten)]
+        heading: HeadingArgs,
     },
     /// Explain a recorded decision as it was decided
     #[command(after_help = example(&["charter audit decisions why 019b6a3c-51e0-7d42-9a17-3c5e0f000007"]))]
@@ -137,53 +141,62 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
     let client = app.client()?;
     match args.verb {
-        None => list(app, &client, args.filter, args.limit.limit).await?,
-        Some(Verb::Ls { filter, limit }) => list(app, &client, filter, limit.limit).await?,
+        None => list(app, &client, args.filter, args.limit.limit, args.heading).await?,
+        Some(Verb::Ls { filter, limit, heading }) => list(app, &client, filter, limit.limit, heading).await?,
         Some(Verb::Why { decision }) => explain(app, &client, decision).await?,
         Some(Verb::Export { filter }) => {
+            let mut is_first = true;
             let print = |page: &RecordedDecisionList| {
+                if std::mem::take(&mut is_first) {
+                    app.out.warn(&what_is_missing(&page.coverage).join("\n"));
+                }
                 page.items
                     .iter()
                     .try_for_each(|item| app.out.line(&ocsf::api_activity(item, page.log_id).to_string()))
             };
-            read_pages(app, &client, filter, usize::MAX, print).await?;
+            read_pages(&client, &filter.into_query(&client).await?, usize::MAX, print).await?;
         }
     }
     Ok(Exit::Done)
 }
 
-async fn list(app: &App, client: &Client, filter: DecisionFilterArgs, rows_max: usize) -> Outcome<()> {
-    let mut rows = Vec::new();
-    let collect = |page: &RecordedDecisionList| {
-        rows.extend(page.items.iter().map(|item| json!(item)));
-        Ok(())
-    };
-    let has_more = read_pages(app, client, filter, rows_max, collect).await?;
-    app.out.rows(&DECISION, &rows)?;
-    if has_more {
-        note_more(app, rows_max);
-    }
-    Ok(())
-}
-
-/// Says what is missing, and hands over the pages. Returns whether there may be more rows.
-async fn read_pages(
+async fn list(
     app: &App,
     client: &Client,
     filter: DecisionFilterArgs,
+    rows_max: usize,
+    heading: HeadingArgs,
+) -> Outcome<()> {
+    let filters = filter.into_query(client).await?;
+    let mut rows = Vec::new();
+    let mut missing = None;
+    let collect = |page: &RecordedDecisionList| {
+        missing.get_or_insert_with(|| what_is_missing(&page.coverage));
+        rows.extend(page.items.iter().map(|item| json!(item)));
+        Ok(())
+    };
+    let has_more = read_pages(client, &filters, rows_max, collect).await?;
+    Heading::new("What was Charter asked, and what did it answer?")
+        .query(&filters)
+        .omissions(missing.unwrap_or_default())
+        .cut(has_more, rows_max)
+        .print(app, heading)?;
+    app.out.rows(&DECISION, &rows)
+}
+
+/// Hands over the pages. Returns whether there may be more rows.
+async fn read_pages(
+    client: &Client,
+    filters: &[(&str, String)],
     mut rows_left: usize,
     mut take: impl FnMut(&RecordedDecisionList) -> Outcome<()>,
 ) -> Outcome<bool> {
-    let filters = filter.into_query(client).await?;
     let mut cursor = None;
     loop {
-        let mut query = filters.clone();
+        let mut query = filters.to_vec();
         query.push(("limit", rows_left.clamp(1, ROWS_PER_REQUEST).to_string()));
         query.extend(cursor.clone().map(|cursor| ("cursor", cursor)));
         let page: RecordedDecisionList = client.get("/decisions", &query).await?.parse()?;
-        if cursor.is_none() {
-            app.out.warn(&what_is_missing(&page.coverage).join("\n"));
-        }
         take(&page)?;
         rows_left = rows_left.saturating_sub(page.items.len());
         cursor = page.next;

@@ -3,6 +3,7 @@
 use crate::{
     app::App,
     cmd::shared::{
+        heading::{self, HeadingArgs},
         names::user_name,
         object_names::resolve_optional,
         summary_text,
@@ -51,11 +52,11 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let is_text = matches!(app.out.format(), Format::Table | Format::Name);
     let mut query = vec![("from", args.from.to_string()), ("lines", LINES_OF_PAGE.to_string())];
     let client = app.client()?;
-    if let Some(user) = args.user {
-        query.push(("user", user_name(&client, &user).await?));
+    if let Some(user) = &args.user {
+        query.push(("user", user_name(&client, user).await?));
     }
-    query.extend(resolve_optional(&client, args.object).await?.map(|object| ("object", object)));
-    query.extend(args.permission.map(|key| ("permission", key.to_string())));
+    query.extend(resolve_optional(&client, args.object.clone()).await?.map(|object| ("object", object)));
+    query.extend(args.permission.as_ref().map(|key| ("permission", key.to_string())));
     query.extend(args.every_place.then(|| ("every_place", "true".to_owned())));
     let mut first_query = query.clone();
     first_query.extend(args.to.map(|to| ("to", to.to_string())));
@@ -77,11 +78,12 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         summary.lines.extend(page.lines);
         summary.next = page.next;
     }
+    heading::of_comparison(from.policy_version, from.at, to.policy_version, to.at)
+        .filter("user", args.user)
+        .filter("object", args.object)
+        .filter("permission", args.permission)
+        .print(app, HeadingArgs::default())?;
     app.out.line(&summary_text::whole(&summary).join("\n"))?;
-    app.out.note(&format!(
-        "Compared version {} ({}) with version {} ({}).",
-        from.policy_version, from.at, to.policy_version, to.at
-    ));
     Ok(Exit::Done)
 }
 

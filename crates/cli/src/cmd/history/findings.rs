@@ -7,7 +7,7 @@ use crate::{
         args::{ConfirmArgs, LimitArgs},
         decision_log_text::{user_text, what_is_missing},
         eligible_access,
-        lists::note_more,
+        heading::{Heading, HeadingArgs},
         previews::{preview_text, show_preview},
         table_layouts::grant_in_words,
         values::counted,
@@ -37,6 +37,19 @@ const FINDING: TableLayout = TableLayout {
     view: in_words,
 };
 
+const LEAVER_FINDING: TableLayout = TableLayout {
+    columns: &[
+        column("FINDING", "/kind"),
+        column("ABOUT", "/user/username /user/id /group/slug"),
+        column("COUNT", "/count").if_set(),
+        column("ACCOUNTS", "/accounts").if_set(),
+        column("NEXT STEP", "/next_step"),
+        column("REFUSAL", "/refusal/detail").if_set(),
+    ],
+    name: "/user/username /user/id /group/slug",
+    view: with_account_names,
+};
+
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&["charter audit findings --days 90 --kind unused_grant"]))]
 pub(crate) struct Args {
@@ -50,10 +63,14 @@ pub(crate) struct Args {
     kind: Option<String>,
     #[command(flatten)]
     limit: LimitArgs,
+    #[command(flatten)]
+    heading: HeadingArgs,
 }
 
 #[derive(Debug, clap::Subcommand)]
 enum Verb {
+    /// List leavers who keep access, objects or working tokens, and the refused requests of directories
+    Leavers(HeadingArgs),
     /// Show what the fix of a finding would do, and then do it
     #[command(after_help = example(&["charter audit findings fix unused_grant:019b6a3c-51e0-7d42-9a17-3c5e0f41b2c7"]))]
     Fix {
@@ -70,9 +87,12 @@ enum Verb {
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let client = app.client()?;
     let mut query = vec![("days", args.days.to_string())];
+    if let Some(Verb::Leavers(heading)) = args.verb {
+        return list_leavers(app, &client, heading).await;
+    }
     query.extend(args.kind.map(|kind| ("kind", kind)));
     let Some(Verb::Fix { finding, approvers, confirm }) = args.verb else {
-        return list(app, &client, &query, args.limit.limit).await;
+        return list(app, &client, &query, args.limit.limit, args.heading).await;
     };
     query.push(("id", finding.clone()));
     query.extend(approvers.map(|group| ("approvers", group.trim_start_matches("group:").to_owned())));
@@ -92,7 +112,14 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
 }
 
-async fn list(app: &App, client: &Client, filters: &[(&str, String)], rows_max: usize) -> Outcome {
+async fn list(
+    app: &App,
+    client: &Client,
+    filters: &[(&str, String)],
+    rows_max: usize,
+    args: HeadingArgs,
+) -> Outcome {
+    let mut heading = Heading::new("Which access is probably not needed?").query(filters);
     let mut rows = Vec::new();
     let mut cursor = None;
     loop {
@@ -101,7 +128,9 @@ async fn list(app: &App, client: &Client, filters: &[(&str, String)], rows_max: 
         query.extend(cursor.clone().map(|cursor| ("cursor", cursor)));
         let page: FindingList = client.get("/findings", &query).await?.parse()?;
         if cursor.is_none() {
-            app.out.warn(&what_is_not_known(&page).join("\n"));
+            let period =
+                format!("Access as it is now, and its use in the last {}", counted(page.days, "day"));
+            heading = heading.period_in_words(period).omissions(what_is_not_listed(&page));
         }
         rows.extend(page.items.iter().map(|item| json!(item)));
         cursor = page.next;
@@ -109,15 +138,43 @@ async fn list(app: &App, client: &Client, filters: &[(&str, String)], rows_max: 
             break;
         }
     }
+    heading.cut(cursor.is_some(), rows_max).print(app, args)?;
     app.out.rows(&FINDING, &rows)?;
-    if cursor.is_some() {
-        note_more(app, rows_max);
-    }
     Ok(Exit::Done)
 }
 
-fn what_is_not_known(page: &FindingList) -> Vec<String> {
+async fn list_leavers(app: &App, client: &Client, args: HeadingArgs) -> Outcome {
+    // These findings don't depend on recorded decisions, so ask for as little else as possible.
+    let query = [("days", "1".to_owned()), ("limit", "1".to_owned())];
+    let page: FindingList = client.get("/findings", &query).await?.parse()?;
+    let rows: Vec<Value> =
+        page.leavers.iter().flat_map(|leavers| &leavers.items).map(|item| json!(item)).collect();
+    let mut heading = Heading::new("Which leavers still have access, objects or working tokens?");
+    if let Some(leavers) = page.leavers.filter(|leavers| leavers.count > rows.len() as u64) {
+        heading =
+            heading.omission(format!("These are the first {} of {} findings.", rows.len(), leavers.count));
+    }
+    heading.print(app, args)?;
+    app.out.rows(&LEAVER_FINDING, &rows)?;
+    Ok(Exit::Done)
+}
+
+fn with_account_names(row: &Value) -> Cow<'_, Value> {
+    let mut row = row.clone();
+    for account in row.get_mut("accounts").and_then(Value::as_array_mut).into_iter().flatten() {
+        *account = account.get("username").or(account.get("id")).cloned().unwrap_or_default();
+    }
+    Cow::Owned(row)
+}
+
+fn what_is_not_listed(page: &FindingList) -> Vec<String> {
     let mut lines = Vec::new();
+    if let Some(leavers) = &page.leavers {
+        let findings = counted(leavers.count, "finding");
+        lines.push(format!(
+            "`charter audit findings leavers` lists {findings} about leavers and directories."
+        ));
+    }
     if !page.use_is_known {
         let days = counted(page.days, "day");
         lines

@@ -6,7 +6,10 @@ use crate::{
     app::App,
     client::Client,
     cmd::shared::{
-        args::LimitArgs, lists::note_more, names::without_user_prefix, times::parse_first_version,
+        args::LimitArgs,
+        heading::{Heading, HeadingArgs},
+        names::without_user_prefix,
+        times::parse_first_version,
         values::counted,
     },
     example::example,
@@ -48,6 +51,8 @@ pub(crate) enum Verb {
         filter: SignInFilterArgs,
         #[command(flatten)]
         limit: LimitArgs,
+        #[command(flatten)]
+        heading: HeadingArgs,
     },
     /// Print everyone's sign-ins and failures as OCSF Authentication events, one a line
     #[command(after_help = example(&["charter audit sign-in export --from 2h > sign-ins.ndjson"]))]
@@ -103,38 +108,39 @@ impl<'a> Pages<'a> {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { user, everyone, filter, limit } => {
+        Verb::Ls { user, everyone, filter, limit, heading } => {
             let other = user.as_deref().filter(|user| *user != "me").map(without_user_prefix);
             let path = if everyone || other.is_some() { "/sign-ins" } else { "/user/me/sign-ins" };
             let mut pages = Pages::new(&client, path, filter);
             pages.filters.extend(other.map(|user| ("user", user.to_owned())));
-            list(app, pages, limit.limit).await?;
+            list(app, pages, limit.limit, heading).await?;
         }
         Verb::Export { filter } => export(app, Pages::new(&client, "/sign-ins", filter)).await?,
     }
     Ok(Exit::Done)
 }
 
-async fn list(app: &App, mut pages: Pages<'_>, rows_max: usize) -> Outcome<()> {
+async fn list(app: &App, mut pages: Pages<'_>, rows_max: usize, args: HeadingArgs) -> Outcome<()> {
     let mut page = pages.read(rows_max).await?;
-    say_what_is_missing(app, &page);
+    let question =
+        if pages.path == "/sign-ins" { "Who signed in, or tried to?" } else { "When did you sign in?" };
+    let heading = Heading::new(question).query(&pages.filters).omissions(what_is_missing(&page));
+    let heading = retention(&page).into_iter().fold(heading, Heading::caveat);
     let mut entries = page.items;
     while pages.cursor.is_some() && entries.len() < rows_max {
         page = pages.read(rows_max - entries.len()).await?;
         entries.extend(page.items);
     }
     let rows: Result<Vec<Value>, _> = entries.iter().take(rows_max).map(serde_json::to_value).collect();
-    app.out.rows(&SIGN_IN, &rows.context("print the sign-ins")?)?;
-    if pages.cursor.is_some() || entries.len() > rows_max {
-        note_more(app, rows_max);
-    }
-    Ok(())
+    heading.cut(pages.cursor.is_some() || entries.len() > rows_max, rows_max).print(app, args)?;
+    app.out.rows(&SIGN_IN, &rows.context("print the sign-ins")?)
 }
 
 async fn export(app: &App, mut pages: Pages<'_>) -> Outcome<()> {
     let log: dto::LogInfo = pages.client.get("/log", &[]).await?.parse()?;
     let mut page = pages.read(ROWS_PER_REQUEST).await?;
-    say_what_is_missing(app, &page);
+    retention(&page).iter().for_each(|sentence| app.out.note(sentence));
+    what_is_missing(&page).iter().for_each(|sentence| app.out.warn(sentence));
     loop {
         for entry in &page.items {
             app.out.line(&ocsf::authentication(entry, log.log_id).to_string())?;
@@ -146,13 +152,18 @@ async fn export(app: &App, mut pages: Pages<'_>) -> Outcome<()> {
     }
 }
 
-fn say_what_is_missing(app: &App, page: &dto::SignInList) {
-    match page.kept_days {
-        0 => app.out.warn("This server records no sign-ins: it runs with `--sign-in-days 0`."),
-        days => app.out.note(&format!("Sign-ins are kept for {}.", counted(days, "day"))),
+fn retention(page: &dto::SignInList) -> Option<String> {
+    (page.kept_days > 0).then(|| format!("Sign-ins are kept for {}.", counted(page.kept_days, "day")))
+}
+
+fn what_is_missing(page: &dto::SignInList) -> Vec<String> {
+    let mut sentences = Vec::new();
+    if page.kept_days == 0 {
+        sentences.push("This server records no sign-ins: it runs with `--sign-in-days 0`.".to_owned());
     }
     if let Some(dropped) = page.dropped.filter(|dropped| *dropped > 0) {
         let dropped = counted(dropped, "attempt");
-        app.out.warn(&format!("Not recorded in that time, because there were too many: {dropped}."));
+        sentences.push(format!("Not recorded in that time, because there were too many: {dropped}."));
     }
+    sentences
 }

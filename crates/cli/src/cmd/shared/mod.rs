@@ -7,6 +7,7 @@ pub(crate) mod eligibility_layouts;
 pub(crate) mod eligible_access;
 pub(crate) mod escalation_requests;
 pub(crate) mod everyone;
+pub(crate) mod heading;
 pub(crate) mod links;
 pub(crate) mod lists;
 pub(crate) mod names;

@@ -199,7 +199,7 @@ pub(crate) const EVENT: TableLayout = TableLayout {
 pub(crate) const AUDIT: TableLayout = TableLayout {
     columns: &[
         column("OFFSET", "/offset"),
-        column("RECORDED", "/recorded_at"),
+        column("RECORDED", "/recorded_at").exact(),
         column("WHO", "/who"),
         column("WHAT", "/type"),
         column("ON", "/on"),

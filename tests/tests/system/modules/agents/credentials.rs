@@ -357,7 +357,7 @@ async fn agent_gets_only_its_own_work_and_nothing_about_users() {
     let cancel = |job: &str| fixture.try_cli(&finn, &format!("agent cancel-job {job}"));
     assert!(!cancel(&job.id).0, "it is another user's");
     assert!(cancel(waiting.as_str().unwrap()).0);
-    fixture.until_printed("audit --actor finn", "restart on node eu-1 was cancelled").await;
+    fixture.until_printed("audit --events -q --actor finn", "restart on node eu-1 was cancelled").await;
 
     let mut own = own.client(address).await.unwrap();
     let mut other = other.client(address).await.unwrap();

@@ -59,7 +59,7 @@ async fn server_moves_with_its_world_settings_and_backups() {
     fixture.move_to("local", "succeeded").await;
     let backups = fixture.call(&olga, "GET servers/survival/backups", Value::Null, 200).await;
     assert_eq!(backups["items"], json!([backup["name"]]));
-    fixture.until_printed("audit", "moved, to node local, server survival").await;
+    fixture.until_printed("audit --events -q", "moved, to node local, server survival").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

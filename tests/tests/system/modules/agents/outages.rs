@@ -85,7 +85,7 @@ impl Story {
         let olga = &self.olga;
         let patient = fixture.queue(olga, "restart", 600).await;
         let hurried = fixture.queue(olga, "restart", 1).await;
-        fixture.until_printed("audit", "node eu-1 disconnected: it sent no heartbeat").await;
+        fixture.until_printed("audit --events -q", "node eu-1 disconnected: it sent no heartbeat").await;
         fixture.until_job(olga, &hurried, "expired").await;
         assert_eq!(
             fixture.call(olga, "GET servers/survival", Value::Null, 503).await["code"],
@@ -108,8 +108,11 @@ async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
     story.game_answers_after_starts(2).await;
     let game = story.fixture.processes("minetestserver")[0];
     assert_eq!(fs::metadata(format!("/proc/{game}")).unwrap().uid(), NODE_USER);
-    story.fixture.until_printed("audit --actor ada", "enrolled node eu-1").await;
-    story.fixture.until_printed("audit", "restart on node eu-1 is running: starting the game").await;
+    story.fixture.until_printed("audit --events -q --actor ada", "enrolled node eu-1").await;
+    story
+        .fixture
+        .until_printed("audit --events -q", "restart on node eu-1 is running: starting the game")
+        .await;
 
     story.cable_is_pulled().await;
     story.game_answers_after_starts(4).await;

@@ -57,7 +57,7 @@ async fn uninstallation_names_what_it_cannot_reach_and_what_it_leaves() {
     fixture.cli("agent rm eu-1 --yes");
     fixture.until_printed(preview, "leaves server survival on the removed node").await;
     assert!(fixture.cli("module uninstall NAME --yes").contains("It left server survival"));
-    fixture.until_printed("audit", "on the removed node").await;
+    fixture.until_printed("audit --events -q", "on the removed node").await;
 
     node.end("TERM");
     assert_eq!(fixture.games().len(), 1);

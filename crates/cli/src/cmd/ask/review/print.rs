@@ -5,6 +5,7 @@ use crate::{
     app::App,
     cmd::shared::{
         eligibility_layouts::ELIGIBILITY,
+        heading::{Heading, HeadingArgs},
         table_layouts::{self, effective_in_words, grant_in_words},
     },
     exit::Outcome,
@@ -20,7 +21,10 @@ pub(super) fn report(app: &App, report: &Report) -> Outcome<()> {
         app.out.warn(&format!("warning: these parts may be incomplete: {}", sections.join(", ")));
     }
     match app.out.format() {
-        Format::Table => app.out.text(&report_text(report)),
+        Format::Table => {
+            heading(report).print(app, HeadingArgs::ALWAYS)?;
+            app.out.text(report_text(report).trim_start())
+        }
         Format::Csv | Format::Name => app.out.rows(&ROW, &rows(report)),
         _ => app.out.value(&report.document(), String::new),
     }
@@ -104,27 +108,23 @@ fn grant_and_through(row: &Value) -> Cow<'_, Value> {
     Cow::Owned(view)
 }
 
-fn report_text(report: &Report) -> String {
+fn heading(report: &Report) -> Heading {
     let text = |member: &str| report.user.get(member).filter(|value| !value.is_null()).map(text_of);
     let name = text("username").or_else(|| text("id")).unwrap_or_default();
-    let mut paper = format!("Access of {name}");
     let about: Vec<String> =
         ["display_name", "email", "kind", "status", "external_id"].into_iter().filter_map(text).collect();
-    if !about.is_empty() {
-        paper.push_str(&format!(" ({})", about.join(", ")));
+    let about = if about.is_empty() { String::new() } else { format!(" ({})", about.join(", ")) };
+    let mut heading = Heading::new(format!("Which access does {name}{about} have?"));
+    if let Some(version) = report.versions.last() {
+        heading = heading.period_in_words(format!("Offset {version} ({})", text_of(&report.at)));
     }
-    paper.push('\n');
+    report.gaps.texts().fold(heading, Heading::omission)
+}
+
+fn report_text(report: &Report) -> String {
+    let mut paper = String::new();
     if report.user.get("administrator") == Some(&Value::Bool(true)) {
         paper.push_str("Administrator: has every permission everywhere.\n");
-    }
-    if let Some(version) = report.versions.last() {
-        paper.push_str(&format!("At version {version}, {}.\n", text_of(&report.at)));
-    }
-    if !report.gaps.is_empty() {
-        paper.push_str("\nNot in this report\n");
-        for why in report.gaps.texts() {
-            paper.push_str(&format!("{}\n", text_of(&Value::from(why))));
-        }
     }
     let grouped_permissions = grouped_permissions(report);
     let sections: [(Section, &str, &TableLayout, &[Value]); 7] = [

@@ -3,7 +3,7 @@
 use crate::{
     cmd::shared::{
         table_layouts::{grant_in_words, scope_name},
-        values::is_true,
+        values::{counted, is_true},
     },
     output::{TableLayout, column, text_of},
 };
@@ -64,9 +64,27 @@ pub(super) const ITEM: TableLayout = TableLayout {
         column("STATE", "/state"),
         column("REVIEWER", "/reviewer"),
         column("STILL HAS", "/still_has"),
+        column("ROLE GREW", "/role_grew").if_set(),
     ],
     name: "/number",
     view: item_in_words,
+};
+
+/// An item with its answer, for a report that is read without the server.
+pub(super) const ANSWERED_ITEM: TableLayout = TableLayout {
+    columns: &[
+        column("ITEM", "/number"),
+        column("WHO", "/who"),
+        column("HAS", "/has"),
+        column("ON", "/on"),
+        column("STATE", "/state"),
+        column("REVIEWER", "/reviewer"),
+        column("ANSWERED", "/answer/at"),
+        column("NOTE", "/answer/note"),
+        column("ROLE GREW", "/role_grew"),
+        column("STILL HAS", "/still_has"),
+    ],
+    ..ITEM
 };
 
 fn review_in_words(row: &Value) -> Cow<'_, Value> {
@@ -107,6 +125,8 @@ fn item_in_words(row: &Value) -> Cow<'_, Value> {
         "on": row.get("scope").map(scope_name),
         "last_use": it.last_use.as_ref().map(use_in_words),
         "still_has": it.still_has.as_ref().map(remaining_in_words),
+        "role_grew": it.role_grew.then_some(true),
+        "answer": it.answer,
         "since_last": it.since_last,
         "state": it.stayed_because.as_ref().map_or(state.clone(), |cause| format!("{state}: {cause}")),
         "reviewer": if it.without_reviewer { Some("(none)".to_owned()) } else { reviewer },
@@ -132,7 +152,12 @@ fn access_in_words(item: &ReviewItem, content: &str, reach: Option<&str>) -> Str
 }
 
 fn remaining_in_words(remaining: &RemainingAccess) -> String {
-    if remaining.known { remaining.through.join("; ") } else { "not known".to_owned() }
+    let through = remaining.through.join("; ");
+    match remaining.members {
+        _ if !remaining.known => "not known".to_owned(),
+        Some(count @ 1..) => format!("{}: {through}", counted(count, "member")),
+        _ => through,
+    }
 }
 
 fn use_in_words(last: &LastUse) -> String {
@@ -145,6 +170,6 @@ fn use_in_words(last: &LastUse) -> String {
     }
 }
 
-fn user_name(user: &UserRef) -> String {
+pub(super) fn user_name(user: &UserRef) -> String {
     user.username.clone().unwrap_or_else(|| user.id.to_string())
 }

@@ -1,6 +1,7 @@
 //! `charter review`: starts, answers and closes access reviews, and verifies their evidence.
 
 mod layouts;
+mod report;
 mod verify;
 
 use crate::{
@@ -65,6 +66,11 @@ pub(crate) enum Verb {
         /// Do not ask, even if items are open
         #[arg(short, long)]
         yes: bool,
+    },
+    /// Print a review with names, to hand over: its scope, dates, omissions, totals and all items
+    Report {
+        /// Name or id of the review
+        id: String,
     },
     /// Print the evidence of a closed review, to keep in a file
     Evidence {
@@ -144,6 +150,7 @@ impl Verb {
             Self::Show { id }
             | Self::Edit { id, .. }
             | Self::Close { id, .. }
+            | Self::Report { id }
             | Self::Evidence { id }
             | Self::Items(Items { id, .. })
             | Self::Keep(Answers { id, .. })
@@ -198,6 +205,7 @@ pub(crate) async fn run(app: &App, mut verb: Verb) -> Outcome {
             app.report_change("Review", "changed", &REVIEW, &response.body)?;
         }
         Verb::Close { id, yes } => close(app, &id, yes).await?,
+        Verb::Report { id } => report::run(app, &id).await?,
         Verb::Evidence { id } => {
             app.out.text(&app.client()?.text(&route(&["access-reviews", &id, "evidence"])?, &[]).await?)?;
         }

@@ -1,5 +1,6 @@
 //! `charter review verify`: checks the evidence of a review, and prints what it proves.
 
+use super::report::MEMBERS_UNCHECKED;
 use crate::{
     app::App,
     cmd::shared::{documents::read_text, values::counted},
@@ -28,6 +29,8 @@ const PROVEN_ITEM: TableLayout = TableLayout {
         column("AT", "/answer/at"),
         column("NOTE", "/answer/note"),
         column("STILL HAS", "/still_has"),
+        column("MEMBERS WITH ACCESS", "/members_with_access").if_set(),
+        column("ROLE GREW", "/role_grew").if_set(),
     ],
     name: "/number",
     view: as_sent,
@@ -72,6 +75,8 @@ pub(super) fn run(app: &App, args: &Args) -> Outcome<()> {
         "first_due_at": review.first_due_at,
         "access_checked": review.is_access_checked,
         "still_have": items_with_access(review),
+        "members_unchecked": review.are_members_unchecked(),
+        "roles_grew": items_with_grown_role(review),
     });
     app.out.value(&value, || text)
 }
@@ -129,6 +134,11 @@ fn summary(verified: &VerifiedReview, key: &VerifierKey, outcomes: &BTreeMap<&st
     } else if review.items().iter().any(|item| still_has(review, item).is_some()) {
         lines.push("It was not checked whether ended or revoked access remained in another way.".to_owned());
     }
+    lines.extend(review.are_members_unchecked().then(|| MEMBERS_UNCHECKED.to_owned()));
+    let grown = items_with_grown_role(review).len();
+    lines.extend(
+        (grown > 0).then(|| format!("Kept, and the role gained permissions during the review: {grown}")),
+    );
     lines.extend(review.ceilings().iter().map(ceiling_line));
     lines.join("\n")
 }
@@ -151,6 +161,10 @@ fn ceiling_line(ceiling: &CeilingSet) -> String {
 fn items_with_access(review: &AccessReview) -> Vec<u32> {
     let numbers = review.items().iter().map(|item| item.number);
     numbers.filter(|number| review.remaining_access(*number).is_some()).collect()
+}
+
+fn items_with_grown_role(review: &AccessReview) -> Vec<u32> {
+    review.items().iter().map(|item| item.number).filter(|number| review.role_grew(*number)).collect()
 }
 
 /// Says for an ended or revoked item what its subject had of its access at the close.
@@ -180,6 +194,8 @@ fn row(review: &AccessReview, item: &ReviewItem) -> Value {
         "on": scope_text(item.access.scope()),
         "access": item.access,
         "still_has": still_has(review, item),
+        "members_with_access": review.remaining_access(item.number).and_then(|it| it.members),
+        "role_grew": review.role_grew(item.number).then_some(true),
         "state": outcome.map(ReviewOutcome::as_str),
         "stayed_because": outcome.and_then(ReviewOutcome::stayed_because),
         "answer": outcome.and_then(ReviewOutcome::answer),

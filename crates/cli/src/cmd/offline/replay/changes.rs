@@ -10,7 +10,10 @@ use super::{
 };
 use crate::{
     app::App,
-    cmd::shared::times::{now, parse_first_version, parse_last_version, parse_version},
+    cmd::shared::{
+        heading::{self, HeadingArgs},
+        times::{now, parse_first_version, parse_last_version, parse_version},
+    },
     exit::{Exit, Failure, Outcome, ResultExt},
     output::Format,
 };
@@ -77,6 +80,9 @@ pub(crate) struct SimulateArgs {
 
 pub(super) async fn run_diff(app: &App, args: DiffArgs) -> Outcome {
     let log = args.source.open(app).await?;
+    if let Some(to) = args.to {
+        log.warn_if_ended(app, to);
+    }
     let done = compare(app, &args, &log).await;
     log.close().await;
     let Comparison { from, to, diff } = done?;
@@ -93,15 +99,18 @@ pub(super) async fn run_diff(app: &App, args: DiffArgs) -> Outcome {
         json!({"policy_version": head.offset, "at": historical.version.now, "hash": head.hash})
     };
     if is_text_format(app) {
-        print_changes(app, &rows)?;
-        app.out.note(&format!(
-            "{} between version {} ({}) and version {} ({}).",
-            counted(rows.len(), "change"),
+        heading::of_comparison(
             from.version.head.offset,
             from.version.now,
             to.version.head.offset,
-            to.version.now
-        ));
+            to.version.now,
+        )
+        .filter("user", args.user)
+        .filter("object", args.object)
+        .filter("permission", args.permission)
+        .total(counted(rows.len(), "change"))
+        .print(app, HeadingArgs::default())?;
+        print_changes(app, &rows)?;
     } else {
         app.out.value(&json!({"from": end(&from), "to": end(&to), "changes": rows}), String::new)?;
     }
