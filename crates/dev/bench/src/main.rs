@@ -72,6 +72,8 @@ enum Part {
     Writer,
     /// How soon a revocation reaches other servers and followers under load; at the first size only
     Revocations,
+    /// The feed of the changes of access: its delays, a million rows, and checks beside 50 consumers
+    Feed,
     /// Adding a member to a group with many grants; at the first size only
     Members,
     /// An application with 10,000 customers, each under a ceiling; at the first size only
@@ -207,6 +209,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Writer => served::writer_alone::run(&mut report, world)?,
                 Part::FullDecisionLog => served::decision_log::run_when_full(&mut report, world)?,
                 Part::Revocations => served::revocations::run(&mut report, world)?,
+                Part::Feed => served::feed::run(&mut report, world)?,
                 Part::Customers => served::customers::run(&mut report, world)?,
                 Part::Members => served::members::run(&mut report, world)?,
                 Part::Hostile => served::hostile::run(&mut report, world)?,

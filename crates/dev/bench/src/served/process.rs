@@ -68,6 +68,11 @@ impl Process {
         Ok(crate::child::memory_bytes(self.child.id(), "VmHWM:")? as f64)
     }
 
+    /// Returns the memory that it occupies now, in bytes.
+    pub(super) fn resident_bytes(&self) -> anyhow::Result<f64> {
+        Ok(crate::child::memory_bytes(self.child.id(), "VmRSS:")? as f64)
+    }
+
     /// Returns what it has written.
     pub(super) fn output(&self) -> anyhow::Result<String> {
         Ok(std::fs::read_to_string(self.output.path())?)

@@ -109,6 +109,10 @@ impl Server {
         projections(self.port(), &self.administrator_token)
     }
 
+    pub(super) fn resident_bytes(&self) -> anyhow::Result<f64> {
+        self.process.resident_bytes()
+    }
+
     pub(super) fn wait_until_idle(&self) -> anyhow::Result<()> {
         self.process.wait_until_idle()
     }
