@@ -72,7 +72,7 @@ fn is_directory(request: &RequestContext, sender: UserId) -> bool {
 fn target(request: &RequestContext, sender: UserId) -> Option<Target> {
     let Some(id) = request.find_path_param("id") else { return Some(Target::CreationBy(sender)) };
     let id = exact_id(id)?;
-    let is_user = request.route.path.starts_with("/scim/v2/Users/");
+    let is_user = request.route.path.starts_with("/scim/v2/Users");
     let target = if is_user { Target::User(UserId::new(id)) } else { Target::Group(GroupId::new(id)) };
     target.exists(&request.policy).then_some(target)
 }

@@ -16,7 +16,7 @@ async fn directory(api: &Api) -> Provider<'_> {
 async fn lea(directory: &Provider<'_>) -> String {
     let id = directory.user("lea").await;
     directory.api.grant("user:lea", &["core.folder.read"], "folder:eu").await;
-    format!("/Users/{id}")
+    format!("Users/{id}")
 }
 
 fn set(path: &str, value: impl Into<Value>) -> Value {
@@ -132,7 +132,7 @@ async fn leaver_whom_the_directory_may_not_stop_is_a_finding_until_they_are_stop
     let directory = directory(&api).await;
     let outsider = Provider { api: &api, token: api.user("eve").await };
     let ben = api.user_without_token("ben").await.to_string();
-    let at = format!("/Users/{ben}");
+    let at = format!("Users/{ben}");
     let group = Provider::admin(&api).await.group("Admins", &[&ben]).await;
     let grant = json!({"subject": "group:admins", "role": "administrator", "scope": "global"});
     api.admin("POST", "/grants", grant).await.ok(201);
@@ -161,7 +161,7 @@ async fn suspension_of_an_invited_user_ends_their_link() {
     }
 
     directory
-        .patch(&format!("/Users/{}", api.id_of("jun")), json!([set("active", false)]))
+        .patch(&format!("Users/{}", api.id_of("jun")), json!([set("active", false)]))
         .await
         .scim_error(409, None);
     api.admin("POST", "/users/lee/suspend", Value::Null).await.refused(409, "invalid_state");
@@ -213,7 +213,7 @@ async fn password_that_a_deleted_leaver_set_stops_working_and_their_service_toke
     }
     sign_in("jun").await.ok(201);
 
-    directory.call("DELETE", &format!("/Users/{}", api.id_of("ned"))).send().await.ok(204);
+    directory.call("DELETE", &format!("Users/{}", api.id_of("ned"))).send().await.ok(204);
 
     assert_eq!(sign_in("lee").await.status, 401);
     assert_eq!(findings(&api).await, ["working_tokens ned"]);
@@ -291,7 +291,7 @@ async fn deleted_member_is_removed_in_every_form_and_does_not_return_to_the_grou
     let by_value = json!({"op": "remove", "path": "members", "value": [{"value": id}]});
     for removal in [remove(&id), by_value, set("members", json!([]))] {
         let at = format!("/Groups/{}", directory.group("Sales", &[&id]).await);
-        directory.call("DELETE", &format!("/Users/{id}")).send().await.ok(204);
+        directory.call("DELETE", &format!("Users/{id}")).send().await.ok(204);
 
         directory.patch(&at, json!([removal])).await.ok(200);
 
@@ -311,7 +311,7 @@ async fn request_of_entra_suspends_every_ordinary_person_of_the_demo_company() {
     assert_eq!(people.len(), 294);
 
     for id in people.iter().map(ToString::to_string) {
-        let reply = directory.patch(&format!("/Users/{id}"), deletion_by_entra(&id)).await;
+        let reply = directory.patch(&format!("Users/{id}"), deletion_by_entra(&id)).await;
 
         assert_eq!(status(&api, &id).await, "suspended", "{}", reply.text);
     }

@@ -2,11 +2,14 @@
 //! export would keep every leaver's access.
 
 use super::{
-    Args, ImportContext, ImportKind, ReportedLine, import_with_retries, is_fatal, report::LineResult, users,
+    Args, ImportContext, ImportKind, LineKind, ReportedLine, file::ImportFile, import_with_retries, is_fatal,
+    listed, report::LineResult, users,
 };
 use crate::{app::App, client::route, exit::Outcome};
+use charter_api_types::UserStatus;
 use charter_events::Slug;
-use serde_json::Value;
+use charter_import_files::Columns;
+use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
 /// Whether the lines of a file suspend each user that they name.
@@ -36,6 +39,32 @@ impl Leavers {
         }
         Ok(())
     }
+}
+
+/// Reads only the username and the status of each line, so that no other value hides a leaver.
+struct Statuses;
+
+impl LineKind for Statuses {
+    type Line = users::Line;
+    const COLUMNS: Columns = Columns::USERS;
+
+    fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
+        members.retain(|name, _| name == "username" || name == "status");
+        listed::user(members)
+    }
+
+    fn unique(_: &users::Line) -> Option<String> {
+        None
+    }
+}
+
+/// Returns the leavers of a file with Charter's own columns.
+pub(super) fn of_own_file(file: &ImportFile) -> Outcome<Leavers> {
+    let mut leavers = Leavers::default();
+    for line in file.lines::<Statuses>()?.into_iter().filter_map(|line| line.read.ok()) {
+        leavers.note(line.username, line.status == Some(UserStatus::Suspended));
+    }
+    Ok(leavers)
 }
 
 impl ReportedLine for Slug {

@@ -1,9 +1,6 @@
 //! Imports users from a file. They never get a password here: they are given a way to sign in afterwards.
 
-use super::{
-    ImportContext, ImportKind, LineKind, ReportedLine, file::ImportFile, is_fatal, leavers::Leavers, listed,
-    report::LineResult,
-};
+use super::{ImportContext, ImportKind, LineKind, ReportedLine, is_fatal, listed, report::LineResult};
 use crate::{
     client::route,
     exit::{Failure, Outcome},
@@ -148,31 +145,6 @@ async fn suspend_despite(context: &ImportContext, username: &Slug, refusal: Fail
         Err(failure) => format!("the suspension was refused too: {}", failure.message),
     };
     Failure { message: format!("{}; {outcome}", refusal.message), ..refusal }
-}
-
-/// Reads only the username and the status of each line, so that no other value hides a leaver.
-struct Statuses;
-
-impl LineKind for Statuses {
-    type Line = Line;
-    const COLUMNS: Columns = Columns::USERS;
-
-    fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
-        members.retain(|name, _| name == "username" || name == "status");
-        listed::user(members)
-    }
-
-    fn unique(_: &Line) -> Option<String> {
-        None
-    }
-}
-
-pub(super) fn leavers(file: &ImportFile) -> Outcome<Leavers> {
-    let mut leavers = Leavers::default();
-    for line in file.lines::<Statuses>()?.into_iter().filter_map(|line| line.read.ok()) {
-        leavers.note(line.username, line.status == Some(UserStatus::Suspended));
-    }
-    Ok(leavers)
 }
 
 impl Line {

@@ -9,8 +9,8 @@ use super::{
     Args,
     file::{FileFormat, ImportFile},
     groups::Groups,
-    import,
-    users::{self, Users},
+    import, leavers,
+    users::Users,
 };
 use crate::{
     app::App,
@@ -44,7 +44,7 @@ pub(super) async fn import_users(app: &App, args: &UserArgs) -> Outcome {
     if args.column.is_empty() && is_own_file_of_users(&file) {
         let lines = file.lines::<Users>().map_err(|failure| with_option(failure, &file))?;
         if lines.iter().any(|line| line.read.is_err()) {
-            users::leavers(&file)?.suspend(app, &args.import).await?;
+            leavers::of_own_file(&file)?.suspend(app, &args.import).await?;
         }
         return import(app, &args.import, Users, lines).await;
     }
