@@ -50,8 +50,8 @@ export async function read<Response>(request: ApiRequest<Response>, signal?: Abo
 }
 
 /** Reads a response, with the version and the time that it is of. */
-export function readDated<Response>(request: ApiRequest<Response>): Promise<Receipt<Response>> {
-  return exchangeInSession(request, new Headers());
+export function readDated<Response>(request: ApiRequest<Response>, signal?: AbortSignal): Promise<Receipt<Response>> {
+  return exchangeInSession(request, new Headers(), signal);
 }
 
 /** Sends a change. With the same `idempotencyKey`, a repetition after a lost response changes nothing again. */

@@ -99,6 +99,16 @@ export function useAll<Item>(
   });
 }
 
+/** Reads a report once for each visit. A report is costly and states its moment, so events don't make it load again. */
+export function useReport<Report>(key: unknown[], readAll: ((signal: AbortSignal) => Promise<Report>) | undefined) {
+  return useQuery<Report>({
+    queryKey: key,
+    queryFn: readAll ? ({ signal }) => readAll(signal) : skipToken,
+    staleTime: (query) => (query.state.data === undefined ? 0 : "static"),
+    gcTime: 0,
+  });
+}
+
 const AWAY_MILLISECONDS = 15 * 60_000;
 let lastInput = Date.now();
 

@@ -1,7 +1,9 @@
-// Files that the user saves. An export is evidence: it says which moment and version it shows, and what it lacks.
+// Files that the user saves. An export is evidence: it says its question, its moment and version, and what it lacks.
 
 import { readDated, type Receipt } from "../api/client";
 import type { ApiRequest } from "../api/requests";
+import { type Cell, toCsv } from "./csv";
+import type { NonEmpty } from "./grouped";
 import { hiddenRows } from "./hiddenRows";
 import { t } from "../i18n/texts";
 
@@ -17,17 +19,7 @@ export function download(name: string, content: string | Blob) {
   URL.revokeObjectURL(link.href);
 }
 
-export type Cell = string | number | null | undefined;
-
-/** Spreadsheets would run these as formulas, or turn them into numbers and dates, such as `007` and `1-2`. */
-const REINTERPRETED = /^(?=\s*[=+\-@]|[\t\r]|\s*\d[\d\s.,:/%eE+-]*$)/;
-
-/** Returns a CSV file that spreadsheets read as UTF-8, and in which text stays text. */
-export function toCsv(rows: Cell[][]): string {
-  const quoted = (text: string) => `"${text.replace(REINTERPRETED, "'").replaceAll('"', '""')}"`;
-  const cell = (value: Cell) => (typeof value === "number" ? String(value) : quoted(value ?? ""));
-  return `\uFEFF${rows.map((row) => row.map(cell).join(",") + "\r\n").join("")}`;
-}
+export type { Cell };
 
 /** Which state an export shows. A `Receipt` is one. */
 export interface Stamp extends Pick<Receipt<unknown>, "version" | "time"> {
@@ -38,6 +30,12 @@ export interface Stamp extends Pick<Receipt<unknown>, "version" | "time"> {
 export interface Export extends Stamp {
   /** The beginning of the file's name. */
   name: string;
+  /** The question that the rows answer. */
+  question: string;
+  /** The span of time that the rows are about. Without it, they are about the moment of the stamp. */
+  period?: string;
+  /** What reports of this kind never contain. Unlike a gap, an omission does not make the file incomplete. */
+  omissions?: string[];
   /** The names of the columns. They are not translated, because programs read them. */
   head: string[];
   rows: Cell[][];
@@ -45,19 +43,27 @@ export interface Export extends Stamp {
   filter?: Record<string, string | number | undefined>;
 }
 
+/** Returns the heading of an export. It is one row, which a file without other rows has too. */
+function headingOf({ question, period, omissions = [], gaps = [], filter = {}, rows, time }: Export): string {
+  const terms = Object.entries(filter).flatMap(([term, value]) => (value ? [`${term}=${value}`] : []));
+  const sentences = [
+    `${t("Question")}: ${question}`,
+    period ? `${t("Period")}: ${period}.` : `${t("Moment")}: ${new Date(time).toISOString()}.`,
+    terms.length > 0 && `${t("Filter: {terms}", { terms: terms.join(", ") })}.`,
+    omissions.length > 0 && `${t("Not included")}: ${omissions.join(" ")}`,
+    gaps.length === 0 && rows.length === 0 && t("The list is empty."),
+  ];
+  return sentences.filter(Boolean).join(" ");
+}
+
 /** Returns the name and the text of an export. Each row has the stamp, so that it survives sorting and copying. */
-export function exportFile({ name, head, rows, version, time, gaps = [], filter = {} }: Export) {
+export function exportFile(content: Export) {
+  const { name, head, rows, version, time, gaps = [] } = content;
   const moment = new Date(time).toISOString();
   const line = (cells: Cell[], note = "") => [...head.map((_, index) => cells[index]), moment, version, note];
-  const terms = Object.entries(filter).flatMap(([term, value]) => (value ? [`${term}=${value}`] : []));
-  const notes = [
-    ...gaps,
-    ...(terms.length > 0 ? [t("Filter: {terms}", { terms: terms.join(", ") })] : []),
-    ...(gaps.length === 0 && rows.length === 0 ? [t("The list is empty.")] : []),
-  ];
   const table = [
     [...head, "as_of", "policy_version", "note"],
-    ...notes.map((note) => line([], note)),
+    ...[...gaps, headingOf(content)].map((note) => line([], note)),
     ...rows.map((row) => line(row)),
   ];
   const words = Array.from(name.replace(/[^\p{L}\p{M}\p{N}._]+/gu, "-"))
@@ -78,16 +84,16 @@ export function saveExport(content: Export) {
  */
 export async function readPages<Page extends { next?: string | null; complete?: boolean }>(
   request: (cursor: string | undefined) => ApiRequest<Page>,
-  { isStable = false, attempts = 3 } = {},
-): Promise<Stamp & { pages: Page[]; gaps: string[] }> {
-  const first = await readDated(request(undefined));
-  const pages = [first.response];
+  { isStable = false, attempts = 3, signal }: { isStable?: boolean; attempts?: number; signal?: AbortSignal } = {},
+): Promise<Stamp & { pages: NonEmpty<Page>; gaps: string[] }> {
+  const first = await readDated(request(undefined), signal);
+  const pages: NonEmpty<Page> = [first.response];
   let last = first;
   while (last.response.next && pages.length < PAGES_MAX) {
-    last = await readDated(request(last.response.next));
+    last = await readDated(request(last.response.next), signal);
     pages.push(last.response);
     if (!isStable && last.version !== first.version && attempts > 1) {
-      return readPages(request, { attempts: attempts - 1 });
+      return readPages(request, { attempts: attempts - 1, signal });
     }
   }
   const gaps = hiddenRows(pages);

@@ -18,10 +18,13 @@ export const reaches = (): Record<Schema<"Affects">, string> => ({
 
 export const isDeny = (grant: Pick<Grant, "effect">) => grant.effect === "deny";
 
-export function period({ not_before, expires_at }: Pick<Grant, "not_before" | "expires_at">): string {
+export function period(
+  { not_before, expires_at }: Pick<Grant, "not_before" | "expires_at">,
+  format = shortTime,
+): string {
   const parts = [
-    not_before && t("from {time}", { time: shortTime(not_before) }),
-    expires_at && t("until {time}", { time: shortTime(expires_at) }),
+    not_before && t("from {time}", { time: format(not_before) }),
+    expires_at && t("until {time}", { time: format(expires_at) }),
   ];
   return parts.filter(Boolean).join(" ");
 }

@@ -6,7 +6,8 @@ const CLOCK = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" } as const;
 const FULL = { weekday: "long", day: "numeric", month: "long", ...CLOCK } as const;
 const SHORT = { day: "numeric", month: "short", ...CLOCK } as const;
 
-function formatter(options: Intl.DateTimeFormatOptions) {
+/** Returns a function that writes a time. A date gets its year, unless that is the current year. */
+export function formatter(options: Intl.DateTimeFormatOptions) {
   const [thisYear, otherYear] = [options, { ...options, year: "numeric" as const }].map(
     (all) => new Intl.DateTimeFormat(locale, all),
   ) as [Intl.DateTimeFormat, Intl.DateTimeFormat];
@@ -22,6 +23,9 @@ export const shortTime = formatter(SHORT);
 export const shortDate = formatter({ day: "numeric", month: "short" });
 export const exactTime = formatter({ ...SHORT, second: "2-digit" });
 export const clockTime = formatter(CLOCK);
+export const datedTime = formatter({ day: "numeric", month: "long", year: "numeric", ...CLOCK });
+export const monthName = formatter({ month: "long", year: "numeric" });
+export const TIME_ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 const dayName = formatter({ weekday: "short" });
 export const weekday = (time: string | number) => `${dayName(time)} ${new Date(time).getDate()}`;
 

@@ -23,7 +23,17 @@ test("an approver confirms that a yes overrules a deny, and the history says so"
 
   expect(await site.allows("carl.jensen", STOP, LOBBY)).toBe(true);
   await ada.open("/history?q=overrules");
-  await expect(ada.row(/grant\.issued/)).toContainText(/Carl Jensen.*Confirmed that this overrules a deny/);
+  await expect(ada.command("Carl Jensen")).toContainText(/Carl Jensen.*Confirmed that this overrules a deny/);
+
+  // The kind Requests has the requests to owners, and those for temporary roles.
+  await ada.open("/history");
+  await ada.select("Kind", "Requests");
+  await ada.sees(/^\d+ changes of the kind “Requests”/);
+  await expect(ada.command("Ada granted the request of Carl Jensen")).toBeVisible();
+  await expect(ada.command("Dev Patel asked for Server admin")).toBeVisible();
+  expect(await ada.download("Export")).toMatch(
+    /of the kind “Requests”.*access_request\.granted.*escalation\.requested/s,
+  );
 });
 
 test("an auditor's report has the folders without inheritance, and another reader's says that it is incomplete", async ({
@@ -65,6 +75,7 @@ test("one download from a row of the history proves what the event says", async 
   await site.api("POST", "/groups", { slug: "night-shift", name: "Night [shift] 夜" });
   const { head } = await site.api<{ head: number }>("GET", "/log");
   await ada.go("Audit");
+  await ada.unfold("");
   await ada.inspect("history-of-company");
   const proof = await ada.download(`Prove: event ${head}`);
   const command = await ada.dialog.getByRole("textbox").inputValue();
@@ -96,6 +107,26 @@ test("the starter of a review chooses its reviewers, and leaves out memberships"
   await ada.confirm("Start the review");
   await ada.follow(/^All \d/);
   await expect(ada.row(/^newcomer invited/)).toContainText("It waits for Noah Berg.");
+
+  await ada.change("Close this review");
+  expect(await ada.download("Export the report with names")).toMatch(
+    /Question: .*Europe.*Period: .*The memberships of groups are left out.*until 20\d\d-[^"]*Z/s,
+  );
+  await ada.follow("Printable report");
+  await ada.sees("Access review “Europe”");
+  await ada.inspect("review-report");
+  await ada.page.emulateMedia({ media: "print" });
+  await expect(ada.main.locator(".terms dd:visible")).toHaveText([
+    /“Europe”/,
+    /20\d\d.*Europe\/Berlin/,
+    /The memberships of groups are left out/,
+    /^By Ada/,
+  ]);
+  const items = await ada.section("Not reviewed").getByRole("rowheader").count();
+  await expect(ada.main.locator(".report-totals")).toContainText(
+    new RegExp(`^Items${items}Revoked0.*Not reviewed${items}`),
+  );
+  await expect(ada.page.getByRole("button")).toHaveCount(0);
 });
 
 test("an owner who shares reads how many users have access, and nothing about recorded requests", async ({

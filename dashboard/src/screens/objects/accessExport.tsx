@@ -81,7 +81,8 @@ async function readAccess(object: CharterObject, permissions: Permission[], as_o
   const rows = parts.flatMap(({ permission, pages }) => rowsOf(permission, pages));
   // A long path would push the id out of the file's name.
   const name = `access_${object.id}_${path}`;
-  return { ...stamp, name, head: HEAD, rows: rows.map((row) => [...row, path, reference]) };
+  const question = t("Who may do what on {object}?", { object: path });
+  return { ...stamp, name, question, head: HEAD, rows: rows.map((row) => [...row, path, reference]) };
 }
 
 export function ExportAccess({ object }: { object: CharterObject }) {

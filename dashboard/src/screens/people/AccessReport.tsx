@@ -190,9 +190,10 @@ async function readReport(id: string, unseen: string[], as_of?: string): Promise
   return {
     ...stamp,
     gaps: [...unseen, ...stamp.gaps],
-    name: `access_${user?.username ?? id}`,
+    name: `access_${user.username ?? id}`,
+    question: t("Which grants does {name} have, and what may they ask for?", { name: user.username ?? id }),
     head: [...HEAD, ...TERMS],
-    rows: rows.map((cells) => [user?.username ?? id, user?.status, ...cells]),
+    rows: rows.map((cells) => [user.username ?? id, user.status, ...cells]),
   };
 }
 

@@ -12,7 +12,7 @@ import { GroupLink, groupName, isBuiltIn, UserLink, userName } from "../../compo
 import { t } from "../../i18n/texts";
 import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { AuditList } from "../history/Audit";
+import { AuditList } from "../history/AuditList";
 import { homePage, localSlug, slugIn, useManagement } from "../homes/home";
 import { AddMembers, RemoveMembers } from "./memberships";
 import { UserList } from "./UserList";
@@ -62,6 +62,7 @@ export function Groups() {
       <PeopleHeading title={t("Groups")}>
         <ListExport
           name="groups"
+          question={t("Which groups exist?")}
           filter={{ q }}
           request={(page) => get("/groups", { query: { ...page, q, as_of } })}
           columns={EXPORTED}

@@ -3,6 +3,7 @@
 import { get } from "../../api/requests";
 import type { User } from "../../api/types";
 import { type ExportColumns, ListExport } from "../../components/ListExport";
+import { t } from "../../i18n/texts";
 
 type Query = NonNullable<NonNullable<Parameters<typeof get<"/users">>[1]>["query"]>;
 
@@ -21,6 +22,7 @@ export function PeopleExport({ name, kind, query }: { name: string; kind?: User[
   return (
     <ListExport
       name={name.toLowerCase()}
+      question={t("Who is in the list “{name}”?", { name })}
       filter={{ ...query, kind: undefined, sort: undefined, as_of: undefined }}
       request={(page) => get("/users", { query: { ...query, ...page } })}
       // In the past, the server does not filter.

@@ -51,6 +51,7 @@ export function RequestsExport() {
   return (
     <ListExport
       name="requests"
+      question={t("Who asked for a temporary role?")}
       gaps={[
         seesAll ? [] : t("Requests that you may not see are missing."),
         hasNoneToOwners ? [] : t("Requests to owners are missing. The history has them."),
@@ -68,6 +69,7 @@ export function EligibilitiesExport() {
   return (
     <ListExport
       name="eligibilities"
+      question={t("Who may ask for a temporary role?")}
       gaps={seesAll ? [] : [t("Rights to ask that you may not see are missing.")]}
       request={(page) => get("/eligibilities", { query: { ...page, as_of } })}
       columns={ELIGIBILITY_COLUMNS}

@@ -11,7 +11,7 @@ import { t } from "../../i18n/texts";
 import { useCaller } from "../../shell/caller";
 import type { Marks } from "./marks";
 import { answerRequest, type Item, type Review } from "./review";
-import { type Describe, itemName, remainingText, STATES, stayText } from "./words";
+import { type Describe, itemName, remainingText, ROLE_GREW, STATES, stayText } from "./words";
 
 export interface AnswerProps {
   review: Review;
@@ -97,6 +97,11 @@ export function Answer(props: AnswerProps) {
           <strong>{remainingText(item.still_has)}</strong>
         </small>
       )}{" "}
+      {item.role_grew && (
+        <small>
+          <strong>{ROLE_GREW}</strong>
+        </small>
+      )}
       {remarks.length > 0 && <small>{remarks.join(" ")}</small>}
     </>
   );

@@ -7,9 +7,10 @@ import { download } from "../../components/files";
 import { Section } from "../../components/layout";
 import { ErrorText, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
+import { Link } from "../../shell/address";
 import { untilSigned, VerifyCommand } from "../history/VerifyCommand";
 import { Report } from "./Report";
-import type { Review } from "./review";
+import { type Review, reviewPage } from "./review";
 
 export function Evidence({ review }: { review: Review }) {
   const { id } = review;
@@ -31,6 +32,9 @@ export function Evidence({ review }: { review: Review }) {
       title={t("Evidence")}
       actions={
         <>
+          <Link className="btn" to={`${reviewPage(review)}/report`}>
+            {t("Printable report")}
+          </Link>
           <Report review={review} />
           {button}
         </>

@@ -13,6 +13,7 @@ import { useAddress, useSegments } from "../../shell/address";
 import { Evidence } from "./Evidence";
 import { Items } from "./Items";
 import { useMarks } from "./marks";
+import { omissionsOf } from "./reportTerms";
 import type { Review } from "./review";
 import { Progress } from "./Reviews";
 import { CeilingsOfReview } from "../ceilings/notes";
@@ -38,11 +39,7 @@ function Terms({ review }: { review: Review }) {
     ? t("Allows that are still unanswered at the due date are revoked.")
     : t("Items that are left open stay, and are reported as not reviewed.");
   const sentences = [
-    !review.complete && t("Only the items that you may see are counted."),
-    review.only_scope && t("What is granted below the scope is left out."),
-    review.only_changed && t("This review has only the access that changed since it was last reviewed."),
-    review.left_out && t("{count} item is left out.|{count} items are left out.", { count: review.left_out }),
-    review.without_memberships && t("The memberships of groups are left out."),
+    ...omissionsOf(review),
     review.first_due_at && t("Its due date was extended from {time}.", { time: shortTime(review.first_due_at) }),
     review.next_start && t("It starts again on {time}.", { time: shortTime(review.next_start) }),
     review.state === "open" && atTheDate,

@@ -8,7 +8,7 @@ import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { HistoryHeading } from "../history/Audit";
+import { HistoryHeading } from "../history/HistoryHeading";
 import { type Review, reviewPage } from "./review";
 import { Start } from "./Start";
 import { dateText } from "./words";

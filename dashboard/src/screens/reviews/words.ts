@@ -42,12 +42,12 @@ export function contentOf({ kind, group, role, permissions, without_approval }: 
 }
 
 /** Returns where and when an item applies. */
-export function termsOf(item: Item): string {
+export function termsOf(item: Item, formatTime = shortTime): string {
   const hasGroupDeny = item.lifts_deny && !isDeny(item);
   const terms = [
     item.scope && onScope(item.scope),
     ...reachLimits(item),
-    period(item),
+    period(item, formatTime),
     hasGroupDeny && t("the group has a deny"),
   ];
   return terms.filter(Boolean).join(" · ");
@@ -71,11 +71,19 @@ export function stayText(code: string): string {
   return causes[code] ?? t("It stayed: revoking it was refused ({code}).", { code });
 }
 
-export function remainingText({ known, through }: Schema<"RemainingAccess">): string {
+export function remainingText({ known, through, members: count }: Schema<"RemainingAccess">): string {
+  const sources = through.join("; ");
+  if (known && count)
+    return t(
+      "{count} member keeps some of this access through {sources}.|{count} members keep some of this access through {sources}.",
+      { count, sources },
+    );
   return known
-    ? t("Some of this access remains through {sources}.", { sources: through.join("; ") })
+    ? t("Some of this access remains through {sources}.", { sources })
     : t("It is not known whether access remains in another way.");
 }
+
+export const ROLE_GREW = t("The role has gained permissions since the review began.");
 
 export function dateText({ closed_at, due_at }: Review): string {
   return closed_at ? t("closed {time}", { time: shortTime(closed_at) }) : t("due {time}", { time: shortTime(due_at) });

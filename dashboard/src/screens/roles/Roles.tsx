@@ -71,7 +71,12 @@ export function Roles() {
   return (
     <>
       <PeopleHeading title={t("Roles")}>
-        <ListExport name="roles" request={(page) => get("/roles", { query: { ...page, as_of } })} columns={EXPORTED} />
+        <ListExport
+          name="roles"
+          question={t("Which roles exist?")}
+          request={(page) => get("/roles", { query: { ...page, as_of } })}
+          columns={EXPORTED}
+        />
         <NewRole />
       </PeopleHeading>
       <Loaded query={useRoleList()}>
