@@ -3,7 +3,7 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { problemOf, withProof } from "../api/client";
 import { cache, refresh } from "../api/queries";
-import type { ApiRequest } from "../api/requests";
+import { type ApiRequest, post } from "../api/requests";
 import type { CharterObject } from "../api/types";
 import { Field, Fields, useForm, type Values } from "../components/form";
 import { t } from "../i18n/texts";
@@ -30,6 +30,8 @@ export interface ChangeProps<Response, Required extends string> {
   request: (values: Values<Required>) => ApiRequest<Response> | undefined;
   /** Messages that replace the server's, by the code of the refusal. */
   refusals?: Partial<Record<string, string>>;
+  /** The texts after a refused preview, if the server makes a part of this request even when it refuses the whole. */
+  ifRefused?: { submit: string; about: string };
   /** `none` is for what is no command or holds a password, `on-submit` for a preview that starts a program. */
   preview?: "live" | "on-submit" | "none";
   /** Whether the log's reason is left out, because there is no event or a field has the reason. */
@@ -52,6 +54,26 @@ export function attempt<Result>(build: () => Result): { result?: Result; error?:
   } catch (error) {
     return { error };
   }
+}
+
+/** Offers to revoke the shares because of which a group's manager can't add a member. */
+function SharesInTheWay({ grants }: { grants: string[] | undefined }) {
+  if (!grants?.length) return null;
+  return (
+    <div className="actions actions--start">
+      <DialogButton label={t("Revoke the shares in the way")}>
+        {/* The key gives this dialog a state of its own, although it replaces a dialog of the same kind. */}
+        <ChangeDialog
+          key="shares"
+          title={t("Revoke the shares in the way")}
+          submit={t("Revoke")}
+          about={t("These shares give the group access that you don't have. Add the member again after revoking them.")}
+          done={t("The shares are revoked.")}
+          request={() => post("/grants/batch", { body: { revoke: grants } })}
+        />
+      </DialogButton>
+    </div>
+  );
 }
 
 export function ChangeDialog<Response, Required extends string = never>(props: ChangeProps<Response, Required>) {
@@ -77,8 +99,11 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
   const [wasSentUnfilled, setSentUnfilled] = useState(false);
   const isSubmitting = useRef(false);
 
+  const isRefused = [403, 409, 422].includes(problemOf(previewed.error)?.status ?? 0);
+  const partly = isRefused ? props.ifRefused : undefined;
+
   const submit = async (request: ApiRequest<Response>) => {
-    if (preview !== "none" && !previewed.result) {
+    if (preview !== "none" && !previewed.result && !partly) {
       // The user was faster than the preview. They see it first, unless it has nothing to say.
       // A preview that starts a program needs the same proof as its change.
       const result = await withProof(() => cache.query(previewQuery(request)));
@@ -147,9 +172,11 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
               />
             )}
           </Fields>
+          {partly && !save.isError && <p className="intro">{partly.about}</p>}
+          <SharesInTheWay grants={problemOf(failure)?.grants} />
           <p className="actions">
             <button className="btn btn--main" disabled={isFilled && !isReady} aria-busy={save.isPending}>
-              {props.submit}
+              {partly?.submit ?? props.submit}
               <SavedNumbers result={previewed.result} />
             </button>
             <button className="btn" type="button" data-cancel onClick={closeDialog}>

@@ -7,7 +7,15 @@ const STOP = "minecraft.server.stop";
 test("the manager of a folder gives it a group and a role", async ({ site, company: ada, browse }) => {
   await ada.open("/objects/folder/eu-staging/settings");
   await ada.change("Make it a home");
-  const manages = ["group.create", "group.manage", "group.read", "role.create", "role.edit", "role.read"];
+  const manages = [
+    "group.create",
+    "group.manage",
+    "group.read",
+    "grant.manage",
+    "role.create",
+    "role.edit",
+    "role.read",
+  ];
   const permissions = [...manages.map((key) => `core.${key}`), "core.folder.read", STOP];
   await site.api("POST", "/grants", { subject: "user:carl.jensen", permissions, scope: "folder:eu-staging" });
   await site.api("POST", "/users", { username: "newcomer" });
@@ -18,6 +26,14 @@ test("the manager of a folder gives it a group and a role", async ({ site, compa
   await carl.press("New group");
   await carl.type("Name", "On call");
   await carl.confirm("Create");
+  // An owner has shared more with the group than its manager has, which must not freeze the group.
+  await carl.sees("On call");
+  const subject = `group:${carl.page.url().split("/").at(-1) ?? ""}`;
+  await site.api("POST", "/grants", { subject, role: "server-admin", scope: "server:eu-staging-lobbies-1" });
+  await carl.press("Add members");
+  await carl.pick("People", "newcomer");
+  await carl.press("Revoke the shares in the way");
+  await carl.confirm("Revoke");
   await carl.press("Add members");
   await carl.pick("People", "newcomer");
   await carl.confirm("Add");

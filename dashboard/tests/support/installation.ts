@@ -256,14 +256,6 @@ export class Installation {
 
   /** Lets a user choose the password of the tests. */
   async givePassword(username: string) {
-    if ((await this.api<{ privileged: boolean }>("GET", `/users/${username}`)).privileged) {
-      // Such an account gets no reset link.
-      const password = "for one sign-in only";
-      await this.api("POST", `/users/${username}/credential-reset`, { password });
-      const session = await this.api<{ secret: string }>("POST", "/session", { username, password }, "");
-      await this.api("PUT", "/user/me/password", { current: password, new: PASSWORD }, session.secret);
-      return;
-    }
     const { secret } = await this.api<{ secret: string }>("POST", `/users/${username}/reset-link`);
     await this.api("POST", "/password/reset", { secret, password: PASSWORD }, "");
   }

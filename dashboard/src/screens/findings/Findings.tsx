@@ -14,9 +14,10 @@ import { DAY_MILLISECONDS, duration } from "../../i18n/format";
 import { formatNumber, t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { Coverage } from "../decisions/Coverage";
-import { HistoryHeading } from "../history/Audit";
+import { HistoryHeading } from "../history/HistoryHeading";
 import { rulesText, target } from "../requests/words";
 import { Fix } from "./Fix";
+import { Leavers } from "./Leavers";
 import { type Finding, findingName, KINDS } from "./words";
 
 type FindingList = Schema<"FindingList">;
@@ -111,7 +112,8 @@ function Report({ first, findings, kind }: { first: FindingList; findings: Findi
     <div className="findings">
       <Coverage coverage={first.coverage} />
       {limits.length > 0 && <Note icon="warn">{limits.join(" ")}</Note>}
-      {found.length === 0 && <p className="intro">{t("The search found nothing.")}</p>}
+      {first.leavers && <Leavers {...first.leavers} />}
+      {found.length === 0 && !first.leavers && <p className="intro">{t("The search found nothing.")}</p>}
       {found.map((it) => (
         <OfKind key={it.kind} {...it} findings={findings} days={first.days} />
       ))}

@@ -12,6 +12,7 @@ import { rich, t } from "../../i18n/texts";
 import { Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { NewPassword } from "../sign-in/Entry";
+import { AcceptAccounts } from "./AcceptAccounts";
 
 const ACCOUNTS_NAMED = 10;
 
@@ -73,6 +74,7 @@ export function Keepers({ user, mayEdit }: { user: User; mayEdit: boolean }) {
 /** A user who has left may still have a way into the accounts that they opened. */
 export function StillKept({ user }: { user: User }) {
   const isPast = useMoment() !== undefined;
+  const mayAccept = useCaller().can("core.user.vouch");
   const hasLeft = !["active", "invited"].includes(user.status) && !user.integration;
   const isShown = hasLeft && !isPast;
   const query = useRead(isShown && get("/users/{id}/belongings", { path: { id: user.id } }));
@@ -87,13 +89,17 @@ export function StillKept({ user }: { user: User }) {
     </span>
   ));
   const accounts = [links, kept.count > ACCOUNTS_NAMED && ", …"];
+  const accept = mayAccept && !!kept.acceptable_count && <AcceptAccounts keeper={user} />;
   return (
-    <Note icon="warn">
+    <Note icon="warn" action={accept}>
       {kept.privileged_count > 0 && `${t("Their offboarding is incomplete.")} `}
-      {rich("They may be able to use these accounts ({count} in all) until each is handed over: {accounts}", {
-        count: kept.count,
-        accounts,
-      })}
+      {rich(
+        "They may be able to use these accounts ({count} in all) until each is accepted or handed over: {accounts}",
+        {
+          count: kept.count,
+          accounts,
+        },
+      )}
     </Note>
   );
 }

@@ -50,10 +50,12 @@ function Belongings({ has }: { has: Schema<"Belongings"> }) {
       facts={[
         [t("They own"), objectsText(has)],
         [t("Groups"), has.groups?.map(groupName).join(", ") ?? unknown],
+        [t("Groups that stay, because a ceiling binds them"), has.kept_groups?.map(groupName).join(", ")],
         [t("Their own grants"), has.grant_count],
         [t("What they may ask for"), has.eligibility_count],
         [t("Tokens"), has.token_count ?? unknown],
         [t("Tokens that they issued"), issued],
+        [t("Tokens for new agents"), has.bootstrap_tokens?.join(", ")],
         [t("Accounts that they keep"), has.kept_accounts?.count],
       ]}
     />
@@ -79,6 +81,10 @@ function OffboardDialog({ user }: { user: User }) {
         </>
       }
       done={t("They are offboarded.")}
+      ifRefused={{
+        submit: t("Take away what I can"),
+        about: t("You can still suspend them and remove them from their groups, as far as your permissions allow."),
+      }}
       required={has?.owns_objects ? ["successor"] : []}
       fields={
         <>

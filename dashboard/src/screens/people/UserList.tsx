@@ -15,13 +15,16 @@ import { useAddress, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { PeopleExport } from "./PeopleExport";
 
-export const STATUS_NAMES: Record<User["status"], string> = {
+const STATUS_NAMES: Record<User["status"], string> = {
   active: t("Active"),
   invited: t("Invited"),
   suspended: t("Suspended"),
   awaiting_deletion: t("Awaits deletion"),
   erased: t("Erased"),
 };
+
+export const statusName = ({ status, has_left }: User) =>
+  has_left && status === "suspended" ? t("Has left") : STATUS_NAMES[status];
 
 /** Which users a list is about, whatever the address says. */
 interface Given {
@@ -167,7 +170,7 @@ export function UserList({ label, given, empty, columns, actions }: UserListProp
             head: t("Status"),
             cell: (user) => (
               <>
-                {user.status === "active" ? STATUS_NAMES.active : <strong>{STATUS_NAMES[user.status]}</strong>}
+                {user.status === "active" ? STATUS_NAMES.active : <strong>{statusName(user)}</strong>}
                 {user.administrator && <small>{t("Administrator")}</small>}
               </>
             ),

@@ -19,7 +19,7 @@ import { t } from "../../i18n/texts";
 import { address, Link, useAddress, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { DecisionList } from "../decisions/Decisions";
-import { AuditList } from "../history/Audit";
+import { AuditList } from "../history/AuditList";
 import { GroupGrants, OwnedObjects, ReportExport } from "./AccessReport";
 import { ConnectService } from "./ConnectService";
 import { RemoveMember } from "./Groups";
@@ -28,7 +28,7 @@ import { Offboard, SameAccessAs } from "./Offboard";
 import { Sessions } from "./Sessions";
 import { SignIns } from "./SignIns";
 import { Tokens } from "./Tokens";
-import { STATUS_NAMES } from "./UserList";
+import { statusName } from "./UserList";
 import { UserSettings } from "./UserSettings";
 
 function Eligibilities({ user }: { user: User }) {
@@ -231,7 +231,7 @@ export function UserPage() {
           user.kind === "service" && t("Service"),
           user.integration && t("User of {integration}", { integration: user.integration }),
           user.administrator && t("Administrator"),
-          user.status !== "active" && STATUS_NAMES[user.status],
+          user.status !== "active" && statusName(user),
         ];
         const showsTokens = !as_of && !user.integration && caller.can("core.user.edit");
         const showsSessions = showsTokens && user.kind === "person" && (caller.administrator || !user.administrator);
@@ -267,6 +267,11 @@ export function UserPage() {
               {caller.canRead("core.decision.read") && (
                 <Link className="btn" to={address("/map", { subject: `user:${user.id}` })}>
                   {t("Map")}
+                </Link>
+              )}
+              {!as_of && caller.can("core.audit.read") && (
+                <Link className="btn" to={address("/history/access", { user: user.id })}>
+                  {t("Access over time")}
                 </Link>
               )}
               {!tab && caller.canRead("core.decision.read") && <ReportExport user={user} />}

@@ -13,8 +13,9 @@ import { Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { FactorsOf } from "../factors/Factors";
 import { NewPassword } from "../sign-in/Entry";
+import { AccountsToAccept } from "./AcceptAccounts";
 import { Keepers } from "./Keepers";
-import { STATUS_NAMES } from "./UserList";
+import { statusName } from "./UserList";
 import { linkToPassOn } from "./links";
 import { UsernameField } from "./Users";
 
@@ -54,6 +55,8 @@ function SignInMethods({ user, mayEdit }: { user: User; mayEdit: boolean }) {
   const name = userName(user);
   const { identity, set_by } = user;
   const isPast = useMoment() !== undefined;
+  const caller = useCaller();
+  const mayGetLink = !user.privileged || (caller.can("core.user.vouch") && user.id !== caller.user.id);
   const setBy = (by: UserRef | null | undefined) => (by ? ` ${t("Set by {name}.", { name: userName(by) })}` : "");
   const ends = t("All sessions of the account end.");
   return (
@@ -66,7 +69,7 @@ function SignInMethods({ user, mayEdit }: { user: User; mayEdit: boolean }) {
             : t("The account has no password.")
         }
       >
-        {mayEdit && !user.privileged && (
+        {mayEdit && mayGetLink && (
           <Change
             label={t("Make a reset link")}
             title={t("Reset link for {name}", { name })}
@@ -148,6 +151,7 @@ export function UserSettings({ user }: { user: User }) {
   const name = userName(user);
   const { status } = user;
   const mayEdit = caller.can("core.user.edit") && status !== "erased";
+  const mayAccept = useMoment() === undefined && caller.can("core.user.vouch");
   const maySuspend = caller.can("core.user.suspend");
   const mayDelete = caller.can("core.user.delete");
   return (
@@ -160,13 +164,25 @@ export function UserSettings({ user }: { user: User }) {
       </Option>
       {user.kind === "person" && !user.integration && <SignInMethods user={user} mayEdit={mayEdit} />}
       {!user.integration && <Keepers user={user} mayEdit={mayEdit} />}
-      <Option title={t("Status")} about={STATUS_NAMES[status]}>
+      {mayAccept && status === "active" && <AccountsToAccept keeper={user} />}
+      <Option title={t("Status")} about={statusName(user)}>
         {maySuspend && status === "active" && (
           <Change
             label={t("Suspend")}
             title={t("Suspend {name}", { name })}
             about={t("The account stops working at once. It keeps its grants and groups.")}
             done={t("The account is suspended.")}
+            request={() => post("/users/{id}/suspend", { path })}
+          />
+        )}
+        {maySuspend && ["suspended", "awaiting_deletion"].includes(status) && !user.has_left && (
+          <Change
+            label={t("Keep inactive")}
+            title={t("Keep {name} inactive", { name })}
+            about={t(
+              "A directory can lift its own suspension or deletion. After this step, it can't activate the account again.",
+            )}
+            done={t("The account stays inactive.")}
             request={() => post("/users/{id}/suspend", { path })}
           />
         )}

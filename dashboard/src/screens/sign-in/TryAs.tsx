@@ -14,6 +14,7 @@ export function TryAs({ onPassword }: { onPassword: () => void }) {
     "mia.novak": t("Mia, who owns Europe / Staging"),
     "lena.fischer": t("Lena, who approves roles in production"),
     "sam.okafor": t("Sam, an ordinary user"),
+    "eleni.papadaki": t("Eleni, from the help desk"),
     "aisha.khan": t("Aisha, the auditor"),
   };
   const { mutate, error } = useMutation({
