@@ -456,7 +456,7 @@ dashboard: ## build the dashboard again, into dashboard/dist, which is committed
 # Takes the pictures of the manual. The map has a name in Japanese, so install a font such as fonts-noto-cjk first.
 pictures:
 	PICTURES=$(CURDIR)/docs/pictures $(MAKE) --no-print-directory browser \
-	  TESTS="quickstart map.spec first-day review.spec --project mouse --project company --project journeys-mouse"
+	  TESTS="quickstart demo map.spec first-day review.spec --project mouse --project company --project journeys-mouse"
 
 guests: need-cc ## build the example actors and the probe again; those in Rust are committed
 	$(SETUP) guest-compiler python componentize

@@ -5,11 +5,13 @@ import { join } from "node:path";
 import { expect, test } from "@playwright/test";
 import { get } from "../src/api/requests";
 import type { CharterObject, Grant, GrantCreate, PermissionState } from "../src/api/types";
+import { toCsv } from "../src/components/csv";
 import { memberOf } from "../src/screens/modules/answers";
 import { moduleRequest } from "../src/screens/modules/requests";
 import { editableText } from "../src/screens/modules/text";
 import { plan, stateIn } from "../src/screens/objects/sharingPlan";
 import { findRow, layOut, type Page, pageKey, rowAt } from "../src/screens/objects/treeLayout";
+import { arrange, barsOf, type Period, totalOf } from "../src/screens/periods/rows";
 import { match } from "../src/shell/history";
 
 const SOURCE = join(import.meta.dirname, "../src");
@@ -93,6 +95,50 @@ test("the rows of the tree are those of a plain walk", () => {
     expect(rows.map(({ lines, object }) => `${lines.length} ${object?.id ?? "not loaded"}`)).toEqual(expected);
     expect(rows.filter(({ object, row }) => object && findRow(layout, object) !== row)).toEqual([]);
     expect(rows.filter(({ address, parentRow }) => rows[parentRow]?.object?.id !== address.parent)).toEqual([]);
+  }
+});
+
+test("the timeline has each user in one row and each period in one bar, and its discs never overlap", () => {
+  const below = random(3);
+  const span = { start: 100, end: 1_100 };
+  const cause = (time: number) => ({ at: new Date(time).toISOString() });
+  for (let round = 0; round < 200; round++) {
+    const periods: Period[] = [];
+    const totals: Record<string, number> = {};
+    for (const id of ["a", "b", "c", "d", "e", "f"]) {
+      for (let start = below(200); start < span.end;) {
+        const end = Math.max(start, span.start) + below(below(3) ? 40 : 3_000);
+        const ended = end < span.end ? cause(end) : undefined;
+        periods.push({
+          user: { id },
+          began: cause(start),
+          ended,
+          through: [{ group: { id: `group ${below(2)}` } }],
+        } as Period);
+        totals[id] = (totals[id] ?? 0) + Math.min(end, span.end) - Math.max(start, span.start);
+        start = end + below(60);
+      }
+    }
+
+    const { throughout, partly } = arrange(periods, span, false);
+
+    const rows = [...throughout.flatMap((row) => row.members ?? row), ...partly].toSorted((a, b) =>
+      a.id.localeCompare(b.id),
+    );
+    const bars = rows.map((row) => barsOf(row, span, 1_000));
+    expect(rows.map((row) => [row.id, totalOf(row, span)])).toEqual(Object.entries(totals));
+    expect(bars.flat().flatMap((bar) => bar.periods)).toEqual(periods);
+    expect(
+      bars.flatMap((own) => own.filter((bar, index) => (own[index + 1]?.start ?? Infinity) - bar.start < 24)),
+    ).toEqual([]);
+  }
+});
+
+test("an export guards the same formulas as the command line, and also numbers", () => {
+  const file = join(SOURCE, "../../crates/sdk/import-files/formula-examples.json");
+  const examples = JSON.parse(readFileSync(file, "utf8")) as { cell: string; written: string }[];
+  for (const { cell, written } of [...examples, { cell: "00123", written: "'00123" }]) {
+    expect(toCsv([[cell]])).toBe(`\uFEFF"${written.replaceAll('"', '""')}"\r\n`);
   }
 });
 

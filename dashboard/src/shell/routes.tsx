@@ -29,13 +29,16 @@ import { System } from "../screens/operations/System";
 import { GroupPage, Groups } from "../screens/people/Groups";
 import { UserPage } from "../screens/people/UserPage";
 import { Invitations, People } from "../screens/people/Users";
+import { AccessOverTime } from "../screens/periods/AccessOverTime";
 import { Eligibilities } from "../screens/requests/Eligibilities";
 import { RequestPage } from "../screens/requests/RequestPage";
 import { Requests } from "../screens/requests/Requests";
+import { ReportPage } from "../screens/reviews/ReportPage";
 import { ReviewPage } from "../screens/reviews/ReviewPage";
 import { Reviews } from "../screens/reviews/Reviews";
 import { RolePage, Roles } from "../screens/roles/Roles";
 import { Why } from "../screens/Why";
+import "../styles/later";
 import { SegmentsContext, useAddress, usePath, useSegments } from "./address";
 import { Boundary, Gate, type Needs } from "./Gate";
 import { match } from "./history";
@@ -89,6 +92,7 @@ const SCREENS = [
   screen("/roles/:id/:tab?", <RolePage />),
   screen("/why", <Why />),
   screen("/history", <Audit />, { permission: "core.audit.read" }),
+  screen("/history/access", <AccessOverTime />, present("core.audit.read")),
   screen("/history/compare", <Compare />, { permission: "core.audit.read" }),
   screen("/history/sets", <Sets />, present("core.audit.read")),
   screen("/history/proofs", <Proofs />, present("core.audit.read")),
@@ -98,6 +102,7 @@ const SCREENS = [
   screen("/findings", <Findings />, present("core.audit.read")),
   screen("/reviews", <Reviews />, present()),
   screen("/reviews/:id", <ReviewPage />, present()),
+  screen("/reviews/:id/report", <ReportPage />, present()),
   screen("/requests", <RequestsOrAsk />),
   screen("/requests/eligibilities", <Eligibilities />),
   screen("/requests/:id", <RequestPage />),

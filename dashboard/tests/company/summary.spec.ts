@@ -50,7 +50,8 @@ test("an ordinary day is compared and exported, and warnings come before saving"
   const { policy_version: version } = await site.api<{ policy_version: number }>("GET", "/user/me");
 
   await ada.go("Audit");
-  await ada.follow("Then and now");
+  await ada.follow("Access over time");
+  await ada.follow("Compare two moments");
   await expect(ada.section(/^From A to B: \d+ lose/)).toBeVisible();
   await expect(ada.row(/Ольга Петрова/).first()).toContainText(/Loses.*Left the group: Game operator for Operations/);
   await expect(ada.row(/عمر حداد.*No longer active/).first()).toBeVisible();

@@ -40,6 +40,19 @@ test("a visitor is one of the company's people with a click, and finds weeks of 
   await ada.follow("Access reviews");
   await expect(ada.main).toContainText(/Staging in Europe.*Player data in Europe/);
 
+  await ada.open("/history/access?object=folder:eu-production-player-data&permission=minecraft.server.read");
+  await ada.sees(/^\d+ users had “See a server” on Player data in the last 30 days$/);
+  await expect(ada.section("Part of the time")).toContainText("offboarded");
+  await expect(ada.section("Part of the time").locator(".period--denied")).toHaveCount(1);
+  if (process.env.PICTURES) await ada.page.screenshot({ path: `${process.env.PICTURES}/access-over-time.png` });
+  await ada.activate(
+    ada
+      .section("The whole time")
+      .getByRole("button", { name: /users$/ })
+      .first(),
+  );
+  await ada.inspect("month-of-company");
+
   const mia = await browse();
   await mia.open("/");
   await mia.press(/^Mia/);

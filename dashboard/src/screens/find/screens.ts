@@ -17,6 +17,8 @@ const SCREENS: { name: string; id: string; permission?: string }[] = [
   { name: t("Roles"), id: "/roles", permission: "core.role.read" },
   { name: t("Ceilings"), id: "/map/ceilings", permission: "core.grant.read" },
   { name: t("History"), id: "/history", permission: "core.audit.read" },
+  { name: t("Access over time"), id: "/history/access", permission: "core.audit.read" },
+  { name: t("Compare two moments"), id: "/history/compare", permission: "core.audit.read" },
   { name: t("Findings"), id: "/findings", permission: "core.audit.read" },
   { name: t("Add your application"), id: "/applications/new", permission: "core.module.install" },
   { name: t("Modules, services and the catalog"), id: "/applications", permission: "core.module.read" },

@@ -10,7 +10,7 @@ import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { HistoryHeading } from "./Audit";
+import { HistoryHeading } from "./HistoryHeading";
 import { Differences, diffRequest } from "./Differences";
 
 /** How many events back the comparison begins, unless the user chooses. */
@@ -80,7 +80,7 @@ export function Compare() {
   const b = offsetOf(to, diff?.to);
   return (
     <>
-      <HistoryHeading title={t("Then and now")} />
+      <HistoryHeading title={t("Compare two moments")} />
       <div className="filters">
         <TimeFilter label={t("Moment A")} value={diff?.from.at ?? from} onChange={(from) => setAddress({ from })} />
         <TimeFilter label={t("Moment B")} value={diff?.to.at ?? to} onChange={(to) => setAddress({ to })} />

@@ -4,8 +4,8 @@ import { useRead } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { AuditEntry } from "../../api/types";
 import { resourceName } from "../../components/auditEntries";
-import { joined, matching, useObjects } from "../../components/choices";
-import { type Choice, type Choices, Picker } from "../../components/Picker";
+import { joined, matching, PLATFORM, useObjects } from "../../components/choices";
+import { type Choice, type Choices, Picker, type PickerProps } from "../../components/Picker";
 import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 
@@ -28,19 +28,38 @@ function useDeletedObjects(text: string): Choices {
   return { choices, isLoading: isFetching, error: error ?? more };
 }
 
-function useChoices(text: string): Choices {
+export function usePastObjects(text: string): Choices {
   const existing = useObjects(text);
   return { ...existing, ...joined(existing, useDeletedObjects(text)) };
 }
 
-export function PastObjectFilter({ value, onChange }: { value?: string; onChange: (value?: string) => void }) {
+function usePastScopes(text: string): Choices {
+  return joined({ choices: matching([PLATFORM], text) }, usePastObjects(text));
+}
+
+export function usePastObjectName(reference: string | undefined): string | undefined {
+  const isPlatform = reference === PLATFORM.id;
   // Unlike the object itself, its entries outlast it.
-  const object = useRead(!!value && get("/audit", { query: { object: value, limit: 1 } })).data?.items[0]?.object;
+  const entries = useRead(!!reference && !isPlatform && get("/audit", { query: { object: reference, limit: 1 } }));
+  const object = entries.data?.items[0]?.object;
+  if (isPlatform) return PLATFORM.name;
+  return object ? resourceName(object) : reference;
+}
+
+interface Props extends Partial<Pick<PickerProps, "label" | "placeholder" | "inline">> {
+  withPlatform?: boolean;
+  value?: string;
+  onChange: (value?: string) => void;
+}
+
+export function PastObjectFilter({ value, onChange, withPlatform, ...picker }: Props) {
+  const name = usePastObjectName(value);
   return (
     <Picker
       label={t("About an object")}
-      useChoices={useChoices}
-      value={value ? { id: value, name: object ? resourceName(object) : value } : undefined}
+      {...picker}
+      useChoices={withPlatform ? usePastScopes : usePastObjects}
+      value={value && name ? { id: value, name } : undefined}
       onChange={(chosen) => onChange(chosen?.id)}
     />
   );

@@ -25,7 +25,7 @@ export const grantsOf = (map: AccessMap, { access }: MapCell): Grant[] =>
   access.grants.flatMap((index) => map.grants[index] ?? []);
 
 /** Gives each role the initial of its last word. Roles with the same get two letters. */
-export function lettersOf(map: AccessMap): Map<string, { letters: string; name: string }> {
+export function lettersOf(map: { grants: Pick<Grant, "role">[] }): Map<string, { letters: string; name: string }> {
   const roles = new Map(map.grants.flatMap(({ role }) => (role ? [[role.id, role.name] as const] : [])));
   const initials = (name: string) =>
     name

@@ -1,0 +1,103 @@
+// Who had a permission during a span of time, or what access one person had, with what began and ended each period.
+
+import { useReport } from "../../api/queries";
+import { usePermissions } from "../../components/catalog";
+import { ExportButton } from "../../components/ExportButton";
+import { useUserName } from "../../components/filters";
+import { userName } from "../../components/names";
+import { PrintButton, ReportTerms } from "../../components/ReportTerms";
+import { Loaded, Note } from "../../components/states";
+import { t } from "../../i18n/texts";
+import { Link } from "../../shell/address";
+import { HistoryHeading } from "../history/HistoryHeading";
+import { usePastObjectName } from "../history/PastObjectFilter";
+import { QuestionBar, useQuestion } from "./QuestionBar";
+import { exportOf, type Question, readReport, type Report } from "./report";
+import { Timeline } from "./Timeline";
+
+/** The parts of the question by their names. A part that is not asked about is empty. */
+type Names = Record<"name" | "permission" | "object" | "span", string>;
+
+function titleOf({ isOfUser, periods, stamp }: Report, names: Names): string {
+  const isWhole = stamp.gaps.length === 0;
+  const count = new Set(periods.map((it) => it.user.id)).size;
+  if (isOfUser) return t("The access of {name} {span}", names);
+  const scope = periods[0]?.scope;
+  const values = { ...names, count, object: scope?.kind === "object" ? scope.object.name : names.object };
+  if (count === 0)
+    return isWhole
+      ? t("No one had “{permission}” on {object} {span}", values)
+      : t("No one is known to have had “{permission}” on {object} {span}", values);
+  const numbers = t(
+    "{count} user had “{permission}” on {object} {span}|{count} users had “{permission}” on {object} {span}",
+    values,
+  );
+  return isWhole ? numbers : t("At least {numbers}", { numbers });
+}
+
+function termsOf({ user, contents }: Partial<Question>, names: Names) {
+  const object = contents ? t("{object}, or on anything in it", names) : names.object || t("any object");
+  const ofUser = names.permission
+    ? t("When did {name} have “{permission}” on {object}?", { ...names, object })
+    : t("Which permissions did {name} have on {object}?", { ...names, object });
+  return {
+    question: user ? ofUser : t("Who had “{permission}” on {object}?", { ...names, object }),
+    omissions: [
+      t("Actual use: this shows what was allowed, not what was done."),
+      ...(user && !names.object
+        ? [t("Only the topmost scope of each access is listed. Objects inside it may be excepted.")]
+        : []),
+    ],
+  };
+}
+
+export function AccessOverTime() {
+  const { question, isOfUser, span } = useQuestion();
+  const query = useReport(["periods", question], question && ((signal) => readReport(question, signal)));
+  const report = query.data;
+  const { describe } = usePermissions();
+  const { user, object, permission, contents } = question ?? {};
+  const listedUser = report?.periods[0]?.user;
+  const names = {
+    name: useUserName(user) ?? (listedUser && userName(listedUser)) ?? user ?? "",
+    permission: permission ? describe(permission) : "",
+    object: usePastObjectName(object) ?? "",
+    span: span.phrase,
+  };
+  const terms = termsOf({ user, contents }, names);
+  return (
+    <div className="timeline-page">
+      <HistoryHeading title={report ? titleOf(report, names) : t("Access over time")} />
+      <QuestionBar>
+        {report && <PrintButton />}
+        {report && (
+          <ExportButton
+            read={() => Promise.resolve(exportOf(report, { ...terms, filter: { user, object, permission } }))}
+          />
+        )}
+      </QuestionBar>
+      {question ? (
+        <Loaded query={query}>
+          {(report) => (
+            <>
+              <ReportTerms {...terms} period={report.period} stamp={report.stamp} />
+              {report.periods.length > 0 ? (
+                <Timeline report={report} />
+              ) : (
+                <p className="intro">{t("The history has no such access in this period.")}</p>
+              )}
+            </>
+          )}
+        </Loaded>
+      ) : (
+        <Note icon="clock" action={<Link to="/history/compare">{t("Compare two moments")}</Link>}>
+          {isOfUser
+            ? t("Choose a person and a period to see all the access that they had, and who gave it.")
+            : t(
+                "Choose an object, a permission and a period to see everyone who had access, however briefly, and who gave it.",
+              )}
+        </Note>
+      )}
+    </div>
+  );
+}
