@@ -5,8 +5,9 @@ import { type ReactNode, useEffect, useState } from "react";
 import { useRead } from "../api/queries";
 import { type ApiRequest, get, post } from "../api/requests";
 import type { AuditEntry, Schema } from "../api/types";
-import { Command, isAboutApp, Sentence } from "../components/auditEntries";
+import { Command, isAboutApp } from "../components/auditEntries";
 import { usePermissions } from "../components/catalog";
+import { type AuditCommand, CommandSentence } from "../components/commands";
 import { Icon } from "../components/Icon";
 import { asSentence } from "../components/states";
 import { t } from "../i18n/texts";
@@ -42,25 +43,14 @@ function warningsOf(response: unknown): string[] {
   return [...warnings.map((it) => (typeof it === "string" ? it : it.text)), ...issued.flatMap(warningsOf)];
 }
 
-/** How many events of the last change are read to name it. */
-const EVENTS_READ = 20;
+/** The last change is looked for among so many commands, because other commands may follow it at once. */
+const COMMANDS_READ = 5;
 
-/** Names a change by its newest event that is no mere consequence. */
-function Summary({ entries }: { entries: AuditEntry[] }) {
-  const { describe } = usePermissions();
-  const chosen = entries.filter((it) => it.undoable);
-  const isConsequence = ({ type, old, new: after }: AuditEntry) =>
-    /^access_review\.(items_listed|terms_set)$/.test(type) ||
-    /^(grant|credential|history)\./.test(type) ||
-    (type.startsWith("factor.") && Object.values({ ...old, ...after }).includes("recovery_codes"));
-  const entry = chosen[0] ?? entries.find((it) => !isConsequence(it)) ?? entries[0];
+function Summary({ command }: { command: AuditCommand }) {
   return (
-    entry && (
-      <>
-        <Sentence entry={entry} describe={describe} />
-        {chosen.length > 1 ? ", …" : "."}
-      </>
-    )
+    <>
+      <CommandSentence command={command} describe={usePermissions().describe} />.
+    </>
   );
 }
 
@@ -75,12 +65,11 @@ function useEndOnLeaving() {
 
 function LastChange({ message, subject, receipt, inverse }: Notice) {
   useEndOnLeaving();
-  const query = { to: String(receipt.version), limit: EVENTS_READ };
-  const entries = useRead(useCaller().can("core.audit.read") && get("/audit", { query }));
+  const query = { to: String(receipt.version), limit: COMMANDS_READ };
+  const entries = useRead(useCaller().can("core.audit.read") && get("/audit/commands", { query }));
   // A request that had nothing to change has the version of an earlier change, which is not the user's to undo here.
-  const own = entries.data?.items.filter((it) => it.request_id === receipt.requestId) ?? [];
-  const entry = own[0];
-  const isOwn = entry?.offset === receipt.version && isUndoneHere(entry);
+  const own = entries.data?.items.find((it) => it.main.request_id === receipt.requestId);
+  const isOwn = own?.last === receipt.version && isUndoneHere(own.main);
   const undo = isOwn ? undoRequest(receipt.version) : entries.isLoading ? undefined : inverse;
   const undoable = useQuery({ ...previewQuery(undo ?? undoRequest(0)), enabled: undo !== undefined });
   const count = receipt.credentialsEnded;
@@ -98,10 +87,10 @@ function LastChange({ message, subject, receipt, inverse }: Notice) {
     <div className="note">
       <Icon name={warnings.length > 0 ? "warn" : "ok"} />
       <p>
-        <strong>{message}</strong> {entry ? <Summary entries={own} /> : subject && !entries.isLoading && `(${subject})`}{" "}
+        <strong>{message}</strong> {own ? <Summary command={own} /> : subject && !entries.isLoading && `(${subject})`}{" "}
         {warnings.join(" ")}
       </p>
-      {undo && undoable.isSuccess && <Undo request={undo} about={isOwn ? <Command entry={entry} /> : message} />}
+      {undo && undoable.isSuccess && <Undo request={undo} about={isOwn ? <Command entry={own.main} /> : message} />}
       <button className="btn btn--bare" onClick={() => notice.set(undefined)}>
         {t("Dismiss")}
       </button>

@@ -33,9 +33,19 @@ export interface PickerProps {
   /** For a word of a sentence: only screen readers get the label. */
   inline?: boolean;
   describedBy?: string;
+  autoFocus?: boolean;
 }
 
-export function Picker({ label, useChoices, value, onChange, placeholder, inline, describedBy }: PickerProps) {
+export function Picker({
+  label,
+  useChoices,
+  value,
+  onChange,
+  placeholder,
+  inline,
+  describedBy,
+  autoFocus,
+}: PickerProps) {
   const [typed, setTyped] = useState<string>();
   // The list closes only if key and text change together, and the name of a value may come later than its id.
   const [chosen, setChosen] = useState<Choice>();
@@ -69,6 +79,7 @@ export function Picker({ label, useChoices, value, onChange, placeholder, inline
       <div>
         <Input
           className="in"
+          autoFocus={autoFocus}
           title={shown?.fullName}
           placeholder={placeholder}
           onFocus={(event) => event.target.select()}

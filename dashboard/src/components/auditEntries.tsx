@@ -35,8 +35,14 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "escalation.activated": "{user} took the role {role} on {scope} for a time",
   "escalation.alarm_raised": "{user} used break-glass for {role} on {scope}",
   "escalation.approved": "{actor} approved {role} on {scope} for {user}",
+  "escalation.cancelled": "{actor} cancelled the request of {user} for {role} on {scope}",
   "escalation.denied": "{actor} refused {role} on {scope} to {user}",
   "escalation.requested": "{user} asked for {role} on {scope}",
+  "escalation.eligibility_given": "{actor} let {subject} ask for {role} on {scope}",
+  "escalation.eligibility_withdrawn": "{actor} no longer lets {subject} ask for {role} on {scope}",
+  "escalation.expired": "The role {role} of {user} on {scope} expired",
+  "escalation.reviewed": "{actor} reviewed the use of {role} on {scope} by {user}",
+  "escalation.revoked": "{actor} ended the role {role} of {user} on {scope} early",
   "factor.added": "{user} added {factor}",
   "factor.removed": "{actor} removed {factor} of {user}",
   "grant.ended": "A grant to {subject} on {scope} ended: {content}",
@@ -52,6 +58,8 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "group.renamed": "{actor} renamed {group}",
   "group.built_in_created": "{actor} first shared something with {group}",
   "group.slug_changed": "{actor} renamed {group}",
+  "home.declared": "{actor} made {scope} a home",
+  "keeper.replaced": "{actor} accepted the account of {user}",
   "installation.created": "{actor} created the installation",
   "object.created": "{actor} created {scope}",
   "object.deleted": "{actor} deleted {scope}",
@@ -81,6 +89,17 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "user.suspended": "{actor} suspended {user}",
 };
 
+/** Sentences for entries that have the `name` of their review or ceiling, or the `content` that was asked for. */
+const NAMING_SENTENCES: Partial<Record<string, Text>> = {
+  "access_request.opened": "{user} asked for {name} on {scope}",
+  "access_request.granted": "{actor} granted the request of {user} for {name} on {scope}",
+  "access_review.answered": "{actor} answered in the review {name}",
+  "access_review.closed": "{actor} closed the review {name}",
+  "access_review.started": "{actor} started the review {name}",
+  "ceiling.removed": "{actor} removed the ceiling {name} on {scope}",
+  "ceiling.set": "{actor} set the ceiling {name} on {scope}",
+};
+
 /** The end of a deny takes nothing away, so it must not read like the end of an allow. */
 const DENY_SENTENCES: Partial<Record<string, Text>> = {
   "grant.ended": "The deny to {subject} on {scope} ended: {content}",
@@ -95,6 +114,14 @@ const FACTORS: Partial<Record<string, Text>> = {
 };
 
 type Members = Partial<Record<string, unknown>>;
+
+/** Returns one of an entry's new values, if it is text. */
+export function textOf(entry: AuditEntry, member: string): string | undefined {
+  const after: Members = entry.new ?? {};
+  return typeof after[member] === "string" ? after[member] : undefined;
+}
+
+const nameIn = (entry: AuditEntry) => textOf(entry, "name") ?? textOf(entry, "content");
 
 export const resourceName = ({ id, name, path }: Schema<"AuditResource">) => objectName({ name: name ?? id, path });
 
@@ -139,6 +166,13 @@ function sentenceOf(entry: AuditEntry, hasActor: boolean): Text | undefined {
   // A direct escalation has no role of Charter's, and perhaps no user, so its summary says more.
   if (after.direct === true) return undefined;
   if (after.handover === true) return "{actor} handed over the account of {user}";
+  if (after.untrusted_keeper === true)
+    return "{actor} opened the account of {user} with a limited token or without a fresh proof";
+  if (entry.type === "escalation.revoked" && authorOf(entry)?.id === entry.user?.id)
+    return "{user} gave back {role} on {scope}";
+  // A request may be for an object that does not exist, which must not read like the platform.
+  const lacksObject = entry.type.startsWith("access_request.") && !entry.object;
+  if (nameIn(entry) && !lacksObject && entry.type in NAMING_SENTENCES) return NAMING_SENTENCES[entry.type];
   // The server records a setup and an accepted invitation, and neither is its own doing.
   if (entry.type === "user.registered" && (!hasActor || authorOf(entry)?.id === entry.user?.id))
     return "{user} got an active account";
@@ -150,9 +184,17 @@ function sentenceOf(entry: AuditEntry, hasActor: boolean): Text | undefined {
     : "{actor} allowed {subject} {content} on {scope}";
 }
 
-export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (key: string) => string }) {
+interface SentenceProps {
+  entry: AuditEntry;
+  describe: (key: string) => string;
+  /** For how many more users the same command made the same change. */
+  otherUsers?: number;
+}
+
+export function Sentence({ entry, describe, otherUsers: count = 0 }: SentenceProps) {
   const after: Members = entry.new ?? {};
-  const user = entry.user && <UserLink user={entry.user} />;
+  const first = entry.user && <UserLink user={entry.user} />;
+  const user = count > 0 ? rich("{user} and {count} other|{user} and {count} others", { user: first, count }) : first;
   const group = named(entry.group, ({ id, name, reference }) => <GroupLink group={{ id, name, slug: reference }} />);
   const role = named(entry.role, (it) => <RoleLink role={it} />);
   const object = named(entry.object, ({ id, name, reference }) => (
@@ -170,12 +212,17 @@ export function Sentence({ entry, describe }: { entry: AuditEntry; describe: (ke
       role,
       subject: user ?? group,
       content: role ?? keys,
+      name: (
+        <span className="name">
+          {textOf(entry, "name") ?? textOf(entry, "content")?.split(", ").map(describe).join(", ")}
+        </span>
+      ),
       factor: t(FACTORS[String(kind)] ?? "a second factor"),
       app: <span className="name">{valueText(after.app)}</span>,
       scope: object ?? t("the platform"),
     });
   }
-  const about = [user, group, role, object].filter(Boolean);
+  const about = [entry.user?.id !== authorOf(entry)?.id && user, group, role, object].filter(Boolean);
   return (
     <>
       {actor}: {typeof after.summary === "string" ? valueText(after.summary) : entry.type}
@@ -201,7 +248,21 @@ function valueText(value: unknown): string {
 }
 
 /** Ids say nothing to people. */
-const UNSHOWN = ["parent", "escalation", "eligibility", "agent", "job", "token", "session", "asked_by", "server"];
+const UNSHOWN = [
+  "parent",
+  "escalation",
+  "eligibility",
+  "agent",
+  "job",
+  "token",
+  "session",
+  "asked_by",
+  "server",
+  "keeper",
+  "request",
+  "review",
+  "grant",
+];
 
 export function Values({ entry }: { entry: AuditEntry }) {
   const before: Members = entry.old ?? {};
@@ -212,7 +273,7 @@ export function Values({ entry }: { entry: AuditEntry }) {
     if (entry.type.startsWith("factor.")) return name === "summary" || name === "kind";
     if (after.handover === true) return name === "summary" || name === "handover";
     if (name === "summary") return !SENTENCES[entry.type];
-    return entry.type === "grant.issued" && (name === "effect" || name === "permissions");
+    return entry.type.startsWith("grant.") && (name === "effect" || name === "permissions");
   };
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
     (name) => !UNSHOWN.includes(name) && !isLeftOut(name),

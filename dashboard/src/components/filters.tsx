@@ -9,17 +9,7 @@ import { fromLocalInput, toLocalInput } from "../i18n/format";
 import { useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
 import { usePermissions } from "./catalog";
-import {
-  joined,
-  matching,
-  permissionChoices,
-  PLATFORM,
-  useObjects,
-  userChoice,
-  useScopes,
-  useSubjects,
-  useUsers,
-} from "./choices";
+import { joined, matching, permissionChoices, PLATFORM, useObjects, userChoice, useScopes, useUsers } from "./choices";
 import { objectName, userName } from "./names";
 import { type Choice, Picker } from "./Picker";
 import { current } from "./states";
@@ -72,12 +62,12 @@ export function UserFilter({ name, ...props }: FilterProps & { name?: string }) 
   return <Filter {...props} name={useUserName(props.value) ?? name} useChoices={useChoices} />;
 }
 
-export function SubjectFilter(props: FilterProps) {
-  const { type, id } = parseReference(props.value ?? "");
+export function useSubjectName(reference: string | undefined): string | undefined {
+  const { type, id } = parseReference(reference ?? "");
   const caller = useCaller();
   const user = useUserName(type === "user" ? id : undefined);
   const group = useRead(type === "group" && caller.canRead("core.group.read") && get("/groups/{id}", { path: { id } }));
-  return <Filter {...props} name={user ?? group.data?.name} useChoices={useSubjects} />;
+  return user ?? group.data?.name;
 }
 
 export function ScopeFilter({ objectsOnly, ...props }: FilterProps & { objectsOnly?: boolean }) {

@@ -100,7 +100,7 @@ test("a deny never looks like access, and a set's grants are marked", async ({ s
   await ada.press(/^Lift the deny: Sam Okafor/);
   await ada.confirm("Lift the deny");
   await ada.follow("History");
-  await expect(ada.row(/lifted the deny to Sam Okafor/)).toBeVisible();
+  await expect(ada.command(/lifted the deny to Sam Okafor/)).toBeVisible();
 });
 
 test("every user can ask why not, and what an owner shares can be seen", async ({ site, company: ada, browse }) => {

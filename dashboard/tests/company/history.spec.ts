@@ -24,32 +24,33 @@ test("the history finds people, authors, inherited changes and deleted objects, 
   await site.api("DELETE", "/objects/server/eu-production-lobbies-2");
 
   await ada.go("Audit");
-  await expect(ada.row(/Ada created the account of =Bond/)).toBeVisible();
-  await expect(ada.row(/Ada removed Ольга/).getByRole("button", { name: /^Undo/ })).toBeVisible();
-  await expect(ada.row(/Old arena/).getByRole("button", { name: /^Undo/ })).toHaveCount(0);
-  const backup = ada.row(/Ada took a backup/);
-  await expect(backup).toBeVisible();
+  await expect(ada.command("Ada created the account of =Bond")).toBeVisible();
+  await expect(await ada.unfold("Ada deleted Old arena")).toContainText("You can't undo this change here.");
+  const backup = await ada.unfold("Ada took a backup");
+  await ada.activate(backup.getByText("The event, as recorded"));
+  await expect(backup).toContainText("operations.backup_taken");
   await expect(backup).not.toContainText(/Undo|[0-9a-f]{32}/);
-  await ada.pick("About an object", "Old arena");
-  await expect(ada.main.getByRole("row").nth(1)).toContainText("Ada deleted Old arena");
-  await expect(ada.row(/Ada removed Ольга Петрова from Operations/)).toBeVisible();
+  await ada.filterBy("About", "Old arena");
+  await ada.sees(/changes about Old arena/);
+  await expect(ada.command().first()).toContainText("Ada deleted Old arena");
+  await expect(ada.command("Ada removed Ольга Петрова from Operations")).toBeVisible();
   await ada.inspect("company-history");
   await ada.tick(/^With the changes on its folders/);
-  await expect(ada.row(/Ольга/)).toHaveCount(0);
+  await expect(ada.command("Ольга")).toHaveCount(0);
 
   await ada.open("/history");
-  await ada.type("Find in names and reasons", "Erin Walsh");
-  await expect(ada.row(/Old arena/)).toHaveCount(0);
-  await expect(ada.row(/Ada suspended Erin Walsh/)).toBeVisible();
-  await ada.type("Find in names and reasons", "olga.petrova");
-  await expect(ada.row(/Erin Walsh/)).toHaveCount(0);
-  await ada.press(/^Undo/, ada.row(/Ada removed Ольга/));
+  await ada.type("Search names and reasons", "Erin Wal");
+  await ada.page.locator("[role=listbox][aria-busy=false]").getByRole("option", { name: "About Erin Walsh" }).click();
+  await ada.sees(/^\d+ changes about Erin Walsh in the last 7 days$/);
+  await expect(ada.command().first()).toContainText("Ada suspended Erin Walsh");
+  await ada.press("Remove the filter: About");
+  await ada.searchHistory("olga.petrova");
+  await expect(ada.command("Ada suspended Erin Walsh")).toHaveCount(0);
+  await ada.press(/^Undo/, await ada.unfold("Ada removed Ольга"));
   await ada.confirm("Undo");
   await expect(ada.notice).toContainText("Ada added Ольга Петрова to Operations");
   await ada.open("/history?type=group.member_added");
-  // The list and its export drop the search a moment after the address.
-  const others = ada.row(/ added /).filter({ hasNotText: "Ольга" });
-  await expect(others.first()).toBeVisible();
+  await ada.sees(/changes of the kind “group.member_added”$/);
   const history = await exported(ada);
   const [newest] = (await site.api<{ items: { offset: number }[] }>("GET", "/audit?limit=1")).items;
   expect(history.name).toMatch(new RegExp(`^history_\\d{4}-\\d\\d-\\d\\dT\\d{6}Z_v${newest?.offset}\\.csv$`));
@@ -77,7 +78,7 @@ test("the history finds people, authors, inherited changes and deleted objects, 
 
   const auditor = await browse("aisha.khan");
   await auditor.open("/history?q=petrova");
-  await expect(auditor.row(/Ada added Ольга Петрова to Operations/).first()).toBeVisible();
+  await expect(await auditor.unfold("Ada added Ольга Петрова to Operations")).toContainText("Prove");
   await expect(auditor.main.getByRole("button", { name: /^Undo/ })).toHaveCount(0);
 });
 

@@ -49,7 +49,7 @@ test("objects of one name are told apart by their paths", async ({ company: ada 
   await ada.seesPreview({ gains: path });
   await ada.confirm(/^Add the grant/);
   await ada.follow("History");
-  await expect(ada.row(/Builder/)).toContainText(path);
+  await expect(ada.command(/Builder/)).toContainText(path);
 
   await ada.open("/objects/folder/sa-staging-lobbies");
   expect(await ada.download("Export")).toContain(path);

@@ -88,7 +88,7 @@ test("an open page keeps to the screens of its build during an upgrade", async (
   await ada.page.route(SCREENS, (route) => (refusals-- > 0 ? route.fulfill({ status: 404 }) : route.fallback()));
 
   await ada.go("Audit");
-  await ada.sees("History");
+  await ada.sees(/changes? in the last 7 days$/);
 
   await ada.go("Home");
   await ada.page.reload();

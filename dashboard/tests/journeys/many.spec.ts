@@ -66,4 +66,19 @@ test("a pasted list is invited, and a leaver is offboarded in one step", async (
   await ada.confirm("Offboard");
   expect(await site.api("GET", "/users/mia.novak")).toMatchObject({ status: "suspended", groups: [] });
   expect(await site.allows("dev.patel", "core.grant.manage", SERVER)).toBe(true);
+  await expect(ada.main).toContainText("mia.novak · Has left");
+
+  // The history has the offboarding as one sentence, with one button that undoes all of it.
+  await ada.go("Audit");
+  await expect(ada.command().first()).toContainText("Ada offboarded Mia Novák");
+  await expect(ada.command().nth(1)).toContainText("Noah Berg");
+  const offboarding = await ada.unfold("Ada offboarded");
+  await ada.seesPreview({ loses: "Mia Novák lost access", gains: "Dev Patel gained access" });
+  await ada.activate(offboarding.getByText(/events, as recorded/));
+  await expect(offboarding).toContainText("Ada removed Mia Novák from Developers");
+  await expect(offboarding).not.toContainText(/[0-9a-f]{8}-[0-9a-f]{4}/);
+  await ada.inspect("history-offboarding");
+  await ada.press(/^Undo/, offboarding);
+  await ada.confirm("Undo");
+  expect(await site.api("GET", "/users/mia.novak")).toMatchObject({ status: "active" });
 });

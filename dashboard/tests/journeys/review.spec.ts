@@ -47,7 +47,7 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await ada.inspect("start-review");
   await ada.confirm("Start the review");
   await ada.sees(/items wait for your decision$/);
-  await expect(ada.notice).toContainText('started the access review "Fourth quarter"');
+  await expect(ada.notice).toContainText("Ada started the review Fourth quarter");
   await ada.press("Change the dates");
   await ada.typeTime("Due", new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 16));
   await ada.confirm("Save");

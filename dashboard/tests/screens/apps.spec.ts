@@ -85,7 +85,7 @@ test("a node falls behind, and an app is rolled back only as it was previewed", 
   await expect(ada.row(/Guests need their rooms/)).toContainText(/Current6Rollback/);
   await expect(ada.row(/^room/)).toContainText("Requests reach only actors that exist.");
   await ada.go("Audit");
-  await expect(ada.row(/Ada rolled acme\/chat back/)).toContainText("Guests need their rooms");
+  await expect(ada.command(/Ada rolled acme\/chat back/)).toContainText("Guests need their rooms");
   await ada.inspect("app-history");
 
   // The app is shared with a user who has no platform-wide permission. What was collected stays in its history.

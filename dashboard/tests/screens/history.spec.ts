@@ -5,19 +5,23 @@ import { expect, test } from "../support/test";
 test("the history is filtered by its address, and undoes a change", async ({ site, ada }) => {
   await ada.go("Audit");
   await ada.inspect("history");
-  await ada.pick("About a person or group", "Hugo Haas");
+  await ada.filterBy("About", "Hugo Haas");
   await ada.select("Kind", "Grants");
-  await ada.pick("Made by", "Ada");
+  await ada.filterBy("Made by", "Ada");
+  await ada.select("Period", "Other period");
   await ada.typeTime("Since", "2020-01-02T03:04:05");
   await ada.page.reload();
 
-  await expect(ada.main.getByRole("combobox", { name: "About a person or group" })).toHaveValue("Hugo Haas");
-  await expect(ada.main.getByRole("row")).toHaveText([/When/, /Ada denied Hugo Haas “Download a world” on .*Arena/]);
-  await ada.press(/^Undo/);
+  await ada.sees(/^1 change of the kind “Grants” by Ada about Hugo Haas from Jan 2, 2020/);
+  await expect(ada.command()).toHaveText([/Ada denied Hugo Haas “Download a world” on .*Arena/]);
+  await ada.press(/^Undo/, await ada.unfold("Ada denied"));
   await ada.seesPreview({ gains: "Hugo Haas" });
   await ada.confirm("Undo");
   expect(await site.allows("hugo", "minecraft.world.download", "world:arena")).toBe(true);
-  await ada.type("Find in names and reasons", "nowhere");
+  await expect(ada.command()).toHaveText([/which undid an earlier change/, /Undone/]);
+  await ada.searchHistory("nowhere");
+  await expect(ada.main).toContainText("No change in this period matches.");
+  await ada.press("Search the whole history");
   await expect(ada.main).toContainText("No change matches. The whole history was searched.");
 
   await ada.follow("Proofs");
@@ -32,7 +36,7 @@ test("screens show the past without a way to change it, and two moments are comp
   await site.api("DELETE", "/objects/server/lobby");
   await site.api("DELETE", "/groups/contractors/members/dmitri");
   await ada.go("Audit");
-  await ada.follow(/^Before/, ada.row(/Ada deleted Lobby/));
+  await ada.follow(/^Before/, await ada.unfold("Ada deleted Lobby"));
   const bar = ada.main.getByRole("status").filter({ hasText: "You are looking at" });
   await expect(bar).toBeVisible();
 
@@ -57,7 +61,7 @@ test("screens show the past without a way to change it, and two moments are comp
   await ada.inspect("compare");
   await ada.activate(ada.main.getByRole("slider", { name: "Event of B" }), "Home");
   await ada.page.keyboard.press("Home");
-  await expect(ada.main).toContainText("No one gained or lost access between A and B.");
+  await expect(ada.main).toContainText("Access is the same at A and at B.");
 
   await ada.press("Look at the past");
   await ada.typeTime("Moment", "2020-01-02T03:04:05");

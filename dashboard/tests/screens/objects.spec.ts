@@ -46,7 +46,7 @@ test("the tree leads to who may do what, and an object is renamed, moved, transf
   await ada.pick("New owner", "Kofi Kuffour");
   await ada.confirm("Transfer");
   await ada.follow("History");
-  await expect(ada.row(/transferred/)).toContainText("Ada transferred North America / Hardcore to Kofi Kuffour");
+  await expect(ada.command(/transferred/)).toContainText("Ada transferred North America / Hardcore to Kofi Kuffour");
   await ada.inspect("object-history");
 
   await ada.follow("Settings");

@@ -61,10 +61,10 @@ test("a person joins a group, gets a grant that is extended and revoked, and lea
   await ada.confirm("Delete");
   await ada.change("Restore");
   await ada.follow("History");
-  await expect(ada.main.getByRole("row").nth(1)).toContainText("Ada restored Inés Ibarra");
-  await expect(ada.row(/Ada restored/).getByRole("button", { name: /^Undo/ })).toBeVisible();
+  await expect(ada.command().first()).toContainText("Ada restored Inés Ibarra");
+  await expect((await ada.unfold("Ada restored")).getByRole("button", { name: /^Undo/ })).toBeVisible();
   // The suspension is no longer in effect.
-  await expect(ada.row(/Ada suspended/)).not.toContainText("Undo");
+  await expect(await ada.unfold("Ada suspended")).toContainText("You can't undo this change here.");
   expect(await site.api("GET", "/users/ines")).toMatchObject({
     status: "active",
     email: "ines@example.org",

@@ -113,9 +113,11 @@ test("a new installation is set up, filled, asked and audited without the comman
   await picture(ada, "why");
 
   await ada.go("Audit");
-  await expect(ada.row(/Bob is still learning/)).toContainText(
+  await expect(ada.command(/Bob is still learning/)).toContainText(
     "Ada denied Bob “Restart a server” on Europe / Survival",
   );
+  await ada.unfold("Bob is still learning");
+  await ada.seesPreview({ loses: "Bob lost access" });
   await picture(ada, "history");
 
   await site.useAdministrator();

@@ -112,7 +112,7 @@ test("today lists break-glass and grants that end, and leads to what settles the
   await ada.sees("Nothing waits for you");
 
   await ada.go("Audit");
-  await ada.follow(/^Before/, ada.row(/Ada gave Jun/).first());
+  await ada.follow(/^Before/, await ada.unfold("Ada gave Jun"));
   await ada.go("Requests");
   await expect(ada.section("Active")).toContainText(/Kofi Kuffour.*Active/);
   await ada.inspect("requests-past");

@@ -47,8 +47,8 @@ test("a saved plan is applied, later changes are listed, and the apply is undone
 
   await grant("server:lobby", "kofi");
   await grant("server:survival", "ines");
-  const drift = ada.section("Changed since the last apply").getByRole("row");
-  await expect(drift).toHaveText([/When/, /Ada allowed Kofi Kuffour “Stop a server” on Europe \/ Lobby/]);
+  const drift = ada.command("", ada.section("Changed since the last apply"));
+  await expect(drift).toHaveText([/Ada allowed Kofi Kuffour “Stop a server” on Europe \/ Lobby/]);
   await expect(ada.section("Applies").getByRole("row")).toHaveText([/When/, /Ada.*Quarterly review/]);
   await ada.inspect("sets");
   await ada.press(/^Undo/, ada.section("Applies"));

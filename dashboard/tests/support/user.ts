@@ -35,6 +35,32 @@ export class User {
     return within.getByRole("row", { name });
   }
 
+  /** Finds the commands of the history that have a text. */
+  command(text: Name = "", within: Within = this.main) {
+    return within.locator(".change").filter({ hasText: text });
+  }
+
+  /** Opens the newest command of the history that has a text, and returns it. */
+  async unfold(text: Name) {
+    await this.settled();
+    const command = this.command(text).first();
+    await this.press(/^\d+ events?$/, command);
+    return command;
+  }
+
+  /** Chooses a value in one of the history's chips. */
+  async filterBy(chip: string, name: string) {
+    await this.press(chip);
+    await this.pick(chip, name);
+    await expect(this.page.locator(".chip-picker")).toBeHidden();
+  }
+
+  async searchHistory(text: string) {
+    await this.type("Search names and reasons", text);
+    await this.page.keyboard.press("Enter");
+    await this.sees(new RegExp(`changes? .*with “${text}”`));
+  }
+
   section(name: Name) {
     return this.main.getByRole("region", { name, exact: true });
   }

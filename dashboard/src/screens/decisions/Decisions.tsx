@@ -11,7 +11,7 @@ import { current, Note } from "../../components/states";
 import { exactTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link, useAddress } from "../../shell/address";
-import { HistoryHeading } from "../history/Audit";
+import { HistoryHeading } from "../history/HistoryHeading";
 import { PastObjectFilter } from "../history/PastObjectFilter";
 import { Coverage } from "./Coverage";
 import { callerText, decisionPage, type Recorded, sourceText, timesText } from "./words";

@@ -1,195 +1,109 @@
-// The audit history: every change with its author, its reason, and the values before and after.
+// The screen Changes: the whole history, with its filters. Its heading repeats the filters.
 
-import { type ReactNode, useState } from "react";
-import { usePages } from "../../api/queries";
-import { get } from "../../api/requests";
-import type { AuditEntry } from "../../api/types";
-import { isUndoneHere, Undo, undoRequest } from "../../changes/NoticeBar";
-import { Author, Command, Sentence, Values } from "../../components/auditEntries";
-import { usePermissions } from "../../components/catalog";
+import { joined, prefixed, useSubjects, useUsers } from "../../components/choices";
 import { ExportButton } from "../../components/ExportButton";
-import { SubjectFilter, TimeFilter, UserFilter } from "../../components/filters";
-import { SearchBox } from "../../components/form";
-import { useSettled } from "../../components/hooks";
-import { Heading, PagedTable, Tabs } from "../../components/layout";
-import { exactTime } from "../../i18n/format";
+import { TimeFilter } from "../../components/filters";
+import { useNow, useSettled } from "../../components/hooks";
+import { current } from "../../components/states";
 import { t } from "../../i18n/texts";
-import { address, Link, useAddress, useMoment } from "../../shell/address";
-import { useCaller } from "../../shell/caller";
-import { ChooseMoment } from "../../shell/Past";
+import { useAddress } from "../../shell/address";
 import { auditExport, type AuditFilter } from "./auditExport";
-import { PastObjectFilter } from "./PastObjectFilter";
-import { Prove } from "./Prove";
+import { Days, useCommands } from "./AuditList";
+import { PickerChip, SelectChip } from "./chips";
+import { KINDS, useFilterWords } from "./filterWords";
+import { HistoryHeading } from "./HistoryHeading";
+import { HistorySearch } from "./HistorySearch";
+import { usePastObjects } from "./PastObjectFilter";
+import { namedSpan, OWN_SPAN, spanBetween, spanOptions } from "./span";
 
-const AREAS = {
-  "": t("Everything"),
-  grant: t("Grants"),
-  role: t("Roles"),
-  group: t("Groups"),
-  user: t("Accounts"),
-  credential: t("Credentials"),
-  factor: t("Second factor"),
-  object: t("Objects"),
-  escalation: t("Requests"),
-  access_review: t("Access reviews"),
-  catalog: t("Catalog"),
-  module: t("Modules"),
-  agent: t("Agents"),
-  app: t("Deploys"),
-  operations: t("System"),
-};
+const USUAL_SPAN = "7d";
+const ALL_TIME = "all";
+const OBJECT = "object=";
 
-export function HistoryHeading({ title, children }: { title: string; children?: ReactNode }) {
-  const isPast = useMoment() !== undefined;
-  // A reviewer opens their reviews without the other pages.
-  if (!useCaller().can("core.audit.read")) return <Heading title={title}>{children}</Heading>;
-  return (
-    <>
-      <Heading title={title}>
-        {children}
-        <ChooseMoment />
-      </Heading>
-      <Tabs
-        label={t("Audit")}
-        tabs={[
-          ["/history", t("Changes")],
-          ["/history/compare", t("Then and now")],
-          !isPast && ["/reviews", t("Access reviews")],
-          !isPast && ["/findings", t("Findings")],
-          !isPast && ["/history/decisions", t("Decisions")],
-          !isPast && ["/history/sign-ins", t("Sign-ins")],
-          !isPast && ["/history/sets", t("Access in files")],
-          !isPast && ["/history/proofs", t("Proofs")],
-        ]}
-      />
-    </>
-  );
+function useSubjectsAndObjects(text: string) {
+  return joined(useSubjects(text), prefixed(OBJECT, usePastObjects(text)));
 }
 
-/** With `keep`, most entries may be left out, so the pages are larger. */
-export function AuditList({ filter, keep }: { filter: AuditFilter; keep?: (entry: AuditEntry) => boolean }) {
-  const moment = useMoment();
-  const mayReadAll = useCaller().can("core.audit.read");
-  const { describe } = usePermissions();
-  const [isInheritedWanted, setInheritedWanted] = useState(true);
-  const selected: AuditFilter = {
-    ...filter,
-    to: filter.to ?? moment,
-    inherited: filter.object && mayReadAll && isInheritedWanted ? "true" : undefined,
+/** The screen opens with the last days. A link with filters but without a period is about the whole history. */
+function useHistoryAddress() {
+  const [parameters, setAddress] = useAddress();
+  const { actor, subject, object, type, from, to, q } = parameters;
+  const unnamed = Object.keys(parameters).length === 0 ? USUAL_SPAN : ALL_TIME;
+  const during = from || to ? OWN_SPAN : (parameters.during ?? unnamed);
+  const now = useNow(60_000);
+  const span = during === OWN_SPAN ? spanBetween(from, to) : namedSpan(during, now);
+  return {
+    during,
+    span,
+    spans: spanOptions(now),
+    filter: { actor, subject, object, type, q, from: span?.from, to: span?.to },
+    change: (changes: AuditFilter) => setAddress({ during, ...changes }),
+    setSpan: (during = ALL_TIME) => setAddress({ during, from: undefined, to: undefined }),
   };
-  const query = usePages((cursor) => get("/audit", { query: { ...selected, cursor, limit: keep ? 500 : 50 } }), {
-    keepPrevious: true,
-  });
-  const entries = (query.data?.pages.flatMap((page) => page.items) ?? []).filter((entry) => keep?.(entry) ?? true);
-  // The events of a command are undone together, so one of them has the buttons: the first that is no mere consequence.
-  const ranked = entries.toSorted((a, b) => Number(b.type === "grant.ended") - Number(a.type === "grant.ended"));
-  const withButtons = new Map(ranked.map((entry) => [entry.command_id, entry.offset]));
-  const undoable = new Set(entries.filter((it) => it.undoable && isUndoneHere(it)).map((it) => it.command_id));
-  const actions = (entry: AuditEntry) => {
-    const prove = <Prove offset={entry.offset} />;
-    if (withButtons.get(entry.command_id) !== entry.offset) return prove;
-    const of = t("event {offset}", { offset: String(entry.offset) });
-    const before = entry.offset - entry.command_index - 1;
-    return (
-      <>
-        {prove}
-        {before > 0 && (
-          <Link
-            className="btn btn--bare"
-            aria-label={`${t("Before")}: ${of}`}
-            to={address("/objects", { at: String(before) })}
-          >
-            {t("Before")}
-          </Link>
-        )}
-        {undoable.has(entry.command_id) && (
-          <Undo of={of} request={undoRequest(entry.offset)} about={<Command entry={entry} />} />
-        )}
-      </>
-    );
+}
+
+function Chips() {
+  const { during, span, spans, filter, change, setSpan } = useHistoryAddress();
+  const { names } = useFilterWords(filter);
+  const setAbout = (id: string | undefined) => {
+    if (!id) change({ subject: undefined, object: undefined });
+    else change(id.startsWith(OBJECT) ? { object: id.slice(OBJECT.length) } : { subject: id });
   };
   return (
-    <div className="audit">
-      <div className="audit-tools">
-        {filter.object && mayReadAll && (
-          <label className="tick">
-            <input
-              type="checkbox"
-              checked={isInheritedWanted}
-              onChange={(event) => setInheritedWanted(event.target.checked)}
-            />
-            {t("With the changes on its folders, groups and roles that reached it")}
-          </label>
-        )}
-        {!mayReadAll && <p className="hint">{t("You may not see the changes on its folders, groups and roles.")}</p>}
-        {!keep && <ExportButton read={() => auditExport(selected)} />}
-      </div>
-      <PagedTable
-        label={t("Changes")}
-        query={query}
-        keep={keep}
-        rowKey={(entry) => entry.offset}
-        empty={t("No change matches. The whole history was searched.")}
-        columns={[
-          {
-            head: t("When"),
-            cell: (entry) => (
-              <>
-                {exactTime(entry.recorded_at)}
-                <small className="key">
-                  {entry.offset} {entry.type}
-                </small>
-              </>
-            ),
-          },
-          {
-            head: t("What"),
-            cell: (entry) => (
-              <>
-                <Sentence entry={entry} describe={describe} />
-                <small>
-                  <Values entry={entry} />
-                </small>
-              </>
-            ),
-          },
-          { head: t("Reason"), cell: (entry) => entry.reason },
-          { head: t("By"), cell: (entry) => <Author entry={entry} /> },
-          mayReadAll && { head: t("Actions"), actions: true, cell: actions },
-        ]}
+    <div className="history-chips">
+      <SelectChip label={t("Period")} name={span?.name} value={span && during} options={spans} onChange={setSpan} />
+      <PickerChip
+        label={t("Made by")}
+        name={names.actor}
+        useChoices={useUsers}
+        onChange={(actor) => change({ actor })}
+      />
+      <PickerChip label={t("About")} name={names.about} useChoices={useSubjectsAndObjects} onChange={setAbout} />
+      <SelectChip
+        label={t("Kind")}
+        name={names.kind}
+        value={filter.type}
+        options={KINDS}
+        onChange={(type) => change({ type })}
       />
     </div>
   );
 }
 
+function countText(count: number, hasMore: boolean): string {
+  if (hasMore && count === 0) return t("Changes");
+  if (hasMore) return t("At least {count} change|At least {count} changes", { count });
+  return count === 0 ? t("No changes") : t("{count} change|{count} changes", { count });
+}
+
 export function Audit() {
-  const [{ actor, subject, object, type, from, to, q }, setAddress] = useAddress();
+  const { during, span, filter, change, setSpan } = useHistoryAddress();
+  const { query, selected, inheritance } = useCommands({ ...filter, q: useSettled(filter.q, 120) });
+  const { phrases } = useFilterWords(selected);
+  const count = query.isPlaceholderData ? undefined : current(query)?.pages.flatMap((page) => page.items).length;
+  const changes = count === undefined ? t("Changes") : countText(count, query.hasNextPage);
   return (
     <>
-      <HistoryHeading title={t("History")} />
-      <div className="filters" role="search">
-        <UserFilter label={t("Made by")} value={actor} onChange={(actor) => setAddress({ actor })} />
-        <SubjectFilter
-          label={t("About a person or group")}
-          value={subject}
-          onChange={(subject) => setAddress({ subject })}
-        />
-        <PastObjectFilter value={object} onChange={(object) => setAddress({ object })} />
-        <label>
-          <span className="label">{t("Kind")}</span>
-          <select className="in" value={type ?? ""} onChange={(event) => setAddress({ type: event.target.value })}>
-            {Object.entries({ [type ?? ""]: type, ...AREAS }).map(([area, name]) => (
-              <option key={area} value={area}>
-                {name}
-              </option>
-            ))}
-          </select>
-        </label>
-        <TimeFilter label={t("Since")} value={from} onChange={(from) => setAddress({ from })} />
-        <TimeFilter label={t("Until")} value={to} onChange={(to) => setAddress({ to })} />
-        <SearchBox label={t("Find in names and reasons")} value={q} onChange={(q) => setAddress({ q })} />
+      <HistoryHeading title={[changes, ...phrases, span?.phrase].filter(Boolean).join(" ")} />
+      <div className="history-filters" role="search">
+        <HistorySearch value={filter.q} onChange={change} />
+        <Chips />
+        <ExportButton read={() => auditExport(selected, phrases)} />
       </div>
-      <AuditList filter={{ actor, subject, object, type, from, to, q: useSettled(q, 120) }} />
+      {during === OWN_SPAN && (
+        <div className="filters">
+          <TimeFilter label={t("Since")} value={filter.from} onChange={(from) => change({ from })} />
+          <TimeFilter label={t("Until")} value={filter.to} onChange={(to) => change({ to })} />
+        </div>
+      )}
+      {inheritance && <div className="audit-tools">{inheritance}</div>}
+      <Days query={query} filter={selected}>
+        {span && (
+          <button className="text-button" onClick={() => setSpan()}>
+            {t("Search the whole history")}
+          </button>
+        )}
+      </Days>
     </>
   );
 }

@@ -11,7 +11,7 @@ import { Facts, Option, Section } from "../../components/layout";
 import { Failure, Loaded } from "../../components/states";
 import { fullTime } from "../../i18n/format";
 import { rich, t } from "../../i18n/texts";
-import { HistoryHeading } from "./Audit";
+import { HistoryHeading } from "./HistoryHeading";
 import { Prove } from "./Prove";
 
 export function Proofs() {

@@ -17,10 +17,14 @@ async function readEvent(offset: number): Promise<string> {
   return (await line.text()).trimEnd();
 }
 
-function Saved({ file }: { file: string }) {
+function Saved({ file, offset }: { file: string; offset: number }) {
   return (
     <Dialog title={t("The proof is saved")}>
-      <p className="intro">{t("The file has the event and its proof. This command checks both without a server.")}</p>
+      <p className="intro">
+        {t("The file has event {offset} and its proof. This command checks both without a server.", {
+          offset: String(offset),
+        })}
+      </p>
       <VerifyCommand label={t("Command that checks the proof")} command={`charter replay check-proof ${file}`} />
       <p className="actions">
         <button className="btn btn--main" autoFocus onClick={closeDialog}>
@@ -31,20 +35,20 @@ function Saved({ file }: { file: string }) {
   );
 }
 
-export function Prove({ offset }: { offset: number }) {
+export function Prove({ offset, isBare }: { offset: number; isBare?: boolean }) {
   const save = useMutation({
     async mutationFn() {
       const file = `event-${offset}.proof`;
       const proof = await read(get("/log/proof", { query: { offset } }));
       download(file, `${await readEvent(offset)}\n${proof}`);
-      dialog.set(<Saved file={file} />);
+      dialog.set(<Saved offset={offset} file={file} />);
     },
     retry: untilSigned,
   });
   return (
     <>
       <button
-        className="btn btn--bare"
+        className={isBare ? "btn btn--bare" : "btn"}
         aria-label={`${t("Prove")}: ${t("event {offset}", { offset: String(offset) })}`}
         aria-busy={save.isPending}
         onClick={() => save.isPending || save.mutate()}

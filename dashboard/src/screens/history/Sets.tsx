@@ -8,6 +8,7 @@ import type { AuditEntry } from "../../api/types";
 import { ChangeDialog, DialogButton } from "../../changes/Change";
 import { Undo, undoRequest } from "../../changes/NoticeBar";
 import { Command } from "../../components/auditEntries";
+import type { AuditCommand } from "../../components/commands";
 import { usePermissions } from "../../components/catalog";
 import { State } from "../../components/decisions";
 import { FileField } from "../../components/form";
@@ -19,7 +20,8 @@ import { exactTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
-import { AuditList, HistoryHeading } from "./Audit";
+import { AuditList } from "./AuditList";
+import { HistoryHeading } from "./HistoryHeading";
 import { applyRequest, checkPlan, type Step } from "./planCheck";
 import { APPLIES, type Plan, readPlan } from "./plans";
 
@@ -130,7 +132,9 @@ function ApplyPlan() {
 function OneSet({ events }: { events: AuditEntry[] }) {
   const objects = new Set(events.map((entry) => entry.object?.id));
   const last = events[0]?.offset ?? 0;
-  const isDrift = (entry: AuditEntry) => entry.offset > last && DRIFT.test(entry.type) && objects.has(entry.object?.id);
+  const isDrift = (entry: AuditEntry) => DRIFT.test(entry.type) && objects.has(entry.object?.id);
+  // A long command comes with only its first events, so it is listed to be safe.
+  const mayDrift = (it: AuditCommand) => it.first > last && (it.more_matched || it.matched.some(isDrift));
   // The last event of an apply stands for it, as on the command line.
   const applies = events.filter((entry, index) => entry.command_id !== events[index - 1]?.command_id);
   const undoable = new Set(events.filter((entry) => entry.undoable).map((entry) => entry.command_id));
@@ -138,7 +142,7 @@ function OneSet({ events }: { events: AuditEntry[] }) {
     <>
       <Section title={t("Changed since the last apply")}>
         <p className="small">{t("“charter acl drift” says which of these changes contradict the files.")}</p>
-        <AuditList filter={{ from: String(last) }} keep={isDrift} />
+        <AuditList filter={{ from: String(last) }} keep={mayDrift} />
       </Section>
       <Section title={t("Applies")}>
         <Table

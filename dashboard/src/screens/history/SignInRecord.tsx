@@ -4,7 +4,7 @@ import { SelectFilter, UserFilter } from "../../components/filters";
 import { t } from "../../i18n/texts";
 import { useAddress } from "../../shell/address";
 import { OUTCOMES, SignIns } from "../people/SignIns";
-import { HistoryHeading } from "./Audit";
+import { HistoryHeading } from "./HistoryHeading";
 
 const isOutcome = (text = ""): text is keyof typeof OUTCOMES => Object.hasOwn(OUTCOMES, text);
 

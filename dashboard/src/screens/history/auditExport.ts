@@ -5,6 +5,8 @@ import type { AuditEntry } from "../../api/types";
 import { authorOf, resourceName } from "../../components/auditEntries";
 import { type Cell, type Export, readPages } from "../../components/files";
 import { userName } from "../../components/names";
+import { t } from "../../i18n/texts";
+import { periodText } from "./span";
 
 export interface AuditFilter extends Partial<
   Record<"actor" | "subject" | "object" | "type" | "from" | "to" | "q", string>
@@ -42,11 +44,24 @@ const COLUMNS: Record<string, (entry: AuditEntry) => Cell> = {
   through: (entry) => entry.actor.through,
 };
 
-export async function auditExport(filter: AuditFilter): Promise<Export> {
+/** `phrases` say the filters with names, such as "by Ada". */
+export async function auditExport(filter: AuditFilter, phrases: string[]): Promise<Export> {
   const request = (cursor?: string) => get("/audit", { query: { ...filter, cursor, limit: 500 } });
   const { pages, ...stamp } = await readPages(request, { isStable: true });
   // The tables may be ahead of the version that the first page names.
   const entries = pages.flatMap((page) => page.items).filter((entry) => entry.offset <= stamp.version);
   const rows = entries.map((entry) => Object.values(COLUMNS).map((cell) => cell(entry)));
-  return { ...stamp, name: "history", filter: { ...filter }, head: Object.keys(COLUMNS), rows };
+  return {
+    ...stamp,
+    name: "history",
+    question: t("What is recorded? {changes}.", { changes: [t("All changes"), ...phrases].join(" ") }),
+    period: periodText(filter.from, filter.to ?? new Date(stamp.time).toISOString()),
+    omissions: [
+      t("Sign-ins and decisions."),
+      ...(filter.object && !filter.inherited ? [t("Changes on the object's folders, groups and roles.")] : []),
+    ],
+    filter: { ...filter },
+    head: Object.keys(COLUMNS),
+    rows,
+  };
 }

@@ -2,7 +2,7 @@
 
 import { useRead } from "../../api/queries";
 import { get } from "../../api/requests";
-import { Sentence } from "../../components/auditEntries";
+import { CommandSentence, reasonOf } from "../../components/commands";
 import { usePermissions } from "../../components/catalog";
 import { ChangeEnd } from "../../components/ChangeEnd";
 import { DenyMark, isDeny } from "../../components/grantWords";
@@ -81,17 +81,17 @@ export function Recent() {
         </Link>
       }
     >
-      <Loaded query={useRead(get("/audit", { query: { limit: 6 } }))}>
+      <Loaded query={useRead(get("/audit/commands", { query: { limit: 6 } }))}>
         {({ items }) => (
           <ol className="log">
-            {items.map((entry) => (
-              <li key={entry.offset}>
-                <time dateTime={entry.recorded_at}>
-                  {(Date.parse(entry.recorded_at) >= today ? clockTime : weekday)(entry.recorded_at)}
+            {items.map((command) => (
+              <li key={command.first}>
+                <time dateTime={command.main.recorded_at}>
+                  {(Date.parse(command.main.recorded_at) >= today ? clockTime : weekday)(command.main.recorded_at)}
                 </time>
                 <p>
-                  <Sentence entry={entry} describe={describe} />
-                  {entry.reason && <small>{entry.reason}</small>}
+                  <CommandSentence command={command} describe={describe} />
+                  <small>{reasonOf(command)}</small>
                 </p>
               </li>
             ))}

@@ -14,7 +14,6 @@ import { usePolled } from "./frame";
 import { JobsPanel } from "./JobsPanel";
 import { ListPanel } from "./ListPanel";
 import { LogPanel } from "./LogPanel";
-import "./styles";
 import { StateName, stateNamed, Value } from "./values";
 
 const READ_EVERY_MILLISECONDS = 3_000;

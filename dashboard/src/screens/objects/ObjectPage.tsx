@@ -12,7 +12,7 @@ import { useCaller } from "../../shell/caller";
 import { AskForAccess } from "../access-requests/AskDialog";
 import { APP_TYPE, appPage } from "../apps/app";
 import { DecisionList } from "../decisions/Decisions";
-import { AuditList } from "../history/Audit";
+import { AuditList } from "../history/AuditList";
 import { GroupsAndRoles } from "../homes/GroupsAndRoles";
 import { useModuleTabs } from "../modules/ObjectTabs";
 import { NewObject } from "./Browser";
