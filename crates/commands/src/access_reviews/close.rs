@@ -10,7 +10,7 @@ use crate::{
 };
 use charter_events::{
     AccessReviewCeilingsListed, AccessReviewClosed, AccessReviewId, AccessReviewSettled, CeilingSet, Effect,
-    Event, Reach, ReviewItem, Subject, UnansweredItem, UserId,
+    Event, GroupId, PermissionKey, Reach, ReviewItem, Subject, UnansweredItem, UserId,
 };
 use charter_policy::{
     AccessReview, Caller, Completeness, DiffChange, DiffFilter, GrantView, Policy, RemainingAccess,
@@ -215,7 +215,12 @@ fn lifts_deny(before: &Policy, event: &Event, ctx: &Context<'_>) -> bool {
         Event::GroupMemberRemoved(e) if before.ceilings_binding(e.group).next().is_some() => true,
         Event::GroupMemberRemoved(e) => {
             let of_group = || before.grants_of(Subject::Group(e.group)).filter(denies);
-            let guards_later = || of_group().any(|deny| may_guard_later_contents(before, &deny, e.user));
+            let guards_later = || {
+                of_group().any(|deny| {
+                    may_guard_later_contents(before, &deny, e.user)
+                        || may_guard_after_ceiling(before, &deny, e.user)
+                })
+            };
             work::within(STEPS_OF_COMPARISON_MAX, guards_later).unwrap_or(true)
                 || (of_group().next().is_some() && may_gain(before, event, e.user, ctx))
         }
@@ -255,4 +260,28 @@ fn may_guard_later_contents(policy: &Policy, deny: &GrantView<'_>, user: UserId)
     let meeting =
         || policy.subjects_of(user).flat_map(|subject| policy.grants_of(subject)).filter(meets_deny);
     meeting().any(|grant| grant.reach != Reach::ALL) && meeting().any(|grant| grant.effect == Effect::Allow)
+}
+
+/// While a ceiling caps a user, a deny of their group decides nothing. It stops their allow again when the cap ends.
+fn may_guard_after_ceiling(policy: &Policy, deny: &GrantView<'_>, user: UserId) -> bool {
+    if !policy.has_ceilings() {
+        return false;
+    }
+    let grants =
+        policy.subjects_of(user).filter(|it| *it != deny.subject).flat_map(|it| policy.grants_of(it));
+    let allows = grants.filter(|it| it.effect == Effect::Allow && policy.is_within(deny.scope, it.scope));
+    let allowed: Vec<_> = allows.flat_map(|it| policy.grant_content(it.id)).collect();
+    let mut stopped = policy.grant_content(deny.id);
+    stopped.retain(|key| allowed.iter().any(|item| item.covers(key)));
+
+    // Leave out the deny's own group, because the user is about to lose its exceptions.
+    let stays_in = |group: &GroupId| Subject::Group(*group) != deny.subject && policy.is_member(*group, user);
+    let is_stopped = |key: &PermissionKey| stopped.iter().any(|item| item.matches(key));
+    let caps = |ceiling: CeilingSet| {
+        (policy.is_within(deny.scope, ceiling.scope) || policy.is_within(ceiling.scope, deny.scope))
+            && ceiling.permissions.is_none_or(|keys| keys.iter().any(is_stopped))
+            && ceiling.binds.is_none_or(|groups| groups.iter().any(stays_in))
+            && !ceiling.excepts.iter().any(stays_in)
+    };
+    !stopped.is_empty() && policy.ceilings().any(caps)
 }

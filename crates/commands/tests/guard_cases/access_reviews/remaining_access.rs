@@ -42,6 +42,19 @@ fn deny_that_decides_nothing_keeps_no_membership() {
 }
 
 #[test]
+fn deny_that_decides_again_after_a_ceiling_keeps_its_membership() {
+    for excepted in ["leads", "ops"] {
+        let mut w = world();
+        given(&mut w, issue("c", &[START], Scope::Global));
+        given(&mut w, to_ops(deny("c", &[START], on_server("o"))));
+        w.ok("root", crate::ceilings::only(ids::group(excepted), on_folder("f")));
+        let review = start(&mut w, of(on_folder("f")));
+        review.settle_at(&mut w, SOON);
+        assert_eq!(review.outcome(&w, member("c")), "lifts_deny", "{excepted}");
+    }
+}
+
+#[test]
 fn access_that_remains_through_an_exception_of_a_ceiling_is_not_called_gone() {
     let mut w = world();
     w.given(|h| h.group("guests", ["d"]));
