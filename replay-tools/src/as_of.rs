@@ -6,7 +6,7 @@ use charter_events::{Head, Offset, Timestamp};
 use charter_policy::Policy;
 use charter_store::{
     AsOf, Fault, FaultKind, LogStore, Pages,
-    as_of::{ResolvedVersion, clock_corrections, resolve_version},
+    as_of::{ResolvedVersion, clock_corrections, require_known, resolve_version},
     chain::Verifier,
 };
 
@@ -36,6 +36,7 @@ pub async fn as_of(
         _ => Vec::new(),
     };
     let version = resolve_version(log, &end, &corrections, requested, now).await?;
+    require_known(log, &version).await?;
     let policy = fold_to(log, &version.head, progress).await?;
     Ok(HistoricalPolicy { version, policy })
 }

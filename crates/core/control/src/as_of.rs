@@ -65,6 +65,7 @@ impl ControlPlane {
         let state = if head.offset == published.head.offset {
             published
         } else {
+            as_of::require_known(log, &ResolvedVersion { head, now }).await?;
             replays::state(&inner.historical_policies, client, head).await?
         };
         Ok(HistoricalPolicy { policy: Arc::clone(&state.policy), now, head })

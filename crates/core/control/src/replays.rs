@@ -213,6 +213,9 @@ pub enum AsOfError {
     /// No command was complete at the requested version or time (422).
     #[error("`{requested}` is before the installation was created")]
     BeforeFirstEvent { requested: AsOf },
+    /// The events of the requested time were lost in a restore (422).
+    #[error(transparent)]
+    Lost(as_of::LostTime),
     /// Too many requests for historical policies are waiting (503). Try again later.
     #[error("too many historical states are being read: try again later")]
     Busy,
@@ -237,6 +240,7 @@ impl AsOfError {
         match self {
             Self::BeyondHead { .. } => codes::BEYOND_HEAD,
             Self::BeforeFirstEvent { .. } => codes::BEFORE_FIRST_EVENT,
+            Self::Lost(_) => codes::HISTORY_UNKNOWN,
             Self::Busy => codes::OVERLOADED,
             Self::StillReplaying => codes::STILL_REPLAYING,
             Self::Unavailable(_) => codes::UNAVAILABLE,
@@ -254,6 +258,7 @@ impl From<as_of::ResolveVersionError> for AsOfError {
             as_of::ResolveVersionError::BeforeFirstEvent { requested } => {
                 Self::BeforeFirstEvent { requested }
             }
+            as_of::ResolveVersionError::Lost(time) => Self::Lost(time),
             as_of::ResolveVersionError::Store(error) => Arc::new(LoadError::Store(error)).into(),
         }
     }

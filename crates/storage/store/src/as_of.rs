@@ -7,7 +7,7 @@ use crate::{
     limits::READ_EVENTS_MAX,
     log::LogStore,
 };
-use charter_events::{ClockCorrected, Head, Offset, StoredEvent, Timestamp};
+use charter_events::{ClockCorrected, Event, Head, Offset, StoredEvent, Timestamp};
 use std::{fmt, str::FromStr};
 
 /// The offset or time that a historical question refers to.
@@ -57,6 +57,21 @@ pub struct ResolvedVersion {
     pub now: Timestamp,
 }
 
+/// The requested time lies between the last event of a backup and the restore of that backup.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "access between {from} and {to} is unknown, because a backup was restored and any changes of that time were \
+     lost: the last version before that time is {version}"
+)]
+pub struct LostTime {
+    /// The backup's last event.
+    pub version: Offset,
+    /// The time of that event.
+    pub from: Timestamp,
+    /// The time of the restore.
+    pub to: Timestamp,
+}
+
 /// Why there is no version for a request.
 #[derive(Debug, thiserror::Error)]
 pub enum ResolveVersionError {
@@ -74,6 +89,9 @@ pub enum ResolveVersionError {
         /// The requested offset or time.
         requested: AsOf,
     },
+    /// The log does not cover the requested time.
+    #[error(transparent)]
+    Lost(#[from] LostTime),
     /// The log can't be read.
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -109,6 +127,21 @@ pub async fn resolve_version(
     };
     let head = last_complete_command(log, end, offset).await?.ok_or_else(too_early)?;
     Ok(ResolvedVersion { head, now: time.unwrap_or(head.recorded_at) })
+}
+
+/// Refuses a version whose time the log does not cover. Any answer about that time could be wrong.
+///
+/// # Errors
+/// [`ResolveVersionError::Lost`], and if the log can't be read.
+pub async fn require_known(log: &dyn LogStore, version: &ResolvedVersion) -> Result<(), ResolveVersionError> {
+    let head = version.head;
+    if version.now > head.recorded_at
+        && let Some(next) = log.read(head.offset, 1).await?.first()
+        && matches!(next.decode(), Ok(Event::BackupRestored(_)))
+    {
+        return Err(LostTime { version: head.offset, from: head.recorded_at, to: next.recorded_at }.into());
+    }
+    Ok(())
 }
 
 /// Returns the offsets of all corrections of the clock. It reads the whole log, so it is for callers without a policy.
@@ -186,7 +219,10 @@ pub async fn last_complete_command(
 }
 
 /// Reads the event at an offset that is not beyond the head.
-async fn event_at(log: &dyn LogStore, at: Offset) -> Result<StoredEvent, StoreError> {
+///
+/// # Errors
+/// If the log can't be read, or lacks the event.
+pub async fn event_at(log: &dyn LogStore, at: Offset) -> Result<StoredEvent, StoreError> {
     let before = offset(at.get().saturating_sub(1));
     let page = log.read(before, 1).await?;
     let found = page.into_iter().next().filter(|event| event.offset == at);

@@ -22,7 +22,7 @@ impl From<AsOfError> for Problem {
         let code = error.error_code();
         let detail = error.to_string();
         match error {
-            AsOfError::BeyondHead { .. } | AsOfError::BeforeFirstEvent { .. } => {
+            AsOfError::BeyondHead { .. } | AsOfError::BeforeFirstEvent { .. } | AsOfError::Lost(_) => {
                 Self::new(code, detail).with_field("as_of")
             }
             AsOfError::Busy | AsOfError::StillReplaying => Self::overloaded(code, detail),

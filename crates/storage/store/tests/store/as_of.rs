@@ -63,6 +63,7 @@ async fn resolve(
             Err("beyond")
         }
         Err(ResolveVersionError::BeforeFirstEvent { .. }) => Err("before"),
+        Err(ResolveVersionError::Lost(_)) => Err("lost"),
         Err(ResolveVersionError::Store(_)) => Err("store"),
     }
 }
