@@ -10,6 +10,7 @@
 #![warn(missing_docs)]
 
 mod caller;
+pub mod changes;
 mod containers;
 mod diff;
 mod digest;
@@ -18,6 +19,7 @@ pub mod features;
 mod fold;
 mod list_filter;
 mod lookups;
+pub mod periods;
 mod query_types;
 mod questions;
 mod snapshot;

@@ -112,6 +112,17 @@ impl Policy {
         (result, evaluator.visited)
     }
 
+    /// Returns all users who might be allowed, in order, starting at a user.
+    pub(crate) fn candidates<'p>(
+        &'p self,
+        requested: RequestedPermission<'p>,
+        target: Target,
+        now: Timestamp,
+        from: UserIx,
+    ) -> impl Iterator<Item = UserIx> {
+        Candidates::new(self.candidate_users(&mut Evaluator::new(self, now), requested, target, from))
+    }
+
     /// Returns all users who might be allowed, starting at a user, as ascending streams: the subjects of allow entries
     /// that give the key, and those of administrators' entries. Under a ceiling that binds everyone, its excepted
     /// groups take the place of the allow entries.

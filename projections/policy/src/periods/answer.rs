@@ -1,0 +1,236 @@
+//! Periods as they are answered. They carry the names of their time, because what they name may be deleted later.
+
+use crate::{Caller, ContentView, GrantView, Policy};
+use charter_events::{
+    Actor, Effect, GrantId, GroupId, Namespace, ObjectId, ObjectType, Offset, PermissionKey, RoleId, Scope,
+    Subject, Timestamp, UserId,
+};
+use std::sync::Arc;
+
+/// The most grants that a period or a cause names.
+pub const GRANTS_MAX: usize = 20;
+
+/// The periods of some users, or for a question about one user, of some scopes.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct PeriodPage {
+    /// The periods, by user and scope, and then in the order of the log.
+    pub periods: Vec<Period>,
+    /// Where the next page begins, unless this page is the last.
+    pub next: Option<u32>,
+}
+
+/// A longest time in which a user was allowed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Period {
+    /// The user.
+    pub user: UserId,
+    /// The object; `None` for the global scope.
+    pub object: Option<NamedObject>,
+    /// The permissions that have exactly this period.
+    pub permissions: Vec<PermissionKey>,
+    /// `None` if the user was already allowed in the state at which the tracker began.
+    pub began: Option<Arc<PeriodCause>>,
+    /// `None` if the user is still allowed at the end of the span.
+    pub ended: Option<Arc<PeriodCause>>,
+    /// Why the user was no longer allowed.
+    pub ended_because: Option<EndReason>,
+    /// The first grants that decided during the span.
+    pub through: Vec<Arc<PeriodGrant>>,
+    /// Whether further grants decided.
+    pub through_more: bool,
+    /// For a folder as a whole: whether the user lacked the permission on a part of the folder at some time.
+    pub partial: bool,
+    /// Whether the access existed under a clock that was later corrected.
+    pub clock_corrected: bool,
+}
+
+/// What the evaluator said when a period ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EndReason {
+    /// A deny decided.
+    Deny,
+    /// A ceiling capped the user.
+    Ceiling,
+    /// The account was not active.
+    InactiveSubject,
+    /// No grant decided, or the object or the permission was gone.
+    NotSet,
+}
+
+impl EndReason {
+    /// Returns the name used in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Deny => "deny",
+            Self::Ceiling => "ceiling",
+            Self::InactiveSubject => "inactive_subject",
+            Self::NotSet => "not_set",
+        }
+    }
+}
+
+/// What began or ended a period.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PeriodCause {
+    /// The time. If the clock was later set back to an earlier time, it is that earlier time.
+    pub at: Timestamp,
+    /// The policy version from then on.
+    pub version: Offset,
+    /// `None` if the time of grants came.
+    pub command: Option<CommandCause>,
+    /// The first grants whose time came.
+    pub grants: Vec<Arc<PeriodGrant>>,
+}
+
+/// A command that began or ended a period.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CommandCause {
+    /// The command's first event.
+    pub first_offset: Offset,
+    /// The first event that bears on the period.
+    pub offset: Offset,
+    /// The type of that event.
+    pub type_name: &'static str,
+    /// Who issued the command.
+    pub actor: Actor,
+    /// The application that acted for the user.
+    pub application: Option<Namespace>,
+    /// The reason that was given.
+    pub reason: Option<String>,
+}
+
+/// A group or a role with its names.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Named<Id> {
+    /// The id.
+    pub id: Id,
+    /// The name for look-ups.
+    pub slug: String,
+    /// The display name.
+    pub name: String,
+}
+
+/// An object with its names.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NamedObject {
+    /// The id.
+    pub id: ObjectId,
+    /// The type.
+    pub object_type: ObjectType,
+    /// The external id, or without one the id.
+    pub external_id: String,
+    /// The display name.
+    pub name: String,
+    /// The names of the folders above the object, from the top.
+    pub path: Vec<String>,
+}
+
+impl NamedObject {
+    pub(super) fn of(policy: &Policy, scope: Scope) -> Option<Self> {
+        let view = policy.object(scope.object()?)?;
+        let folders = policy.ancestors(view.id).filter_map(|folder| policy.object(folder));
+        let mut path: Vec<String> = folders.map(|folder| folder.name.to_string()).collect();
+        path.reverse();
+        Some(Self {
+            id: view.id,
+            object_type: view.object_type.clone(),
+            external_id: policy
+                .key_of(&Caller::System, &view)
+                .map_or_else(|| view.id.to_string(), str::to_owned),
+            name: view.name.to_string(),
+            path,
+        })
+    }
+}
+
+/// What a grant is, or how it came about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum GrantKind {
+    /// An ordinary allow.
+    Allow,
+    /// A deny.
+    Deny,
+    /// The grant of an object's owner.
+    Owner,
+    /// The answer to an access request.
+    AccessRequest,
+    /// The grant of an escalation.
+    Escalation,
+    /// The grant of an escalation in an emergency.
+    BreakGlass,
+}
+
+impl GrantKind {
+    /// Returns the name used in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Allow => "allow",
+            Self::Deny => "deny",
+            Self::Owner => "owner",
+            Self::AccessRequest => "access_request",
+            Self::Escalation => "escalation",
+            Self::BreakGlass => "break_glass",
+        }
+    }
+
+    fn of(policy: &Policy, grant: &GrantView<'_>) -> Self {
+        let find_escalation = |_| policy.unfinished_escalations().find(|it| it.grant() == Some(grant.id));
+        match grant.expires_at.and_then(find_escalation) {
+            Some(escalation) if escalation.request.rules.break_glass => Self::BreakGlass,
+            Some(_) => Self::Escalation,
+            None if grant.effect == Effect::Deny => Self::Deny,
+            None if grant.is_owner_grant => Self::Owner,
+            None if policy.access_request_of_grant(grant.id).is_some() => Self::AccessRequest,
+            None => Self::Allow,
+        }
+    }
+}
+
+/// A grant with its names.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PeriodGrant {
+    /// The id.
+    pub id: GrantId,
+    /// What the grant is.
+    pub kind: GrantKind,
+    /// `None` for a grant to a user.
+    pub group: Option<Named<GroupId>>,
+    /// `None` for a grant of single permissions.
+    pub role: Option<Named<RoleId>>,
+    /// `None` for the global scope.
+    pub object: Option<NamedObject>,
+    /// When the grant was due to end.
+    pub expires_at: Option<Timestamp>,
+    /// When the grant was issued.
+    pub issued_at: Timestamp,
+    /// Who issued the grant.
+    pub issued_by: Actor,
+    /// The event that issued the grant, unless a later event removed keys from the grant.
+    pub changed_at: Offset,
+}
+
+impl PeriodGrant {
+    pub(super) fn of(policy: &Policy, id: GrantId) -> Option<Self> {
+        let grant = policy.grant(id)?;
+        let slug = |stored: &str| policy.slug_for(&Caller::System, stored);
+        let group = match grant.subject {
+            Subject::Group(group) => policy.group(group),
+            Subject::User(_) => None,
+        };
+        let role = match grant.content {
+            ContentView::Role(role) => policy.role(role),
+            ContentView::Keys(_) => None,
+        };
+        Some(Self {
+            id,
+            kind: GrantKind::of(policy, &grant),
+            group: group.map(|it| Named { id: it.id, slug: slug(it.reference), name: it.name.to_string() }),
+            role: role.map(|it| Named { id: it.id, slug: slug(it.slug.as_str()), name: it.name.to_string() }),
+            object: NamedObject::of(policy, grant.scope),
+            expires_at: grant.expires_at,
+            issued_at: grant.issued_at,
+            issued_by: grant.issued_by.clone(),
+            changed_at: grant.changed_at,
+        })
+    }
+}
