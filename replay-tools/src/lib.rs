@@ -7,6 +7,7 @@
 pub mod as_of;
 pub mod backup;
 mod checkpoint_check;
+pub mod commands;
 pub mod diff;
 pub mod export;
 mod export_cloudevents;
@@ -16,6 +17,7 @@ pub mod inventory;
 pub mod later_events;
 mod line_format;
 pub mod ndjson;
+pub mod periods;
 pub mod prove;
 pub mod rebuild;
 mod replay;

@@ -9,7 +9,7 @@ use charter_store_conformance::meta;
 use charter_testkit::random::History;
 use uuid::Uuid;
 
-async fn log(history: &History) -> MemoryStore {
+pub(crate) async fn log(history: &History) -> MemoryStore {
     let store = MemoryStore::default();
     let mut append = store.append().await.unwrap();
     let mut writing = Chain::new(append.head());

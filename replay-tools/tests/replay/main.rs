@@ -8,6 +8,8 @@ mod export_import;
 mod kept_backups;
 #[cfg(test)]
 mod later_events;
+#[cfg(test)]
+mod periods;
 mod secrets;
 mod simulation;
 mod tamper;

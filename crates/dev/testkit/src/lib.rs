@@ -18,6 +18,7 @@ pub mod ocsf;
 pub mod random;
 mod run_length;
 pub mod surface;
+pub mod timeline;
 #[cfg(test)]
 mod workload_tests;
 

@@ -27,7 +27,7 @@ pub(super) fn history(seed: u64) -> History {
 }
 
 impl HistoryBuilder {
-    fn share_with_all_people(&mut self) {
+    pub(super) fn share_with_all_people(&mut self) {
         let objects: Vec<_> = self.world.objects.iter().map(|object| object.id).collect();
         if let Some(object) = self.rng.any(&objects) {
             self.issue(Subject::Group(GroupId::ALL_PEOPLE), Scope::Object(object), Effect::Allow);
@@ -35,7 +35,7 @@ impl HistoryBuilder {
     }
 
     /// Turns a person into a service, or back.
-    fn change_kind(&mut self) {
+    pub(super) fn change_kind(&mut self) {
         let users = self.existing_users();
         let Some(user) = self.rng.any(&users) else { return };
         let is_person = self.world.users.iter().any(|known| known.id == user && known.is_person);

@@ -8,7 +8,7 @@ use super::{
 use crate::clock::plus_micros;
 
 /// The time between commands. Because many grants last for hours, some start or expire in every hour.
-const BETWEEN_COMMANDS_MICROS: [i64; 4] = [0, 1, 61_000_000, 900_000_000];
+pub(super) const BETWEEN_COMMANDS_MICROS: [i64; 4] = [0, 1, 61_000_000, 900_000_000];
 /// The maximum numbers of resources, so that the naive model stays fast enough.
 const USERS_MAX: usize = 40;
 const GROUPS_MAX: usize = 8;
@@ -31,7 +31,7 @@ pub(super) fn history(seed: u64, commands: usize) -> History {
 
 impl HistoryBuilder {
     /// Adds a random command. Adds nothing if the selected command is not possible.
-    fn add_command(&mut self) {
+    pub(super) fn add_command(&mut self) {
         let number = self.steps.len();
         let world = &self.world;
         let groups = world.groups.len();

@@ -10,6 +10,7 @@ mod edits;
 mod entities;
 mod initial_history;
 mod long;
+mod over_time;
 mod questions;
 
 pub use questions::{HoldingQuestion, Question};
