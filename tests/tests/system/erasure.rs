@@ -188,6 +188,7 @@ async fn responses_about(admin: &Caller, id: &str) -> Vec<(String, String)> {
         "/api/v1/audit?limit=500".to_owned(),
         format!("/api/v1/audit?subject=user:{id}"),
         format!("/api/v1/history/diff?from=1&to={version}"),
+        format!("/api/v1/history/periods?from=0&user={id}&commands=true"),
         "/metrics".to_owned(),
     ];
     let historical = (1..version).flat_map(|at| {

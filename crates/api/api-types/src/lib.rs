@@ -43,6 +43,7 @@ mod objects;
 mod offboarding;
 mod oidc;
 mod own_access;
+mod periods;
 mod projections;
 mod proofs;
 mod question_details;
@@ -156,6 +157,9 @@ pub use oidc::{
     SignInMethods, SignInProvider,
 };
 pub use own_access::{OwnAccess, OwnGrant};
+pub use periods::{
+    AccessPeriod, AccessPeriods, PeriodCause, PeriodCommand, PeriodGrant, SpanEnd, UnknownSpan,
+};
 pub use projections::{
     BackupResult, Operation, Projection, ProjectionFault, ProjectionGeneration, RebuildRequest, SkipRequest,
 };

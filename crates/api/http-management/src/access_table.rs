@@ -8,7 +8,7 @@ use crate::{
     },
     applications::{demo, integrations, permissions},
     first_application::{connection, draft},
-    history::{audit, audit_commands, diff, home_history, preview, transparency_log, undo},
+    history::{audit, audit_commands, diff, home_history, periods, preview, transparency_log, undo},
     revision::REVISION,
     sign_in::{attempt, oidc, proofs, provider_sign_out, session, setup, terminal, visitors},
     upkeep::{backups, clock, keys, operations, projections},
@@ -25,7 +25,7 @@ use charter_http_core::{
 
 /// What this crate adds to the API.
 pub const FEATURE: Feature = Feature {
-    codes: &[diff::CODES, oidc::CODES, audit::CODES, projections::CODES],
+    codes: &[diff::CODES, periods::CODES, oidc::CODES, audit::CODES, projections::CODES],
     register_metrics: Some(attempt::register),
     ..Feature::with_routes(ROUTES)
 };
@@ -155,6 +155,10 @@ static ROUTES: &[Route] = routes! {
            [diff::FROM, diff::TO, diff::USER, diff::OBJECT, diff::PERMISSION, diff::EVERY_PLACE, diff::ROWS,
             diff::LINES, diff::LINES_FROM, diff::NAMES],
            diff::diff;
+    read   GET    "/api/v1/history/periods", Key(CorePermission::AuditRead),
+           [periods::FROM, periods::TO, periods::USER, periods::PERMISSION, periods::OBJECT, periods::CONTENTS,
+            periods::EVERY_PLACE, periods::COMMANDS, periods::ROWS, CURSOR],
+           periods::periods;
     read   GET    "/api/v1/history/activity", Key(CorePermission::AuditRead), [], map::activity;
 
     read   GET    "/api/v1/invitations", Key(CorePermission::UserRead), [LIMIT, CURSOR], invitations::list;

@@ -17,4 +17,5 @@ mod upkeep;
 mod views;
 
 pub use access_table::FEATURE;
+pub use history::period_views::{periods_response, users_in_periods};
 pub use views::summary_of_change;

@@ -4,7 +4,7 @@ use crate::support::{Api, access_table, parameter_names};
 use serde_json::{Value, json};
 
 /// Filters that name something, each with a misspelt name and the status of the error.
-const MISSPELT: [(&str, &str, &str, u16); 60] = [
+const MISSPELT: &[(&str, &str, &str, u16)] = &[
     ("/access-changes", "permission", "minecraft.server.restrat", 422),
     ("/access-changes", "type", "servr", 404),
     ("/access-changes", "folder", "ue", 404),
@@ -72,6 +72,12 @@ const MISSPELT: [(&str, &str, &str, u16); 60] = [
     ("/history/diff", "object", "server:s11", 404),
     ("/history/diff", "permission", "minecraft.server.restrat", 422),
     ("/history/diff", "every_place", "yes", 400),
+    ("/history/periods", "user", "alicia", 404),
+    ("/history/periods", "object", "server:s11", 404),
+    ("/history/periods", "permission", "minecraft.server.restrat", 422),
+    ("/history/periods", "contents", "yes", 400),
+    ("/history/periods", "every_place", "yes", 400),
+    ("/history/periods", "commands", "yes", 400),
 ];
 
 /// Parameters that name nothing.
@@ -100,10 +106,12 @@ async fn misspelt_name_in_filter_is_an_error() {
     let api = Api::populated().await;
     let review = crate::access_reviews::start(&api, "global").await;
     let from = format!("from={}&", api.head());
-    for (path, parameter, name, status) in MISSPELT {
+    for &(path, parameter, name, status) in MISSPELT {
         let required = match path {
             "/history/diff" => from.as_str(),
             "/access-changes" if parameter != "permission" => "permission=core.user.read&",
+            "/history/periods" if parameter == "user" => "from=0&",
+            "/history/periods" => "from=0&user=ada&",
             _ => "",
         };
         let path = path.replace("{type}/{id}", "server/s1").replace("{id}", &review);

@@ -214,6 +214,8 @@ const OTHER_PARAMETERS: &[&str] = &[
     "permission",
     "expires_before",
     "every_place",
+    "commands",
+    "contents",
     "rows",
     "lines",
     "lines_from",

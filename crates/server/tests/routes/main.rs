@@ -78,6 +78,7 @@ mod old_names;
 mod openapi;
 mod overruled_denies;
 mod pages;
+mod periods;
 mod preview;
 mod preview_visibility;
 mod projections;

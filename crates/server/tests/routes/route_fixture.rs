@@ -245,6 +245,7 @@ impl RouteFixture {
         prepared.query = match path {
             "/history/diff" => format!("?from={}", self.api.head()),
             "/access-changes" => "?permission=core.user.read".to_owned(),
+            "/history/periods" => "?from=0&permission=core.user.read".to_owned(),
             "/log/proof" => "?offset=1".to_owned(),
             _ => String::new(),
         };

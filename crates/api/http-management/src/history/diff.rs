@@ -126,7 +126,7 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffRe
 }
 
 /// Checks the permission and the credential again. A comparison can take long, and either may have been revoked.
-async fn require_still_allowed(request: &AuthenticatedRequest) -> Result<(), Problem> {
+pub(super) async fn require_still_allowed(request: &AuthenticatedRequest) -> Result<(), Problem> {
     let control = &request.app.control;
     let policy = control.policy();
     policy.at(control.now()).require(&request.caller, CorePermission::AuditRead.key(), Scope::Global)?;

@@ -8,6 +8,8 @@ mod command_action;
 pub(crate) mod diff;
 pub(crate) mod home_history;
 mod inherited_history;
+pub(crate) mod period_views;
+pub(crate) mod periods;
 pub(crate) mod preview;
 pub(crate) mod transparency_log;
 pub(crate) mod undo;

@@ -33,6 +33,7 @@ impl Resources {
         match (row.method, path) {
             ("GET", "/access-changes") => prepared.query = "?permission=core.folder.read".to_owned(),
             ("GET", "/history/diff") => prepared.query = "?from=10".to_owned(),
+            ("GET", "/history/periods") => prepared.query = "?from=0&user=ada".to_owned(),
             ("GET", "/users/{id}/belongings") => *prepared = prepared.with_segment("{id}", "ada"),
             ("GET" | "PUT", _) if path.starts_with("/groups/{id}") => {
                 *prepared = prepared.with_segment("{id}", &self.maze.group());
