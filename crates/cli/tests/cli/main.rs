@@ -31,6 +31,7 @@ mod manual_site;
 mod migrate_store;
 mod offline;
 mod open_files;
+mod periods;
 mod quickstart;
 mod reviews;
 mod startup_errors;

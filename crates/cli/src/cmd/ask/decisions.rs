@@ -10,6 +10,7 @@ use crate::{
         lists::note_more,
         names::{parse_permission, without_user_prefix},
         object_names::resolve_optional,
+        period_report::{PeriodArgs, PeriodReport},
         table_layouts::{ALLOWED_USER, CEILING, EFFECTIVE, GRANT, OBJECT_REF},
         values::{counted, is_true},
     },
@@ -44,7 +45,10 @@ pub(crate) struct Check {
 }
 
 #[derive(Debug, clap::Args)]
-#[command(after_help = example(&["charter who minecraft.server.restart server:survival"]))]
+#[command(after_help = example(&[
+    "charter who minecraft.server.restart server:survival",
+    "charter who minecraft.server.restart server:survival --from 2026-03-01 --to 2026-03-31",
+]))]
 pub(crate) struct Who {
     /// Permission, such as minecraft.server.restart
     #[arg(value_parser = parse_permission::<PermissionKey>)]
@@ -58,6 +62,8 @@ pub(crate) struct Who {
     limit: LimitArgs,
     #[command(flatten)]
     as_of: AsOfArgs,
+    #[command(flatten)]
+    period: PeriodArgs,
 }
 
 #[derive(Debug, clap::Args)]
@@ -75,6 +81,14 @@ pub(crate) struct What {
     unset: bool,
     #[command(flatten)]
     as_of: AsOfArgs,
+    #[command(flatten)]
+    period: PeriodArgs,
+    /// With `--from`: only this permission
+    #[arg(long, value_name = "KEY", value_parser = parse_permission::<PermissionKey>, requires = "from")]
+    permission: Option<PermissionKey>,
+    /// With `--from`: print at most this many rows
+    #[arg(long, default_value_t = 1000, value_name = "ROWS", requires = "from")]
+    limit: usize,
 }
 
 /// On which objects a user may do something.
@@ -191,6 +205,15 @@ fn yes_or_no(app: &App, decision: &Decision) -> String {
 }
 
 pub(crate) async fn who(app: &App, args: Who) -> Outcome {
+    if args.period.from.is_some() {
+        if args.eligible || !args.as_of.is_now() {
+            return Err(Failure::usage("`--from` can't be combined with `--as-of` or `--eligible`"));
+        }
+        let Who { permission, object, period, limit, .. } = args;
+        let report =
+            PeriodReport { user: None, permission: Some(permission), object, period, limit: limit.limit };
+        return super::periods::run(app, report).await;
+    }
     let request = WhoCanRequest {
         permission: args.permission,
         object: resolve_optional(&app.client()?, args.object).await?,
@@ -236,6 +259,14 @@ pub(crate) async fn where_(app: &App, args: Where) -> Outcome {
 }
 
 pub(crate) async fn what(app: &App, args: What) -> Outcome {
+    if args.period.from.is_some() {
+        if args.all || args.unset || !args.as_of.is_now() {
+            return Err(Failure::usage("`--from` can't be combined with `--as-of`, `--all` or `--unset`"));
+        }
+        let What { user, permission, object, period, limit, .. } = args;
+        let report = PeriodReport { user: Some(user), permission, object, period, limit };
+        return super::periods::run(app, report).await;
+    }
     // Programs that read another format still get the platform-wide permissions.
     let is_open_question = args.object.is_none() && !args.unset && app.out.format() == Format::Table;
     if args.all || is_open_question {

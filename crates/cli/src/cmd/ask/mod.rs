@@ -2,5 +2,6 @@
 
 pub(crate) mod decisions;
 pub(crate) mod filter;
+mod periods;
 mod review;
 pub(crate) mod why;

@@ -7,6 +7,7 @@ mod changes;
 mod checkpoint_files;
 mod import;
 mod inventory;
+mod periods;
 mod prove;
 mod rebuild;
 mod source;
@@ -41,6 +42,8 @@ pub(crate) enum Verb {
     Verify(verify::Verify),
     /// Query an earlier version from the log, without a server
     AsOf(as_of::Args),
+    /// List who had access during a period, and what began and ended it, without a server
+    Periods(periods::Args),
     /// Show who gained or lost which permission between two versions, without a server
     Diff(changes::DiffArgs),
     /// Show what commands would do, without writing anything. Exit code 3 if one would be refused
@@ -100,6 +103,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Import(args) => import::run_import(app, args).await,
         Verb::Verify(args) => verify::run_verify(app, args).await,
         Verb::AsOf(args) => as_of::run(app, args).await,
+        Verb::Periods(args) => periods::run(app, args).await,
         Verb::Diff(args) => changes::run_diff(app, args).await,
         Verb::Simulate(args) => changes::run_simulate(app, args).await,
         Verb::Inventory(args) => inventory::run(app, args).await,

@@ -12,6 +12,7 @@ pub(crate) mod links;
 pub(crate) mod lists;
 pub(crate) mod names;
 pub(crate) mod object_names;
+pub(crate) mod period_report;
 pub(crate) mod previews;
 pub(crate) mod summary_text;
 pub(crate) mod table_layouts;

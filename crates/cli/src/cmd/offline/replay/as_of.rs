@@ -2,7 +2,7 @@
 
 use super::{
     counted,
-    source::{Log, LogSourceArgs},
+    source::{Log, NamedLogSourceArgs},
     tool_failure,
 };
 use crate::{
@@ -21,14 +21,18 @@ use charter_events::{PermissionKey, Scope, UserId};
 use charter_policy::{Decision, DecisionReason, EffectiveState, Page, Policy, SubjectKind, Verdict};
 use charter_replay_tools::{
     Progress,
-    as_of::{HistoricalPolicy, as_of, fold_to},
+    as_of::{HistoricalPolicy, as_of},
 };
-use charter_server::store::store_failure;
 use charter_store::AsOf;
 use serde_json::{Value, json};
 
 const ALLOWED_USER: TableLayout = TableLayout {
-    columns: &[column("USER", "/user"), column("BECAUSE", "/because"), column("GRANTS", "/grants")],
+    columns: &[
+        column("USER", "/user"),
+        column("USERNAME", "/username").if_set(),
+        column("BECAUSE", "/because"),
+        column("GRANTS", "/grants"),
+    ],
     name: "/user",
     view: as_sent,
 };
@@ -39,8 +43,8 @@ pub(crate) struct Args {
     #[arg(value_parser = parse_version, value_name = "VERSION")]
     at: AsOf,
     #[command(flatten)]
-    source: LogSourceArgs,
-    /// List what this user may do. With `--permission`, check that (exit code 0 yes, 3 no). With `--file`, use their id
+    source: NamedLogSourceArgs,
+    /// List what this user may do. With `--permission`, check that (exit code 0 yes, 3 no). In an export, use their id
     #[arg(long)]
     user: Option<String>,
     /// List who has this permission, such as minecraft.server.restart
@@ -68,6 +72,7 @@ async fn print_answer(app: &App, args: &Args, log: &Log) -> Outcome {
     bar.finish();
     let historical = historical.map_err(|error| tool_failure(&error))?;
     let head = historical.version.head;
+    log.warn_if_ended(app, args.at);
     if args.user.is_none() && args.permission.is_none() {
         print_version(app, &historical)?;
         return Ok(Exit::Done);
@@ -86,7 +91,7 @@ async fn print_answer(app: &App, args: &Args, log: &Log) -> Outcome {
             print_decision(app, &policy.check(user, key, scope, historical.version.now))
         }
         (Some(text), None) => print_permissions(app, &historical, find_user(log, policy, text).await?, scope),
-        (None, Some(key)) => print_allowed_users(app, &historical, key, scope),
+        (None, Some(key)) => print_allowed_users(app, log, &historical, key, scope).await,
         (None, None) => Ok(Exit::Done),
     }
 }
@@ -161,15 +166,14 @@ pub(super) async fn find_user(log: &Log, historical: &Policy, text: &str) -> Out
     if let Ok(id) = text.parse::<UserId>() {
         return historical.user(id).map(|_| id).ok_or_else(none);
     }
-    let Some(secrets) = log.secrets() else {
+    let Some(key) = log.tag_key().await? else {
         return Err(
             Failure::usage("the names of users are encrypted in a file").hint("use the id of the user")
         );
     };
-    let key = secrets.installation_secrets().await.map_err(|error| store_failure(&error))?.tag_key;
     let tag = name_tag(&key, text);
-    let end = log.store().head().await.map_err(|error| store_failure(&error))?;
-    let now = fold_to(log.store(), &end, |_| ()).await.map_err(|error| tool_failure(&error))?;
+    let is_newest = historical.version() == log.head_offset().await?;
+    let now = if is_newest { historical.clone() } else { log.newest_policy().await? };
     let called = |policy: &Policy| {
         let id = policy.user_by_tag(&tag)?;
         let profile = policy.user(id)?.profile?;
@@ -239,17 +243,21 @@ fn print_permissions(app: &App, historical: &HistoricalPolicy, user: UserId, sco
     Ok(Exit::Done)
 }
 
-fn print_allowed_users(
+/// Users appear under the names that they had then, so that the rest of the log need not be replayed.
+async fn print_allowed_users(
     app: &App,
+    log: &Log,
     historical: &HistoricalPolicy,
     key: &PermissionKey,
     scope: Scope,
 ) -> Outcome {
     let found = historical.policy.who_can(key, scope, historical.version.now, Page::ALL);
+    let names =
+        log.names(app, &historical.policy, found.users.iter().map(|holder| holder.user).collect()).await?;
     let row = |holder: &charter_policy::AllowedUser| {
         let why = reason_code(holder.how.because);
         let grants = &holder.how.grants;
-        json!({"user": holder.user, "because": why, "grants": grants})
+        json!({"user": holder.user, "username": names.user(holder.user).username, "because": why, "grants": grants})
     };
     app.out.rows(&ALLOWED_USER, &found.users.iter().map(row).collect::<Vec<_>>())?;
     Ok(Exit::Done)

@@ -1,27 +1,57 @@
-//! A log to read: in a store, or in an exported file, which is first checked and read into memory.
+//! A log to read: in a store, or in an export or a backup, which is first checked and read into memory.
 
 use super::{open_reader, tool_failure};
-use crate::{app::App, exit::Outcome};
-use charter_events::Offset;
-use charter_replay_tools::{Progress, import::load};
+use crate::{
+    app::App,
+    cmd::host::backup::read_keys_file,
+    exit::{Exit, Failure, Outcome, ResultExt, error_chain},
+};
+use charter_api_types::UserRef;
+use charter_control::decrypt_profile;
+use charter_events::{Head, Offset, Timestamp, UserId};
+use charter_policy::Policy;
+use charter_replay_tools::{
+    Progress,
+    as_of::fold_to,
+    backup::{self, BackupError, UserKeys},
+    import,
+};
 use charter_server::store::{Access, OpenStore, StoreArgs, store_failure};
-use charter_store::{LogStore, MemoryStore, SecretStore};
-use std::path::{Path, PathBuf};
+use charter_store::{AsOf, Key32, LogStore, MemoryStore, UserKey};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
+};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct LogSourceArgs {
     #[command(flatten)]
     store: StoreArgs,
-    /// Read an exported log instead of a store; `-` is stdin. It is loaded into memory
+    /// Read an exported log or a backup instead of a store; `-` is stdin. It is loaded into memory
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
 }
 
+#[derive(Debug, clap::Args)]
+pub(crate) struct NamedLogSourceArgs {
+    #[command(flatten)]
+    source: LogSourceArgs,
+    /// With `--file`: the key file beside the backups, which decrypts the names of users
+    #[arg(long, value_name = "FILE", requires = "file")]
+    keys: Option<PathBuf>,
+}
+
 pub(crate) enum Log {
-    /// A log in a store.
     InStore(OpenStore),
-    /// A log that was read from a file.
-    InMemory(MemoryStore),
+    InFile(Box<FileLog>),
+}
+
+pub(crate) struct FileLog {
+    events: MemoryStore,
+    /// When a backup was made, or the time of an export's last event.
+    ends_at: Timestamp,
+    tag_key: Option<Key32>,
+    user_keys: Option<UserKeys>,
 }
 
 impl LogSourceArgs {
@@ -30,43 +60,150 @@ impl LogSourceArgs {
         match &self.file {
             Some(path) => {
                 self.store.refuse_beside_file(path)?;
-                from_file(app, path).await.map(Log::InMemory)
+                from_file(app, path).await.map(Box::new).map(Log::InFile)
             }
             None => Ok(self.store.location()?.open(Access::ReadOnly).await.map(Log::InStore)?),
         }
     }
 }
 
-async fn from_file(app: &App, path: &Path) -> Outcome<MemoryStore> {
+impl NamedLogSourceArgs {
+    /// Opens the log for reading only.
+    pub(crate) async fn open(&self, app: &App) -> Outcome<Log> {
+        let keys = self.keys.as_deref().map(read_keys_file).transpose()?;
+        let mut log = self.source.open(app).await?;
+        let Some(keys) = keys else { return Ok(log) };
+        let log_id = log.head().await?.log_id;
+        if keys.log_id != log_id {
+            let error = BackupError::OtherKeys { keys: keys.log_id, backup: log_id };
+            return Err(Failure::new(Exit::Conflict, error_chain(&error)));
+        }
+        if let Log::InFile(file) = &mut log {
+            file.user_keys = Some(keys);
+        }
+        Ok(log)
+    }
+}
+
+async fn from_file(app: &App, path: &Path) -> Outcome<FileLog> {
+    let mut input = open_reader(path)?;
+    if backup::is_backup(input.as_mut()).context(format_args!("read `{}`", path.display()))? {
+        let loaded =
+            backup::load(input.as_mut(), &mut |_| true).await.map_err(|error| backup_failure(&error))?;
+        let ends_at = loaded.contents.made_at.max(loaded.contents.head.recorded_at);
+        return Ok(FileLog { events: loaded.log, ends_at, tag_key: loaded.tag_key, user_keys: None });
+    }
     let mut bar = None;
-    let read = load(open_reader(path)?.as_mut(), |Progress { at, end }| {
+    let read = import::load(input.as_mut(), |Progress { at, end }| {
         bar.get_or_insert_with(|| app.out.progress("reading", Some(end.get()))).set_position(at.get());
     })
     .await;
     if let Some(bar) = bar {
         bar.finish();
     }
-    read.map_err(|error| tool_failure(&error))
+    let events = read.map_err(|error| tool_failure(&error))?;
+    let ends_at = events.head().await.map_err(|error| store_failure(&error))?.recorded_at;
+    Ok(FileLog { events, ends_at, tag_key: None, user_keys: None })
+}
+
+pub(super) fn backup_failure(error: &BackupError) -> Failure {
+    Failure::error(format!("the backup can't be used: {}", error_chain(error)))
+}
+
+/// The users whose names could be decrypted.
+#[derive(Default)]
+pub(crate) struct Names(BTreeMap<UserId, UserRef>);
+
+impl Names {
+    pub(crate) fn user(&self, id: UserId) -> UserRef {
+        self.0.get(&id).cloned().unwrap_or(UserRef {
+            id,
+            username: None,
+            display_name: None,
+            external_id: None,
+        })
+    }
 }
 
 impl Log {
     pub(crate) fn store(&self) -> &dyn LogStore {
         match self {
             Self::InStore(opened) => opened.store.as_ref(),
-            Self::InMemory(store) => store,
+            Self::InFile(file) => &file.events,
         }
     }
 
-    /// Returns the secrets that are stored beside the log. A file has none.
-    pub(crate) fn secrets(&self) -> Option<&dyn SecretStore> {
+    /// Returns the time after which a file says nothing.
+    pub(crate) fn ends_at(&self) -> Option<Timestamp> {
         match self {
-            Self::InStore(opened) => Some(opened.store.as_ref()),
-            Self::InMemory(_) => None,
+            Self::InStore(_) => None,
+            Self::InFile(file) => Some(file.ends_at),
         }
+    }
+
+    /// Warns if an answer is about a time after the end of a file.
+    pub(crate) fn warn_if_ended(&self, app: &App, asked: AsOf) {
+        if let AsOf::Time(time) = asked
+            && let Some(end) = self.ends_at().filter(|end| *end < time)
+        {
+            app.out.warn(&format!(
+                "Access at {time} is unknown, because the file ends at {end}. This answer assumes no later change."
+            ));
+        }
+    }
+
+    /// Returns the key by which a user is found from their name. An export has none.
+    pub(crate) async fn tag_key(&self) -> Outcome<Option<Key32>> {
+        match self {
+            Self::InStore(opened) => Ok(Some(
+                opened.store.installation_secrets().await.map_err(|error| store_failure(&error))?.tag_key,
+            )),
+            Self::InFile(file) => Ok(file.tag_key.clone()),
+        }
+    }
+
+    /// Decrypts the names that users have in a policy, as far as their keys are at hand.
+    pub(crate) async fn names(&self, app: &App, policy: &Policy, users: BTreeSet<UserId>) -> Outcome<Names> {
+        if matches!(self, Self::InFile(file) if file.user_keys.is_none()) && !users.is_empty() {
+            app.out.note("The names of users are encrypted in the file. `--keys` decrypts them.");
+        }
+        let log_id = self.head().await?.log_id;
+        let mut names = Names::default();
+        for id in users {
+            let sealed = policy.user(id).and_then(|user| user.profile).map(|profile| &profile.sealed);
+            let encrypted = self.user_key(id).await?.zip(sealed);
+            let Some(profile) = encrypted.and_then(|(key, sealed)| decrypt_profile(log_id, id, &key, sealed))
+            else {
+                continue;
+            };
+            let prefix = policy.integration_of_user(id).map(|it| format!("{}:", it.name)).unwrap_or_default();
+            let username = Some(format!("{prefix}{}", profile.username));
+            let display_name = profile.display_name.as_ref().map(ToString::to_string);
+            names.0.insert(id, UserRef { id, username, display_name, external_id: None });
+        }
+        Ok(names)
+    }
+
+    async fn user_key(&self, user: UserId) -> Outcome<Option<UserKey>> {
+        match self {
+            Self::InStore(opened) => {
+                Ok(opened.store.user_key(user).await.map_err(|error| store_failure(&error))?)
+            }
+            Self::InFile(file) => Ok(file.user_keys.as_ref().and_then(|file| file.keys.get(&user)).cloned()),
+        }
+    }
+
+    pub(crate) async fn head(&self) -> Outcome<Head> {
+        Ok(self.store().head().await.map_err(|error| store_failure(&error))?)
     }
 
     pub(crate) async fn head_offset(&self) -> Outcome<Offset> {
-        Ok(self.store().head().await.map_err(|error| store_failure(&error))?.offset)
+        Ok(self.head().await?.offset)
+    }
+
+    /// Replays the whole log.
+    pub(crate) async fn newest_policy(&self) -> Outcome<Policy> {
+        fold_to(self.store(), &self.head().await?, |_| ()).await.map_err(|error| tool_failure(&error))
     }
 
     pub(crate) async fn close(self) {

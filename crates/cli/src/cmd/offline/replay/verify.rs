@@ -1,16 +1,17 @@
 //! `charter replay verify`: checks that a log, in a store or a file, is what was written, and that it contains the
 //! history of checkpoints that were kept elsewhere.
 
-use super::{checkpoint_files::CheckpointFiles, counted, open_reader, tool_failure};
+use super::{checkpoint_files::CheckpointFiles, counted, open_reader, source::backup_failure, tool_failure};
 use crate::{
     app::App,
-    exit::{Exit, Failure, Outcome, error_chain},
+    exit::{Exit, Failure, Outcome, ResultExt, error_chain},
     output::Format,
 };
 use charter_control::{KeyRing, WrappingKeys};
 use charter_events::KeyPurpose;
 use charter_replay_tools::{
     Progress, ToolError, VerifyError,
+    backup::{self, BackupError},
     verify::{VerifiedLog, verify_against},
     verify_file::verify_file,
 };
@@ -26,7 +27,7 @@ use std::path::PathBuf;
 pub(crate) struct Verify {
     #[command(flatten)]
     store: StoreArgs,
-    /// Verify an exported log instead of a store; `-` is stdin
+    /// Verify an exported log or a backup instead of a store; `-` is stdin
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
     /// Checkpoint from `charter audit log checkpoint` that was kept elsewhere. Can be repeated. Only a checkpoint
@@ -54,7 +55,7 @@ pub(super) async fn run_verify(app: &App, args: Verify) -> Outcome {
                 app.out
                     .warn("The signatures of the checkpoints were not checked. Use `--key` to check them.");
             }
-            check_file(app, path, &files.checkpoints)?
+            check_file(app, path, &files.checkpoints).await?
         }
         None => {
             let opened = args.store.location()?.open(Access::ReadOnly).await?;
@@ -81,8 +82,16 @@ pub(super) async fn run_verify(app: &App, args: Verify) -> Outcome {
     Ok(Exit::Done)
 }
 
-fn check_file(app: &App, path: &std::path::Path, checkpoints: &[Checkpoint]) -> Outcome<VerifiedLog> {
+async fn check_file(app: &App, path: &std::path::Path, checkpoints: &[Checkpoint]) -> Outcome<VerifiedLog> {
     let mut input = open_reader(path)?;
+    if backup::is_backup(input.as_mut()).context(format_args!("read `{}`", path.display()))? {
+        let loaded = backup::load(input.as_mut(), &mut |_| true)
+            .await
+            .map_err(|error| print_backup_fault(app, error))?;
+        return verify_against(&loaded.log, checkpoints, |_| ())
+            .await
+            .map_err(|error| print_fault(app, &error));
+    }
     let mut bar = None;
     let verified = verify_file(input.as_mut(), checkpoints, |Progress { at, end }| {
         bar.get_or_insert_with(|| app.out.progress("verifying", Some(end.get()))).set_position(at.get());
@@ -162,6 +171,17 @@ fn print_fault(app: &App, error: &VerifyError) -> Failure {
         return failure;
     }
     verify_failure(error)
+}
+
+/// Prints the fault of a backup for programs, in the same form as the fault of an export.
+fn print_backup_fault(app: &App, error: BackupError) -> Failure {
+    let failure = backup_failure(&error);
+    let fault = match error {
+        BackupError::Line { line, why } => ToolError::Line { line, why },
+        BackupError::Chain { line, fault } => ToolError::Chain { line, fault },
+        _ => return failure,
+    };
+    Failure { message: failure.message, ..print_fault(app, &VerifyError::Tool(fault)) }
 }
 
 /// Describes a fault of the log itself: the first bad offset and line, as far as they are known. Returns `None` if the
