@@ -22,6 +22,7 @@ mod in_process;
 mod logs;
 mod measure;
 mod peers;
+mod periods;
 mod questions;
 mod replay;
 mod report;
@@ -86,6 +87,8 @@ enum Part {
     Search,
     /// Questions and diffs about the past, beside a replay
     Past,
+    /// Periods of access, beside a replay
+    Periods,
     /// Mirroring an application's objects over HTTP; at the first size only
     Mirror,
     /// Replaying the log
@@ -139,6 +142,9 @@ enum Child {
     /// Send the requests of a file, and print their rate and latency
     #[command(hide = true)]
     Load(served::load::Plan),
+    /// Replay a log or read periods from it, and print the time and the memory
+    #[command(hide = true)]
+    Periods(periods::Plan),
     /// Answer checks without deciding anything, and from a snapshot
     #[command(hide = true)]
     Bare { port: u16, snapshot: PathBuf },
@@ -174,6 +180,7 @@ fn main() -> anyhow::Result<()> {
         Some(Child::Bare { port, snapshot }) => served::bare_decisions::serve(*port, snapshot)?,
         Some(Child::BareCommands { port, file }) => served::bare_commands::serve(*port, file)?,
         Some(Child::BarePostgres { port, url }) => served::bare_commands::serve_on_postgres(*port, url)?,
+        Some(Child::Periods(plan)) => println!("{}", serde_json::to_string(&periods::measure(plan)?)?),
         None => bench(&cli)?,
     }
     Ok(())
@@ -216,6 +223,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Pages => served::pages::run(&mut report, world)?,
                 Part::Search => served::search::run(&mut report, world)?,
                 Part::Past => served::past::run(&mut report, world)?,
+                Part::Periods => periods::run(&mut report, world)?,
                 Part::Mirror => served::mirror::run(&mut report, world)?,
                 Part::Replay => replay::run(&mut report, world)?,
                 Part::Tables => tables::run(&mut report, world)?,
