@@ -477,6 +477,8 @@ async fn change_of_group_member_needs_permissions_of_the_group() {
         assert_eq!(reply.status, delete, "{path}: {}", reply.text);
     }
     api.admin("PUT", "/groups/other/members/dave", Value::Null).await.ok(204);
+    // Only a platform-wide allow guards a removal.
+    api.grant("group:other", &["minecraft.server.read"], "global").await;
     let head = api.head();
     let path = format!("/groups/other/members/{dave}");
     api.by(&olga, "DELETE", &path, Value::Null).await.refused(403, "not_held");
