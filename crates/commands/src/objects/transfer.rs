@@ -3,7 +3,10 @@
 //!
 //! Refusals: `forbidden` without `core.object.transfer` on the object; `not_found`; `stale`; `not_held` or
 //! `outlives_holder` unless the caller permanently holds `*` on the object and everything below it; `invalid_state`
-//! unless the new owner is active; `limit_exceeded`.
+//! unless the new owner is active.
+//!
+//! No limit of grants applies, because an object has only one owner's grant. Otherwise a leaver could block their
+//! offboarding by filling the successor's limit on one object.
 
 use super::owner_grant;
 use crate::{
@@ -54,7 +57,6 @@ impl Decide for TransferObject {
             .filter(|grant| grant.effect == Effect::Deny && ctx.is_guard_enabled(Guard::DeniesOnNewOwnerEnd));
         let ended: Vec<GrantView<'_>> =
             object.owner_grant.and_then(|id| policy.grant(id)).into_iter().chain(denies).collect();
-        self.require_grant_limit(policy, ctx, &ended)?;
         let mut events: Vec<Event> =
             ended.iter().map(|grant| GrantEnded { grant: grant.id, by: by.clone() }.into()).collect();
         events.push(ObjectTransferred { object: object.id, owner: self.owner }.into());
@@ -75,21 +77,5 @@ impl TransferObject {
             // The message omits the account's exact status, because the caller may not be allowed to read users.
             Err(Refusal::for_field(Code::InvalidState, "owner", "the new owner's account is not active"))
         })
-    }
-
-    fn require_grant_limit(
-        &self,
-        policy: &Policy,
-        ctx: &Context<'_>,
-        ended: &[GrantView<'_>],
-    ) -> Result<(), Refusal> {
-        let subject = Subject::User(self.owner);
-        let existing = policy.grants_at_for(Scope::Object(self.object), subject).count();
-        let ending = ended.iter().filter(|grant| grant.subject == subject).count();
-        let maximum = ctx.limits.subject_scope_grants;
-        if existing.saturating_sub(ending) >= maximum {
-            return Err(Refusal::limit("owner", "grants to one subject on one object", maximum));
-        }
-        Ok(())
     }
 }

@@ -6,6 +6,15 @@ use charter_events::{Affects, ChildTypes};
 use charter_testkit::{ids, to_user};
 
 cases! {
+    fn owner_blocks_no_transfer_by_filling_the_successors_limit_of_grants() {
+        let mut w = World::with(server_of_b);
+        w.limits.subject_scope_grants = 1;
+        w.ok("b", issue("c", &["srv.server.read"], on_server("o")));
+        w.refused("b", issue("c", &["srv.server.start"], on_server("o")), Code::LimitExceeded);
+        w.ok("root", transfer("o", "c"));
+        assert!(w.can("c", "srv.server.start", on_server("o")));
+    }
+
     fn transfer_permission_alone_cannot_take_over_an_object() {
         let mut w = World::with(|h| allow_on(server_of_b(h), "a", "o", &["core.object.transfer"]));
         w.accepts("b", transfer("o", "c"));
