@@ -3,6 +3,7 @@
 
 use crate::views::can_see_grant;
 use charter_api_types as dto;
+use charter_commands::homes::may_revoke_as_manager;
 use charter_events::{
     AccessRequestEvent, Area, CorePermission, CredentialEvent, EscalationEvent, EscalationId, Event,
     FeatureEvent, GrantEvent, GrantId, GroupEvent, GroupId, Scope, StoredEvent, TokenId, UserEvent, UserId,
@@ -116,6 +117,7 @@ impl<'s> Reader<'s> {
             Area::User(UserEvent::Invited(_) | UserEvent::Registered(_) | UserEvent::ProfileChanged(_)) => {
                 Visibility::WithoutNames
             }
+            Area::Grant(GrantEvent::Revoked(e)) if self.revokes_as_manager(e.grant) => Visibility::All,
             Area::Grant(GrantEvent::Revoked(e)) => self.grant(e.grant),
             Area::Grant(GrantEvent::Ended(e)) => self.grant(e.grant),
             Area::Grant(GrantEvent::Expired(e)) => self.grant(e.grant),
@@ -177,6 +179,14 @@ impl<'s> Reader<'s> {
         let before = &self.sides.before;
         let may = || before.policy.grant(grant).is_none_or(|view| can_see_grant(before, &view));
         Visibility::all_if(self.reads_log || may())
+    }
+
+    /// A home's manager may revoke a share that they can't read. The event has only the share's id, and without the
+    /// event the preview would say that nothing changes.
+    fn revokes_as_manager(&self, grant: GrantId) -> bool {
+        let before = &self.sides.before;
+        let share = before.policy.grant(grant);
+        share.is_some_and(|it| may_revoke_as_manager(&before.policy, &before.caller, &it, before.now))
     }
 
     /// A request that removes a member names the user. If a group is deleted, only callers who may read groups see its
