@@ -5,7 +5,7 @@ use crate::{
     banner::Banner,
     error::{Result, ResultExt, ServerError, error_chain},
     features::{Features, Listeners},
-    loss::keep_head_file,
+    loss::{Records, keep_head_file},
     lost_events::{self, Cleared},
     options::Setup,
     reporter::Reporter,
@@ -106,7 +106,10 @@ impl Parts {
         }
         let others = opened.store.active_servers(SystemClock.now()).await;
         let others = others.map_err(|error| store_failure(&error))?;
-        let config = control_config(&setup, reporter)?;
+        let mut config = control_config(&setup, reporter)?;
+        // The search for lost events has already reported the records that can't be read.
+        let records = Records::new(location.data_folder());
+        config.lost_times = records.lost_times(opened.store.as_ref(), &mut Vec::new()).await?;
         wrapping::require_unwrapped(opened.store.as_ref(), &config.wrapping_keys).await?;
         let started = ControlPlane::start(opened.store.clone(), config).await;
         let Started { control, setup_code, .. } = started.map_err(|error| not_started(&error))?;

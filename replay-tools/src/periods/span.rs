@@ -7,7 +7,9 @@ use charter_policy::{
 };
 use charter_store::{
     AsOf, LogStore,
-    as_of::{ResolveVersionError, ResolvedVersion, event_at, last_complete_command, resolve_version},
+    as_of::{
+        LostTime, ResolveVersionError, ResolvedVersion, event_at, last_complete_command, resolve_version,
+    },
     chain,
 };
 
@@ -28,8 +30,9 @@ pub struct KnownLog<'a> {
 pub struct UnknownSpan {
     pub from: Timestamp,
     pub to: Timestamp,
-    /// The event that records a restore; `None` if a file ends.
+    /// The event that records a restore, if that caused the gap.
     pub restore: Option<Offset>,
+    pub file_ends: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -41,6 +44,20 @@ pub struct ResolvedSpan {
     /// The head of the log in the last state.
     pub last_head: Head,
     pub unknown: Vec<UnknownSpan>,
+}
+
+impl ResolvedSpan {
+    /// Adds the losses that the log does not record, as far as they overlap the span.
+    #[must_use]
+    pub fn with_lost_times(mut self, lost_times: &[LostTime]) -> Self {
+        for &LostTime { from, to, .. } in lost_times {
+            if from < self.to && self.from < to {
+                self.unknown.push(UnknownSpan { from, to, restore: None, file_ends: false });
+            }
+        }
+        self.unknown.sort_by_key(|gap| gap.from);
+        self
+    }
 }
 
 impl KnownLog<'_> {
@@ -85,7 +102,7 @@ impl KnownLog<'_> {
             return Ok(None);
         }
         if let Some(ends_at) = self.ends_at.filter(|end| last.head == self.head && *end < last.now) {
-            unknown.push(UnknownSpan { from: ends_at, to, restore: None });
+            unknown.push(UnknownSpan { from: ends_at, to, restore: None, file_ends: true });
             last.now = ends_at;
         }
         let states = Span {
@@ -142,7 +159,12 @@ impl KnownLog<'_> {
             let backup = self.head_before(restore).await?;
             if last > (Point { version: backup.offset, at: backup.recorded_at }) {
                 let to = event_at(self.store, restore).await?.recorded_at;
-                lost.push(UnknownSpan { from: backup.recorded_at, to, restore: Some(restore) });
+                lost.push(UnknownSpan {
+                    from: backup.recorded_at,
+                    to,
+                    restore: Some(restore),
+                    file_ends: false,
+                });
             }
         }
         Ok(lost)

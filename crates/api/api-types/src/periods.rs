@@ -44,10 +44,13 @@ pub struct UnknownSpan {
     /// The end of the gap.
     #[schema(value_type = String, format = DateTime)]
     pub to: Timestamp,
-    /// The offset of the event that records the restore of a backup. Absent if the log is a file that ends at `from`.
+    /// The offset of the event that records the restore of a backup, if that caused the gap.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u64>)]
     pub restore: Option<Offset>,
+    /// Whether the log is a file that ends at `from`. A server never sends it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub file_ends: bool,
 }
 
 /// A longest time in which a user was allowed.

@@ -301,6 +301,34 @@ fn time_between_a_backup_and_its_restore_is_unknown() {
 }
 
 #[test]
+fn time_of_an_accepted_loss_is_unknown() {
+    let mut home = backed_up();
+    let restart = || assert_eq!(Server::start(&home.path("data")).stop("-TERM"), 0);
+    restart();
+    std::fs::copy(home.path("data/charter.db"), home.path("older.db")).unwrap();
+    home.run("backup --offline --data data").done();
+    let lost = home.run("replay as-of 0s --data data -o json").done().json()["at"].take();
+    let lost = lost.as_str().unwrap();
+    restart();
+    std::fs::copy(home.path("older.db"), home.path("data/charter.db")).unwrap();
+    let loss = home.run("accept-loss --data data -o json").json();
+    home.run(&format!("accept-loss {}-{} --data data", loss["first"], loss["last"])).done();
+    let server = Server::start(&home.path("data"));
+    home.server = Some(server.url.clone());
+    home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
+
+    for instant in ["check ada core.user.read --as-of", "replay as-of --data data"] {
+        home.run(&format!("{instant} {lost}")).fails(1, "is unknown");
+    }
+    for period in ["what ada", "replay periods --user ada --data data"] {
+        let answer = home.run(&format!("{period} --from {lost} -o json"));
+        let answer = answer.fails(0, "is unknown, because events were lost").json();
+        let end = answer["unknown"][0]["to"].as_str().unwrap();
+        assert_eq!(home.run(&format!("{period} --from {end} -o json")).done().json()["complete"], true);
+    }
+}
+
+#[test]
 fn backup_is_verified_against_a_checkpoint_without_a_restore() {
     let home = backed_up();
     let verified = home.run("replay verify --file backup --checkpoint checkpoint").done();

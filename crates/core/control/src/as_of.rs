@@ -11,7 +11,7 @@ use crate::{
 use charter_engine::ClientKey;
 use charter_events::{Head, Timestamp};
 use charter_policy::Policy;
-use charter_store::as_of::{self, AsOf, ResolvedVersion};
+use charter_store::as_of::{self, AsOf, LostTime, ResolvedVersion};
 use std::sync::Arc;
 
 /// A policy at one version, and the time to evaluate it at.
@@ -34,6 +34,11 @@ impl std::fmt::Debug for HistoricalPolicy {
 }
 
 impl ControlPlane {
+    /// Returns the losses that an operator accepted for this server without a restore.
+    pub fn lost_times(&self) -> &[LostTime] {
+        &self.inner.config.lost_times
+    }
+
     /// Returns the policy as of an offset or a time. This includes what other servers committed and this one has not
     /// published yet. For a large log this may take long. After a timeout the replay continues, so that a later call
     /// succeeds.
@@ -49,6 +54,9 @@ impl ControlPlane {
     /// # Errors
     /// [`AsOfError`].
     pub async fn as_of_for(&self, client: ClientKey, requested: AsOf) -> Result<HistoricalPolicy, AsOfError> {
+        if let Some(lost) = self.lost_times().iter().find(|lost| lost.covers(requested)) {
+            return Err(AsOfError::Lost(*lost));
+        }
         let inner = &self.inner;
         let beyond = |head: &Head| match requested {
             AsOf::Offset(offset) => offset > head.offset,

@@ -10,7 +10,7 @@ error_codes! {
     BEFORE_FIRST_EVENT 422 "before_first_event";
     /// The version is in the future.
     BEYOND_HEAD 422 "beyond_head";
-    /// The events of that time were lost in a restore.
+    /// The events of that time were lost.
     HISTORY_UNKNOWN 422 "history_unknown";
     /// The earlier version is still being computed.
     STILL_REPLAYING 503 "still_replaying";

@@ -6,6 +6,7 @@ use charter_decision_log::DecisionLogConfig;
 use charter_engine::EngineConfig;
 use charter_events::DisplayName;
 use charter_projector::ProjectorConfig;
+use charter_store::as_of::LostTime;
 use std::{sync::Arc, time::Duration};
 
 /// The configuration of a running control plane.
@@ -23,6 +24,8 @@ pub struct Config {
     pub historical_policies_max: usize,
     /// How long a request for a historical policy waits until the events are applied.
     pub historical_wait: Duration,
+    /// The losses that an operator accepted without a restore. The log itself does not record them.
+    pub lost_times: Vec<LostTime>,
     /// How often housekeeping runs: expiries, removal of old idempotency records, writing of last uses.
     pub housekeeping_every: Duration,
     /// How often a checkpoint of the log is signed while it grows.
@@ -45,6 +48,7 @@ impl Default for Config {
             installation_name: None,
             historical_policies_max: 4,
             historical_wait: Duration::from_secs(20),
+            lost_times: Vec::new(),
             housekeeping_every: Duration::from_secs(10),
             checkpoint_every: Duration::from_secs(1),
             backups: None,

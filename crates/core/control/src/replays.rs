@@ -213,7 +213,7 @@ pub enum AsOfError {
     /// No command was complete at the requested version or time (422).
     #[error("`{requested}` is before the installation was created")]
     BeforeFirstEvent { requested: AsOf },
-    /// The events of the requested time were lost in a restore (422).
+    /// The events of the requested time were lost (422).
     #[error(transparent)]
     Lost(as_of::LostTime),
     /// Too many requests for historical policies are waiting (503). Try again later.

@@ -5,11 +5,18 @@ use super::{
     evidence::{Evidence, Source, entries},
     files::unless_missing,
 };
-use crate::error::{Result, ResultExt, ServerError};
+use crate::{
+    error::{Result, ResultExt, ServerError},
+    store::store_failure,
+};
 use charter_control::{Clock, SystemClock};
 use charter_events::{LogId, Offset, Timestamp};
 use charter_replace_file::{Access, replace_file};
-use charter_store::snapshot_files::make_dir;
+use charter_store::{
+    LogStore,
+    as_of::{LostTime, last_complete_command},
+    snapshot_files::make_dir,
+};
 use serde::{Deserialize, Serialize};
 use std::{
     fs::{self, File},
@@ -98,14 +105,37 @@ impl Records {
 
     /// Returns the evidence of all accepted losses.
     pub(super) fn accepted(&self, unread: &mut Vec<String>) -> Vec<Evidence> {
-        let mut evidence = Vec::new();
+        self.agreements(unread).into_iter().flat_map(|agreement| agreement.evidence).collect()
+    }
+
+    /// Returns the times whose events a log has lost without a restore. Each lasts from the last surviving command
+    /// until the loss was accepted, or until another server continued the log.
+    pub async fn lost_times(&self, log: &dyn LogStore, unread: &mut Vec<String>) -> Result<Vec<LostTime>> {
+        let head = log.head().await.map_err(|error| store_failure(&error))?;
+        let mut times = Vec::new();
+        for Agreement { log_id, first, accepted_at, by_restore, .. } in self.agreements(unread) {
+            let surviving = Offset::new(first.get().saturating_sub(1)).unwrap_or_default();
+            if by_restore || log_id != head.log_id || surviving > head.offset {
+                continue;
+            }
+            let before = last_complete_command(log, &head, surviving).await;
+            let Some(before) = before.map_err(|error| store_failure(&error))? else { continue };
+            let next = log.read(before.offset, 1).await.map_err(|error| store_failure(&error))?;
+            let to = next.first().map_or(accepted_at, |event| event.recorded_at.min(accepted_at));
+            times.push(LostTime { version: before.offset, from: before.recorded_at, to });
+        }
+        Ok(times)
+    }
+
+    fn agreements(&self, unread: &mut Vec<String>) -> Vec<Agreement> {
+        let mut agreements = Vec::new();
         for file in entries(&self.folder(), unread).iter().map(|folder| folder.join(AGREEMENT_FILE)) {
             match read_agreement(&file) {
-                Ok(agreement) => evidence.extend(agreement.into_iter().flat_map(|found| found.evidence)),
+                Ok(agreement) => agreements.extend(agreement),
                 Err(error) => unread.push(format!("`{}`: {error}", file.display())),
             }
         }
-        evidence
+        agreements
     }
 
     /// Moves the files that show a loss to where no server replaces them, and records the agreement. Returns that

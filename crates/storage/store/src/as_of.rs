@@ -57,19 +57,26 @@ pub struct ResolvedVersion {
     pub now: Timestamp,
 }
 
-/// The requested time lies between the last event of a backup and the restore of that backup.
+/// A time whose events are lost, because a backup was restored or an operator accepted a loss.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "access between {from} and {to} is unknown, because a backup was restored and any changes of that time were \
-     lost: the last version before that time is {version}"
+    "access between {from} and {to} is unknown, because any changes of that time were lost: the last version \
+     before that time is {version}"
 )]
 pub struct LostTime {
-    /// The backup's last event.
+    /// The last event before the loss.
     pub version: Offset,
     /// The time of that event.
     pub from: Timestamp,
-    /// The time of the restore.
+    /// The time from which the log continues.
     pub to: Timestamp,
+}
+
+impl LostTime {
+    /// Whether a question is about this time. An offset always names a known version.
+    pub fn covers(&self, requested: AsOf) -> bool {
+        matches!(requested, AsOf::Time(time) if self.from < time && time < self.to)
+    }
 }
 
 /// Why there is no version for a request.

@@ -27,8 +27,12 @@ pub fn periods_response(
     name: &dyn Fn(UserId) -> dto::UserRef,
 ) -> dto::AccessPeriods {
     let views = Views { periods, name };
-    let unknown =
-        span.unknown.iter().map(|gap| dto::UnknownSpan { from: gap.from, to: gap.to, restore: gap.restore });
+    let unknown = span.unknown.iter().map(|gap| dto::UnknownSpan {
+        from: gap.from,
+        to: gap.to,
+        restore: gap.restore,
+        file_ends: gap.file_ends,
+    });
     dto::AccessPeriods {
         from: dto::SpanEnd { at: span.from, policy_version: span.states.first.version },
         to: dto::SpanEnd { at: span.to, policy_version: span.states.last.version },

@@ -136,7 +136,11 @@ impl PeriodReport {
             .version(Some(answer.to.policy_version))
             .caveat("Actual use. The report shows what was allowed, and not what was done.");
         for gap in &answer.unknown {
-            let why = if gap.restore.is_some() { "a backup was restored" } else { "the file ends" };
+            let why = match gap.restore {
+                Some(_) => "a backup was restored",
+                None if gap.file_ends => "the file ends",
+                None => "events were lost",
+            };
             heading = heading
                 .omission(format!("Access from {} to {} is unknown, because {why}.", gap.from, gap.to));
         }

@@ -66,6 +66,7 @@ pub(super) async fn run(app: &App, args: Args) -> Outcome {
 }
 
 async fn print_answer(app: &App, args: &Args, log: &Log) -> Outcome {
+    log.require_known(args.at)?;
     let bar = app.out.progress("replaying", None);
     let historical =
         as_of(log.store(), args.at, now(), |Progress { at, .. }| bar.set_position(at.get())).await;

@@ -62,6 +62,7 @@ async fn print_periods(app: &App, log: &Log, from: AsOf, report: &PeriodReport) 
     let known = KnownLog { store: log.store(), head, policy: &policy, now: now(), ends_at: log.ends_at() };
     let span = known.span(from, report.period.to).await.map_err(|error| tool_failure(&error.into()))?;
     let span = span.ok_or_else(|| Failure::usage("`--to` is before `--from`"))?;
+    let span = span.with_lost_times(log.lost_times());
     let reader = PeriodReader::from_first_event(known, &span);
     let question = question(log, &reader, report).await?;
     let limits = PageLimits { first: 0, rows: report.limit, steps_max: u64::MAX };

@@ -16,8 +16,11 @@ use charter_replay_tools::{
     backup::{self, BackupError, UserKeys},
     import,
 };
-use charter_server::store::{Access, OpenStore, StoreArgs, store_failure};
-use charter_store::{AsOf, Key32, LogStore, MemoryStore, UserKey};
+use charter_server::{
+    loss::Records,
+    store::{Access, OpenStore, StoreArgs, store_failure},
+};
+use charter_store::{AsOf, Key32, LogStore, MemoryStore, UserKey, as_of::LostTime};
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
@@ -42,7 +45,7 @@ pub(crate) struct NamedLogSourceArgs {
 }
 
 pub(crate) enum Log {
-    InStore(OpenStore),
+    InStore { opened: OpenStore, lost_times: Vec<LostTime> },
     InFile(Box<FileLog>),
 }
 
@@ -62,7 +65,17 @@ impl LogSourceArgs {
                 self.store.refuse_beside_file(path)?;
                 from_file(app, path).await.map(Box::new).map(Log::InFile)
             }
-            None => Ok(self.store.location()?.open(Access::ReadOnly).await.map(Log::InStore)?),
+            None => {
+                let location = self.store.location()?;
+                let opened = location.open(Access::ReadOnly).await?;
+                let records = Records::new(location.data_folder());
+                let mut unread = Vec::new();
+                let lost_times = records.lost_times(opened.store.as_ref(), &mut unread).await?;
+                for what in unread {
+                    app.out.warn(&format!("A record of lost events can't be read: {what}."));
+                }
+                Ok(Log::InStore { opened, lost_times })
+            }
         }
     }
 }
@@ -128,7 +141,7 @@ impl Names {
 impl Log {
     pub(crate) fn store(&self) -> &dyn LogStore {
         match self {
-            Self::InStore(opened) => opened.store.as_ref(),
+            Self::InStore { opened, .. } => opened.store.as_ref(),
             Self::InFile(file) => &file.events,
         }
     }
@@ -136,9 +149,23 @@ impl Log {
     /// Returns the time after which a file says nothing.
     pub(crate) fn ends_at(&self) -> Option<Timestamp> {
         match self {
-            Self::InStore(_) => None,
+            Self::InStore { .. } => None,
             Self::InFile(file) => Some(file.ends_at),
         }
+    }
+
+    /// Returns the losses that were accepted in the data folder. A file has no record of them.
+    pub(crate) fn lost_times(&self) -> &[LostTime] {
+        match self {
+            Self::InStore { lost_times, .. } => lost_times.as_slice(),
+            Self::InFile(_) => &[],
+        }
+    }
+
+    /// Refuses a question about the time of an accepted loss.
+    pub(crate) fn require_known(&self, asked: AsOf) -> Outcome<()> {
+        let lost = self.lost_times().iter().find(|lost| lost.covers(asked));
+        lost.map_or(Ok(()), |lost| Err(Failure::error(lost.to_string())))
     }
 
     /// Warns if an answer is about a time after the end of a file.
@@ -155,7 +182,7 @@ impl Log {
     /// Returns the key by which a user is found from their name. An export has none.
     pub(crate) async fn tag_key(&self) -> Outcome<Option<Key32>> {
         match self {
-            Self::InStore(opened) => Ok(Some(
+            Self::InStore { opened, .. } => Ok(Some(
                 opened.store.installation_secrets().await.map_err(|error| store_failure(&error))?.tag_key,
             )),
             Self::InFile(file) => Ok(file.tag_key.clone()),
@@ -186,7 +213,7 @@ impl Log {
 
     async fn user_key(&self, user: UserId) -> Outcome<Option<UserKey>> {
         match self {
-            Self::InStore(opened) => {
+            Self::InStore { opened, .. } => {
                 Ok(opened.store.user_key(user).await.map_err(|error| store_failure(&error))?)
             }
             Self::InFile(file) => Ok(file.user_keys.as_ref().and_then(|file| file.keys.get(&user)).cloned()),
@@ -207,7 +234,7 @@ impl Log {
     }
 
     pub(crate) async fn close(self) {
-        if let Self::InStore(opened) = self {
+        if let Self::InStore { opened, .. } = self {
             opened.close().await;
         }
     }
