@@ -84,7 +84,7 @@ test("a report about a span with lost events says that it is incomplete", async 
   await ada.open(`/history/access?object=server:lobby&permission=${STOP}`);
 
   await ada.sees(/^At least \d+ users had/);
-  await expect(ada.main).toContainText(/lost when a backup was restored.*unknown time \(31 hours\)/);
+  await expect(ada.main).toContainText(/which were lost.*unknown time \(31 hours\)/);
   await ada.inspect("periods-unknown");
-  expect((await ada.download("Export")).split("\r\n")[1]).toContain("lost when a backup was restored");
+  expect((await ada.download("Export")).split("\r\n")[1]).toContain("which were lost");
 });

@@ -254,7 +254,7 @@ test.describe("with an identity provider", () => {
     await site.api("POST", "/users/kofi/suspend");
 
     await ada.open("/people/kofi");
-    await expect(ada.main).toContainText("(2 in all) until each is handed over: noor, omar");
+    await expect(ada.main).toContainText("(2 in all) until each is accepted or handed over: noor, omar");
     await ada.inspect("still-kept");
     await ada.follow("omar");
     await expect(ada.main).toContainText("Kofi Kuffour (not trusted)");

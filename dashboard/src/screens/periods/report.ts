@@ -31,7 +31,7 @@ export interface Report {
 }
 
 function unknownText({ from, to }: Schema<"UnknownSpan">): string {
-  return t("Changes from {from} to {to}, which were lost when a backup was restored.", {
+  return t("Changes from {from} to {to}, which were lost.", {
     from: datedTime(from),
     to: datedTime(to),
   });
