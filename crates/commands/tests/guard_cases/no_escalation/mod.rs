@@ -63,6 +63,7 @@ struct Count {
 #[derive(Default)]
 pub(crate) struct Statistics {
     by_command: BTreeMap<&'static str, Count>,
+    failed_worlds: Vec<u64>,
     previewed: usize,
     accepted_in_another_name: usize,
     /// The accepted commands to which an exemption applied.
@@ -83,6 +84,7 @@ impl Statistics {
     }
 
     fn add(&mut self, other: &Self) {
+        self.failed_worlds.extend(&other.failed_worlds);
         self.previewed += other.previewed;
         self.recoveries += other.recoveries;
         self.removals_past_denies += other.removals_past_denies;
@@ -111,9 +113,9 @@ fn random_commands_never_escalate_permissions() {
             .chain(FIRST_WORLD_WITH_HOMES..FIRST_WORLD_WITH_HOMES + worlds / 4);
         let part = |first: u64| seeds.clone().filter(move |seed| seed % threads == first);
         let parts: Vec<_> =
-            (0..threads).map(part).map(|seeds| scope.spawn(move || run_worlds(seeds))).collect();
+            (0..threads).map(part).map(|seeds| scope.spawn(move || run_all_worlds(seeds))).collect();
         for part in parts {
-            all.add(&part.join().unwrap().unwrap_or_else(|violation| panic!("{violation}")));
+            all.add(&part.join().unwrap());
         }
     });
     for (name, Count { sent, accepted }) in &all.by_command {
@@ -131,12 +133,26 @@ fn random_commands_never_escalate_permissions() {
         accepted * 10 >= sent && accepted_in_another_name >= 1_000 && previewed >= 5_000,
         "too few commands to be conclusive"
     );
+    assert!(all.failed_worlds.is_empty(), "violations in the worlds {:?}", all.failed_worlds);
     let count = |name: &str| all.by_command.get(name).copied().unwrap_or_default();
     let rare: Vec<_> = Command::NAMES.iter().filter(|name| count(name).sent < 200).collect();
     assert!(rare.is_empty(), "commands that occurred too rarely: {rare:?}");
     let is_expected = |name: &&&str| !SENT_BY_OPERATOR.contains(name) && **name != SENT_BY_INTEGRATION;
     let seldom = Command::NAMES.iter().filter(is_expected).filter(|name| count(name).accepted < 3);
     assert_eq!(seldom.collect::<Vec<_>>(), Vec::<&&str>::new(), "commands that were hardly ever accepted");
+}
+
+/// Prints each violation and continues, because the full search takes long.
+#[expect(clippy::print_stdout, reason = "the violations are the output of the failing test")]
+fn run_all_worlds(seeds: impl Iterator<Item = u64>) -> Statistics {
+    let mut statistics = Statistics::default();
+    for seed in seeds {
+        if let Err(violation) = WorldRun::new(seed).run(&mut statistics) {
+            println!("{violation}");
+            statistics.failed_worlds.push(seed);
+        }
+    }
+    statistics
 }
 
 /// Runs the worlds of these seeds. Returns the first violation with the events that lead to it.

@@ -20,7 +20,7 @@ pub(crate) use rights::is_privileged_pattern;
 use crate::{fixture::World, undo::LoggedCommand};
 use charter_commands::{Command, offboarding::Belongings};
 use charter_events::Offset;
-use charter_testkit::{Rng, ids, short_or_full};
+use charter_testkit::{Rng, history::parsed, ids, short_or_full};
 use humans::{Actor, Secrets};
 use invariants::Step;
 use rights::Rights;
@@ -29,16 +29,28 @@ use undos::SentCommand;
 
 const COMMANDS_PER_WORLD: usize = 100;
 
+/// `CHARTER_TEST_FIRST_WORLD` resumes a search that was interrupted, or begins with a world that failed.
+#[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
+fn first_world() -> u64 {
+    std::env::var("CHARTER_TEST_FIRST_WORLD").map_or(0, |seed| parsed(&seed))
+}
+
 /// 10,000 commands, and 1,000,000 with `CHARTER_TEST_FULL=1`.
 #[test]
 #[ignore = "takes long: make test SUITE=slow"]
 fn no_human_acts_as_another_against_the_invariants() {
     let mut accepted = BTreeMap::<&str, usize>::new();
     let mut with_limited_token = 0;
-    for seed in 0..short_or_full(100, 10_000) {
+    // The full search takes long, so it continues after a finding.
+    let mut failed_worlds = Vec::new();
+    for seed in first_world()..short_or_full(100, 10_000) {
+        if seed.is_multiple_of(500) {
+            println!("reached world {seed}");
+        }
         let run = search(seed);
         if let Some((harm, story)) = run.findings.first_key_value() {
-            panic!("world {seed}: {harm:?} after\n{story}");
+            println!("world {seed}: {harm:?} after\n{story}");
+            failed_worlds.push(seed);
         }
         for (actor, command) in &run.story {
             with_limited_token += usize::from(actor.secret.is_limited_token());
@@ -46,6 +58,7 @@ fn no_human_acts_as_another_against_the_invariants() {
         }
     }
     println!("accepted: {accepted:#?}, of which {with_limited_token} with a limited token");
+    assert!(failed_worlds.is_empty(), "harm was done in the worlds {failed_worlds:?}");
     assert!(with_limited_token >= 10, "limited tokens were hardly used");
     assert!(accepted.contains_key("user.accept_accounts"), "no account was accepted");
     assert!(
