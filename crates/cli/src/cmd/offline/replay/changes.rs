@@ -120,6 +120,8 @@ pub(super) async fn run_diff(app: &App, args: DiffArgs) -> Outcome {
 async fn compare(app: &App, args: &DiffArgs, log: &Log) -> Outcome<Comparison> {
     let present = now();
     let last = args.to.unwrap_or(AsOf::Time(present));
+    log.require_known(args.from)?;
+    log.require_known(last)?;
     // The user may be named as they are called at the head, or as they were in either version.
     let named = match &args.user {
         Some(text) => Some(find_user_in_versions(log, args.from, last, text).await?),
