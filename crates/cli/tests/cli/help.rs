@@ -15,6 +15,7 @@ const WITHOUT_STATE: &[&str] = &[
     "charter review keep",
     "charter review revoke",
     "charter review verify",
+    "charter user accept",
 ];
 
 /// Returns the examples of a command and of those below it.
