@@ -7,6 +7,7 @@ use std::process::Command;
 const WITHOUT_STATE: &[&str] = &[
     "charter ceiling rm",
     "charter system projections skip",
+    "charter system replay periods",
     "charter system restore",
     "charter deploy",
     "charter audit decisions why",

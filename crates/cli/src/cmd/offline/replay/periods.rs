@@ -23,7 +23,7 @@ use charter_store::AsOf;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&[
-    "charter system replay periods --file log.jsonl --permission docs.doc.read --object doc:plan --from 30d",
+    "charter system replay periods --file log.jsonl --permission core.user.edit --from 30d",
 ]))]
 pub(crate) struct Args {
     #[command(flatten)]
