@@ -14,7 +14,10 @@ use crate::{
     random_commands::{CommandGenerator, keys},
     undo::record_as,
 };
-use charter_commands::{Command, CreateObject, OpenAccessRequest, RenameObject};
+use charter_commands::{
+    ApplyChanges, Command, CreateObject, OpenAccessRequest, RenameObject,
+    changes::{AccessGoal, Goal, GrantGoal, SubjectName},
+};
 use charter_events::{Effect, Event, GroupId, ObjectCreated, Subject, UserId};
 use charter_policy::{Caller, Policy};
 use charter_testkit::model::{Columns, Integration, World};
@@ -168,10 +171,30 @@ fn refusal_without_integration(
         (None, Command::OpenAccessRequest(it)) if asks_for_no_object => {
             OpenAccessRequest { object: None, ..it.clone() }.into()
         }
+        (None, Command::ApplyChanges(it)) => {
+            with_ids_of_groups(&generator.world.policy, caller, it.clone()).into()
+        }
         (None, other) => other.clone(),
     };
     let refusal = generator.world.decide(&Caller::of(*user), command).err()?;
     Some(format!("the user could not do this themselves: {refusal}"))
+}
+
+/// An integration finds its own groups first, so the same name can mean another group in the user's own request.
+fn with_ids_of_groups(policy: &Policy, caller: &Caller, mut changes: ApplyChanges) -> ApplyChanges {
+    for goal in &mut changes.items {
+        let name = match goal {
+            Goal::Grant(GrantGoal { subject: SubjectName::Group(name), .. })
+            | Goal::NoGrant(GrantGoal { subject: SubjectName::Group(name), .. })
+            | Goal::Access(AccessGoal { subject: SubjectName::Group(name), .. }) => name,
+            Goal::Member(membership) | Goal::NoMember(membership) => &mut membership.group,
+            _ => continue,
+        };
+        if let Some(group) = policy.group_by_name(caller, name) {
+            *name = group.to_string();
+        }
+    }
+    changes
 }
 
 fn only_give_up_own_allows(policy: &Policy, user: UserId, events: &[Event]) -> bool {
