@@ -171,7 +171,7 @@ channels:
   access_review.settled:
     address: charter.{log}.access_review.settled
     title: access_review.settled
-    description: "What became of items without an answer when a review ended. The same command has the revocations. Once every item has an outcome, a further such event says that the access behind the ended and revoked items was checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a source, it is not known whether the access remains."
+    description: "What became of items without an answer when a review ended. The same command has the revocations. Once every item has an outcome, a further such event says that the access behind the ended and revoked items was checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a source, it is not known whether the access remains. For a group, `members:<count>` says how many members keep access. A kept item whose role has gained permissions is listed with the cause `role_grew`. The check takes one event for every 200 items. One more event, which is empty, says that it covered the members of groups, and used the roles as they were at the start. Releases up to 0.4.0 did neither."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -1092,6 +1092,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/integration.resource_added.v1'
+  keeper.replaced:
+    address: charter.{log}.keeper.replaced
+    title: keeper.replaced
+    description: "The actor accepted an account that a former administrator had created, and replaced them as its keeper."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/keeper.replaced.v1'
   module.acted:
     address: charter.{log}.module.acted
     title: module.acted
@@ -2209,6 +2221,14 @@ operations:
       $ref: '#/channels/integration.resource_added'
     messages:
       - $ref: '#/channels/integration.resource_added/messages/v1'
+  keeper.replaced:
+    action: send
+    summary: Charter publishes each `keeper.replaced`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/keeper.replaced'
+    messages:
+      - $ref: '#/channels/keeper.replaced/messages/v1'
   module.acted:
     action: send
     summary: Charter publishes each `module.acted`.
@@ -2884,7 +2904,7 @@ components:
     access_review.settled.v1:
       name: access_review.settled.v1
       title: access_review.settled, version 1
-      summary: "What became of items without an answer when a review ended. The same command has the revocations. Once every item has an outcome, a further such event says that the access behind the ended and revoked items was checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a source, it is not known whether the access remains."
+      summary: "What became of items without an answer when a review ended. The same command has the revocations. Once every item has an outcome, a further such event says that the access behind the ended and revoked items was checked. Its `unanswered` are the items whose subject still has some of that access. Their `cause` is `still_has`, followed by spaces and the sources: `grant:<id>`, `eligibility:<id>` or `group:<id>`. Without a source, it is not known whether the access remains. For a group, `members:<count>` says how many members keep access. A kept item whose role has gained permissions is listed with the cause `role_grew`. The check takes one event for every 200 items. One more event, which is empty, says that it covered the members of groups, and used the roles as they were at the start. Releases up to 0.4.0 did neither."
       contentType: application/json
       headers:
         type: object
@@ -5884,6 +5904,45 @@ components:
             charter-hash: "cbcc1d2c3762abfa61286797cf852b2ec8a589839279d4988cd2de65f7694275"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.resource_added","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","resource":{"kind":"user","id":"0195a3c0-7e10-7000-8000-0000000a11ce"}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"cbcc1d2c3762abfa61286797cf852b2ec8a589839279d4988cd2de65f7694275"}
+    keeper.replaced.v1:
+      name: keeper.replaced.v1
+      title: keeper.replaced, version 1
+      summary: "The actor accepted an account that a former administrator had created, and replaced them as its keeper."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.keeper.replaced.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: keeper.replaced
+              schema:
+                const: 1
+              payload:
+                $ref: './keeper.replaced.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.keeper.replaced.v1"
+            charter-hash: "12fc72e7eb17e67d95972fd808d0c9f1178c3c79880e706f239b8d71999a2f59"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"keeper.replaced","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"user":"019b0000-0000-7000-8000-0000000000a1","keeper":"019b0000-0000-7000-8000-0000000000a2"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"12fc72e7eb17e67d95972fd808d0c9f1178c3c79880e706f239b8d71999a2f59"}
     module.acted.v1:
       name: module.acted.v1
       title: module.acted, version 1

@@ -2,8 +2,8 @@
 //! for all routes are in the files whose names begin with `all_`.
 #![expect(clippy::unwrap_used, clippy::panic, clippy::indexing_slicing, reason = "tests")]
 
-mod access_feed;
 mod access_ends;
+mod access_feed;
 mod access_requests;
 mod access_reviews;
 mod agents;
