@@ -176,8 +176,28 @@ fn refusal_without_integration(
         }
         (None, other) => other.clone(),
     };
-    let refusal = generator.world.decide(&Caller::of(*user), command).err()?;
+    let refusal = generator.world.decide(&Caller::of(*user), command.clone()).err()?;
+    #[cfg(feature = "mutants")]
+    if is_refused_only_for_freeing_an_id(generator, *user, command) {
+        return None;
+    }
     Some(format!("the user could not do this themselves: {refusal}"))
+}
+
+/// A capped user may free an external id through an integration, because the integration chooses who gets the id next.
+#[cfg(feature = "mutants")]
+fn is_refused_only_for_freeing_an_id(
+    generator: &mut CommandGenerator,
+    user: UserId,
+    command: Command,
+) -> bool {
+    use crate::fixture::DISABLED_GUARDS;
+    use charter_commands::{Guard, Guards};
+
+    let earlier = DISABLED_GUARDS.replace(Guards::only(Guard::AdministratorToFreeName));
+    let decided = generator.world.decide(&Caller::of(user), command);
+    DISABLED_GUARDS.set(earlier);
+    decided.is_ok()
 }
 
 /// An integration finds its own groups first, so the same name can mean another group in the user's own request.
