@@ -255,7 +255,11 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
     bench_company(cli, &worlds, &mut report)?;
     #[cfg(feature = "peers")]
     in_process::growth(&mut report, &commands);
-    report.write(&path)?;
+    finish_report(&mut report, &path, started)
+}
+
+fn finish_report(report: &mut Report, path: &std::path::Path, started: Instant) -> anyhow::Result<()> {
+    report.write(path)?;
     report.print_new_sections();
     println!("{}", report.goals());
     println!("Measured in {:.0} s, and written to {}.", started.elapsed().as_secs_f64(), path.display());
