@@ -160,7 +160,8 @@ impl DisplayName {
 }
 
 impl ObjectType {
-    /// Whether objects of this type contain others.
+    /// Whether this is the type `folder` itself. To learn whether objects of a type hold others, ask the policy's
+    /// `is_container_type`.
     pub fn is_folder(&self) -> bool {
         self.as_str() == FOLDER
     }

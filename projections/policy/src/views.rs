@@ -1,6 +1,6 @@
 //! Read-only views of a policy's data, borrowed from it.
 
-use crate::{Position, UserStatus};
+use crate::{Position, UserStatus, state::catalog::ContainerTypes};
 use charter_events::{
     Actor, DisplayName, Effect, ExternalId, GrantId, GroupId, Namespace, ObjectId, ObjectType,
     ObjectTypeDefinition, Offset, Pattern, PermissionKey, Reach, RoleId, RoleScope, Scope, SealedProfile,
@@ -101,7 +101,7 @@ pub struct ObjectView<'a> {
     pub owner: Option<UserId>,
     /// Whether the object inherits the grants of the folders above it.
     pub inherits: bool,
-    /// Whether the object is a folder.
+    /// Whether the object holds other objects: see [`crate::Policy::is_container_type`].
     pub is_folder: bool,
     /// When the object was created.
     pub created_at: Timestamp,
@@ -185,6 +185,7 @@ pub struct PermissionView<'a> {
     pub deprecated: bool,
     /// The namespace that registered it.
     pub namespace: &'a str,
+    pub(crate) container_types: &'a ContainerTypes,
 }
 
 /// A registered object type.

@@ -1,6 +1,6 @@
 //! Maps AuthZEN names to Charter: subject types, short action names, and the ids that search results contain.
 
-use charter_events::{AliasDefinition, ObjectTypeDefinition, PermissionKey, UserId, names::ANY_TYPE};
+use charter_events::{AliasDefinition, ObjectTypeDefinition, PermissionKey, UserId};
 use charter_http_core::{config::HttpConfig, request_context::AuthenticatedRequest, views::UserNames};
 use charter_policy::{ObjectTypeView, PermissionView};
 
@@ -37,7 +37,7 @@ pub(crate) fn permission(
 pub(crate) fn is_action_of(object_type: &ObjectTypeView<'_>, key: &PermissionView<'_>) -> bool {
     let definition = object_type.definition;
     let own = [&definition.read, &definition.manage].contains(&key.key);
-    let named = key.object_types.iter().any(|name| *name == definition.name && name.as_str() != ANY_TYPE);
+    let named = key.lists_type(&definition.name);
     own || named || aliases(definition, key.key).next().is_some()
 }
 

@@ -26,6 +26,7 @@ impl Fold<'_> {
             .type_ix(e.object_type.as_str())
             .filter(|ix| catalog.type_facts(*ix).is_some_and(|facts| facts.definition.is_some()));
         let Some(object_type) = registered else { return Err(self.missing("object type", &e.object_type)) };
+        let is_container = self.policy.is_container_type(e.object_type.as_str());
         let type_ix = u16::try_from(object_type.0).map_err(|_| FoldError::Full("object type"))?;
         self.external_id_is_free(object_type, None, e.external_id.as_ref(), e.object)?;
         let objects = &mut self.policy.objects;
@@ -35,7 +36,7 @@ impl Fold<'_> {
         let node = Node {
             parent,
             type_ix,
-            kind: NodeKind::existing(e.object_type.is_folder()),
+            kind: NodeKind::existing(is_container),
             inherits: e.inherits,
             entries: Entries::default(),
         };

@@ -16,7 +16,7 @@ use crate::{
     state::{ancestry::Ancestry, objects::Node},
 };
 use access::Access;
-use charter_events::{ObjectId, Timestamp, names::FOLDER};
+use charter_events::{ObjectId, Timestamp};
 use std::{borrow::Cow, collections::BTreeSet};
 use visibility::Visibility;
 use walk::Domain;
@@ -104,7 +104,12 @@ impl Policy {
             Some(folder) => self.objects.find(folder).filter(is_folder).ok_or(FilterError::NotAFolder)?,
         };
         let includes_root = integration.is_some() && query.within.is_none();
-        Ok(Domain { object_type, is_folder_type: query.object_type == FOLDER, root, includes_root })
+        Ok(Domain {
+            object_type,
+            is_folder_type: self.is_container_type(query.object_type),
+            root,
+            includes_root,
+        })
     }
 
     /// Whether a grant at a scope can matter for a domain. The times of other grants are not the reader's concern.

@@ -4,12 +4,16 @@ use crate::{DiffRow, DiffScope, PermissionView, Policy};
 use charter_events::{ObjectType, PermissionKey, Scope, names::ANY_TYPE};
 
 impl PermissionView<'_> {
-    /// Returns whether the permission can be granted on objects of a type. A folder may hold any type.
+    /// Returns whether the permission can be granted on objects of a type. A container may hold any type.
     pub fn applies_to_type(&self, object_type: &ObjectType) -> bool {
-        let lists = |name: &str| self.object_types.iter().any(|listed| listed.as_str() == name);
-        lists(object_type.as_str())
-            || lists(ANY_TYPE)
-            || (object_type.is_folder() && !self.object_types.is_empty())
+        self.object_types.iter().any(|listed| listed == object_type || listed.as_str() == ANY_TYPE)
+            || (self.container_types.contains(object_type.as_str()) && !self.object_types.is_empty())
+    }
+
+    /// Returns whether the permission lists a type, other than by `any`. `folder` stands for every container type.
+    pub fn lists_type(&self, object_type: &ObjectType) -> bool {
+        let is_container = self.container_types.contains(object_type.as_str());
+        self.object_types.iter().any(|listed| listed == object_type || (is_container && listed.is_folder()))
     }
 }
 

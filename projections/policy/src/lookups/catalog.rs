@@ -43,6 +43,7 @@ impl Policy {
             object_types: &registration.object_types,
             deprecated: registration.deprecated,
             namespace: facts.key.namespace(),
+            container_types: &self.catalog.container_types,
         })
     }
 
@@ -54,6 +55,16 @@ impl Policy {
     /// Returns all registered object types in order of registration.
     pub fn object_types(&self) -> impl Iterator<Item = ObjectTypeView<'_>> {
         self.catalog.types.iter().filter_map(type_view)
+    }
+
+    /// Whether objects of a type hold other objects, as folders do. The name is the type's stored name.
+    pub fn is_container_type(&self, name: &str) -> bool {
+        self.catalog.container_types.contains(name)
+    }
+
+    /// Returns the types whose objects hold other objects, `folder` included, in order of registration.
+    pub fn container_types(&self) -> impl Iterator<Item = ObjectTypeView<'_>> {
+        self.object_types().filter(|known| self.is_container_type(known.definition.name.as_str()))
     }
 
     /// Returns the revision of the build that last registered a namespace's keys, if it had one.

@@ -57,7 +57,7 @@ impl Policy {
     /// Returns the external id of an object as the caller writes it.
     pub fn key_of<'a>(&self, caller: &Caller, object: &ObjectView<'a>) -> Option<&'a str> {
         let stored = object.external_id?.as_str();
-        let integration = self.integration_of_caller(caller).filter(|_| object.is_folder);
+        let integration = self.integration_of_caller(caller).filter(|_| object.object_type.is_folder());
         Some(integration.and_then(|it| it.own_folder_key(stored)).unwrap_or(stored))
     }
 

@@ -167,7 +167,10 @@ fn index_objects(policy: &mut Policy) -> Option<()> {
     let objects = policy.objects.nodes.iter().zip(policy.objects.facts.iter());
     for (ix, (node, facts)) in (0..).map(ObjectIx).zip(objects) {
         let Some(facts) = facts else { continue };
-        policy.catalog.type_facts(node.object_type()).filter(|of| of.name.is_folder() == node.is_folder())?;
+        let object_type = policy.catalog.type_facts(node.object_type())?;
+        if policy.is_container_type(object_type.name.as_str()) != node.is_folder() {
+            return None;
+        }
         if let Some(owner) = facts.owner.to_option() {
             owned.get_mut(owner.as_usize())?.push(ix);
         }

@@ -6,8 +6,10 @@ use crate::containers::{
     index::{ITEMS_MAX, KeyIx, KeySetIx, TypeIx},
     persistent_vec::PersistentVec,
 };
-use charter_events::{DisplayName, Namespace, ObjectType, ObjectTypeDefinition, PermissionKey};
-use imbl::OrdMap;
+use charter_events::{
+    DisplayName, Namespace, ObjectType, ObjectTypeDefinition, PermissionKey, names::FOLDER,
+};
+use imbl::{OrdMap, OrdSet};
 use std::sync::Arc;
 
 /// The registration of a key.
@@ -32,6 +34,20 @@ pub(crate) struct TypeFacts {
     pub(crate) definition: Option<(ObjectTypeDefinition, Namespace)>,
 }
 
+/// The types whose objects hold other objects.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ContainerTypes {
+    /// The container types other than `folder`.
+    pub(crate) registered: OrdSet<ObjectType>,
+}
+
+impl ContainerTypes {
+    /// Whether objects of a type hold other objects. Every such question ends here.
+    pub(crate) fn contains(&self, name: &str) -> bool {
+        name == FOLDER || self.registered.contains(name)
+    }
+}
+
 /// The maximum number of object types ever registered: an object stores its type in 16 bits.
 pub(crate) const TYPES_MAX: usize = 1 << 16;
 
@@ -43,6 +59,7 @@ pub(crate) struct Catalog {
     pub(crate) registered: OrdMap<PermissionKey, KeyIx>,
     pub(crate) types: Arc<Vec<TypeFacts>>,
     type_index: OrdMap<ObjectType, TypeIx>,
+    pub(crate) container_types: ContainerTypes,
     pub(crate) revisions: OrdMap<Namespace, u32>,
     pub(crate) sets: PersistentVec<Arc<[KeyIx]>, 64>,
     set_index: OrdMap<Arc<[KeyIx]>, KeySetIx>,

@@ -29,7 +29,7 @@ pub(super) fn require_respected(
             key.map_or(Ok(()), |key| require_key_free(policy, place, e.object, key))
         }
         ObjectEvent::Renamed(e) => {
-            let before = policy.object(e.object).filter(|object| object.is_folder);
+            let before = policy.object(e.object).filter(|object| object.object_type.is_folder());
             let key =
                 e.external_id.as_ref().filter(|key| before.is_some_and(|it| it.external_id != Some(key)));
             key.map_or(Ok(()), |key| {
@@ -79,7 +79,9 @@ fn require_distinct_keys(policy: &Policy, name: &Namespace, object: ObjectId) ->
             || policy.is_below(other, object)
             || policy.integration(name.as_str()).is_some_and(|it| policy.lies_in(it, other))
     };
-    let folders = with_subtree(policy, object).filter_map(|id| policy.object(id)).filter(|it| it.is_folder);
+    let folders = with_subtree(policy, object)
+        .filter_map(|id| policy.object(id))
+        .filter(|it| it.object_type.is_folder());
     for stored in folders.filter_map(|folder| folder.external_id).map(ExternalId::as_str) {
         let twin = stored.strip_prefix(&prefix).map_or_else(|| format!("{prefix}{stored}"), str::to_owned);
         if policy.object_by_external_id(FOLDER, &twin).is_some_and(will_be_inside) {

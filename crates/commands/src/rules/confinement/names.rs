@@ -21,7 +21,8 @@ pub(super) fn with_stored_names(
             CreateObject { external_id: Some(folder_key(integration, key)?), ..create.clone() }.into()
         }
         Command::RenameObject(rename @ RenameObject { external_id: Some(Some(key)), .. }) => {
-            let Some(folder) = policy.object(rename.object).filter(|object| object.is_folder) else {
+            let Some(folder) = policy.object(rename.object).filter(|object| object.object_type.is_folder())
+            else {
                 return Ok(None);
             };
             let external_id = match policy.key_of(caller, &folder) {

@@ -132,7 +132,8 @@ fn is_used_on(policy: &Policy, permission: &PermissionView<'_>, object_type: &Ob
     let only_creates =
         |it: &ObjectTypeDefinition| it.create == *permission.key && it.manage != *permission.key;
     if definitions.any(only_creates) {
-        return object_type.is_folder();
+        return policy.is_container_type(object_type.as_str());
     }
-    permission.object_types.iter().any(|listed| listed == object_type || listed.as_str() == ANY_TYPE)
+    permission.lists_type(object_type)
+        || permission.object_types.iter().any(|listed| listed.as_str() == ANY_TYPE)
 }

@@ -168,7 +168,10 @@ fn nodes(reader: &Reader<'_>, root: Option<ObjectId>) -> Vec<Node> {
     let policy = &reader.request.policy;
     let is_readable = |id| reader.reads_decisions(Scope::Object(id));
     let mut children: HashMap<Option<ObjectId>, Vec<ObjectId>> = HashMap::new();
-    for folder in policy.objects_of_type("folder", None).filter(|folder| is_readable(folder.id)) {
+    let containers = policy
+        .container_types()
+        .flat_map(|known| policy.objects_of_type(known.definition.name.as_str(), None));
+    for folder in containers.filter(|folder| is_readable(folder.id)) {
         let parent = folder.parent.filter(|parent| is_readable(*parent) && Some(folder.id) != root);
         let is_outside = |root| folder.id != root && !policy.is_below(folder.id, root);
         if parent.is_some() || !root.is_some_and(is_outside) {
