@@ -162,7 +162,7 @@ def run_step(step: Json, driver: Driver, proxy: Proxy) -> Json:
 
 def run_case(case: Json, world: Json, driver: Driver, proxy: Proxy) -> bool:
     proxy.upstream.post("changes", world)
-    names = {"admin_token": proxy.upstream.admin_token}
+    names = {"admin_token": proxy.upstream.admin_token, "catalog": (FOLDER / "catalog.yaml").read_text()}
     if "outside" in case:
         names |= names_in(proxy.upstream.post("objects", case["outside"], as_administrator=True), "outside")
     for number, step in enumerate([{"call": "connect", **case.get("client", {})}, *case["steps"]]):
