@@ -3,9 +3,12 @@ import socket
 from pathlib import Path
 from uuid import uuid4
 
+import django
 import psycopg
 import pytest
 import sqlalchemy as sa
+from django.conf import settings
+from django.db import connections
 
 from charter_sdk import Charter
 from charter_sdk.testing import dev_server
@@ -63,3 +66,28 @@ def engines(postgres_url, tmp_path_factory):
 @pytest.fixture(params=["postgresql", "sqlite"])
 def engine(request, engines):
     return engines[request.param]
+
+
+@pytest.fixture(scope="module")
+def django_databases(engines):
+    url = engines["postgresql"].url
+    postgres = {
+        "NAME": url.database,
+        "USER": url.username,
+        "PASSWORD": url.password,
+        "HOST": url.host,
+        "PORT": url.port,
+    }
+    databases = {
+        "default": {},
+        "postgresql": {"ENGINE": "django.db.backends.postgresql", **postgres},
+        "sqlite": {"ENGINE": "django.db.backends.sqlite3", "NAME": engines["sqlite"].url.database},
+    }
+    if not settings.configured:
+        settings.configure(DATABASES=databases)
+        django.setup()
+    # Django is configured once, whereas each module has its own databases.
+    for name in engines:
+        connections[name].settings_dict["NAME"] = databases[name]["NAME"]
+    yield
+    connections.close_all()

@@ -28,8 +28,16 @@ def connect(call: dict[str, Any]) -> Client:
 
 def describe(filter: Filter, rows: list[dict[str, Any]]) -> dict[str, object]:
     lists = {name: sorted(getattr(filter, name)) for name in ("parents", "allow", "deny")}
-    selected = [filter.selects(row["id"], row["folder"]) for row in rows]
-    return {"all": filter.all, "top": filter.top, "complete": filter.complete, "selected": selected, **lists}
+    selected = [filter.selects_in(**row) if "parent" in row else filter.selects(**row) for row in rows]
+    containers = {name: sorted(keys) for name, keys in filter.container_parents.items()}
+    return {
+        "all": filter.all,
+        "top": filter.top,
+        "complete": filter.complete,
+        "container_parents": containers,
+        "selected": selected,
+        **lists,
+    }
 
 
 def describe_answer(answer: RequestAnswer) -> dict[str, object]:
@@ -82,7 +90,9 @@ async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
     if name == "feed":
         return await follow(client, arguments)
     if "checks" in arguments:
-        arguments["checks"] = [(check["permission"], check["object"]) for check in arguments["checks"]]
+        arguments["checks"] = [
+            (check["permission"], check["object"], check.get("parent")) for check in arguments["checks"]
+        ]
     if "expires_at" in arguments:
         arguments["expires_at"] = datetime.fromisoformat(arguments["expires_at"])
     rows = arguments.pop("rows", [])
@@ -95,6 +105,9 @@ async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
         return describe(result, rows)
     if name == "apply":
         return [row.outcome for row in result]
+    if name == "apply_catalog":
+        changes = [f"{row.change} {row.kind} {row.name}" for row in result.changes]
+        return {"revision": result.revision, "outdated": result.outdated, "changes": changes}
     if name == "grants":
         return [row["id"] for row in result]
     if name in ("users", "members"):

@@ -1,5 +1,7 @@
 import asyncio
 import runpy
+import sqlite3
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -16,9 +18,41 @@ def new_customer(charter, key):
     charter.create_customer(key, "folder:docs", administrator="ann", role="writer")
 
 
-def test_story(capsys):
+def test_story(capsys, monkeypatch):
+    monkeypatch.syspath_prepend(EXAMPLE)
     runpy.run_path(str(EXAMPLE / "story.py"), run_name="__main__")
     assert capsys.readouterr().out == (EXAMPLE / "output.txt").read_text()
+
+
+@pytest.fixture
+def tracker(charter):
+    with closing(sqlite3.connect(":memory:")) as database:
+        yield runpy.run_path(str(EXAMPLE / "tracker.py"))["Tracker"](charter, database)
+
+
+@pytest.mark.parametrize("charter_catalog", [EXAMPLE / "catalog.yaml"])
+def test_with_100_000_tasks_charter_holds_only_the_containers_and_the_shared_tasks(charter, tracker):
+    administrators = ["ann", "zoe"]
+    charter.apply({"user": {"external_id": user}} for user in [*administrators, "gus"])
+    organisations = {user: tracker.add_organisation(user, user) for user in administrators}
+    projects = {tracker.add_project(user, organisations[user]): user for user in administrators[::-1] * 10}
+    version = charter.version
+    tasks = {user: [] for user in administrators}
+    for project, user in projects.items():
+        tasks[user] += tracker.add_tasks(user, project, [f"of {user}"] * 5000)
+    assert charter.version == version
+
+    charter.apply([{"member": {"group": "organisation:1/members", "user": "gus"}}])
+    shared_tasks = tasks["ann"][::5000]
+    for task in shared_tasks:
+        tracker.share_task("ann", task, "user:gus", "writer")
+
+    for name, ids in {"organisation": [1, 2], "project": list(projects), "task": shared_tasks}.items():
+        assert sorted(int(row["external_id"]) for row in charter.objects(name)) == ids
+    assert tracker.tasks("gus") == ["of ann"] * 10
+    for user in administrators:
+        assert tracker.tasks(user) == [f"of {user}"] * 50_000
+        assert [reader for reader in [*administrators, "gus"] if tracker.may_read(reader, tasks[user][1])] == [user]
 
 
 def test_leaver_is_out_even_if_the_heir_is_refused_and_no_repeated_call_brings_them_back(shared):
@@ -48,7 +82,7 @@ def test_interrupted_removal_keeps_the_ceiling_and_is_resumed(shared):
         shared.apply({"object": {"type": "doc", "external_id": key, "parent": f"folder:{folder}"}} for key in keys)
     assert shared.remove_customer("large", dry_run=True) == CustomerContent(1402, 2, 0)
 
-    shared.apply(shared._send(_customers.removal("large")).changes)
+    shared.apply(shared._send(_customers.removal("folder:large")).changes)
     assert shared.can("ann", READ, "folder:large")
     assert not shared.can("bob", READ, "folder:large")
     assert 0 < shared.remove_customer("large").objects < 1402
@@ -69,7 +103,14 @@ def test_asynchronous_client_has_the_same_calls(shared, shared_server):
     asyncio.run(run())
 
 
-def test_membership_that_waits_in_the_outbox_does_not_bring_a_leaver_back():
-    elsewhere = _customers.membership("zenith", "bob")
-    pending = [_customers.membership("acme", "bob"), elsewhere]
-    assert _pending.without(pending, [_customers.leaver("acme", "bob", "ann")]) == [elsewhere]
+def test_customer_whose_key_has_a_colon_is_still_a_folder(shared):
+    new_customer(shared, "tenant:7")
+    assert shared.can("ann", READ, "folder:tenant:7")
+    assert shared.remove_customer("tenant:7") == CustomerContent(1, 1, 0)
+
+
+@pytest.mark.parametrize("home", ["folder:1", "organisation:1"])
+def test_membership_that_waits_in_the_outbox_does_not_bring_a_leaver_back(home):
+    elsewhere = [_customers.membership(other, "bob") for other in ["folder:2", "project:1"]]
+    pending = [_customers.membership(home, "bob"), *elsewhere]
+    assert _pending.without(pending, [_customers.leaver(home, "bob", "ann")]) == elsewhere

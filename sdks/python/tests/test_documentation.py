@@ -14,6 +14,8 @@ from pathlib import Path
 import httpx
 import pytest
 
+from charter_sdk.testing import dev_server
+
 SDK = Path(__file__).parents[1]
 CHECKOUT = SDK.parents[1]
 EXAMPLE = CHECKOUT / "examples/documents"
@@ -58,6 +60,17 @@ def test_readme_works_as_printed(environment, tmp_path):
     printed = run("python", "example.py", cwd=tmp_path, env=environment)
     assert printed.splitlines() == re.findall(r"print\(.*  # (.*)", files["example.py"]) != []
     assert "1 passed" in run("python", "-m", "pytest", cwd=tmp_path, env=environment)
+
+
+def test_guide_to_projects_and_tasks_works_as_printed(environment, tmp_path):
+    guide = files_of(CHECKOUT / "docs/integrate/containers.md")
+    catalog = files_of(CHECKOUT / "docs/concepts/containers.md")["work.yaml"] + guide["work.yaml"]
+    (tmp_path / "work.yaml").write_text(catalog)
+    (tmp_path / "tasks.py").write_text(guide["tasks.py"])
+    with dev_server(tmp_path / "work.yaml") as server:
+        variables = environment | {"CHARTER_URL": server.url, "CHARTER_TOKEN": server.token}
+        printed = run("python", "tasks.py", cwd=tmp_path, env=variables)
+    assert printed.splitlines() == re.findall(r"print\(.*  # (.*)", guide["tasks.py"]) != []
 
 
 def test_manual_builds_the_example_and_its_test_passes(environment, postgres_url, tmp_path):

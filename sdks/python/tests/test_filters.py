@@ -4,21 +4,22 @@ import random
 import sqlite3
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, replace
+from pathlib import Path
 from uuid import UUID
 
-import django
 import pytest
 import sqlalchemy as sa
-from django.conf import settings
 from django.db import connections, models
 from sqlalchemy import orm
 from sqlalchemy.dialects import mysql
 from sqlmodel import Field, SQLModel
 
-from charter_sdk import Filter, sql
+from charter_sdk import Charter, Filter, sql
 from charter_sdk import django as django_adapter
 from charter_sdk import sqlalchemy as sqlalchemy_adapter
+from charter_sdk.testing import dev_server
 
+CATALOG = Path(__file__).parents[2] / "cases/catalog.yaml"
 READ = "docs.doc.read"
 USERS = [f"user{number}" for number in range(8)]
 NOTHING = Filter(False, False, frozenset(), frozenset(), frozenset(), complete=True, policy_version=1)
@@ -39,27 +40,6 @@ class World:
     model: type[models.Model]
     # the folder of each document, or None for the integration's own
     rows: dict
-
-
-@pytest.fixture(scope="module")
-def django_databases(engines):
-    url = engines["postgresql"].url
-    postgres = {
-        "NAME": url.database,
-        "USER": url.username,
-        "PASSWORD": url.password,
-        "HOST": url.host,
-        "PORT": url.port,
-    }
-    databases = {
-        "default": {},
-        "postgresql": {"ENGINE": "django.db.backends.postgresql", **postgres},
-        "sqlite": {"ENGINE": "django.db.backends.sqlite3", "NAME": engines["sqlite"].url.database},
-    }
-    settings.configure(DATABASES=databases)
-    django.setup()
-    yield
-    connections.close_all()
 
 
 def django_model(key_type, table=None):
@@ -98,8 +78,19 @@ def random_items(key_type):
 
 
 @pytest.fixture(scope="module", params=KEY)
-def world(request, shared, engines, django_databases):
-    key_type = request.param
+def key_type(request):
+    return request.param
+
+
+@pytest.fixture(scope="module")
+def shared(key_type):
+    """Each type of key has its own server, because a filter with the keys of another type would fit no table."""
+    with dev_server(CATALOG) as server, Charter(server.url, server.token, timeout=60) as client:
+        yield client
+
+
+@pytest.fixture(scope="module")
+def world(key_type, shared, engines, django_databases):
     rows, items = random_items(key_type)
     shared.apply(items)
     columns = [sa.Column("id", COLUMN[key_type], primary_key=True), sa.Column("folder_id", COLUMN[key_type])]
@@ -180,19 +171,42 @@ def test_more_ids_than_a_driver_takes_as_parameters(select, world):
     assert select(replace(NOTHING, allow=frozenset(keys))) == expected
 
 
-def test_key_that_the_column_cannot_hold_allows_nothing(select, world):
+def test_other_spelling_of_an_exception_hides_its_row(select, world):
     key = next(key for key, folder in world.rows.items() if folder is None)
     other_spelling = {"text": f"{key} ", "bigint": f"0{key}", "uuid": str(key).upper()}[world.key_type]
-    strangers = frozenset(["docs", "NULL", "9" * 30, other_spelling])
-    assert select(replace(NOTHING, allow=strangers, parents=strangers)) == set()
-    assert (key in select(replace(NOTHING, top=True, deny=strangers))) == (world.key_type == "text")
-    assert replace(NOTHING, top=True, deny=strangers).selects(key, None) == (world.key_type == "text")
+    filter = replace(NOTHING, top=True, deny=frozenset([other_spelling]))
+    assert (key in select(filter)) == filter.selects(key, None) == (world.key_type == "text")
+
+
+def test_key_that_the_column_cannot_hold_is_an_error(select, world):
+    misfits = [(name, key) for name in ["allow", "parents", "deny"] for key in ["team-1", "NULL", "9" * 30]]
+    for name, key in [*misfits, ("allow", "007"), ("parents", str(KEY["uuid"](1)).upper())]:
+        filter = replace(NOTHING, **{name: frozenset([key])})
+        if world.key_type == "text":
+            assert select(filter) == set()
+        else:
+            with pytest.raises(ValueError, match=f"'{key}'.*can't hold"):
+                select(filter)
+
+
+def test_no_column_needs_to_hold_the_folder_of_the_application(select, world, shared):
+    filter = shared.filter("user1", READ, "doc")
+    assert "docs" in filter.parents
+    assert select(filter) == {key for key, folder in world.rows.items() if filter.selects(key, folder)}
+
+
+@pytest.mark.parametrize(("name", "key"), [("allow", "007"), ("parents", "team-1"), ("deny", "doc-7")])
+def test_sqlite_fails_if_a_column_that_is_taken_for_text_cannot_hold_a_key(name, key):
+    condition = sql.sqlite(replace(NOTHING, **{name: frozenset([key])}), "id", "folder_id")
+    with closing(sqlite3.connect(":memory:")) as database:
+        database.executescript("CREATE TABLE docs (id integer, folder_id integer); INSERT INTO docs VALUES (7, 1)")
+        with pytest.raises(sqlite3.OperationalError, match="does not fit its column"):
+            database.execute(f"SELECT id FROM docs WHERE {condition.sql}", condition.parameters)
 
 
 @pytest.mark.parametrize(
     ("declared", "id", "stored", "lists", "is_selected"),
     [
-        ("integer", "id", 7, {"allow": ["007"]}, False),
         ("integer", "id", 7, {"allow": ["7"]}, True),
         ("integer", "id", 7, {"deny": ["007"]}, False),
         ("", "id", 7, {"deny": ["7"]}, False),

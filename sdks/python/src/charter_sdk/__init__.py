@@ -1,5 +1,6 @@
 """Checks, sharing and filtered lists with Charter."""
 
+from ._catalog import CatalogChange, CatalogResult
 from ._customers import CustomerContent
 from .access_requests import AccessRequest
 from .async_client import AsyncCharter
@@ -12,6 +13,8 @@ from .items import Change, ChangeResult
 __all__ = [
     "AccessRequest",
     "AsyncCharter",
+    "CatalogChange",
+    "CatalogResult",
     "Change",
     "ChangeResult",
     "Charter",

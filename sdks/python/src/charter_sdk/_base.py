@@ -3,8 +3,9 @@
 import copy
 from typing import TYPE_CHECKING, Generic, Self
 
-from ._calls import user_to_act_for
+from ._calls import path_segment, user_to_act_for
 from ._session import Session
+from .errors import invalid_argument
 
 # Type variables have defaults only from Python 3.13, and type checkers bring `typing_extensions` with them.
 if TYPE_CHECKING:
@@ -23,6 +24,7 @@ class BaseClient(Generic[Permission]):
     def __init__(self, session: Session) -> None:
         self._session = session
         self._acting_for: str | None = None
+        self._customer_type = "folder"
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self._session.url!r})"
@@ -32,6 +34,18 @@ class BaseClient(Generic[Permission]):
         client = copy.copy(self)
         client._acting_for = user_to_act_for(user)
         return client
+
+    def with_customer_type(self, type: str) -> Self:
+        """Returns a client whose customers are containers of this type, such as `organisation`, instead of folders."""
+        if not isinstance(type, str) or not type or ":" in type:
+            raise invalid_argument("type", "must be the name of a container type")
+        client = copy.copy(self)
+        client._customer_type = type
+        return client
+
+    def _home(self, customer: str) -> str:
+        path_segment("customer", customer)
+        return f"{self._customer_type}:{customer}"
 
     def _as_application(self) -> Self:
         client = copy.copy(self)

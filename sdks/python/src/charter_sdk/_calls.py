@@ -60,16 +60,21 @@ def named_user(user: object) -> str:
     return user
 
 
-def object_item(reference: object) -> ObjectItem:
+def object_item(reference: object, argument: str = "object") -> ObjectItem:
     object_type, _, key = reference.partition(":") if isinstance(reference, str) else ("", "", "")
     if not object_type or not key:
-        raise invalid_argument("object", "must be written as `type:id`")
+        raise invalid_argument(argument, "must be written as `type:id`")
     return {"type": object_type, "external_id": key}
 
 
-def named_object(reference: str) -> str:
-    object_item(reference)
+def named_object(reference: str, argument: str = "object") -> str:
+    object_item(reference, argument)
     return reference
+
+
+def container_name(reference: str) -> str:
+    """Returns the name of a container in a path, a feed or the slug of a group. A folder has no type there."""
+    return reference.removeprefix("folder:")
 
 
 def path_segment(name: str, text: object) -> str:
@@ -100,9 +105,16 @@ def change_headers(key: str | None = None) -> dict[str, str]:
     return {"Idempotency-Key": key or new_idempotency_key()}
 
 
-def checks(user: str, pairs: Iterable[tuple[str, str]]) -> list[Call[list[bool]]]:
+def check(permission: str, reference: str, parent: str | None = None) -> dict[str, str]:
+    row = {"permission": permission, "object": named_object(reference)}
+    if parent is not None:
+        row["parent"] = named_object(parent, "parent")
+    return row
+
+
+def checks(user: str, questions: Iterable[tuple[str, str] | tuple[str, str, str | None]]) -> list[Call[list[bool]]]:
     named_user(user)
-    rows = [{"permission": permission, "object": named_object(reference)} for permission, reference in pairs]
+    rows = [check(*question) for question in questions]
     calls = []
     for first in range(0, len(rows), CHECKS_MAX):
         batch = rows[first : first + CHECKS_MAX]
@@ -116,11 +128,19 @@ def denial(permission: str) -> Denied:
     return Denied("denied", f"the user lacks `{permission}`", missing=[permission])
 
 
-def filter(user: str, permission: str, object_type: str, within: str | None) -> Call[Filter]:
-    body = {"user": named_user(user), "permission": permission, "type": object_type}
+def filter(
+    user: str, permission: str, object_type: str, within: str | None, parent_types: Iterable[str] | None
+) -> Call[Filter]:
+    if isinstance(parent_types, str):
+        raise invalid_argument("parent_types", "must be a list of types")
+    body: dict[str, object] = {"user": named_user(user), "permission": permission, "type": object_type}
     if within is not None:
         body["within"] = within
-    return Call("POST", "filter", body, _replies.filter, is_question=True)
+    stated_types = None if parent_types is None else frozenset(parent_types)
+    if stated_types is not None:
+        body["parent_types"] = sorted(stated_types)
+    read = partial(_replies.filter, object_type=object_type, parent_types=stated_types)
+    return Call("POST", "filter", body, read, is_question=True)
 
 
 def create(reference: str, parent: str, name: str | None, role: str | None = None) -> Call[None]:
@@ -291,8 +311,8 @@ def objects(object_type: str) -> Listing[dict[str, Any]]:
     return Listing("objects", {"type": object_type}, dict)
 
 
-def own(collection: Literal["users", "groups", "roles"], customer: str | None = None) -> Listing[dict[str, Any]]:
-    return Listing(collection, {} if customer is None else {"home": f"folder:{customer}"}, dict)
+def own(collection: Literal["users", "groups", "roles"], home: str | None = None) -> Listing[dict[str, Any]]:
+    return Listing(collection, {} if home is None else {"home": home}, dict)
 
 
 def members(group: str) -> Listing[dict[str, Any]]:

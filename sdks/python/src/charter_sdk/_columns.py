@@ -1,9 +1,9 @@
 """How the keys of a filter become one parameter of a query, whatever their number. The adapters share it."""
 
 import json
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
-from typing import Literal
+from typing import Literal, TypeVar
 from uuid import UUID
 
 from ._spellings import as_integer, as_uuid
@@ -11,43 +11,82 @@ from .filter import Filter
 
 KeyType = Literal["text", "bigint", "uuid"]
 Database = Literal["postgresql", "sqlite"]
+AnyColumn = TypeVar("AnyColumn")
 
 
 @dataclass(frozen=True)
 class Lists:
-    """The lists of a filter, without the keys that their columns can't hold, such as `docs` for a number."""
+    """The lists of a filter for one table. `parents` has a list for each type of parent that the table has."""
 
     allow: list[str]
-    parents: list[str]
+    parents: dict[str, list[str]]
     deny: list[str]
 
     @staticmethod
-    def of(filter: Filter, id_type: KeyType, folder_type: KeyType) -> "Lists":
-        # `07` is another object than `7`, so it allows no row. It does deny the row, in case it was meant for it.
+    def of(filter: Filter, id_type: KeyType, key_types: Mapping[str, KeyType]) -> "Lists":
+        """Raises a `ValueError` if the filter does not fit the table, because the query would select the wrong rows."""
+        _require_columns(filter, key_types)
+        # `07` is another object than `7`. It still denies the row 7, in case it was meant for that row.
+        exceptions = [as_printed(key, id_type) or key for key in filter.deny]
         return Lists(
-            allow=[key for key in filter.allow if as_printed(key, id_type) == key],
-            parents=[key for key in filter.parents if as_printed(key, folder_type) == key],
-            deny=[printed for key in filter.deny if (printed := as_printed(key, id_type)) is not None],
+            allow=_fitting(filter, filter.allow, id_type, "row"),
+            parents={name: _fitting(filter, filter.parents_of(name), key_types[name], name) for name in key_types},
+            deny=_fitting(filter, exceptions, id_type, "row"),
         )
 
 
-def require_keys_fit(filter: Filter, id_type: KeyType) -> None:
-    """Refuses a column that converts its values, if it does not store the ids as Charter has them.
+def parent_columns(folder: AnyColumn | None, parents: Mapping[str, AnyColumn] | None) -> dict[str, AnyColumn]:
+    """Returns the column for each type of parent, nearest first."""
+    if folder is None:
+        return dict(parents or {})
+    if parents:
+        raise TypeError("the order of the parents counts, so give the folder's column in `parents` too")
+    return {"folder": folder}
 
-    A column that stores a ULID as a UUID is an example. Every exception of the filter would miss its row.
-    """
-    for key in filter.allow | filter.deny:
-        if as_printed(key, id_type) is None:
+
+def _require_columns(filter: Filter, parent_types: Collection[str]) -> None:
+    named = [name for name, keys in filter.container_parents.items() if keys]
+    # A filter for folders also names each allowed folder as a parent. If `allow` has them all, no subfolder inherits.
+    lists_each_folder = filter.type == "folder" and filter.parents <= filter.allow
+    if filter.parents and filter.root is None and not lists_each_folder:
+        named.append("folder")
+    for name in named:
+        if name not in parent_types:
             raise ValueError(
-                f"Charter has the id {key!r}, which a column of the type `{id_type}` can't hold: "
-                "tell Charter each id as the database stores it"
+                f"the filter names a parent of the type `{name}`, and the table has no column for that type: add the "
+                f"column to `parents`, or ask for the filter with `parent_types={list(parent_types)}`"
             )
+
+
+def is_misfit(filter: Filter, key: str, key_type: KeyType) -> bool:
+    """The application's own folder is no row of its database, so no column needs to hold that folder's key."""
+    return as_printed(key, key_type) != key and key not in (filter.application_folder, filter.root)
+
+
+def _fitting(filter: Filter, keys: Iterable[str], key_type: KeyType, noun: str) -> list[str]:
+    fitting = []
+    for key in keys:
+        if as_printed(key, key_type) == key:
+            fitting.append(key)
+        elif is_misfit(filter, key, key_type):
+            raise ValueError(
+                f"the filter names the {noun} {key!r}, which a column of the type `{key_type}` can't hold: "
+                "tell Charter each id as the database prints it"
+            )
+    return fitting
+
+
+def stated_key_types(folder_type: KeyType | None, key_types: Mapping[str, KeyType] | None) -> dict[str, KeyType]:
+    stated = dict(key_types or {})
+    if folder_type is not None:
+        stated["folder"] = folder_type
+    return stated
 
 
 def unknown_key_type(name: str, argument: str) -> TypeError:
     return TypeError(
         f"the key of a filter is a text, an integer or a UUID, and not a {name}. If the database stores the key as "
-        f'Charter has it, pass `{argument}="text"`, `"bigint"` or `"uuid"`'
+        f'Charter has it, give "text", "bigint" or "uuid" in `{argument}`'
     )
 
 

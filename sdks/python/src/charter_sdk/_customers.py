@@ -9,7 +9,7 @@ from .items import Change, ChangeResult, ObjectItem
 
 @dataclass(frozen=True)
 class CustomerContent:
-    """What a customer has. `objects` includes their own folder, so it is 0 only if there is no such customer."""
+    """What a customer has. `objects` includes their own container, so it is 0 only if there is no such customer."""
 
     objects: int
     groups: int
@@ -26,15 +26,14 @@ class Removal:
 NOTHING_TO_REMOVE = Removal(CustomerContent(0, 0, 0), [], False)
 
 
-def structure(key: str, parent: str, name: str | None) -> list[Change]:
-    _calls.path_segment("customer", key)
-    folder: ObjectItem = {"type": "folder", "external_id": key, "parent": _calls.named_object(parent), "home": True}
+def structure(home: str, parent: str, name: str | None) -> list[Change]:
+    container: ObjectItem = {**_calls.object_item(home), "parent": _calls.named_object(parent), "home": True}
     if name is not None:
-        folder["name"] = name
+        container["name"] = name
     return [
-        {"object": folder},
-        {"group": {"slug": f"{key}/members"}},
-        {"ceiling": {"slug": "only", "scope": f"folder:{key}", "excepts": [f"{key}/members"]}},
+        {"object": container},
+        {"group": {"slug": _members_of(home)}},
+        {"ceiling": {"slug": "only", "scope": home, "excepts": [_members_of(home)]}},
     ]
 
 
@@ -42,24 +41,32 @@ def is_new(results_of_structure: list[ChangeResult]) -> bool:
     return results_of_structure[-1].outcome == "created"
 
 
-def membership(key: str, user: str) -> Change:
-    return {"member": {"group": f"{key}/members", "user": _calls.named_user(user)}}
+def membership(home: str, user: str) -> Change:
+    return {"member": {"group": _members_of(home), "user": _calls.named_user(user)}}
 
 
-def first_administrator(key: str, user: str, role: str) -> list[Change]:
-    return [membership(key, user), {"grant": {"subject": f"user:{user}", "scope": f"folder:{key}", "role": role}}]
+def first_administrator(home: str, user: str, role: str) -> list[Change]:
+    return [membership(home, user), {"grant": {"subject": f"user:{user}", "scope": home, "role": role}}]
 
 
-def leaver(key: str, user: str, heir: str) -> Change:
-    return {"leaver": {"home": f"folder:{key}", "user": user, "heir": _calls.named_user(heir)}}
+def leaver(home: str, user: str, heir: str) -> Change:
+    return {"leaver": {"home": home, "user": user, "heir": _calls.named_user(heir)}}
 
 
-def removal(key: str) -> _calls.Call[Removal]:
-    return _calls.Call("GET", f"homes/{_calls.path_segment('customer', key)}/removal", None, _read_removal)
+def removal(home: str) -> _calls.Call[Removal]:
+    return _calls.Call("GET", f"{_path_of(home)}/removal", None, _read_removal)
 
 
-def history(key: str) -> _calls.Listing[dict[str, Any]]:
-    return _calls.Listing(f"homes/{_calls.path_segment('customer', key)}/history", {}, dict)
+def history(home: str) -> _calls.Listing[dict[str, Any]]:
+    return _calls.Listing(f"{_path_of(home)}/history", {}, dict)
+
+
+def _members_of(home: str) -> str:
+    return f"{_calls.container_name(home)}/members"
+
+
+def _path_of(home: str) -> str:
+    return f"homes/{_calls.path_segment('customer', _calls.container_name(home))}"
 
 
 def _read_removal(body: object) -> Removal:

@@ -3,7 +3,7 @@
 from typing import get_args
 from urllib.parse import urlencode
 
-from ._calls import Call, object_item
+from ._calls import Call, container_name, named_object
 from ._replies import list_of, member, optional, time
 from .errors import CharterError, Unavailable, invalid_argument
 from .feed import FeedCause, FeedChange, FeedPage, FeedRow, FeedStart
@@ -19,10 +19,7 @@ def feed_query(permission: str, type: str | None, within: str | None, start: Fee
     if type is not None:
         query["type"] = type
     if within is not None:
-        folder = object_item(within)
-        if folder["type"] != "folder":
-            raise invalid_argument("within", "must be written as `folder:id`")
-        query["folder"] = folder["external_id"]
+        query["folder"] = container_name(named_object(within, "within"))
     return query
 
 

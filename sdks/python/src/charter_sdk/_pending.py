@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Mapping
 from typing import Any, cast
 
+from ._calls import container_name
 from .items import Change
 
 # The members by which Charter knows each kind of item.
@@ -73,7 +74,7 @@ def _after_leaver(pending: Change, later: Change) -> Change | None:
     """A membership that arrived late would bring the leaver back."""
     leaver = later["leaver"]
     group = pending["member"]["group"] if "member" in pending else pending.get("group", {"slug": ""})["slug"]
-    if f"folder:{group.rpartition('/')[0]}" != leaver["home"]:
+    if group.rpartition("/")[0] != container_name(leaver["home"]):
         return pending
     return _remainder(pending, {"member": {"group": group, "user": leaver["user"]}, "remove": True})
 

@@ -108,7 +108,8 @@ def resource(body: object) -> None:
     member(body, "id", str)
 
 
-def filter(body: object) -> Filter:
+def filter(body: object, object_type: str, parent_types: frozenset[str] | None) -> Filter:
+    containers = optional(body, "container_parents", dict) or {}
     return Filter(
         all=member(body, "all", bool),
         top=member(body, "top", bool),
@@ -118,6 +119,10 @@ def filter(body: object) -> Filter:
         complete=member(body, "complete", bool),
         policy_version=member(body, "policy_version", int),
         valid_until=optional_time(body, "valid_until"),
+        container_parents={name: frozenset(list_of(containers, name, str)) for name in containers},
+        application_folder=optional(body, "application_folder", str),
+        type=object_type,
+        parent_types=parent_types,
     )
 
 

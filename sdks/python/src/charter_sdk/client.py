@@ -10,7 +10,7 @@ from typing import Any, Self, TypeVar
 
 import httpx
 
-from . import _calls, _customers
+from . import _calls, _catalog, _customers
 from ._base import BaseClient, Permission
 from ._connections import PerProcess
 from ._feed import FeedPosition, feed_query
@@ -52,22 +52,39 @@ class Charter(BaseClient[Permission]):
         """Closes the connections of this process, also those of the clients from `acting_for`."""
         self._http.get().close()
 
-    def can(self, user: str, permission: Permission, object: str) -> bool:
-        """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`."""
-        return self.can_each(user, [(permission, object)])[0]
+    def can(self, user: str, permission: Permission, object: str, *, parent: str | None = None) -> bool:
+        """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`.
 
-    def require(self, user: str, permission: Permission, object: str) -> None:
+        With a `parent`, Charter need not know the object. Take both from the stored row, and never from a request.
+        """
+        return self.can_each(user, [(permission, object, parent)])[0]
+
+    def require(self, user: str, permission: Permission, object: str, *, parent: str | None = None) -> None:
         """Raises `Denied` unless the user has the permission on the object."""
-        if not self.can(user, permission, object):
+        if not self.can(user, permission, object, parent=parent):
             raise _calls.denial(permission)
 
-    def can_each(self, user: str, checks: Iterable[tuple[Permission, str]]) -> list[bool]:
-        """Answers each pair of a permission and an object, with one request for each 1,000."""
+    def can_each(
+        self, user: str, checks: Iterable[tuple[Permission, str] | tuple[Permission, str, str | None]]
+    ) -> list[bool]:
+        """Answers each tuple of a permission, an object and an optional parent, with one request for each 1,000."""
         return [allowed for call in _calls.checks(user, checks) for allowed in self._send(call)]
 
-    def filter(self, user: str, permission: Permission, type: str, *, within: str | None = None) -> Filter:
-        """Returns the condition for the rows of a type on which the user has the permission."""
-        return self._send(_calls.filter(user, permission, type, within))
+    def filter(
+        self,
+        user: str,
+        permission: Permission,
+        type: str,
+        *,
+        within: str | None = None,
+        parent_types: Iterable[str] | None = None,
+    ) -> Filter:
+        """Returns the condition for the rows of a type on which the user has the permission.
+
+        `parent_types` has the types of container that your table has columns for. It is needed once the catalog has
+        container types. For a table without a parent, it is empty.
+        """
+        return self._send(_calls.filter(user, permission, type, within, parent_types))
 
     def feed(
         self,
@@ -90,11 +107,11 @@ class Charter(BaseClient[Permission]):
                 yield page
 
     def create(self, object: str, parent: str, *, name: str | None = None, role: str | None = None) -> None:
-        """Creates an object in a folder, such as `folder:acme`. A user who is acted for owns it, or gets `role`."""
+        """Creates an object in a container, such as `project:7`. A user who is acted for owns it, or gets `role`."""
         self._send(_calls.create(object, parent, name, role))
 
     def move(self, object: str, parent: str) -> None:
-        """Moves an object to another folder."""
+        """Moves an object to another container."""
         self._send(_calls.move(object, parent))
 
     def delete(self, object: str) -> None:
@@ -133,6 +150,17 @@ class Charter(BaseClient[Permission]):
         """Makes 1 to 1,000 items hold, all or none."""
         return self._send(_calls.apply(changes, dry_run, idempotency_key))
 
+    def apply_catalog(self, file: _catalog.CatalogFile, *, dry_run: bool = False) -> _catalog.CatalogResult:
+        """Applies the application's types, permissions and roles. A file with an older revision changes nothing.
+
+        `file` is a `Path`, the text of the file as YAML or JSON, or a dictionary of its members.
+        """
+        return self._send(_catalog.apply(file, dry_run))
+
+    def catalog(self, namespace: str) -> dict[str, Any]:
+        """Returns the application's catalog file as Charter has it."""
+        return self._send(_catalog.export(namespace))
+
     def put_role(self, slug: str, permissions: Sequence[str], *, revision: int | None = None) -> None:
         """Makes a role for objects have these permissions, which may include wildcards and keys of `core`.
 
@@ -170,30 +198,30 @@ class Charter(BaseClient[Permission]):
 
     def groups(self, customer: str | None = None) -> Iterator[dict[str, Any]]:
         """Iterates over the integration's own groups, or those of a customer, as the API describes them."""
-        return self._rows(_calls.own("groups", customer))
+        return self._rows(_calls.own("groups", None if customer is None else self._home(customer)))
 
     def roles(self, customer: str | None = None) -> Iterator[dict[str, Any]]:
         """Iterates over the integration's own roles, or those of a customer, as the API describes them."""
-        return self._rows(_calls.own("roles", customer))
+        return self._rows(_calls.own("roles", None if customer is None else self._home(customer)))
 
     def members(self, group: str) -> Iterator[dict[str, Any]]:
         """Iterates over the members of a group, as the API describes them."""
         return self._rows(_calls.members(group))
 
     def create_customer(self, key: str, parent: str, *, administrator: str, role: str, name: str | None = None) -> None:
-        """Makes `folder:<key>` a home that only the group `<key>/members` can enter. It is safe to repeat.
+        """Makes the customer a home that only its group `members` can enter. It is safe to repeat.
 
-        A new customer also gets their first administrator, who is an existing user, with the role on the folder.
+        A new customer also gets their first administrator, who is an existing user, with the role on the home.
         """
-        changes = _customers.structure(key, parent, name)
+        changes = _customers.structure(self._home(key), parent, name)
         if _customers.is_new(self.apply(changes, dry_run=True)):
-            changes += _customers.first_administrator(key, administrator, role)
+            changes += _customers.first_administrator(self._home(key), administrator, role)
         self.apply(changes)
 
     def remove_member(self, customer: str, user: str, *, heir: str) -> None:
         """Ends a user's access to a customer. Then the application revokes their shares, and transfers objects."""
-        leaver = _customers.leaver(customer, user, heir)
-        self.apply([{**_customers.membership(customer, user), "remove": True}])
+        leaver = _customers.leaver(self._home(customer), user, heir)
+        self.apply([{**_customers.membership(self._home(customer), user), "remove": True}])
         self._as_application().apply([leaver])
 
     def remove_customer(self, key: str, *, dry_run: bool = False) -> _customers.CustomerContent:
@@ -205,8 +233,8 @@ class Charter(BaseClient[Permission]):
         return first.content
 
     def history(self, customer: str) -> Iterator[dict[str, Any]]:
-        """Iterates over the changes in a customer's folder that the caller may see, newest first."""
-        return self._rows(_customers.history(customer))
+        """Iterates over the changes in a customer's home that the caller may see, newest first."""
+        return self._rows(_customers.history(self._home(customer)))
 
     def who_can(self, permission: Permission, object: str) -> Iterator[dict[str, Any]]:
         """Iterates over the users with the permission on the object. A customer's user gets none of Charter's staff."""
@@ -252,7 +280,7 @@ class Charter(BaseClient[Permission]):
 
     def _next_removal(self, key: str) -> _customers.Removal:
         try:
-            return self._send(_customers.removal(key))
+            return self._send(_customers.removal(self._home(key)))
         except NotFound as error:
             # An earlier release of Charter lacks the route, which must not read as a customer who is gone.
             if error.resource != "object":

@@ -1,12 +1,13 @@
 """A filter as a condition for Django's `QuerySet.filter`."""
 
+from collections.abc import Mapping
 from typing import Any
 
 from django.db import models
 from django.db.backends.base.base import BaseDatabaseWrapper
 from django.db.models.sql.compiler import SQLCompiler
 
-from ._columns import KeyType, database_named, require_keys_fit, unknown_key_type
+from ._columns import KeyType, database_named, parent_columns, stated_key_types, unknown_key_type
 from .filter import Filter
 from .sql import Column, condition
 
@@ -14,44 +15,50 @@ from .sql import Column, condition
 def allowed(
     filter: Filter,
     id: str,
-    folder: str | None,
+    folder: str | None = None,
     *,
+    parents: Mapping[str, str] | None = None,
     id_type: KeyType | None = None,
     folder_type: KeyType | None = None,
+    key_types: Mapping[str, KeyType] | None = None,
 ) -> models.Q:
-    """Returns the condition on two fields, such as `pk` and `folder`. `folder` is None if the model has none.
+    """Returns the condition on the fields with a row's id and parent, such as `pk` and `folder`.
 
-    For a field of another class than Django's texts, integers and UUIDs, `id_type` or `folder_type` says how the
-    database stores its values.
+    `parents` has a field for each type of parent, nearest first. A row lies in the first parent that is not NULL.
+
+    For a field of another class than Django's texts, integers and UUIDs, say how the database stores its values: in
+    `id_type`, in `folder_type`, or in `key_types` under the type of the parent.
     """
-    return models.Q(_Allowed(filter, id, folder, id_type, folder_type))
+    stated = stated_key_types(folder_type, key_types)
+    return models.Q(_Allowed(filter, id, parent_columns(folder, parents), id_type, stated))
 
 
 class _Allowed(models.Func):
     def __init__(
-        self, filter: Filter, id: str, folder: str | None, id_type: KeyType | None, folder_type: KeyType | None
+        self, filter: Filter, id: str, parents: dict[str, str], id_type: KeyType | None, key_types: dict[str, KeyType]
     ) -> None:
-        names = [id] if folder is None else [id, folder]
-        super().__init__(*map(models.F, names), output_field=models.BooleanField())
+        super().__init__(*map(models.F, [id, *parents.values()]), output_field=models.BooleanField())
         self.charter_filter = filter
+        self.parent_types = list(parents)
         self.id_type = id_type
-        self.folder_type = folder_type
+        self.key_types = key_types
 
     def as_sql(
         self, compiler: SQLCompiler, connection: BaseDatabaseWrapper, *_: object, **__: object
     ) -> tuple[str, Any]:
-        id_source, *folder_sources = self.get_source_expressions()
+        id_source, *parent_sources = self.get_source_expressions()
         id = _column(compiler, id_source, self.id_type, "id_type")
-        if self.id_type is not None or hasattr(_stored_field(id_source.output_field), "from_db_value"):
-            require_keys_fit(self.charter_filter, id.type)
-        folder = _column(compiler, folder_sources[0], self.folder_type, "folder_type") if folder_sources else None
-        return condition(self.charter_filter, id, folder, database_named(connection.vendor), "%s")
+        parents = {
+            name: _column(compiler, source, self.key_types.get(name), "key_types")
+            for name, source in zip(self.parent_types, parent_sources, strict=True)
+        }
+        return condition(self.charter_filter, id, None, database_named(connection.vendor), "%s", parents=parents)
 
 
 def _column(compiler: SQLCompiler, source: models.Expression, stated_type: KeyType | None, argument: str) -> Column:
     sql, parameters = compiler.compile(source)
     if parameters:
-        raise TypeError("the id and the folder of a filter are fields, and not computed values")
+        raise TypeError("the id and the parents of a filter are fields, and not computed values")
     field = _stored_field(source.output_field)
     if isinstance(field, models.GenericIPAddressField) and compiler.connection.vendor == "postgresql":
         # PostgreSQL stores an address as `inet`, and a cast to text would add a netmask.

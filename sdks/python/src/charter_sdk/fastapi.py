@@ -3,6 +3,7 @@
 import inspect
 import logging
 from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
 from http import HTTPStatus
 from typing import Annotated, Generic, Literal
 
@@ -25,6 +26,18 @@ _STATUS_BY_ERROR: dict[type[Exception], int] = {
 }
 
 
+@dataclass(frozen=True)
+class StoredRow:
+    """A row of your database, such as `task:7` in `project:2`. Build both members from the row's columns.
+
+    A parent from the URL would let a user name their own project. An id from the URL may be spelled `007`, which
+    Charter would not recognise as the private `task:7`.
+    """
+
+    object: str
+    parent: str
+
+
 class Guard(Generic[Permission]):
     """Makes the dependencies that guard routes.
 
@@ -42,8 +55,13 @@ class Guard(Generic[Permission]):
         async def given_client() -> object:
             return charter
 
+        async def signed_in_user(name: Annotated[str | None, Depends(user)]) -> str:
+            if name is None or name == "":
+                raise HTTPException(401)
+            return name
+
         self._client = charter if callable(charter) else given_client
-        self._user = user
+        self._user = signed_in_user
 
     def require(self, permission: Permission, object: str, *, status: Literal[403, 404] = 403) -> params.Depends:
         """Returns a dependency that lets only a user with the permission pass.
@@ -51,35 +69,67 @@ class Guard(Generic[Permission]):
         `object` names parameters of the route's path, as in `doc:{id}`. A denial and a missing object look alike:
         both get `status`.
         """
-        denial = {"code": "denied", "missing": [permission]} if status == HTTPStatus.FORBIDDEN.value else None
 
         async def check(
             request: Request,
             charter: Annotated[Charter[Permission] | AsyncCharter[Permission], Depends(self._client)],
-            user: Annotated[str | None, Depends(self._user)],
+            user: Annotated[str, Depends(self._user)],
         ) -> None:
-            if user is None or user == "":
-                raise HTTPException(401)
-            reference = object.format_map(request.path_params)
-            try:
-                if isinstance(charter, AsyncCharter):
-                    await charter.require(user, permission, reference)
-                else:
-                    await run_in_threadpool(charter.require, user, permission, reference)
-            except NotFound as error:
-                # A user whom Charter doesn't know has no permission.
-                raise HTTPException(status, denial) from error
-            except Denied as error:
-                raise (HTTPException(status, denial) if error.code == "denied" else _response_to(error)) from error
-            except Unavailable as error:
-                raise _response_to(error) from error
-            except Invalid as error:
-                if error.code == "invalid_argument":
-                    raise _response_to(error) from error
-                # A mistyped permission is not the user's fault, so `handle_errors` must not make it a 400.
-                raise RuntimeError(f"Charter refused the guard's check: {error}") from error
+            if not await _is_allowed(charter, user, permission, object.format_map(request.path_params), None):
+                raise _denial(permission, status)
 
         return params.Depends(check)
+
+    def require_row(
+        self,
+        permission: Permission,
+        load: Callable[..., StoredRow | Awaitable[StoredRow | None] | None],
+        *,
+        status: Literal[403, 404] = 403,
+    ) -> params.Depends:
+        """Returns the same as `require` for a row that Charter need not know.
+
+        `load` is a dependency that reads the row from your database. It returns None if there is no such row.
+        """
+
+        async def check(
+            charter: Annotated[Charter[Permission] | AsyncCharter[Permission], Depends(self._client)],
+            user: Annotated[str, Depends(self._user)],
+            row: Annotated[StoredRow | None, Depends(load)],
+        ) -> None:
+            if row is None or not await _is_allowed(charter, user, permission, row.object, row.parent):
+                raise _denial(permission, status)
+
+        return params.Depends(check)
+
+
+async def _is_allowed(
+    charter: Charter[Permission] | AsyncCharter[Permission],
+    user: str,
+    permission: Permission,
+    object: str,
+    parent: str | None,
+) -> bool:
+    try:
+        if isinstance(charter, AsyncCharter):
+            return await charter.can(user, permission, object, parent=parent)
+        return await run_in_threadpool(charter.can, user, permission, object, parent=parent)
+    except NotFound:
+        # A user whom Charter doesn't know has no permission.
+        return False
+    except (Denied, Unavailable) as error:
+        raise _response_to(error) from error
+    except Invalid as error:
+        if error.code == "invalid_argument":
+            raise _response_to(error) from error
+        # A mistyped permission is not the user's fault, so `handle_errors` must not make it a 400.
+        raise RuntimeError(f"Charter refused the guard's check: {error}") from error
+
+
+def _denial(permission: str, status: int) -> HTTPException:
+    return HTTPException(
+        status, {"code": "denied", "missing": [permission]} if status == HTTPStatus.FORBIDDEN else None
+    )
 
 
 def handle_errors(app: FastAPI) -> None:

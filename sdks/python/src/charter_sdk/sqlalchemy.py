@@ -1,6 +1,7 @@
 """A filter as a condition for SQLAlchemy's `where`."""
 
 import traceback
+from collections.abc import Mapping
 from typing import Any
 
 import sqlalchemy as sa
@@ -17,8 +18,9 @@ from ._columns import (
     database_named,
     denied_form,
     parameter,
-    require_keys_fit,
+    parent_columns,
     rows_of,
+    stated_key_types,
     unknown_key_type,
 )
 from .filter import Filter
@@ -37,33 +39,36 @@ _CONVERSIONS = (
 def allowed(
     filter: Filter,
     id: sa.SQLColumnExpression[Any],
-    folder: sa.SQLColumnExpression[Any] | None,
+    folder: sa.SQLColumnExpression[Any] | None = None,
     *,
+    parents: Mapping[str, sa.SQLColumnExpression[Any]] | None = None,
     id_type: KeyType | None = None,
     folder_type: KeyType | None = None,
+    key_types: Mapping[str, KeyType] | None = None,
 ) -> sa.ColumnElement[bool]:
-    """Returns the condition on two columns, such as `Doc.id` and `Doc.folder_id`. `folder` is None if there is none.
+    """Returns the condition on a row's id and parent, such as `Doc.id` and `Doc.folder_id`.
 
-    For a column of another type than `String`, `Integer` and `Uuid`, `id_type` or `folder_type` says how the database
-    stores its values.
+    `parents` has a column for each type of parent, nearest first. A row lies in the first parent that is not NULL.
+
+    For a column of another type than `String`, `Integer` and `Uuid`, say how the database stores its values: in
+    `id_type`, in `folder_type`, or in `key_types` under the type of the parent.
     """
     _refuse_cached_lambda()
-    if folder is None:
-        folder = sa.cast(sa.null(), sa.Text)
-        folder_type = "text"
-    if id_type is not None:
-        require_keys_fit(filter, id_type)
+    columns = parent_columns(folder, parents)
+    stated = stated_key_types(folder_type, key_types)
     id_type = id_type or _key_type(id.label(None).type, "id_type")
-    folder_type = folder_type or _key_type(folder.label(None).type, "folder_type")
+    key_types = {name: stated.get(name) or _key_type(columns[name].label(None).type, "key_types") for name in columns}
+    lists = Lists.of(filter, id_type, key_types)
     if filter.all:
         return _Everything()
-    lists = Lists.of(filter, id_type, folder_type)
+    # The condition is never NULL, because NULL would hide a row from the negation too.
+    parent_allows: sa.ColumnElement[bool] = sa.true() if filter.top else sa.false()
+    for name, column in reversed(columns.items()):
+        is_listed = _IsAmong(column, _keys(lists.parents[name], key_types[name]))
+        parent_allows = (is_listed & column.is_not(None)) | (column.is_(None) & parent_allows)
     is_allowed = _IsAmong(id, _keys(lists.allow, id_type))
-    is_in_parents = _IsAmong(folder, _keys(lists.parents, folder_type))
-    # For a row without a folder the condition must be true or false. NULL would hide the row from a negation too.
-    folder_allows = is_in_parents | folder.is_(None) if filter.top else is_in_parents & folder.is_not(None)
     is_no_exception = _IsNoException(id, _keys(lists.deny, id_type))
-    return is_allowed | (folder_allows & is_no_exception)
+    return is_allowed | (parent_allows & is_no_exception)
 
 
 def _refuse_cached_lambda() -> None:
