@@ -22,11 +22,14 @@ compare_with_earlier_releases() {
 }
 
 package() { # folder
-  local source staged=build/package
+  local source format staged=build/package
   rm -rf "$staged"
-  mkdir -p "$staged/build/src" "$1"
+  mkdir -p "$staged"/build/{src,commonjs} "$1"
   cp package.json README.md "$checkout/LICENSE" "$staged"
-  for source in src/*.ts; do cp "build/${source%.ts}".{js,d.ts} "$staged/build/src"; done
+  cp build/commonjs/package.json "$staged/build/commonjs"
+  for source in src/*.ts; do
+    for format in src commonjs; do cp "build/$format/$(basename "$source" .ts)".{js,d.ts} "$staged/build/$format"; done
+  done
   # The staged package is built already.
   (cd "$staged" && npm pkg delete scripts && npm pack --silent --offline --cache cache --pack-destination "$1")
 }
@@ -51,6 +54,7 @@ driver)
   ;;
 package)
   tsc
+  npm run --silent commonjs
   package "$destination"
   ;;
 *)

@@ -10,7 +10,7 @@ const PAIRED_DECLARATION = {
 // The runner awaits these itself.
 const TEST_CALLS = [{ from: "package", package: "node:test", name: ["test", "describe"] }];
 
-export default defineConfig({ ignores: ["build"] }, js.configs.recommended, {
+export default defineConfig({ ignores: ["build", "tests/peers"] }, js.configs.recommended, {
   files: ["**/*.ts"],
   extends: [typescript.configs.strictTypeChecked],
   languageOptions: { parserOptions: { projectService: true } },

@@ -123,9 +123,19 @@ tool dashboard-tools 'install Node.js with npm' dashboard/package{,-lock}.json
 works_dashboard-tools() { [ -d "$folder" ] && works_node && [ -x dashboard/node_modules/.bin/vite ]; }
 install_dashboard-tools() { from_npm dashboard; }
 
-tool sdk-typescript 'install Node.js with npm' sdks/typescript/package{,-lock}.json
-works_sdk-typescript() { [ -d "$folder" ] && works_node && [ -x sdks/typescript/node_modules/.bin/tsc ]; }
-install_sdk-typescript() { from_npm sdks/typescript --ignore-scripts; }
+tool sdk-typescript 'install Node.js with npm' sdks/typescript/{,tests/peers/}package{,-lock}.json \
+  sdks/typescript/tests/peers/schema.prisma
+works_sdk-typescript() {
+  [ -d "$folder" ] && works_node && [ -x sdks/typescript/node_modules/.bin/tsc ] &&
+    [ -d sdks/typescript/tests/peers/node_modules/.prisma/client ]
+}
+install_sdk-typescript() {
+  from_npm sdks/typescript --ignore-scripts
+  from_npm sdks/typescript/tests/peers --ignore-scripts
+  # Generating a client needs no engine. Prisma would still download its engine for migrations, unless one is named.
+  PRISMA_SCHEMA_ENGINE_BINARY=$(type -P false) CHECKPOINT_DISABLE=1 \
+    npm --prefix "$checkout/sdks/typescript/tests/peers" run generate
+}
 
 # The SDKs run on the oldest version of Node.js that they claim, and on the newest versions of Node.js and Go. The tool
 # `go` is the oldest Go on Debian 12.

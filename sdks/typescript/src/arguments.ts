@@ -3,6 +3,8 @@
 
 import { invalidArgument } from "./errors.js";
 
+const FILE_NAME = /^.*\.(?:yaml|yml|json)$/;
+
 export function nonEmpty(field: string, value: unknown): string {
   if (typeof value !== "string" || value === "") throw invalidArgument(field, "must be a string that is not empty");
   return value;
@@ -39,6 +41,28 @@ export function splitObject(field: string, value: unknown): { type: string; id: 
 export function objectKey(field: string, value: unknown): string {
   const { type, id } = splitObject(field, value);
   return `${type}:${id}`;
+}
+
+export function optionalObjectKey(field: string, value: unknown): string | undefined {
+  return value === undefined ? undefined : objectKey(field, value);
+}
+
+/** Returns the name of a container in a path, a feed or the slug of a group. A folder has no type there. */
+export function containerName(container: string): string {
+  return container.replace(/^folder:/, "");
+}
+
+export function fileText(field: string, file: unknown): string {
+  if (typeof file === "string" && FILE_NAME.test(file)) {
+    throw invalidArgument(field, "looks like the name of a file: pass the file's content");
+  }
+  if (typeof file === "string") return file;
+  if (!ArrayBuffer.isView(file)) return JSON.stringify(file);
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(file as Uint8Array);
+  } catch {
+    throw invalidArgument(field, "must be saved as UTF-8");
+  }
 }
 
 export function pathSegment(field: string, value: unknown): string {

@@ -1,13 +1,16 @@
 import {
+  fileText,
   headerValue,
   nonEmpty,
   objectKey,
   oneOf,
+  optionalObjectKey,
   pathSegment,
   splitObject,
   timestamp,
   wholeNumber,
 } from "./arguments.js";
+import type { Catalog, CatalogResult } from "./catalog-types.js";
 import * as customers from "./customers.js";
 import { ConflictError, denied, invalidArgument, NotFoundError } from "./errors.js";
 import type { FeedOptions, FeedPage } from "./feed-types.js";
@@ -19,6 +22,8 @@ import {
   readAccessRequests,
   readAllowed,
   readAllowedUsers,
+  readCatalog,
+  readCatalogResult,
   readFilter,
   readGrants,
   readHistory,
@@ -37,7 +42,6 @@ import type {
   CharterOptions,
   Check,
   CustomerContent,
-  FolderKey,
   Grant,
   Grantable,
   Group,
@@ -57,11 +61,12 @@ const PAGE_ROWS = 500;
 const REVISION_MAX = 2 ** 32 - 1;
 const REQUEST_VIEWS: readonly RequestView[] = ["own", "to_answer"];
 
-/** What `actingFor` passes to the constructor in place of options. */
+/** What `actingFor` and `withCustomerType` pass to the constructor in place of options. */
 class Delegation {
   constructor(
     readonly transport: Transport,
     readonly user: string | undefined,
+    readonly customerType: string,
   ) {}
 }
 
@@ -72,6 +77,7 @@ class Delegation {
 export class Charter<Permission extends string = string, Type extends string = string> {
   readonly #transport: Transport;
   readonly #actingFor: string | undefined;
+  readonly #customerType: string;
 
   constructor(options: CharterOptions);
   /** @internal */
@@ -80,11 +86,18 @@ export class Charter<Permission extends string = string, Type extends string = s
   constructor(from: CharterOptions | Delegation) {
     this.#transport = from instanceof Delegation ? from.transport : new Transport(from);
     this.#actingFor = from instanceof Delegation ? from.user : undefined;
+    this.#customerType = from instanceof Delegation ? from.customerType : "folder";
   }
 
   /** Returns a client whose changes are this user's, so that Charter's guards judge them. */
   actingFor(user: string): Charter<Permission, Type> {
-    return new Charter(new Delegation(this.#transport, headerValue("user", user)));
+    return new Charter(new Delegation(this.#transport, headerValue("user", user), this.#customerType));
+  }
+
+  /** Returns a client whose customers are containers of this type, such as `organisation`, instead of folders. */
+  withCustomerType(type: Type | "folder"): Charter<Permission, Type> {
+    if (nonEmpty("type", type).includes(":")) throw invalidArgument("type", "must be the name of a container type");
+    return new Charter(new Delegation(this.#transport, this.#actingFor, type));
   }
 
   /** The highest policy version that this client has seen. No server answers it from an earlier one. */
@@ -98,21 +111,35 @@ export class Charter<Permission extends string = string, Type extends string = s
   }
 
   /** Whether the user has the permission on the object. **Await it**: a promise is truthy. An outage rejects. */
-  async can(user: string, permission: Grantable<Permission>, object: ObjectKey<Type | "folder">): Promise<boolean> {
-    const [allowed] = await this.canEach(user, [{ permission, object }]);
+  async can(
+    user: string,
+    permission: Grantable<Permission>,
+    object: ObjectKey<Type | "folder">,
+    options: Pick<Check<Permission, Type | "folder">, "parent"> = {},
+  ): Promise<boolean> {
+    const [allowed] = await this.canEach(user, [{ permission, object, parent: options.parent }]);
     return allowed === true;
   }
 
   /** Rejects with a `DeniedError` unless the user has the permission on the object. **Await it.** */
-  async require(user: string, permission: Grantable<Permission>, object: ObjectKey<Type | "folder">): Promise<void> {
-    if (await this.can(user, permission, object)) return;
+  async require(
+    user: string,
+    permission: Grantable<Permission>,
+    object: ObjectKey<Type | "folder">,
+    options: Pick<Check<Permission, Type | "folder">, "parent"> = {},
+  ): Promise<void> {
+    if (await this.can(user, permission, object, options)) return;
     throw denied(permission);
   }
 
   /** Answers each check, in their order. Each 1,000 are one request, at one policy version. */
   async canEach(user: string, checks: readonly Check<Grantable<Permission>, Type | "folder">[]): Promise<boolean[]> {
     nonEmpty("user", user);
-    const items = checks.map((check) => ({ permission: check.permission, object: objectKey("object", check.object) }));
+    const items = checks.map((check) => ({
+      permission: check.permission,
+      object: objectKey("object", check.object),
+      parent: optionalObjectKey("parent", check.parent),
+    }));
     const answers: boolean[] = [];
     for (let start = 0; start < items.length; start += BATCH_CHECKS_MAX) {
       const batch = items.slice(start, start + BATCH_CHECKS_MAX);
@@ -122,15 +149,20 @@ export class Charter<Permission extends string = string, Type extends string = s
     return answers;
   }
 
-  /** Returns the condition that selects the objects of a type on which the user has the permission. */
+  /**
+   * Returns the condition that selects the objects of a type on which the user has the permission. `parentTypes` has
+   * the types of container that your table has columns for. It is needed once the catalog has container types.
+   */
   async filter(
     user: string,
     permission: Grantable<Permission>,
     type: Type | "folder",
-    options: { within?: FolderKey } = {},
+    options: { within?: ObjectKey<Type | "folder">; parentTypes?: readonly (Type | "folder")[] | undefined } = {},
   ): Promise<Filter> {
-    const within = options.within === undefined ? undefined : objectKey("within", options.within);
-    return await this.#ask("filter", { user: nonEmpty("user", user), permission, type, within }, readFilter);
+    const { parentTypes } = options;
+    const within = optionalObjectKey("within", options.within);
+    const body = { user: nonEmpty("user", user), permission, type, within, parent_types: parentTypes };
+    return await this.#ask("filter", body, (answer) => readFilter(answer, parentTypes));
   }
 
   /** Yields who gains and loses the permission, after the cursor. It waits for more, and reconnects. */
@@ -138,10 +170,10 @@ export class Charter<Permission extends string = string, Type extends string = s
     return follow(this.#transport, permission, options);
   }
 
-  /** Creates an object in a folder. A user who is acted for owns it, or gets `role` instead. */
+  /** Creates an object in a container. A user who is acted for owns it, or gets `role` instead. */
   async create(
     object: ObjectKey<Type | "folder">,
-    options: { parent: FolderKey; name?: string; role?: string },
+    options: { parent: ObjectKey<Type | "folder">; name?: string; role?: string },
   ): Promise<void> {
     const { type, id } = splitObject("object", object);
     const body = {
@@ -154,8 +186,8 @@ export class Charter<Permission extends string = string, Type extends string = s
     await this.#change({ method: "POST", path: "objects", body, read: readId });
   }
 
-  /** Moves an object to another folder. */
-  async move(object: ObjectKey<Type | "folder">, parent: FolderKey): Promise<void> {
+  /** Moves an object to another container. */
+  async move(object: ObjectKey<Type | "folder">, parent: ObjectKey<Type | "folder">): Promise<void> {
     const { type, id } = splitObject("object", object);
     const path = `objects/${pathSegment("object", type)}/${pathSegment("object", id)}/move`;
     const body = { parent: objectKey("parent", parent) };
@@ -208,6 +240,25 @@ export class Charter<Permission extends string = string, Type extends string = s
   }
 
   /**
+   * Applies the application's types, permissions and roles, given the content of its YAML or JSON file, or the file's
+   * members. A file with an older revision changes nothing.
+   */
+  async applyCatalog(file: string | Uint8Array | Catalog, options: { dryRun?: boolean } = {}): Promise<CatalogResult> {
+    const path = options.dryRun ? "catalog?dry_run=true" : "catalog";
+    return await this.#change({
+      method: "POST",
+      path,
+      body: { file: fileText("file", file) },
+      read: readCatalogResult,
+    });
+  }
+
+  /** Returns the application's catalog file as Charter has it. */
+  async catalog(namespace: string): Promise<Catalog> {
+    return await this.#get(`catalog/${pathSegment("namespace", namespace)}`, readCatalog);
+  }
+
+  /**
    * Makes a role for objects have exactly these permissions, and creates it if need be. With a `revision`, it does
    * nothing once the application has stated a higher revision.
    */
@@ -250,12 +301,12 @@ export class Charter<Permission extends string = string, Type extends string = s
 
   /** Iterates over the integration's own groups, or those of a customer, with `for await`. */
   async *groups(customer?: string): AsyncGenerator<Group, void> {
-    yield* this.#rows("groups", customers.homeQuery(customer), readResources<Group>);
+    yield* this.#rows("groups", this.#homeQuery(customer), readResources<Group>);
   }
 
   /** Iterates over the integration's own roles, or those of a customer, with `for await`. */
   async *roles(customer?: string): AsyncGenerator<Role, void> {
-    yield* this.#rows("roles", customers.homeQuery(customer), readResources<Role>);
+    yield* this.#rows("roles", this.#homeQuery(customer), readResources<Role>);
   }
 
   /** Iterates over the members of a group, with `for await`. */
@@ -269,20 +320,20 @@ export class Charter<Permission extends string = string, Type extends string = s
   }
 
   /**
-   * Makes `folder:<key>` a home that only the group `<key>/members` can enter. A new customer also gets their first
+   * Makes the customer a home that only its group `members` can enter. A new customer also gets their first
    * administrator. It is safe to repeat.
    */
-  async createCustomer(key: string, customer: NewCustomer): Promise<void> {
-    const changes = customers.structure(key, customer);
+  async createCustomer(key: string, customer: NewCustomer<Type>): Promise<void> {
+    const changes = customers.structure(this.#home(key), customer);
     const isNew = (await this.#apply(changes, true)).at(-1)?.outcome === "created";
-    await this.#apply(isNew ? [...changes, ...customers.firstAdministrator(key, customer)] : changes);
+    await this.#apply(isNew ? [...changes, ...customers.firstAdministrator(this.#home(key), customer)] : changes);
   }
 
   /** Ends a user's access to a customer. Then the application revokes their shares, and transfers their objects. */
   async removeMember(customer: string, user: string, options: { heir: string }): Promise<void> {
-    const leaver = { home: `folder:${customer}`, user, heir: nonEmpty("heir", options.heir) };
-    await this.#apply([{ ...customers.membership(customer, user), remove: true }]);
-    await new Charter(new Delegation(this.#transport, undefined)).#apply([{ leaver }]);
+    const leaver = { home: this.#home(customer), user, heir: nonEmpty("heir", options.heir) };
+    await this.#apply([{ ...customers.membership(leaver.home, user), remove: true }]);
+    await new Charter(new Delegation(this.#transport, undefined, this.#customerType)).#apply([{ leaver }]);
   }
 
   /** Deletes a customer with their objects, groups and roles, and counts those. After an error, call it again. */
@@ -296,9 +347,9 @@ export class Charter<Permission extends string = string, Type extends string = s
     return { ...first.content };
   }
 
-  /** Iterates over the changes in a customer's folder that the caller may see, newest first, with `for await`. */
+  /** Iterates over the changes in a customer's home that the caller may see, newest first, with `for await`. */
   async *history(customer: string): AsyncGenerator<HistoryEntry, void> {
-    yield* this.#rows(`homes/${pathSegment("customer", customer)}/history`, {}, readHistory);
+    yield* this.#rows(`${customers.pathOf(this.#home(customer))}/history`, {}, readHistory);
   }
 
   /** Iterates over the users with the permission on the object. A customer's user gets none of Charter's staff. */
@@ -351,9 +402,18 @@ export class Charter<Permission extends string = string, Type extends string = s
     return await this.#endRequest(id, "withdraw", {});
   }
 
+  #home(customer: string): string {
+    pathSegment("customer", customer);
+    return `${this.#customerType}:${customer}`;
+  }
+
+  #homeQuery(customer: string | undefined): Record<string, string> {
+    return customer === undefined ? {} : { home: this.#home(customer) };
+  }
+
   async #nextRemoval(key: string): Promise<Removal> {
     try {
-      return await this.#get(`homes/${pathSegment("customer", key)}/removal`, readRemoval);
+      return await this.#get(`${customers.pathOf(this.#home(key))}/removal`, readRemoval);
     } catch (error) {
       // An earlier release of Charter lacks the route, which must not read as a customer who is gone.
       if (error instanceof NotFoundError && error.resource === "object") return customers.NOTHING_TO_REMOVE;

@@ -1,37 +1,35 @@
 // The one form of a filter in SQL, which the adapters for plain SQL and Drizzle fill in.
 //
-// Columns are compared as text and byte by byte, as Charter compares keys, so a key that doesn't fit its column is no
-// error. `007` is another object than `7`, and allows no row of an integer column. But it denies the row 7 there, in
-// case it was meant for it. Only the database knows the column's type. So each exception is sent once for text and once
-// as a value, and the database picks by a prefix.
+// Columns are compared as text and byte by byte, as Charter compares keys. Only the database knows a column's type. So
+// the query itself fails if a key doesn't fit its column. And because the exception `007` hides the row 7 of an integer
+// column, each exception is sent once for text and once as a value, and the database picks by a prefix.
 
 import { invalidArgument } from "./errors.js";
-import { Filter } from "./filter.js";
-import { printedForms } from "./spellings.js";
+import { type KeyType, printedForms } from "./spellings.js";
+import { firstMisfit, type List, listsOf, type TableFilter } from "./table.js";
 
 /** The databases that a filter can be written for. */
 export type Dialect = "postgresql" | "sqlite";
 
 /** A piece of SQL: text, a column of the application, or a parameter. */
-export type Piece = string | { column: "id" | "folder" } | { parameter: string };
+export type Piece<Column> = string | { column: Column } | { parameter: string };
 
 interface Syntax {
   collation: string;
   /** Selects the keys of a parameter. A list is one parameter of JSON, however long it is. */
-  keysOf: (list: Piece) => Piece[];
-  /** The name of the type of a row's id. */
-  idType: Piece[];
+  keysOf: (list: Piece<never>) => Piece<never>[];
+  /** The name of a column's type. */
+  typeOf: <Column>(column: Column) => Piece<Column>[];
   /** The types that keep a key as it is written. */
   textTypes: string[];
   /** The types that `printedForms` knows. */
-  valueTypes: string[];
+  valueTypes: { keyType: KeyType; names: string[] }[];
   /** Fails the query with a message. SQL has no expression for that, so this misuses the message as a value. */
-  failure: (message: Piece[]) => Piece[];
+  failure: <Column>(message: Piece<Column>[]) => Piece<Column>[];
 }
 
-const ID: Piece = { column: "id" };
-const FOLDER: Piece = { column: "folder" };
 const WRONG_TYPE = "'the id column of a Charter filter must be text, an integer or a UUID, and not '";
+const MISFIT = "'a Charter filter names an id that does not fit its column of the type '";
 
 const DIALECTS: Record<Dialect, Syntax> = {
   postgresql: {
@@ -39,57 +37,93 @@ const DIALECTS: Record<Dialect, Syntax> = {
     // The cast to text keeps drivers from encoding the JSON a second time.
     keysOf: (list) => ["SELECT jsonb_array_elements_text(CAST(CAST(", list, " AS text) AS jsonb))"],
     // COALESCE turns a domain into its base type.
-    idType: ["CAST(pg_typeof(COALESCE(", ID, ", NULL)) AS text)"],
+    typeOf: (column) => ["CAST(pg_typeof(COALESCE(", { column }, ", NULL)) AS text)"],
     textTypes: ["text", "character varying", "character", "citext"],
-    valueTypes: ["uuid", "bigint", "integer", "smallint"],
+    valueTypes: [
+      { keyType: "uuid", names: ["uuid"] },
+      { keyType: "integer", names: ["bigint", "integer", "smallint"] },
+    ],
     failure: (message) => ["CAST(CAST(", ...message, " AS integer) AS text)"],
   },
   sqlite: {
     collation: "BINARY",
     keysOf: (list) => ["SELECT value FROM json_each(", list, ")"],
-    idType: ["typeof(", ID, ")"],
+    typeOf: (column) => ["typeof(", { column }, ")"],
     textTypes: ["text", "null"],
-    valueTypes: ["integer"],
+    valueTypes: [{ keyType: "integer", names: ["integer"] }],
     failure: (message) => ["json_extract('{}', ", ...message, ")"],
   },
 };
 
-export function conditionOf(filter: Filter, dialect: Dialect): Piece[] {
-  if (!(filter instanceof Filter)) throw invalidArgument("filter", "must be the result of `await charter.filter(…)`");
+export function conditionOf<Column>(table: TableFilter<Column>, dialect: Dialect): Piece<Column>[] {
   if (!Object.hasOwn(DIALECTS, dialect)) throw invalidArgument("dialect", "must be `postgresql` or `sqlite`");
   const syntax = DIALECTS[dialect];
-  const truth = (value: boolean) => (value ? "1 = 1" : "1 = 0");
-  const asText = (column: Piece) => ["CAST(", column, " AS text)"];
-  const among = (text: Piece[], keys: readonly string[]): Piece[] => [
+  const id = table.allow.column;
+  const exceptions = table.deny.keys.flatMap((key) => [
+    `text:${key}`,
+    ...printedForms(key).map((form) => `value:${form}`),
+  ]);
+  return [
+    `(${truth(table.all)} OR `,
+    ...listsOf(table).flatMap((list) => refusalOfMisfits(syntax, list)),
+    ...among(syntax, asText(id), table.allow.keys),
+    " OR (",
+    ...parentAllows(syntax, table),
+    " AND NOT (",
+    ...among(syntax, [...prefixOfId(syntax, id), " || ", ...asText(id)], exceptions),
+    ")))",
+  ];
+}
+
+function truth(value: boolean): string {
+  return value ? "1 = 1" : "1 = 0";
+}
+
+function asText<Column>(column: Column): Piece<Column>[] {
+  return ["CAST(", { column }, " AS text)"];
+}
+
+function among<Column>(syntax: Syntax, text: Piece<Column>[], keys: readonly string[]): Piece<Column>[] {
+  return [
     "(",
     ...text,
     `) COLLATE ${syntax.collation} IN (`,
     ...syntax.keysOf({ parameter: JSON.stringify(keys) }),
     ")",
   ];
-  const exceptions = filter.deny.flatMap((key) => [`text:${key}`, ...printedForms(key).map((form) => `value:${form}`)]);
-  return [
-    `(${truth(filter.all)} OR `,
-    ...among(asText(ID), filter.allow),
-    " OR ((",
-    ...among(asText(FOLDER), filter.parents),
-    // For a row without a folder the condition must be true or false. NULL would hide the row from a negation too.
-    ...(filter.top ? [" OR ", FOLDER, " IS NULL"] : [" AND ", FOLDER, " IS NOT NULL"]),
-    ") AND NOT (",
-    ...among([...prefixOfId(syntax), " || ", ...asText(ID)], exceptions),
-    ")))",
-  ];
+}
+
+// The condition is never NULL, because NULL would hide a row from the negation too.
+function parentAllows<Column>(syntax: Syntax, { parents, top }: TableFilter<Column>): Piece<Column>[] {
+  if (parents.length === 0) return [truth(top)];
+  const cases = parents.flatMap(({ column, keys }) => [
+    " WHEN ",
+    { column },
+    " IS NOT NULL THEN ",
+    ...among(syntax, asText(column), keys),
+  ]);
+  return ["CASE", ...cases, ` ELSE ${truth(top)} END`];
+}
+
+// Returns an alternative that is false or fails. The database can't leave a row out without evaluating it.
+function refusalOfMisfits<Column>(syntax: Syntax, list: List<Column>): Piece<Column>[] {
+  const unfit = syntax.valueTypes.filter(({ keyType }) => firstMisfit(list, keyType) !== undefined);
+  if (unfit.length === 0) return [];
+  const names = unfit.flatMap((type) => type.names).join("', '");
+  const type = syntax.typeOf(list.column);
+  const failure = syntax.failure([`${MISFIT} || `, ...type]);
+  return ["CASE WHEN ", ...type, ` IN ('${names}') THEN `, ...failure, " END IS NOT NULL OR "];
 }
 
 // With any other type, such as bytes, an exception could miss its row.
-function prefixOfId(syntax: Syntax): Piece[] {
+function prefixOfId<Column>(syntax: Syntax, id: Column): Piece<Column>[] {
   return [
     "CASE ",
-    ...syntax.idType,
-    ...syntax.textTypes.map((type) => ` WHEN '${type}' THEN 'text:'`),
-    ...syntax.valueTypes.map((type) => ` WHEN '${type}' THEN 'value:'`),
+    ...syntax.typeOf(id),
+    ...syntax.textTypes.map((name) => ` WHEN '${name}' THEN 'text:'`),
+    ...syntax.valueTypes.flatMap((type) => type.names).map((name) => ` WHEN '${name}' THEN 'value:'`),
     " ELSE ",
-    ...syntax.failure([`${WRONG_TYPE} || `, ...syntax.idType]),
+    ...syntax.failure([`${WRONG_TYPE} || `, ...syntax.typeOf(id)]),
     " END",
   ];
 }

@@ -4,16 +4,31 @@ import { SQLiteColumn } from "drizzle-orm/sqlite-core";
 import { conditionOf, type Dialect } from "./condition.js";
 import { invalidArgument } from "./errors.js";
 import type { Filter } from "./filter.js";
+import type { KeyType } from "./spellings.js";
+import { type Columns, listsOf, requireKeysFit, tableFilter } from "./table.js";
 
-/** Returns a filter as a condition for `where`, given the columns with an object's id and with that of its folder. */
-export function drizzleFilter(filter: Filter, columns: { id: Column; folder: Column }): SQL {
+const INTEGER_TYPES = ["smallint", "integer", "bigint", "smallserial", "serial", "bigserial"];
+
+/** Returns a filter as a condition for `where`, given the columns with a row's id and with the ids of its parents. */
+export function drizzleFilter(filter: Filter, columns: Columns<Column>): SQL {
   const dialect = dialectOf("id", columns.id);
-  if (dialectOf("folder", columns.folder) !== dialect) throw invalidArgument("folder", "must be of the same database");
-  const chunks = conditionOf(filter, dialect).map((piece) => {
+  const table = tableFilter(filter, columns);
+  for (const list of listsOf(table)) {
+    if (dialectOf(list.noun, list.column) !== dialect) throw invalidArgument(list.noun, "must be of the same database");
+    // The query would fail too, but its message can't name the key.
+    requireKeysFit(list, keyTypeOf(list.column));
+  }
+  const chunks = conditionOf(table, dialect).map((piece) => {
     if (typeof piece === "string") return sql.raw(piece);
-    return "column" in piece ? columns[piece.column] : sql.param(piece.parameter);
+    return "column" in piece ? piece.column : sql.param(piece.parameter);
   });
   return sql.join(chunks);
+}
+
+function keyTypeOf(column: Column): KeyType {
+  const type = column.getSQLType();
+  if (INTEGER_TYPES.includes(type)) return "integer";
+  return type === "uuid" ? "uuid" : "text";
 }
 
 function dialectOf(field: string, column: Column): Dialect {

@@ -19,10 +19,23 @@ export type Middleware = <Params>(request: Request<Params>, response: Response, 
 /** A request, with parameters as routes without a wildcard have them. */
 export type GuardedRequest = Request<Record<string, string>>;
 
-/** Returns a middleware that passes a request only if its user has the permission on the object. */
+/**
+ * A row of your database that Charter need not know, such as `task:7` in `project:2`. Build both members from the row's
+ * columns. A parent from the URL would let a user name their own project. An id from the URL may be spelled `007`,
+ * which Charter would not recognise as the private `task:7`.
+ */
+export interface StoredRow<Type extends string = string> {
+  object: ObjectKey<Type>;
+  parent: ObjectKey<Type | "folder">;
+}
+
+/**
+ * Returns a middleware that passes a request only if its user has the permission on the object. The function names the
+ * object, or loads its row. If the function finds no row, the request is denied.
+ */
 export type Guard<Permission extends string, Type extends string> = (
   permission: Grantable<Permission>,
-  object: (request: GuardedRequest) => MaybeAsync<ObjectKey<Type | "folder">>,
+  object: (request: GuardedRequest) => MaybeAsync<ObjectKey<Type | "folder"> | StoredRow<Type> | null | undefined>,
 ) => Middleware;
 
 /** How to guard routes. */
@@ -46,7 +59,10 @@ export function createGuard<Permission extends string, Type extends string>(
         return false;
       }
       try {
-        await charter.require(user, permission, await object(request));
+        const target = await object(request);
+        if (target === undefined || target === null) throw denied(permission);
+        if (typeof target === "string") await charter.require(user, permission, target);
+        else await charter.require(user, permission, target.object, { parent: target.parent });
         return true;
       } catch (error) {
         if (!(error instanceof CharterError)) throw error;

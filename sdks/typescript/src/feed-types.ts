@@ -1,9 +1,9 @@
 import type { UnavailableError } from "./errors.js";
-import type { FolderKey } from "./types.js";
+import type { ObjectKey } from "./types.js";
 
 export interface FeedOptions<Type extends string = string> {
   type?: Type | undefined;
-  within?: FolderKey | undefined;
+  within?: ObjectKey<Type | "folder"> | undefined;
   /** Where the feed begins without a cursor: with the present state, which is the default, or with the next change. */
   start?: "state" | "now" | undefined;
   /** The cursor of the last page that you stored. */

@@ -1,7 +1,7 @@
 // Follows the changes of access: waits for more, and goes on after an outage or a replaced history.
 
-import { oneOf, splitObject } from "./arguments.js";
-import { CharterError, invalidArgument, UnavailableError } from "./errors.js";
+import { containerName, objectKey, oneOf } from "./arguments.js";
+import { CharterError, UnavailableError } from "./errors.js";
 import type { FeedOptions, FeedPage } from "./feed-types.js";
 import { readFeedPage } from "./responses.js";
 import type { Transport } from "./transport.js";
@@ -43,11 +43,7 @@ function queryOf(permission: string, options: FeedOptions): URLSearchParams {
   const start = oneOf("start", options.start ?? "state", ["state", "now"]);
   const query = new URLSearchParams({ permission, start });
   if (options.type !== undefined) query.set("type", options.type);
-  if (options.within !== undefined) {
-    const folder = splitObject("within", options.within);
-    if (folder.type !== "folder") throw invalidArgument("within", "must be written as `folder:id`");
-    query.set("folder", folder.id);
-  }
+  if (options.within !== undefined) query.set("folder", containerName(objectKey("within", options.within)));
   if (options.cursor) query.set("cursor", options.cursor);
   return query;
 }

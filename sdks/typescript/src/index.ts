@@ -1,3 +1,4 @@
+export type * from "./catalog-types.js";
 export { Charter } from "./client.js";
 export type { Dialect } from "./condition.js";
 export {

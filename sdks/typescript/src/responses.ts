@@ -1,5 +1,6 @@
 // Reads the bodies of responses. What lacks a member, or has one of another type, is no answer.
 
+import type { Catalog, CatalogResult } from "./catalog-types.js";
 import { badResponse, type CharterError, errorOfStatus } from "./errors.js";
 import type { FeedCause, FeedChange, FeedPage, FeedRow } from "./feed-types.js";
 import { Filter } from "./filter.js";
@@ -68,7 +69,11 @@ export function readAllowed(body: unknown, count: number): boolean[] {
   return exactly(count, member(body, "allowed", listOf(isBoolean)));
 }
 
-export function readFilter(body: unknown): Filter {
+function isListsByType(value: unknown): value is Record<string, string[]> {
+  return isObject(value) && !Array.isArray(value) && Object.values(value).every(listOf(isString));
+}
+
+export function readFilter(body: unknown, parentTypes: readonly string[] | undefined): Filter {
   return new Filter({
     all: member(body, "all", isBoolean),
     top: member(body, "top", isBoolean),
@@ -78,7 +83,30 @@ export function readFilter(body: unknown): Filter {
     complete: member(body, "complete", isBoolean),
     policyVersion: member(body, "policy_version", isInteger),
     validUntil: optionalTime(body, "valid_until"),
+    containerParents: optional(body, "container_parents", isListsByType) ?? {},
+    applicationFolder: optional(body, "application_folder", isString),
+    parentTypes,
   });
+}
+
+export function readCatalog(body: unknown): Catalog {
+  member(body, "namespace", isString);
+  return body as Catalog;
+}
+
+export function readCatalogResult(body: unknown): CatalogResult {
+  return {
+    revision: optional(body, "revision", isInteger),
+    outdated: optional(body, "outdated", isBoolean) ?? false,
+    changes: member(body, "changes", listOf(isObject)).map((row) => ({
+      kind: member(row, "kind", isString),
+      name: member(row, "name", isString),
+      change: member(row, "change", isString),
+      added: optional(row, "added", listOf(isString)) ?? [],
+      removed: optional(row, "removed", listOf(isString)) ?? [],
+    })),
+    warnings: optional(body, "warnings", listOf(isString)) ?? [],
+  };
 }
 
 export function readFeedPage(body: unknown): FeedPage {

@@ -7,6 +7,16 @@ export function printedForms(key: string): string[] {
   return [asUuid(key), asInteger(key)].filter((form) => form !== undefined);
 }
 
+export type KeyType = "text" | "integer" | "uuid";
+
+/** Returns the key as a column of this type prints it, or `undefined` if the key is no value of the type. */
+export function printedAs(key: string, type: KeyType): string | undefined {
+  if (type === "text") return key;
+  if (type === "uuid") return asUuid(key);
+  const integer = asInteger(key);
+  return integer !== undefined && BigInt.asIntN(64, BigInt(integer)) === BigInt(integer) ? integer : undefined;
+}
+
 function asUuid(key: string): string | undefined {
   const digits = key.toLowerCase().replace(/^urn:uuid:|[{} -]/g, "");
   return UUID_DIGITS.exec(digits)?.slice(1).join("-");

@@ -43,6 +43,8 @@ export type Access<Permission extends string = string> =
 export interface Check<Permission extends string = string, Type extends string = string> {
   permission: Permission;
   object: ObjectKey<Type>;
+  /** With a parent, Charter need not know the object. Take both from the stored row, and never from a request. */
+  parent?: ObjectKey<Type> | undefined;
 }
 
 /** An object as it should be. An absent member stays as it is. */
@@ -50,10 +52,10 @@ export interface ObjectItem<Type extends string = string> {
   type: Type | "folder";
   external_id: string;
   name?: string;
-  parent?: FolderKey;
+  parent?: ObjectKey<Type | "folder">;
   owner?: string;
   inherits?: boolean;
-  /** Makes a folder a home, for good. */
+  /** Makes a container a home, for good. */
   home?: true;
 }
 
@@ -69,9 +71,9 @@ export type GrantItem<Permission extends string = string, Type extends string = 
 };
 
 /** A limit that no grant overrides, known by its scope and slug. It replaces all terms of that ceiling. */
-interface CeilingItem<Permission extends string> {
+interface CeilingItem<Permission extends string, Type extends string> {
   slug: string;
-  scope: ObjectKey<"folder">;
+  scope: ObjectKey<Type | "folder">;
   /** Without the list, it caps all permissions. */
   permissions?: readonly (Permission | `core.${string}`)[];
   /** The groups whose members it binds. Without the list, it binds everyone. */
@@ -99,8 +101,8 @@ export type Change<Permission extends string = string, Type extends string = str
   | { object: ObjectItem<Type> }
   | { grant: GrantItem<Permission, Type> }
   | { access: { subject: Subject; scope: ObjectKey<Type | "folder">; role?: string; expires_at?: Date | string } }
-  | { ceiling: CeilingItem<Permission> }
-  | { leaver: { home: FolderKey; user: string; heir: string } }
+  | { ceiling: CeilingItem<Permission, Type> }
+  | { leaver: { home: ObjectKey<Type | "folder">; user: string; heir: string } }
   | { role: { slug: string }; remove: true }
 );
 
@@ -222,15 +224,15 @@ export interface AccessRequest {
   canAnswer: boolean;
 }
 
-/** What `createCustomer` needs. The administrator is an existing user, who gets the role on the customer's folder. */
-export interface NewCustomer {
-  parent: FolderKey;
+/** What `createCustomer` needs. The administrator is an existing user, who gets the role on the customer's home. */
+export interface NewCustomer<Type extends string = "folder"> {
+  parent: ObjectKey<Type | "folder">;
   administrator: string;
   role: string;
   name?: string;
 }
 
-/** What a customer has. `objects` includes their own folder, so it is 0 only if there is no such customer. */
+/** What a customer has. `objects` includes their own container, so it is 0 only if there is no such customer. */
 export interface CustomerContent {
   objects: number;
   groups: number;

@@ -2,7 +2,7 @@
 
 import { createInterface } from "node:readline";
 import { type Access, type Change, Charter, CharterError, type FeedPage } from "../src/index.js";
-import type { AccessRequest, Check, FolderKey, ObjectKey, RequestAnswer, RequestView, Subject } from "../src/index.js";
+import type { AccessRequest, Check, ObjectKey, RequestAnswer, RequestView, Subject } from "../src/index.js";
 
 /** The members of all calls. Each has some of them. */
 interface Call {
@@ -19,9 +19,12 @@ interface Call {
   object: ObjectKey;
   checks: Check[];
   type: string;
-  within?: FolderKey;
-  rows: { id: string; folder: string | null }[];
-  parent: FolderKey;
+  within?: ObjectKey;
+  rows: { id: string; folder: string | null; parent?: ObjectKey }[];
+  parent_types?: string[];
+  file: string;
+  namespace: string;
+  parent: ObjectKey;
   name?: string;
   subject: Subject;
   role?: string;
@@ -103,14 +106,19 @@ function describePage(page: FeedPage): string[] {
 }
 
 const CALLS: Record<string, (charter: Charter, call: Call) => unknown> = {
-  can: (charter, call) => charter.can(call.user, call.permission, call.object),
-  require: (charter, call) => charter.require(call.user, call.permission, call.object),
+  can: (charter, call) => charter.can(call.user, call.permission, call.object, call),
+  require: (charter, call) => charter.require(call.user, call.permission, call.object, call),
   can_each: (charter, call) => charter.canEach(call.user, call.checks),
   async filter(charter, call) {
-    const filter = await charter.filter(call.user, call.permission, call.type, call);
+    const filter = await charter.filter(call.user, call.permission, call.type, {
+      ...call,
+      parentTypes: call.parent_types,
+    });
     const { all, top, parents, allow, deny, complete } = filter;
-    const selected = call.rows.map((row) => filter.selects(row.id, row.folder));
-    return { all, top, parents, allow, deny, complete, selected };
+    const selected = call.rows.map((row) =>
+      row.parent ? filter.selectsIn(row.id, row.parent) : filter.selects(row.id, row.folder),
+    );
+    return { all, top, parents, allow, deny, complete, selected, container_parents: filter.containerParents };
   },
   async feed(charter, call) {
     const pages = [];
@@ -129,6 +137,12 @@ const CALLS: Record<string, (charter: Charter, call: Call) => unknown> = {
     const results = await charter.apply(call.changes, { dryRun: call.dry_run ?? false });
     return results.map((result) => result.outcome);
   },
+  async apply_catalog(charter, call) {
+    const result = await charter.applyCatalog(call.file, { dryRun: call.dry_run ?? false });
+    const changes = result.changes.map((row) => `${row.change} ${row.kind} ${row.name}`);
+    return { revision: result.revision ?? null, outdated: result.outdated, changes };
+  },
+  catalog: (charter, call) => charter.catalog(call.namespace),
   set_role: (charter, call) => charter.setRole(call.object, call.subject, call.role ?? "", { expiresAt: endOf(call) }),
   remove_access: (charter, call) => charter.removeAccess(call.object, call.subject),
   put_role: (charter, call) => charter.putRole(call.slug, call.permissions, call),

@@ -13,7 +13,15 @@ await new Charter(server).apply([
   { user: { external_id: "alice" } },
   { user: { external_id: "bob" } },
   { object: { type: "doc", external_id: "plan", parent: "folder:docs", owner: "alice" } },
+  { object: { type: "folder", external_id: "team", parent: "folder:docs", owner: "alice" } },
+  { object: { type: "doc", external_id: "7", parent: "folder:team", inherits: false } },
 ]);
+
+const ROWS = [
+  { id: 1, folder: "team" },
+  { id: 2, folder: "docs" },
+  { id: 7, folder: "team" },
+];
 
 /** Starts an application, and returns what it has seen and a way to get its statuses. */
 async function serve(t: TestContext, charter: Charter) {
@@ -23,6 +31,10 @@ async function serve(t: TestContext, charter: Charter) {
   const guard = createGuard(charter, { user: (request) => Promise.resolve(request.get("X-User")), onOutage });
   const guards = {
     docs: guard("docs.doc.read", (request) => `doc:${request.params.id ?? ""}`),
+    rows: guard("docs.doc.read", (request) => {
+      const row = ROWS.find(({ id }) => id === Number(request.params.id));
+      return row && { object: `doc:${row.id}`, parent: `folder:${row.folder}` };
+    }),
     nameless: guard("docs.doc.read", () => "doc:"),
     mistyped: guard("docs.doc.raed", () => "doc:plan"),
     // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- Express takes this for no error
@@ -71,6 +83,14 @@ test("a guard passes only who is allowed", async (t) => {
   assert.deepEqual(served, []);
   assert.equal(await status("alice", "/docs/plan"), 200);
   assert.deepEqual(served, ["plan"]);
+});
+
+test("a guard judges the stored row, however the URL spells its id", async (t) => {
+  const { served, status } = await serve(t, new Charter(server));
+  assert.equal(await status("bob", "/rows/1"), 403);
+  for (const id of ["2", "7", "007", "99"]) assert.equal(await status("alice", `/rows/${id}`), 403, id);
+  assert.equal(await status("alice", "/rows/1"), 200);
+  assert.deepEqual(served, ["1"]);
 });
 
 test("a fault of the application is 500, and not the user's", async (t) => {

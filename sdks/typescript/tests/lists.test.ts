@@ -113,23 +113,39 @@ test("each list may have more ids than a driver takes as parameters", async () =
   await assertSelects(filter, rows, ["a65999", "d66000"]);
 });
 
-test("columns may be numbers or UUIDs, beside keys that are not", async () => {
+test("columns may be numbers or UUIDs, beside the key of the application's folder", async () => {
   const keyTypes = [
     { types: { postgresql: "bigint", sqlite: "integer" }, key: (n: number) => `${n}` },
     { types: { postgresql: "uuid", sqlite: "text" }, key: (n: number) => `abcdef00-0000-4000-8000-00000000000${n}` },
   ];
   for (const { types, key } of keyTypes) {
     const rows = [1, 2, 3, 4].map((n) => ({ id: key(n), folder: key(n < 3 ? 8 : 9) }));
-    const filter = filterOf({ parents: ["docs", key(8)], deny: [key(2)], allow: [key(3), `0${key(4)}`] });
+    const filter = filterOf({ parents: ["docs", key(8)], deny: [key(2)], allow: [key(3)], applicationFolder: "docs" });
     await assertSelects(filter, rows, [key(1), key(3)], types);
   }
 });
 
 const inNoFolder = (ids: string[]) => ids.map((id) => ({ id, folder: null }));
 
+test("a key that its column can't hold fails the query", async () => {
+  const uuid = "abcdef00-0000-4000-8000-000000000001";
+  const misfits = [
+    ...["team-1", "8.5", "_", "Infinity", "9".repeat(30)].flatMap((key) => [{ parents: [key] }, { deny: [key] }]),
+    { allow: ["007"] },
+    { parents: [uuid.toUpperCase()] },
+  ];
+  for (const database of databases) {
+    const keyByType = database.dialect === "sqlite" ? { integer: "7" } : { integer: "7", uuid };
+    for (const [type, key] of Object.entries<string>(keyByType)) {
+      await database.fill(type, [{ id: key, folder: key }]);
+      for (const lists of misfits) await assert.rejects(database.select(filterOf(lists)), /does not fit its column/);
+    }
+  }
+});
+
 test("an exception hides its row, however its number is spelled", async () => {
   const rows = inNoFolder(["0", "7", "8", "10", "31", "-5", "1000"]);
-  const deny = ["007", "+010", "0x1F", "-05", "1e3", "8.5", "8th", "_", "Infinity"];
+  const deny = ["007", "+010", "0x1F", "-05", "1e3"];
   await assertSelects(filterOf({ top: true, deny }), rows, ["0", "8"], { postgresql: "bigint", sqlite: "integer" });
   const long = filterOf({ top: true, deny: ["09007199254740993"] });
   assert.deepEqual([long.selects(9007199254740992n, null), long.selects(9007199254740993n, null)], [true, false]);

@@ -7,6 +7,7 @@ import { fileURLToPath } from "node:url";
 import { type DevServer, startDevServer } from "../src/testing.js";
 
 export const SDK_FOLDER = fileURLToPath(new URL("../..", import.meta.url));
+export const PEERS_FOLDER = join(SDK_FOLDER, "tests/peers");
 
 export async function readmeBlocks(): Promise<string[]> {
   const readme = await readFile(join(SDK_FOLDER, "README.md"), "utf8");
