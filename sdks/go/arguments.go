@@ -5,6 +5,8 @@ import (
 	"strings"
 )
 
+const folderType = "folder"
+
 func checkNotEmpty(field, value string) error {
 	if value == "" {
 		return invalidArgument(field, "must not be empty")
@@ -40,6 +42,16 @@ func checkObject(field, object string) error {
 	_, _, err := splitObject(field, object)
 	return err
 }
+
+func checkOptionalObject(field, object string) error {
+	if object == "" {
+		return nil
+	}
+	return checkObject(field, object)
+}
+
+// containerName returns the name of a container in a path, a feed or the slug of a group. A folder has no type there.
+func containerName(container string) string { return strings.TrimPrefix(container, folderType+":") }
 
 func checkRoleOrPermissions(field, role string, permissions []string) error {
 	if (role == "") == (len(permissions) == 0) {

@@ -12,7 +12,7 @@ import (
 
 // NewObject describes an object to create.
 type NewObject struct {
-	// Parent is its folder, such as "folder:acme".
+	// Parent is its container, such as "folder:acme".
 	Parent string
 	// Name is optional. It stays in Charter's log as plain text.
 	Name string
@@ -28,7 +28,7 @@ type Access struct {
 	ExpiresAt time.Time
 }
 
-// Create creates an object in a folder. A user who is acted for owns it.
+// Create creates an object in a container. A user who is acted for owns it.
 func (c *Client) Create(ctx context.Context, object string, details NewObject) error {
 	objectType, id, err := splitObject("object", object)
 	if err := firstError(err, checkObject("parent", details.Parent)); err != nil {
@@ -44,7 +44,7 @@ func (c *Client) Create(ctx context.Context, object string, details NewObject) e
 	return c.change(ctx, call{method: http.MethodPost, path: "objects", body: body, read: hasID})
 }
 
-// Move moves an object to another folder.
+// Move moves an object to another container.
 func (c *Client) Move(ctx context.Context, object, parent string) error {
 	objectType, id, err := splitObject("object", object)
 	err = firstError(err, checkPathSegment("object", objectType), checkPathSegment("object", id))

@@ -17,8 +17,9 @@ const (
 
 // Client is a client for an integration. Make one with [New], and share it: goroutines may use it at the same time.
 type Client struct {
-	transport *transport
-	actingFor string
+	transport    *transport
+	actingFor    string
+	customerType string
 	// A user who can't be acted for must not leave a client that acts as the application.
 	unusable error
 }
@@ -74,7 +75,7 @@ func New(url, token string, options ...Option) (*Client, error) {
 	if t.http.Transport == nil {
 		t.http.Transport = newConnections(t.timeout)
 	}
-	return &Client{transport: t}, nil
+	return &Client{transport: t, customerType: folderType}, nil
 }
 
 // newConnections returns a pool in which no attempt gets a connection that died before an earlier attempt timed out.
@@ -90,7 +91,10 @@ func newConnections(timeout time.Duration) *http.Transport {
 // ActingFor returns a client whose changes are this user's, so that Charter's guards judge them. If the user is empty
 // or not printable ASCII, each request of that client fails with ErrInvalid.
 func (c *Client) ActingFor(user string) *Client {
-	return &Client{transport: c.transport, actingFor: user, unusable: checkHeaderValue("user", user)}
+	client := *c
+	client.actingFor = user
+	client.unusable = checkHeaderValue("user", user)
+	return &client
 }
 
 // Version returns the highest policy version that the client has seen. No server answers it from an earlier one.

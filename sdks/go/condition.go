@@ -3,24 +3,18 @@ package charter
 import (
 	"encoding/json"
 	"fmt"
-	"regexp"
+	"strings"
 )
-
-// Columns names the columns with an object's id and with that of its folder, such as `docs.id` or `d."FolderId"`.
-type Columns struct {
-	ID     string
-	Folder string
-}
 
 // Condition is a filter in SQL.
 type Condition struct {
 	// SQL is in parentheses, so that it can be joined with AND.
 	SQL string
-	// Args has the values of its three parameters.
+	// Args has the values of its parameters: two, and one more for each parent's column.
 	Args []any
 }
 
-// PostgreSQL returns the filter as a condition whose parameters are numbered from firstParameter: 1 gives $1 to $3.
+// PostgreSQL returns the filter as a condition whose parameters are numbered from firstParameter.
 func (f *Filter) PostgreSQL(columns Columns, firstParameter int) (Condition, error) {
 	if firstParameter < 1 {
 		return Condition{}, invalidArgument("firstParameter", "must be at least 1")
@@ -31,10 +25,13 @@ func (f *Filter) PostgreSQL(columns Columns, firstParameter int) (Condition, err
 			return fmt.Sprintf(`(%s) COLLATE "C" IN (SELECT %s)`, text, list)
 		},
 		// COALESCE turns a domain into its base type.
-		typeOf:     "CAST(pg_typeof(COALESCE(%s, NULL)) AS text)",
-		textTypes:  []string{"text", "character varying", "character", "citext"},
-		valueTypes: []string{"uuid", "bigint", "integer", "smallint"},
-		failure:    "CAST(CAST(%s AS integer) AS text)",
+		typeOf:    "CAST(pg_typeof(COALESCE(%s, NULL)) AS text)",
+		textTypes: []string{"text", "character varying", "character", "citext"},
+		valueTypes: []valueType{
+			{names: []string{"uuid"}, printed: printedUUID},
+			{names: []string{"bigint", "integer", "smallint"}, printed: printedInteger},
+		},
+		failure: "CAST(CAST(%s AS integer) AS text)",
 	})
 }
 
@@ -46,7 +43,7 @@ func (f *Filter) SQLite(columns Columns) (Condition, error) {
 		},
 		typeOf:     "typeof(%s)",
 		textTypes:  []string{"text", "null"},
-		valueTypes: []string{"integer"},
+		valueTypes: []valueType{{names: []string{"integer"}, printed: printedInteger}},
 		failure:    "json_extract('{}', %s)",
 	})
 }
@@ -59,48 +56,117 @@ type syntax struct {
 	// textTypes keep a key as it is written.
 	textTypes []string
 	// valueTypes are those that printedForms knows.
-	valueTypes []string
+	valueTypes []valueType
 	// failure is a format that fails the query. SQL has no expression for that, so it misuses a message as a value.
 	failure string
 }
 
+type valueType struct {
+	names []string
+	// printed returns a key as such a column prints it, or "" if the key is no value of the type.
+	printed func(key string) string
+}
+
+// keyList is a list of a filter, with the column that it is compared with.
+type keyList struct {
+	column string
+	keys   []string
+	// In a list that hides rows, `007` also stands for the row 7, in case it was meant for that row.
+	hides bool
+}
+
 const (
-	namePattern = `([A-Za-z_][A-Za-z0-9_]*|"[^"\x00]+")`
-	wrongType   = "'the id column of a Charter filter must be text, an integer or a UUID, and not '"
+	wrongType = "'the id column of a Charter filter must be text, an integer or a UUID, and not '"
+	misfit    = "'a Charter filter names an id that does not fit its column of the type '"
 )
 
-var columnPattern = regexp.MustCompile(`^` + namePattern + `(\.` + namePattern + `){0,2}$`)
-
-// Columns are compared as text and byte by byte, as Charter compares keys, so a key that doesn't fit its column is no
-// error. `007` is another object than `7`, and allows no row of an integer column. But it denies the row 7 there, in
-// case it was meant for it.
+// Columns are compared as text and byte by byte, as Charter compares keys.
 func (f *Filter) condition(columns Columns, sql syntax) (Condition, error) {
 	if f == nil {
 		return Condition{}, invalidArgument("filter", "is nil: handle the error that came with it")
 	}
-	if !columnPattern.MatchString(columns.ID) || !columnPattern.MatchString(columns.Folder) {
-		return Condition{}, invalidArgument("columns", "must name two columns, such as `docs.id`")
+	if err := columns.check(f); err != nil {
+		return Condition{}, err
 	}
+	lists := []keyList{{column: columns.ID, keys: f.Allow}}
+	for _, parent := range columns.parents() {
+		lists = append(lists, keyList{column: parent.Column, keys: f.parentsByType()[parent.Type]})
+	}
+	lists = append(lists, keyList{column: columns.ID, keys: f.Deny, hides: true})
+
+	// These folders are no rows of the application's database, so no column needs to hold their keys.
+	roots := setOf([]string{f.ApplicationFolder, columns.RootedAt})
+	alternatives := []string{truth(f.All)}
 	var args []any
-	for _, keys := range [][]string{f.Allow, f.Parents, withPrefixes(f.Deny)} {
-		list, err := json.Marshal(append([]string{}, keys...))
+	for _, list := range lists {
+		parameter, err := list.parameter()
 		if err != nil {
 			return Condition{}, invalidArgument("filter", "can't be written as JSON: "+err.Error())
 		}
-		args = append(args, string(list))
+		args = append(args, string(parameter))
+		alternatives = append(alternatives, sql.refusalOfMisfits(list, roots)...)
 	}
-	id := fmt.Sprintf("CAST(%s AS text)", columns.ID)
-	folder := fmt.Sprintf("CAST(%s AS text)", columns.Folder)
-	// For a row without a folder the condition must be true or false. NULL would hide the row from a negation too.
-	top := fmt.Sprintf("AND %s IS NOT NULL", columns.Folder)
-	if f.Top {
-		top = fmt.Sprintf("OR %s IS NULL", columns.Folder)
-	}
-	folderAllows := sql.among(folder, 1) + " " + top
-	inherited := fmt.Sprintf("(%s) AND NOT (%s)", folderAllows, sql.among(sql.prefixOf(columns.ID)+" || "+id, 2))
-	text := fmt.Sprintf("(%s OR %s OR (%s))", truth(f.All), sql.among(id, 0), inherited)
-	return Condition{SQL: text, Args: args}, nil
+	id := asText(columns.ID)
+	isException := sql.among(sql.prefixOf(columns.ID)+" || "+id, len(lists)-1)
+	inherits := fmt.Sprintf("(%s AND NOT (%s))", f.parentAllows(columns, sql), isException)
+	alternatives = append(alternatives, sql.among(id, 0), inherits)
+	return Condition{SQL: "(" + strings.Join(alternatives, " OR ") + ")", Args: args}, nil
 }
+
+// The condition is never NULL, because NULL would hide a row from the negation too.
+func (f *Filter) parentAllows(columns Columns, sql syntax) string {
+	top := f.Top
+	if columns.RootedAt != "" {
+		top = setOf(f.Parents)[columns.RootedAt]
+	}
+	if len(columns.parents()) == 0 {
+		return truth(top)
+	}
+	text := "CASE"
+	for place, parent := range columns.parents() {
+		text += fmt.Sprintf(" WHEN %s IS NOT NULL THEN %s", parent.Column, sql.among(asText(parent.Column), 1+place))
+	}
+	return text + " ELSE " + truth(top) + " END"
+}
+
+// refusalOfMisfits returns an alternative that fails the query if the column's type can't hold a key, and is otherwise
+// false. The database can't leave a row out without evaluating it.
+func (sql syntax) refusalOfMisfits(list keyList, roots map[string]bool) []string {
+	var unfit []string
+	for _, candidate := range sql.valueTypes {
+		if !list.fits(candidate, roots) {
+			unfit = append(unfit, candidate.names...)
+		}
+	}
+	if len(unfit) == 0 {
+		return nil
+	}
+	columnType := fmt.Sprintf(sql.typeOf, list.column)
+	failure := fmt.Sprintf(sql.failure, misfit+" || "+columnType)
+	names := strings.Join(unfit, "', '")
+	return []string{fmt.Sprintf("CASE WHEN %s IN ('%s') THEN %s END IS NOT NULL", columnType, names, failure)}
+}
+
+func (list keyList) fits(columnType valueType, roots map[string]bool) bool {
+	for _, key := range list.keys {
+		printed := columnType.printed(key)
+		isHeld := printed == key || (list.hides && printed != "")
+		if !isHeld && !roots[key] {
+			return false
+		}
+	}
+	return true
+}
+
+func (list keyList) parameter() ([]byte, error) {
+	keys := list.keys
+	if list.hides {
+		keys = withPrefixes(keys)
+	}
+	return json.Marshal(append([]string{}, keys...))
+}
+
+func asText(column string) string { return "CAST(" + column + " AS text)" }
 
 // Only the database knows a column's type. So each exception is sent once for text and once as a value, and the
 // database picks by a prefix.
@@ -121,8 +187,10 @@ func (sql syntax) prefixOf(column string) string {
 	for _, name := range sql.textTypes {
 		text += fmt.Sprintf(" WHEN '%s' THEN 'text:'", name)
 	}
-	for _, name := range sql.valueTypes {
-		text += fmt.Sprintf(" WHEN '%s' THEN 'value:'", name)
+	for _, candidate := range sql.valueTypes {
+		for _, name := range candidate.names {
+			text += fmt.Sprintf(" WHEN '%s' THEN 'value:'", name)
+		}
 	}
 	return text + " ELSE " + fmt.Sprintf(sql.failure, wrongType+" || "+columnType) + " END"
 }

@@ -5,20 +5,21 @@ import (
 	"encoding/json"
 	"errors"
 	"net/url"
+	"strings"
 )
 
 // NewCustomer describes a customer to create.
 type NewCustomer struct {
-	// Parent is the folder above the customer's folder, such as "folder:docs".
+	// Parent is the container above the customer's home, such as "folder:docs".
 	Parent string
-	// Administrator is an existing user, who gets Role on the folder of a new customer.
+	// Administrator is an existing user, who gets Role on the home of a new customer.
 	Administrator string
 	Role          string
 	// Name is optional. It stays in Charter's log as plain text.
 	Name string
 }
 
-// CustomerContent is what a customer has. Objects includes their own folder, so it is 0 only without such a customer.
+// CustomerContent is what a customer has. Objects includes their own home, so it is 0 only without such a customer.
 type CustomerContent struct {
 	Objects int
 	Groups  int
@@ -31,17 +32,34 @@ type removal struct {
 	More    bool
 }
 
-// CreateCustomer makes "folder:<key>" a home that only the group "<key>/members" can enter. It is safe to repeat.
+// WithCustomerType returns a client whose customers are containers of a type, such as "organisation", and not folders.
+func (c *Client) WithCustomerType(containerType string) *Client {
+	client := *c
+	client.customerType = containerType
+	return &client
+}
+
+func (c *Client) home(customer string) (string, error) {
+	if c.customerType == "" || strings.Contains(c.customerType, ":") {
+		return "", invalidArgument("type", "must be the name of a container type")
+	}
+	return c.customerType + ":" + customer, checkPathSegment("customer", customer)
+}
+
+func membersOf(home string) string { return containerName(home) + "/members" }
+
+// CreateCustomer makes the customer a home that only its group "members" can enter. It is safe to repeat.
 func (c *Client) CreateCustomer(ctx context.Context, key string, customer NewCustomer) error {
-	if err := firstError(checkPathSegment("customer", key), checkObject("parent", customer.Parent)); err != nil {
+	home, err := c.home(key)
+	if err := firstError(err, checkObject("parent", customer.Parent)); err != nil {
 		return err
 	}
-	folder := "folder:" + key
-	group := key + "/members"
+	group := membersOf(home)
+	item := ObjectItem{Type: c.customerType, ExternalID: key, Parent: customer.Parent, Name: customer.Name, Home: true}
 	changes := []Change{
-		{Object: &ObjectItem{Type: "folder", ExternalID: key, Parent: customer.Parent, Name: customer.Name, Home: true}},
+		{Object: &item},
 		{Group: &GroupItem{Slug: group}},
-		{Ceiling: &CeilingItem{Slug: "only", Scope: folder, Excepts: []string{group}}},
+		{Ceiling: &CeilingItem{Slug: "only", Scope: home, Excepts: []string{group}}},
 	}
 	results, err := c.DryRun(ctx, changes...)
 	if err != nil {
@@ -49,7 +67,7 @@ func (c *Client) CreateCustomer(ctx context.Context, key string, customer NewCus
 	}
 	if isNew := results[len(results)-1].Outcome == Created; isNew {
 		member := &MemberItem{Group: group, User: customer.Administrator}
-		grant := &GrantItem{Subject: "user:" + customer.Administrator, Scope: folder, Role: customer.Role}
+		grant := &GrantItem{Subject: "user:" + customer.Administrator, Scope: home, Role: customer.Role}
 		changes = append(changes, Change{Member: member}, Change{Grant: grant})
 	}
 	_, err = c.Apply(ctx, changes...)
@@ -62,12 +80,16 @@ func (c *Client) RemoveMember(ctx context.Context, customer, user, heir string) 
 	if user == "" || heir == "" {
 		return invalidArgument("user", "and heir must not be empty")
 	}
-	member := &MemberItem{Group: customer + "/members", User: user}
+	home, err := c.home(customer)
+	if err != nil {
+		return err
+	}
+	member := &MemberItem{Group: membersOf(home), User: user}
 	if _, err := c.Apply(ctx, Change{Member: member, Remove: true}); err != nil {
 		return err
 	}
 	application := &Client{transport: c.transport}
-	_, err := application.Apply(ctx, Change{Leaver: &LeaverItem{Home: "folder:" + customer, User: user, Heir: heir}})
+	_, err = application.Apply(ctx, Change{Leaver: &LeaverItem{Home: home, User: user, Heir: heir}})
 	return err
 }
 
@@ -91,14 +113,15 @@ func (c *Client) RemoveCustomer(ctx context.Context, key string) error {
 }
 
 func (c *Client) nextRemoval(ctx context.Context, key string) (step removal, err error) {
-	if err := checkPathSegment("customer", key); err != nil {
+	home, err := c.home(key)
+	if err != nil {
 		return step, err
 	}
 	read := func(body []byte) bool {
 		step = removal{}
 		return json.Unmarshal(body, &step) == nil && len(step.Changes) > 0
 	}
-	err = c.get(ctx, "homes/"+url.PathEscape(key)+"/removal", read)
+	err = c.get(ctx, "homes/"+url.PathEscape(containerName(home))+"/removal", read)
 	// An earlier release of Charter lacks the route, which must not read as a customer who is gone.
 	var refusal *Error
 	if errors.As(err, &refusal) && refusal.Code == "not_found" && refusal.Resource == "object" {

@@ -17,7 +17,7 @@ const (
 // FeedOptions limit a feed, and say where it begins. Each may be left out.
 type FeedOptions struct {
 	Type string
-	// Within is a folder, such as "folder:acme".
+	// Within is a container, such as "folder:acme".
 	Within string
 	// StartNow makes a feed without a cursor begin with the next change, and not with the present state.
 	StartNow bool
@@ -44,11 +44,10 @@ func (c *Client) Feed(ctx context.Context, permission string, options FeedOption
 		query.Set("type", options.Type)
 	}
 	if options.Within != "" {
-		objectType, key, err := splitObject("within", options.Within)
-		if err != nil || objectType != "folder" {
-			return &Feed{err: invalidArgument("within", "must be written as `folder:id`")}
+		if err := checkObject("within", options.Within); err != nil {
+			return &Feed{err: err}
 		}
-		query.Set("folder", key)
+		query.Set("folder", containerName(options.Within))
 	}
 	if options.Cursor != "" {
 		query.Set("cursor", options.Cursor)

@@ -1,6 +1,7 @@
 package charter
 
 import (
+	"database/sql"
 	"encoding/json"
 	"errors"
 	"log"
@@ -21,6 +22,16 @@ type Guard struct {
 // Require returns a middleware that passes a request only if its user has the permission on the object. It responds
 // with 401 without a user, 400 without an id, 403 to a no, 503 in an outage, and 500 to any other error.
 func (g Guard) Require(permission string, object func(*http.Request) string) func(http.Handler) http.Handler {
+	return g.RequireRow(permission, func(r *http.Request) (*StoredRow, error) {
+		return &StoredRow{Object: object(r)}, nil
+	})
+}
+
+// RowLoader reads the row of a request from your database. Without such a row it returns nil, or sql.ErrNoRows.
+type RowLoader func(*http.Request) (*StoredRow, error)
+
+// RequireRow is Require for a row that Charter need not know. A missing row gets the same response as a no.
+func (g Guard) RequireRow(permission string, load RowLoader) func(http.Handler) http.Handler {
 	return func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			user := g.User(r)
@@ -28,7 +39,7 @@ func (g Guard) Require(permission string, object func(*http.Request) string) fun
 				respond(w, http.StatusUnauthorized, refusalBody{Code: "unauthenticated"})
 				return
 			}
-			allowed, err := g.Client.Can(r.Context(), user, permission, object(r))
+			allowed, err := g.isAllowed(r, user, permission, load)
 			var refusal *Error
 			switch {
 			case allowed:
@@ -42,6 +53,17 @@ func (g Guard) Require(permission string, object func(*http.Request) string) fun
 			}
 		})
 	}
+}
+
+func (g Guard) isAllowed(r *http.Request, user, permission string, load RowLoader) (bool, error) {
+	row, err := load(r)
+	if errors.Is(err, sql.ErrNoRows) {
+		return false, nil
+	}
+	if err != nil || row == nil {
+		return false, err
+	}
+	return g.Client.CanRow(r.Context(), user, permission, *row)
 }
 
 // Refuse responds to an error in a handler: with 403, 404, 409 or 400 to what Charter refused, with 503 in an outage,

@@ -61,11 +61,11 @@ type ObjectItem struct {
 	Type       string `json:"type"`
 	ExternalID string `json:"external_id"`
 	Name       string `json:"name,omitempty"`
-	// Parent is a folder, such as "folder:acme". A new object needs one.
+	// Parent is a container, such as "folder:acme". A new object needs one.
 	Parent   string `json:"parent,omitempty"`
 	Owner    string `json:"owner,omitempty"`
 	Inherits *bool  `json:"inherits,omitempty"`
-	// Home makes a folder a home, for good.
+	// Home makes a container a home, for good.
 	Home bool `json:"home,omitempty"`
 }
 
@@ -144,7 +144,7 @@ func (o Outcome) isKnown() bool {
 // CeilingItem is a limit that no grant overrides, known by Scope and Slug. It replaces all terms of that ceiling.
 type CeilingItem struct {
 	Slug string `json:"slug"`
-	// Scope is a folder, such as "folder:acme".
+	// Scope is a container, such as "folder:acme".
 	Scope string `json:"scope"`
 	// Permissions are those that it caps. If it is empty, the ceiling caps all permissions.
 	Permissions []string `json:"permissions,omitempty"`

@@ -12,12 +12,36 @@ const batchChecksMax = 1000
 type Check struct {
 	Permission string `json:"permission"`
 	Object     string `json:"object"`
+	// Parent is optional. With it, Charter need not know the object: see [StoredRow].
+	Parent string `json:"parent,omitempty"`
+}
+
+// StoredRow is a row of your database that Charter need not know, such as "task:7" in "project:2". Build both fields
+// from the row's columns. A parent from the URL would let a user name their own project. An id from the URL may be
+// spelled "007", which Charter would not recognise as the private "task:7".
+type StoredRow struct {
+	Object string
+	Parent string
+}
+
+// Table describes the rows that [Client.FilterTable] selects from.
+type Table struct {
+	Type string
+	// ParentTypes has the types of container that the table has columns for. It is empty for a table without a parent.
+	ParentTypes []string
+	// Within is optional. It limits the filter to what lies below a container, at any depth.
+	Within string
 }
 
 // Can reports whether the user has the permission on the object. With an error it returns false, which is then no
 // answer. An object that Charter doesn't know is denied.
 func (c *Client) Can(ctx context.Context, user, permission, object string) (bool, error) {
-	allowed, err := c.CanEach(ctx, user, []Check{{Permission: permission, Object: object}})
+	return c.CanRow(ctx, user, permission, StoredRow{Object: object})
+}
+
+// CanRow is Can for a row that Charter need not know. An unknown row gets the access that its parent passes on.
+func (c *Client) CanRow(ctx context.Context, user, permission string, row StoredRow) (bool, error) {
+	allowed, err := c.CanEach(ctx, user, []Check{{Permission: permission, Object: row.Object, Parent: row.Parent}})
 	if err != nil {
 		return false, err
 	}
@@ -26,7 +50,12 @@ func (c *Client) Can(ctx context.Context, user, permission, object string) (bool
 
 // Require returns nil only if the user has the permission on the object. A no is ErrDenied, with the code "denied".
 func (c *Client) Require(ctx context.Context, user, permission, object string) error {
-	allowed, err := c.Can(ctx, user, permission, object)
+	return c.RequireRow(ctx, user, permission, StoredRow{Object: object})
+}
+
+// RequireRow is Require for a row that Charter need not know.
+func (c *Client) RequireRow(ctx context.Context, user, permission string, row StoredRow) error {
+	allowed, err := c.CanRow(ctx, user, permission, row)
 	if err != nil || allowed {
 		return err
 	}
@@ -39,7 +68,8 @@ func (c *Client) CanEach(ctx context.Context, user string, checks []Check) ([]bo
 		return nil, err
 	}
 	for _, check := range checks {
-		if err := checkObject("object", check.Object); err != nil {
+		err := firstError(checkObject("object", check.Object), checkOptionalObject("parent", check.Parent))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -83,6 +113,24 @@ func (c *Client) FilterWithin(ctx context.Context, user, permission, objectType,
 		return nil, err
 	}
 	return c.filter(ctx, user, members{"permission": permission, "type": objectType, "within": folder})
+}
+
+// FilterTable is Filter for a catalog with container types, and for a table without a parent.
+func (c *Client) FilterTable(ctx context.Context, user, permission string, table Table) (*Filter, error) {
+	if err := checkOptionalObject("within", table.Within); err != nil {
+		return nil, err
+	}
+	neverNull := append([]string{}, table.ParentTypes...)
+	body := members{"permission": permission, "type": table.Type, "parent_types": neverNull}
+	if table.Within != "" {
+		body["within"] = table.Within
+	}
+	filter, err := c.filter(ctx, user, body)
+	if err != nil {
+		return nil, err
+	}
+	filter.parentTypes = setOf(table.ParentTypes)
+	return filter, nil
 }
 
 func (c *Client) filter(ctx context.Context, user string, body members) (*Filter, error) {

@@ -16,14 +16,28 @@ var (
 // printedForms returns the key as a database prints it if it is a UUID, and if it is an integer. Such a column doesn't
 // keep the spelling of a key: `007` comes back as `7`.
 func printedForms(key string) (forms []string) {
-	digits := uuidPunctuation.ReplaceAllString(strings.ToLower(key), "")
-	if groups := uuidDigits.FindStringSubmatch(digits); groups != nil {
-		forms = append(forms, strings.Join(groups[1:], "-"))
+	if uuid := printedUUID(key); uuid != "" {
+		forms = append(forms, uuid)
 	}
 	if integer := asInteger(key); integer != nil {
 		forms = append(forms, integer.String())
 	}
 	return forms
+}
+
+func printedUUID(key string) string {
+	digits := uuidPunctuation.ReplaceAllString(strings.ToLower(key), "")
+	if groups := uuidDigits.FindStringSubmatch(digits); groups != nil {
+		return strings.Join(groups[1:], "-")
+	}
+	return ""
+}
+
+func printedInteger(key string) string {
+	if integer := asInteger(key); integer != nil && integer.IsInt64() {
+		return integer.String()
+	}
+	return ""
 }
 
 // PostgreSQL also reads `0x1F` and `1_000`, and SQLite `7.0` and `1e3`.

@@ -160,7 +160,7 @@ func TestEachListMayHaveMoreIDsThanADriverTakesAsParameters(t *testing.T) {
 	newTable(t, text, rows).expectSelected(t, filter, "a65999", "d66000")
 }
 
-func TestColumnsMayBeNumbersOrUUIDsBesideKeysThatAreNot(t *testing.T) {
+func TestColumnsMayBeNumbersOrUUIDsBesideTheKeyOfTheApplicationsFolder(t *testing.T) {
 	for prefix, types := range map[string]columnTypes{
 		"":                                    {postgresql: "bigint", sqlite: "integer"},
 		"abcdef00-0000-4000-8000-00000000000": {postgresql: "uuid", sqlite: "text"},
@@ -170,7 +170,9 @@ func TestColumnsMayBeNumbersOrUUIDsBesideKeysThatAreNot(t *testing.T) {
 		filter := &charter.Filter{
 			Parents: []string{"docs", key(8)},
 			Deny:    []string{key(2)},
-			Allow:   []string{key(3), "0" + key(4)},
+			Allow:   []string{key(3)},
+
+			ApplicationFolder: "docs",
 		}
 		table.expectSelected(t, filter, key(1), key(3))
 	}
@@ -178,7 +180,7 @@ func TestColumnsMayBeNumbersOrUUIDsBesideKeysThatAreNot(t *testing.T) {
 
 func TestExceptionHidesItsRowHoweverItsNumberIsSpelled(t *testing.T) {
 	rows := []row{{"7", "1"}, {"8", "1"}, {"10", "1"}, {"31", "1"}, {"-5", "1"}, {"1000", "1"}, {"9007199254740993", "1"}}
-	deny := []string{"007", "+010", "0x1F", "-05", "1e3", "09007199254740993", "8.5", "NaN", "Inf", "draft"}
+	deny := []string{"007", "+010", "0x1F", "-05", "1e3", "09007199254740993"}
 	table := newTable(t, columnTypes{postgresql: "bigint", sqlite: "integer"}, rows)
 	table.expectSelected(t, &charter.Filter{Parents: []string{"1"}, Deny: deny}, "8")
 }
@@ -208,11 +210,24 @@ func TestTextColumnKeepsSpellingsApart(t *testing.T) {
 
 func TestIDColumnOfAnotherTypeFailsTheQuery(t *testing.T) {
 	table := newTable(t, columnTypes{postgresql: "numeric(5, 2)", sqlite: "real"}, []row{{"7", ""}})
-	filter := &charter.Filter{Top: true, Deny: []string{"7"}}
+	table.expectFailure(t, &charter.Filter{Top: true, Deny: []string{"7"}}, "must be text, an integer or a UUID")
+}
+
+func TestKeyThatItsColumnCannotHoldFailsTheQuery(t *testing.T) {
+	table := newTable(t, columnTypes{postgresql: "integer", sqlite: "integer"}, []row{{"7", "1"}})
+	const message = "does not fit its column"
+	table.expectFailure(t, &charter.Filter{Allow: []string{"007"}}, message)
+	for _, key := range []string{"team-1", "8.5", "NaN", "Inf", strings.Repeat("9", 30)} {
+		table.expectFailure(t, &charter.Filter{Parents: []string{key}}, message)
+		table.expectFailure(t, &charter.Filter{Parents: []string{"1"}, Deny: []string{key}}, message)
+	}
+}
+
+func (table table) expectFailure(t *testing.T, filter *charter.Filter, message string) {
 	expectFailure := func(db *sql.DB, where charter.Condition) {
 		var id string
 		err := db.QueryRow("SELECT id FROM docs d WHERE "+where.SQL, where.Args...).Scan(&id)
-		expect(t, fmt.Sprint(err), strings.Contains(fmt.Sprint(err), "must be text, an integer or a UUID"), true)
+		expect(t, fmt.Sprint(err), strings.Contains(fmt.Sprint(err), message), true)
 	}
 	where, err := filter.PostgreSQL(columns, 1)
 	must(t, err)
@@ -226,7 +241,7 @@ func TestWhatIsNoFilterOrColumnIsRefused(t *testing.T) {
 	var none *charter.Filter
 	_, withoutFilter := none.SQLite(columns)
 	_, withExpression := new(charter.Filter).SQLite(charter.Columns{ID: "id OR 1", Folder: "folder"})
-	_, withoutFolder := new(charter.Filter).SQLite(charter.Columns{ID: "id"})
+	_, withoutFolder := (&charter.Filter{Parents: []string{"f"}}).SQLite(charter.Columns{ID: "id"})
 	_, fromZero := new(charter.Filter).PostgreSQL(columns, 0)
 	for place, err := range []error{withoutFilter, withExpression, withoutFolder, fromZero} {
 		expect(t, fmt.Sprint("call ", place), errors.Is(err, charter.ErrInvalid), true)

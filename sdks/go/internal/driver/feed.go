@@ -8,10 +8,7 @@ import (
 )
 
 func follow(ctx context.Context, client *charter.Client, c call) (members, error) {
-	options := charter.FeedOptions{Type: c.Type, StartNow: c.Start == "now", Cursor: c.Cursor}
-	if c.Within != nil {
-		options.Within = *c.Within
-	}
+	options := charter.FeedOptions{Type: c.Type, Within: c.Within, StartNow: c.Start == "now", Cursor: c.Cursor}
 	feed := client.Feed(ctx, c.Permission, options)
 	lines := []string{}
 	for count := 0; count < c.Pages && feed.Next(); count++ {

@@ -25,21 +25,23 @@ type call struct {
 	Revision                    *uint32
 	View                        charter.RequestView
 	Seconds                     *float64
-	Within                      *string
+	Within                      string
 	Permissions                 []string
 	Checks                      []charter.Check
 	Changes                     []charter.Change
-	Rows                        []struct{ ID, Folder string }
+	Rows                        []struct{ ID, Folder, Parent string }
+	File, Namespace             string
 	Retries, Pages              int
 	Version                     uint64
 
-	TimeoutMs  time.Duration `json:"timeout_ms"`
-	MaxWaitMs  time.Duration `json:"max_wait_ms"`
-	AllowStale bool          `json:"allow_stale"`
-	ActingFor  *string       `json:"acting_for"`
-	ExpiresAt  time.Time     `json:"expires_at"`
-	ExternalID string        `json:"external_id"`
-	DryRun     bool          `json:"dry_run"`
+	TimeoutMs   time.Duration `json:"timeout_ms"`
+	MaxWaitMs   time.Duration `json:"max_wait_ms"`
+	AllowStale  bool          `json:"allow_stale"`
+	ActingFor   *string       `json:"acting_for"`
+	ExpiresAt   time.Time     `json:"expires_at"`
+	ExternalID  string        `json:"external_id"`
+	DryRun      bool          `json:"dry_run"`
+	ParentTypes []string      `json:"parent_types"`
 }
 
 type members map[string]any
@@ -112,10 +114,12 @@ func perform(client *charter.Client, c call) (any, error) {
 	ctx := context.Background()
 	access := charter.Access{Role: c.Role, Permissions: c.Permissions, ExpiresAt: c.ExpiresAt}
 	switch c.Call {
-	case "can":
-		return client.Can(ctx, c.User, c.Permission, c.Object)
-	case "require":
-		return nil, client.Require(ctx, c.User, c.Permission, c.Object)
+	case "can", "require":
+		return check(ctx, client, c)
+	case "apply_catalog":
+		return applyCatalog(ctx, client, c)
+	case "catalog":
+		return client.Catalog(ctx, c.Namespace)
 	case "can_each":
 		return client.CanEach(ctx, c.User, c.Checks)
 	case "filter":
@@ -162,6 +166,18 @@ func perform(client *charter.Client, c call) (any, error) {
 		return nil, client.PutRole(ctx, c.Slug, c.Permissions...)
 	case "grants":
 		return grantIDs(client.Grants(ctx, c.Object))
+	case "version":
+		return client.Version(), nil
+	case "observe":
+		client.Observe(c.Version)
+		return nil, nil
+	default:
+		return performOnRequests(ctx, client, c)
+	}
+}
+
+func performOnRequests(ctx context.Context, client *charter.Client, c call) (any, error) {
+	switch c.Call {
 	case "request_access":
 		return requestAccess(ctx, client, c)
 	case "access_request":
@@ -174,34 +190,64 @@ func perform(client *charter.Client, c call) (any, error) {
 		return describeRequest(client.DeclineRequest(ctx, c.ID, c.Reason))
 	case "withdraw_request":
 		return describeRequest(client.WithdrawRequest(ctx, c.ID))
-	case "version":
-		return client.Version(), nil
-	case "observe":
-		client.Observe(c.Version)
-		return nil, nil
 	default:
 		return nil, fmt.Errorf("can't make the call %q", c.Call)
 	}
 }
 
+func check(ctx context.Context, client *charter.Client, c call) (any, error) {
+	row := charter.StoredRow{Object: c.Object, Parent: c.Parent}
+	switch {
+	case c.Call == "can" && c.Parent == "":
+		return client.Can(ctx, c.User, c.Permission, c.Object)
+	case c.Call == "can":
+		return client.CanRow(ctx, c.User, c.Permission, row)
+	case c.Parent == "":
+		return nil, client.Require(ctx, c.User, c.Permission, c.Object)
+	default:
+		return nil, client.RequireRow(ctx, c.User, c.Permission, row)
+	}
+}
+
 func filter(ctx context.Context, client *charter.Client, c call) (result members, err error) {
 	var f *charter.Filter
-	if c.Within == nil {
+	switch {
+	case c.ParentTypes != nil:
+		table := charter.Table{Type: c.Type, ParentTypes: c.ParentTypes, Within: c.Within}
+		f, err = client.FilterTable(ctx, c.User, c.Permission, table)
+	case c.Within != "":
+		f, err = client.FilterWithin(ctx, c.User, c.Permission, c.Type, c.Within)
+	default:
 		f, err = client.Filter(ctx, c.User, c.Permission, c.Type)
-	} else {
-		f, err = client.FilterWithin(ctx, c.User, c.Permission, c.Type, *c.Within)
 	}
 	if err != nil {
 		return nil, err
 	}
-	selected := []bool{}
-	for _, row := range c.Rows {
-		selected = append(selected, f.Selects(row.ID, row.Folder))
+	selected := make([]bool, len(c.Rows))
+	for place, row := range c.Rows {
+		if row.Parent == "" {
+			selected[place] = f.Selects(row.ID, row.Folder)
+		} else if selected[place], err = f.SelectsIn(row.ID, row.Parent); err != nil {
+			return nil, err
+		}
 	}
 	return members{
 		"all": f.All, "top": f.Top, "parents": f.Parents, "allow": f.Allow, "deny": f.Deny,
-		"complete": f.Complete, "selected": selected,
+		"container_parents": f.ContainerParents, "complete": f.Complete, "selected": selected,
 	}, nil
+}
+
+func applyCatalog(ctx context.Context, client *charter.Client, c call) (members, error) {
+	send := client.ApplyCatalog
+	if c.DryRun {
+		send = client.DryRunCatalog
+	}
+	result, err := send(ctx, []byte(c.File))
+	changes := []string{}
+	for _, row := range result.Changes {
+		changes = append(changes, row.Change+" "+row.Kind+" "+row.Name)
+	}
+	return members{"revision": result.Revision, "outdated": result.Outdated, "changes": changes}, err
 }
 
 func apply(ctx context.Context, client *charter.Client, c call) ([]charter.Outcome, error) {
