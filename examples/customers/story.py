@@ -1,60 +1,68 @@
 """A product with two customers, from their first day to the last. docs/integrate/customers.md explains each step."""
 
+import sqlite3
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
 
 from charter_sdk import Charter, NotFound
 from charter_sdk.testing import dev_server
-
-READ = "docs.doc.read"
-SHARING = ["core.grant.manage", "core.grant.read", "core.decision.read"]
-TEAMS = ["core.group.create", "core.group.manage", "core.group.read"]
-ROLES = ["core.role.create", "core.role.edit", "core.role.read"]
+from tracker import CATALOG, READ, Tracker
 
 
-def tell(charter: Charter) -> None:
-    charter.put_role("admin", ["docs.*", *SHARING, *TEAMS, *ROLES])
-    charter.put_role("writer", ["docs.*"])
+def tell(tracker: Tracker) -> None:
+    charter = tracker.charter
     charter.apply({"user": {"external_id": user}} for user in ["ann", "bob", "gus", "sam", "zoe"])
-    charter.create_customer("acme", "folder:docs", administrator="ann", role="admin")
-    charter.create_customer("zenith", "folder:docs", administrator="zoe", role="admin")
+    acme = tracker.add_organisation("Acme", "ann")
+    zenith = tracker.add_organisation("Zenith", "zoe")
+    # Acme is `organisation:1`, whereas `project:1` and `task:1` belong to Zenith.
+    (merger,) = tracker.add_tasks("zoe", tracker.add_project("zoe", zenith), ["Merger"])
 
-    # Ann invites the colleague Bob, who writes a plan.
+    # Ann invites the colleague Bob, who starts a project.
     ann = charter.acting_for("ann")
-    ann.apply([{"member": {"group": "acme/members", "user": "bob"}}])
-    ann.apply([{"group": {"slug": "acme/employees", "members": ["ann", "bob"]}}])
-    ann.share("folder:acme", "group:acme/employees", role="writer")
-    charter.acting_for("bob").create("doc:plan", "folder:acme", role="writer")
+    ann.apply([{"member": {"group": "organisation:1/members", "user": "bob"}}])
+    ann.apply([{"group": {"slug": "organisation:1/employees", "members": ["ann", "bob"]}}])
+    ann.share("organisation:1", "group:organisation:1/employees", role="writer")
+    plan, budget = tracker.add_tasks("bob", tracker.add_project("bob", acme), ["Plan", "Budget"])
+    print(f"Bob works for {', '.join(tracker.organisations('bob'))}.")
+    for task in [merger, budget]:
+        print(f"Bob {'may' if tracker.may_read('bob', task) else 'may not'} read task:{task}.")
 
-    # The guest Gus gets one document, with a role that only Acme has.
-    ann.put_role("acme/reviewer", [READ])
-    ann.apply([{"member": {"group": "acme/members", "user": "gus"}}])
-    ann.share("doc:plan", "user:gus", role="acme/reviewer")
+    # The guest Gus gets one task, with a role that only Acme has.
+    reviewer = "organisation:1/reviewer"
+    ann.put_role(reviewer, [READ])
+    ann.apply([{"member": {"group": "organisation:1/members", "user": "gus"}}])
+    tracker.share_task("ann", plan, "user:gus", reviewer)
     try:
-        ann.share("doc:plan", "user:zoe", role="acme/reviewer")
+        tracker.share_task("ann", plan, "user:zoe", reviewer)
     except NotFound:
         print("Acme knows no Zoe.")
+    for user in ["bob", "gus", "zoe"]:
+        print(f"{user} lists {', '.join(tracker.tasks(user))}.")
 
     # Sam of the support team gets two hours.
-    ann.apply([{"member": {"group": "acme/members", "user": "sam"}}])
-    ann.share("folder:acme", "user:sam", role="acme/reviewer", expires_at=datetime.now(UTC) + timedelta(hours=2))
+    ann.apply([{"member": {"group": "organisation:1/members", "user": "sam"}}])
+    ann.share("organisation:1", "user:sam", role=reviewer, expires_at=datetime.now(UTC) + timedelta(hours=2))
 
     # Bob leaves.
-    ann.remove_member("acme", "bob", heir="ann")
-    for reader in ann.who_can(READ, "doc:plan"):
+    ann.remove_member("1", "bob", heir="ann")
+    for reader in ann.who_can(READ, f"task:{plan}"):
         print(f"{reader['user']['external_id']} reads the plan.")
-    for change in ann.history("acme"):
+    for change in ann.history("1"):
         if change["type"] == "group.member_removed":
             actor = change["actor"]["user"].get("external_id", "The application")
             print(f"{actor} removed {change['user']['external_id']} from {change['group']['name']}.")
 
     # Acme ends its contract.
-    content = charter.remove_customer("acme", dry_run=True)
+    content = charter.remove_customer("1", dry_run=True)
     print(f"Acme has {content.objects} objects, {content.groups} groups and {content.roles} role.")
-    charter.remove_customer("acme")
-    print("Ann reads the plan." if charter.can("ann", READ, "doc:plan") else "The plan is gone.")
+    tracker.remove_organisation(acme)
+    print("Ann reads the plan." if charter.can("ann", READ, f"task:{plan}") else "The plan is gone.")
 
 
 if __name__ == "__main__":
-    with dev_server(Path(__file__).with_name("catalog.yaml")) as server, Charter(server.url, server.token) as client:
-        tell(client)
+    with (
+        dev_server(CATALOG) as server,
+        Charter(server.url, server.token) as client,
+        closing(sqlite3.connect(":memory:")) as database,
+    ):
+        tell(Tracker(client, database))
