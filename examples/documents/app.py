@@ -3,6 +3,7 @@
 import os
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
+from pathlib import Path
 from typing import Annotated, Literal
 from uuid import UUID, uuid4
 
@@ -28,8 +29,7 @@ guard = Guard(charter, user=current_user)
 @asynccontextmanager
 async def lifespan(_: FastAPI) -> AsyncIterator[None]:
     Base.metadata.create_all(engine)
-    charter.put_role("viewer", ["docs.doc.read"], revision=1)
-    charter.put_role("editor", ["docs.doc.read", "docs.doc.edit", "docs.doc.create", "core.grant.manage"], revision=1)
+    charter.apply_catalog(Path(__file__).with_name("catalog.yaml"))
     charter.apply({"user": {"external_id": name}} for name in USERS)
     yield
     engine.dispose()
@@ -86,7 +86,7 @@ def list_docs(request: Request, user: User, db: Database, skip: Annotated[int, Q
     docs = db.scalars(select(Doc).where(readable).order_by(Doc.updated.desc(), Doc.id).offset(skip).limit(PAGE_ROWS))
     rows = docs.all()
     editable = charter.can_each(user, [("docs.doc.edit", f"doc:{doc.id}") for doc in rows])
-    writable = allowed(charter.filter(user, "docs.doc.create", "folder"), Folder.id, None)
+    writable = allowed(charter.filter(user, "docs.doc.create", "folder", parent_types=[]), Folder.id)
     folders = db.scalars(select(Folder).where(writable).order_by(Folder.name)).all()
     older = skip + PAGE_ROWS if len(rows) == PAGE_ROWS else None
     return page(request, rows=list(zip(rows, editable, strict=True)), folders=folders, older=older)

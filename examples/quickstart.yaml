@@ -1,0 +1,9 @@
+# The catalog of the README's quickstart. It has no roles, so an administrator can apply it without an application.
+namespace: docs
+permissions:
+  - {key: docs.doc.read, description: Read a document, object_types: [doc]}
+  - {key: docs.doc.edit, description: Edit a document, object_types: [doc]}
+  - {key: docs.doc.create, description: Create a document, object_types: [folder]}
+  - {key: docs.doc.manage, description: Rename or delete a document, object_types: [doc]}
+object_types:
+  - {name: doc, read: docs.doc.read, create: docs.doc.create, manage: docs.doc.manage}
