@@ -46,12 +46,12 @@ pub(super) fn require_may_lift(
     made_only_by: Option<UserId>,
 ) -> Result<(), Refusal> {
     ctx.guard(Guard::LiftsOnlyOwn, || {
-let Some(caller) = ctx.caller.user() else { return Ok(()) };
-if made_only_by == Some(caller) || !policy.is_directory(caller) {
+        let Some(caller) = ctx.caller.user() else { return Ok(()) };
+        if made_only_by == Some(caller) || !policy.is_directory(caller) {
             return Ok(());
         }
-        let detail = "another user has suspended or deleted this account, and a directory can lift only its own \
-                      suspensions and deletions: ask an administrator";
+        let detail = "another user has suspended or deleted this account, and a directory can lift only its \
+                      own suspensions and deletions: ask an administrator";
         Err(Refusal::for_field(Code::Forbidden, "user", detail))
     })
 }

@@ -148,10 +148,11 @@ impl Accounts {
         new: NewAccount,
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
+        let policy = self.engine.policy();
         if let Some(user) = self.deleted_account_of(&new)
-            && is_by(self.engine.policy().deleted_only_by(user), &caller)
+            && is_by(policy.deleted_only_by(user), &caller)
         {
-            match self.restore_account(caller.clone(), user, new.clone(), meta.clone()).await {
+            match self.restore_account(&policy, caller.clone(), user, new.clone(), meta.clone()).await {
                 // A caller who may not restore the account learns below that its name is taken.
                 Err(IdentityError::Command(CommandError::Refused(refusal)))
                     if refusal.code.class() == Class::Forbidden => {}
@@ -186,6 +187,7 @@ impl Accounts {
 
     async fn restore_account(
         &self,
+        policy: &Policy,
         caller: Caller,
         user: UserId,
         new: NewAccount,
@@ -200,7 +202,7 @@ impl Accounts {
             ..ProfilePatch::default()
         };
         let (edit, precondition) = self.edit(user, names, self.directory_issuer()).await?;
-        let policy = self.engine.policy();
+        let precondition = Some(Precondition::same_suspension(policy, user, precondition));
         let stays_suspended = policy.status_before_deletion(user) == Some(UserStatus::Suspended)
             && !is_by(policy.suspended_only_by(user), &caller);
         let status = if active && !stays_suspended {
@@ -276,11 +278,12 @@ impl Accounts {
         let has_edits = names.changes_profile() || names.kind.is_some();
         let (edit, profile_precondition) = self.edit(user, names, self.directory_issuer()).await?;
         let changed = edit.changed.clone();
-        let status = self.engine.policy().user(user).map(|user| user.status);
+        let policy = self.engine.policy();
+        let reactivates = active == Some(true) && is_by(policy.suspended_only_by(user), &caller);
         let status_change = match active {
-            Some(true) if status != Some(UserStatus::Invited) => Some(ReactivateUser { user }.into()),
+            Some(true) if reactivates => Some(ReactivateUser { user }.into()),
             Some(false) => Some(SuspendUser { user }.into()),
-            // Only the user can activate an invited account, by accepting the invitation.
+            // A directory lifts only its own suspension, and only the user can accept an invitation.
             Some(true) | None => None,
         };
         let edit = (has_edits || status_change.is_none()).then(|| Command::from(edit));
@@ -288,7 +291,10 @@ impl Accounts {
         let command = into_batch(commands);
         let account_precondition =
             expected_version.map(|changed_at| Precondition::Account { user, changed_at });
-        let precondition = account_precondition.or(profile_precondition);
+        let mut precondition = account_precondition.or(profile_precondition);
+        if reactivates {
+            precondition = Some(Precondition::same_suspension(&policy, user, precondition));
+        }
         let request = Request { precondition, ..Request::new(caller, command, meta) };
         self.require_recent_for_profile(user, &changed, &request).await?;
         Ok(self.engine.submit(request).await?)

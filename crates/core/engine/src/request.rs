@@ -119,9 +119,26 @@ pub enum Precondition {
     /// Objects with their grants: each object, a version after which neither it nor a grant on it has changed, and the
     /// number of those grants.
     Objects(Vec<(ObjectId, Offset, usize)>),
+    /// Who has suspended or deleted an account.
+    Suspension {
+        user: UserId,
+        suspended_only_by: Option<UserId>,
+        deleted_only_by: Option<UserId>,
+    },
+    All(Vec<Self>),
 }
 
 impl Precondition {
+    /// Requires that no other caller suspends or deletes an account after this policy, beside another precondition.
+    pub fn same_suspension(policy: &Policy, user: UserId, other: Option<Self>) -> Self {
+        let suspension = Self::Suspension {
+            user,
+            suspended_only_by: policy.suspended_only_by(user),
+            deleted_only_by: policy.deleted_only_by(user),
+        };
+        Self::All(other.into_iter().chain([suspension]).collect())
+    }
+
     pub(crate) fn holds(&self, policy: &Policy, now: Timestamp) -> bool {
         match self {
             Self::Profile { user, encrypted } => policy
@@ -146,6 +163,13 @@ impl Precondition {
             }
             Self::Token { token, renewed_at } => {
                 policy.token(*token).is_none_or(|token| token.renewed_at == *renewed_at)
+            }
+            Self::Suspension { user, suspended_only_by, deleted_only_by } => {
+                policy.suspended_only_by(*user) == *suspended_only_by
+                    && policy.deleted_only_by(*user) == *deleted_only_by
+            }
+            Self::All(preconditions) => {
+                preconditions.iter().all(|precondition| precondition.holds(policy, now))
             }
             Self::Objects(objects) => objects.iter().all(|&(object, version, grant_count)| {
                 let scope = Scope::Object(object);

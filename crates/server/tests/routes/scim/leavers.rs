@@ -199,6 +199,28 @@ async fn directory_lifts_no_suspension_or_offboarding_by_another_caller() {
 }
 
 #[tokio::test]
+async fn suspension_that_arrives_together_with_a_reactivation_stays() {
+    let api = Api::populated().await;
+    // This service has created nobody, so only its protocol shows that it is a directory.
+    let directory = directory(&api).await;
+    api.user("lea").await;
+    let at = format!("Users/{}", api.id_of("lea"));
+    for _ in 0..10 {
+        directory.patch(&at, json!([set("active", false)])).await.ok(200);
+
+        let (suspended, reactivated) = tokio::join!(
+            api.admin("POST", "/users/lea/suspend", Value::Null),
+            directory.patch(&at, json!([set("active", true)])),
+        );
+
+        suspended.ok(200);
+        reactivated.ok(200);
+        assert_eq!(api.admin("GET", "/users/lea", Value::Null).await.ok(200).body["status"], "suspended");
+        api.admin("POST", "/users/lea/reactivate", Value::Null).await.ok(200);
+    }
+}
+
+#[tokio::test]
 async fn password_that_a_deleted_leaver_set_stops_working_and_their_service_token_is_a_finding() {
     let api = Api::new().await;
     let directory = directory(&api).await;
