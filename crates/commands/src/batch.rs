@@ -59,7 +59,10 @@ impl Subcommand {
 impl Command {
     /// Whether all events of this command come from subcommands, each of which passes through [`crate::decide`].
     pub(crate) const fn consists_of_subcommands(&self) -> bool {
-        matches!(self, Self::CommandBatch(_) | Self::ApplyChanges(_) | Self::Undo(_))
+        matches!(
+            self,
+            Self::CommandBatch(_) | Self::ApplyChanges(_) | Self::ApplyCatalogFile(_) | Self::Undo(_)
+        )
     }
 }
 
@@ -83,9 +86,9 @@ impl Decide for CommandBatch {
         let mut staged = StagedPolicy::new(policy);
         for subcommand in &self.subcommands {
             let command = &subcommand.to_command(created)?;
-            if command.consists_of_subcommands()
-                || matches!(command, Command::OffboardUser(_) | Command::LockOut(_))
-            {
+            let is_nested =
+                command.consists_of_subcommands() && !matches!(command, Command::ApplyCatalogFile(_));
+            if is_nested || matches!(command, Command::OffboardUser(_) | Command::LockOut(_)) {
                 let detail = format!("`{}` can't be combined with other changes", command.name());
                 return Err(Refusal::new(Code::InvalidState, detail));
             }

@@ -62,6 +62,7 @@ pub use agents::{AGENTS_MAX, AgentReport};
 pub use allowance::{Allowance, CHEAP_COMMAND_STEPS, CHEAP_QUERY_STEPS};
 pub use apps::PlannedSwitch;
 pub use batch::{BATCH_COMMANDS_MAX, Subcommand};
+pub use catalog::RoleInFile;
 pub use context::{CommandEvents, Context, Ids};
 pub use decide::decide;
 pub use escalations::{EscalationAction, EscalationPlan, EscalationTarget, effective_rules, may_report_on};
@@ -88,6 +89,7 @@ commands! {
     "installation.setup" installation::Setup;
     "installation.recover_administrator" installation::RecoverAdministrator;
     "catalog.apply" catalog::ApplyCatalog;
+    "catalog.apply_file" catalog::ApplyCatalogFile;
     "catalog.remove_permissions" catalog::RemovePermissions;
     "catalog.remove_namespace" catalog::RemoveNamespace;
     "module.install" modules::InstallModule;

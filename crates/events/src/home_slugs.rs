@@ -47,7 +47,7 @@ impl fmt::Display for SlugInHome<'_> {
 /// The slug of a group or role as a caller writes it: `ops`, or `europe/on-call` in a home.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct QualifiedSlug {
-    /// The id or external id of the home.
+    /// The id or external id of the home. A home that is not a folder has its type in front: `project:7`.
     pub home: Option<ExternalId>,
     /// The rest of the name.
     pub local: Slug,

@@ -48,3 +48,8 @@ impl<'a> SubjectReference<'a> {
         }
     }
 }
+
+/// Returns a container's name with a type in front. The type is `folder` unless the name already has a colon.
+pub fn of_container(name: &str) -> String {
+    if name.contains(':') { name.to_owned() } else { format!("folder:{name}") }
+}

@@ -42,7 +42,7 @@ pub use features::{
     integrations::{FOLDER_PERMISSIONS, Integration},
     modules::{InstalledModule, ModuleConnection, UninstallStage},
 };
-pub use list_filter::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
+pub use list_filter::{ContainerFilter, FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
 pub use lookups::{
     built_in_groups::BuiltInGroup,
     credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit},
@@ -58,6 +58,7 @@ pub use questions::{
     access_control::{AccessControl, AccessError, At},
     access_map::{AccessMap, CellPart, MapRow},
     prepared_check::PreparedCheck,
+    unregistered::{DecisionInParent, ObjectInParent},
 };
 pub use state::{
     ceilings::CeilingOrigin,

@@ -88,6 +88,7 @@ pub(super) fn classify(before: &Policy, log_id: LogId, actor: &Actor, event: &Ev
         Area::Catalog(CatalogEvent::PermissionsDeprecated(e)) => catalog(&e.namespace),
         Area::Catalog(CatalogEvent::PermissionsRemoved(e)) => catalog(&e.namespace),
         Area::Catalog(CatalogEvent::ObjectTypesRegistered(e)) => catalog(&e.namespace),
+        Area::Catalog(CatalogEvent::ContainerTypesRegistered(e)) => catalog(&e.namespace),
         Area::Catalog(CatalogEvent::ObjectTypesRemoved(e)) => catalog(&e.namespace),
         Area::Role(RoleEvent::Created(e)) => managed(CREATE, entity("role", e.role, Some(e.slug.as_str()))),
         Area::Role(RoleEvent::Renamed(e)) => managed(UPDATE, role(before, e.role)),

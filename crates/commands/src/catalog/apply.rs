@@ -12,8 +12,8 @@ use super::{
 };
 use crate::{CommandEvents, Context, command::Decide, refusal::Refusal};
 use charter_events::{
-    CorePermission, Event, ObjectTypeDefinition, ObjectTypesRegistered, PermissionDefinition, PermissionKey,
-    PermissionsDeprecated, PermissionsRegistered,
+    ContainerTypesRegistered, CorePermission, Event, ObjectTypeDefinition, ObjectTypesRegistered,
+    PermissionDefinition, PermissionKey, PermissionsDeprecated, PermissionsRegistered,
 };
 use charter_policy::{Policy, RequiredDuration};
 
@@ -41,8 +41,14 @@ impl ApplyCatalog {
         let permissions = document::valid_permissions(policy, ctx, self)?;
         let types = document::valid_types(policy, ctx, self, &permissions)?;
         let mut events: Vec<Event> = Vec::new();
-        for types in chunks(types, type_bytes) {
+        let (containers, others): (Vec<_>, Vec<_>) =
+            types.into_iter().partition(|definition| self.container_types.contains(&definition.name));
+        for types in chunks(others, type_bytes) {
             events.push(ObjectTypesRegistered { namespace: self.namespace.clone(), types }.into());
+        }
+        // Container types have their own event type, so that an earlier release stops instead of misjudging them.
+        for types in chunks(containers, type_bytes) {
+            events.push(ContainerTypesRegistered { namespace: self.namespace.clone(), types }.into());
         }
         let missing_keys = self.missing_keys(policy, &permissions);
         let new: Vec<_> =

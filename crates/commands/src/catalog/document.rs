@@ -21,6 +21,8 @@ pub struct ApplyCatalog {
     pub permissions: Vec<PermissionDefinition>,
     /// The object types of the namespace.
     pub object_types: Vec<ObjectTypeDefinition>,
+    /// The names of those object types whose objects hold other objects.
+    pub container_types: Vec<ObjectType>,
 }
 
 /// Returns the document's permissions in byte order, each with its object types sorted.
@@ -86,9 +88,31 @@ pub(super) fn valid_types(
         }
         validate_type(policy, ctx, &document.namespace, definition, permissions)?;
         types.extend(changed_type(policy, ctx, &document.namespace, definition)?);
+        require_container_unchanged(policy, document, &definition.name)?;
     }
     types.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(types)
+}
+
+/// Whether a type is a container type never changes, because grants with `child_types` would reach other objects.
+fn require_container_unchanged(
+    policy: &Policy,
+    document: &ApplyCatalog,
+    name: &ObjectType,
+) -> Result<(), Refusal> {
+    let is_container = policy.is_container_type(name.as_str());
+    if policy.object_type(name.as_str()).is_none() || is_container == document.container_types.contains(name)
+    {
+        return Ok(());
+    }
+    let detail = if is_container {
+        format!("object type `{name}` was registered as a container type: keep `container: true`")
+    } else {
+        format!(
+            "object type `{name}` is already registered, so it can't become a container type: add a new type"
+        )
+    };
+    Err(Refusal::for_field(Code::AlreadyRegistered, "object_types", detail))
 }
 
 fn validate_type(

@@ -10,7 +10,7 @@ impl ApplyCatalog {
         let mut stored = self.clone();
         let defined = stored.object_types.iter_mut().map(|definition| &mut definition.name);
         let applied_to = stored.permissions.iter_mut().flat_map(|permission| &mut permission.object_types);
-        for name in defined.chain(applied_to) {
+        for name in defined.chain(applied_to).chain(&mut stored.container_types) {
             if let Some(long_name) = self.long_name_of(policy, name) {
                 *name = long_name;
             }

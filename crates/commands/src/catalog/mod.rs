@@ -2,12 +2,14 @@
 //! file.
 
 mod apply;
+mod apply_file;
 pub(crate) mod chunks;
 mod document;
 mod integration_types;
 mod remove;
 mod remove_namespace;
 
+pub use apply_file::{ApplyCatalogFile, RoleInFile};
 pub use document::ApplyCatalog;
 pub use remove::RemovePermissions;
 pub use remove_namespace::RemoveNamespace;

@@ -86,6 +86,7 @@ impl<'e> Changes<'e> {
                 CatalogEvent::PermissionsDeprecated(_)
                 | CatalogEvent::PermissionsRemoved(_)
                 | CatalogEvent::ObjectTypesRegistered(_)
+                | CatalogEvent::ContainerTypesRegistered(_)
                 | CatalogEvent::ObjectTypesRemoved(_),
             )
             | Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_) | RoleEvent::PermissionsChanged(_))

@@ -65,6 +65,14 @@ impl Decide for InstallModule {
                 format!("a catalog file registered `{module}`: preview the installation with `take_over`");
             return Err(Refusal::new(Code::NamespaceExists, detail));
         }
+        // Uninstalling a module deletes its objects, and would stop halfway at a container that holds others' objects.
+        if let Some(name) =
+            policy.object_types_in(module).find(|name| policy.is_container_type(name.as_str()))
+        {
+            let detail =
+                format!("a module can't take over the container type `{name}`: remove `{module}` first");
+            return Err(Refusal::new(Code::InUse, detail));
+        }
         let mut events =
             vec![ModuleInstalled { module: module.clone(), release: self.release.clone() }.into()];
         events.extend(self.catalog.events(policy, ctx)?);

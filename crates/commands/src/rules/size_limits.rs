@@ -34,6 +34,7 @@ const fn may_be_large(event: &Event) -> bool {
             | Event::PermissionsDeprecated(_)
             | Event::PermissionsRemoved(_)
             | Event::ObjectTypesRegistered(_)
+            | Event::ContainerTypesRegistered(_)
             | Event::ObjectTypesRemoved(_)
             | Event::CredentialTokenIssued(_)
             | Event::UserInvited(_)

@@ -23,6 +23,7 @@ pub(crate) fn document() -> ApplyCatalog {
         namespace: parsed("srv"),
         permissions: SERVER_KEYS.iter().map(permission).collect(),
         object_types: vec![definition],
+        container_types: Vec::new(),
     }
 }
 
@@ -74,7 +75,7 @@ cases! {
         let mut outside = document();
         outside.object_types[0] = named("core");
         w.refused("root", outside, Code::OutsideNamespace);
-        let core = ApplyCatalog { namespace: parsed("core"), permissions: vec![], object_types: vec![] };
+        let core = ApplyCatalog { namespace: parsed("core"), permissions: vec![], object_types: vec![], ..document() };
         w.refused("root", core.clone(), Code::ForeignNamespace);
         w.refused("system", core, Code::ForeignNamespace);
     }

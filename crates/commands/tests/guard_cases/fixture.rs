@@ -55,6 +55,16 @@ pub(crate) struct World {
     actors: Vec<Actor>,
 }
 
+/// The container type of the searches.
+pub(crate) const RACK: &str = "rack";
+
+/// A rack has the keys of a server, because each further key makes the oracles slower.
+pub(crate) fn with_rack_type(history: History) -> History {
+    let mut rack = charter_testkit::history::type_definition("srv", "server");
+    rack.name = parsed(RACK);
+    history.event(charter_events::ContainerTypesRegistered { namespace: parsed("srv"), types: vec![rack] })
+}
+
 /// Returns the first events of an installation. The ids of the roles derive from their slugs.
 fn installation() -> History {
     let mut history = History::empty().event(InstallationCreated { name: ids::shown("Test") });

@@ -33,7 +33,12 @@ pub(crate) fn catalog(namespace: &str, object_type: &str, actions: &[&str]) -> A
         aliases: Vec::new(),
     };
     let permissions = ["create", "manage", "read"].iter().chain(actions).map(permission).collect();
-    ApplyCatalog { namespace: parsed(namespace), permissions, object_types: vec![definition] }
+    ApplyCatalog {
+        namespace: parsed(namespace),
+        permissions,
+        object_types: vec![definition],
+        container_types: Vec::new(),
+    }
 }
 
 /// Its service is the user of the same name, and its type has that name without the `s`.

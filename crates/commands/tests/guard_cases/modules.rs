@@ -11,6 +11,16 @@ pub(crate) fn host(number: u128) -> ModuleHost {
     ModuleHost { server: Uuid::from_u128(number), address: None }
 }
 
+fn release() -> ModuleRelease {
+    ModuleRelease {
+        title: ids::shown("Srv"),
+        version: ids::shown("1"),
+        path: "/m".into(),
+        digest: Hash::ZERO,
+        needs_data_folder: false,
+    }
+}
+
 /// A world with two servers and their module. `a` has the keys for modules, and is no administrator.
 pub(crate) fn installed() -> World {
     let mut w = World::with(|h| {
@@ -20,20 +30,12 @@ pub(crate) fn installed() -> World {
             &["core.module.install", "core.module.uninstall"],
         )
     });
-    let release = ModuleRelease {
-        title: ids::shown("Srv"),
-        version: ids::shown("1"),
-        path: "/m".into(),
-        digest: Hash::ZERO,
-        needs_data_folder: false,
-    };
-    let install =
-        InstallModule { catalog: document(), release: release.clone(), host: host(1), take_over: true };
+    let install = InstallModule { catalog: document(), release: release(), host: host(1), take_over: true };
     w.refused("a", RemoveNamespace { namespace: parsed("srv") }, Code::NotHeld);
     w.refused("root", RemoveNamespace { namespace: parsed("srv") }, Code::InUse);
     w.refused("a", install.clone(), Code::NotHeld);
     w.ok("root", install);
-    w.refused("a", UpgradeModule { catalog: document(), release }, Code::NotHeld);
+    w.refused("a", UpgradeModule { catalog: document(), release: release() }, Code::NotHeld);
     w
 }
 
@@ -46,6 +48,12 @@ fn uninstall(w: &World) -> RequestUninstall {
 }
 
 cases! {
+    fn module_takes_no_container_type_over() {
+        let mut w = World::with(with_rack_type);
+        let install = InstallModule { catalog: document(), release: release(), host: host(1), take_over: true };
+        w.refused("root", install, Code::InUse);
+    }
+
     fn one_server_takes_a_module_over() {
         let mut w = installed();
         let assign = |to| AssignModule { module: parsed("srv"), from: Some(host(1)), to: host(to) };

@@ -1,6 +1,6 @@
 //! Generates small random worlds with many conflicting grants, and random commands in them.
 
-use crate::fixture::{SERVER_KEYS, SOON, TOMORROW, World, key, password, patterns};
+use crate::fixture::{RACK, SERVER_KEYS, SOON, TOMORROW, World, key, password, patterns, with_rack_type};
 use charter_commands::*;
 use charter_events::{
     Actor, Affects, ChildTypes, Content, Effect, GrantIssued, GroupId, ObjectId, Pattern, PermissionKey,
@@ -60,6 +60,11 @@ pub(crate) struct CommandGenerator {
 impl CommandGenerator {
     pub(crate) fn new(seed: u64) -> Self {
         let mut generator = Self { world: World::new(), rng: Rng::new(seed), created_count: 0 };
+        // Only some worlds have racks, because no module can take over a namespace with a container type.
+        let mut types = Rng::part(seed, 1, 0);
+        if types.percent(50) {
+            generator.world.given(with_rack_type);
+        }
         let mut h = History::empty().user("t").service(SERVICE);
         for group in ["g0", "g1"] {
             let members: Vec<_> = ACTORS.into_iter().filter(|_| generator.rng.percent(30)).collect();
@@ -76,6 +81,10 @@ impl CommandGenerator {
             let owner = generator.owner();
             h = h.object("folder", folder, *generator.rng.pick(&parents), owner);
             h = h.inherits("folder", folder, !generator.rng.percent(20));
+        }
+        // `f1` stays a folder, because some searches give it to an integration.
+        for folder in ["f0", "f2", "f3"].into_iter().filter(|_| types.percent(70)) {
+            h = h.retyped(folder, generator.container_type());
         }
         for server in ["s0", "s1", "s2", "s3"] {
             let parent = *generator.rng.pick(&[None, Some("f0"), Some("f1"), Some("f2"), Some("f3")]);
@@ -306,8 +315,14 @@ impl CommandGenerator {
         aimed.unwrap_or(random)
     }
 
+    /// Returns `rack` if this world has that type, and otherwise `folder`.
+    pub(crate) fn container_type(&self) -> &'static str {
+        if self.world.policy.is_container_type(RACK) { RACK } else { "folder" }
+    }
+
     pub(crate) fn new_object(&mut self) -> CreateObject {
-        let object_type = *self.rng.pick(&["folder", "server"]);
+        let types = ["folder", self.container_type(), "server", "server"];
+        let object_type = *self.rng.pick(&types);
         CreateObject { parent: self.folder(), ..crate::commands::create(object_type, None) }
     }
 

@@ -10,10 +10,10 @@ use crate::{
     ids,
 };
 use charter_events::{
-    Actor, EndedBy, Event, EventMeta, GrantEnded, GrantRevoked, GroupCreated, GroupMemberAdded,
-    GroupMemberRemoved, InstallationCreated, ObjectCreated, ObjectDeleted, ObjectInheritanceChanged,
-    ObjectMoved, ObjectTransferred, ObjectTypeDefinition, ObjectTypesRegistered, Offset,
-    PermissionDefinition, PermissionKey, PermissionsRegistered, PermissionsRemoved, RoleCreated,
+    Actor, ContainerTypesRegistered, EndedBy, Event, EventMeta, GrantEnded, GrantRevoked, GroupCreated,
+    GroupMemberAdded, GroupMemberRemoved, InstallationCreated, ObjectCreated, ObjectDeleted,
+    ObjectInheritanceChanged, ObjectMoved, ObjectTransferred, ObjectTypeDefinition, ObjectTypesRegistered,
+    Offset, PermissionDefinition, PermissionKey, PermissionsRegistered, PermissionsRemoved, RoleCreated,
     RolePermissionsChanged, RoleScope, SeededRole, Timestamp, UserInvited, UserKind, UserReactivated,
     UserRegistered, UserSuspended,
 };
@@ -29,6 +29,18 @@ const fn seeded_slug(role: SeededRole) -> &'static str {
         SeededRole::Owner => "owner",
         SeededRole::Viewer => "viewer",
         SeededRole::Operator => "operator",
+    }
+}
+
+/// Returns an object type whose keys are `namespace.<type>.read`, `create` and `manage`.
+pub fn type_definition(namespace: &str, name: &str) -> ObjectTypeDefinition {
+    let key = |action: &str| parsed(&format!("{namespace}.{name}.{action}"));
+    ObjectTypeDefinition {
+        name: parsed(name),
+        read: key("read"),
+        create: key("create"),
+        manage: key("manage"),
+        aliases: Vec::new(),
     }
 }
 
@@ -116,15 +128,28 @@ impl History {
     /// Registers an object type whose keys are `namespace.<type>.read`, `create` and `manage`.
     #[must_use]
     pub fn object_type(self, namespace: &str, name: &str) -> Self {
-        let key = |action: &str| parsed(&format!("{namespace}.{name}.{action}"));
-        let definition = ObjectTypeDefinition {
-            name: parsed(name),
-            read: key("read"),
-            create: key("create"),
-            manage: key("manage"),
-            aliases: Vec::new(),
-        };
-        self.event(ObjectTypesRegistered { namespace: parsed(namespace), types: vec![definition] })
+        let types = vec![type_definition(namespace, name)];
+        self.event(ObjectTypesRegistered { namespace: parsed(namespace), types })
+    }
+
+    /// Registers a container type, with keys as for [`Self::object_type`].
+    #[must_use]
+    pub fn container_type(self, namespace: &str, name: &str) -> Self {
+        let types = vec![type_definition(namespace, name)];
+        self.event(ContainerTypesRegistered { namespace: parsed(namespace), types })
+    }
+
+    /// Gives a folder of this history a container type. The id stays, so other calls still name it as a folder.
+    #[must_use]
+    pub fn retyped(mut self, folder: &str, container_type: &str) -> Self {
+        for (_, event) in &mut self.events {
+            if let Event::ObjectCreated(created) = event
+                && created.object == ids::folder(folder)
+            {
+                created.object_type = parsed(container_type);
+            }
+        }
+        self
     }
 
     /// Adds an active person.

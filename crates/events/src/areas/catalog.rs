@@ -93,6 +93,16 @@ payload! {
 }
 
 payload! {
+    /// Container types, whose objects hold other objects, were added to the catalog, or gained aliases.
+    ContainerTypesRegistered {
+        /// The namespace of the types.
+        namespace: Namespace,
+        /// The container types, sorted by name.
+        types: Vec<ObjectTypeDefinition>,
+    }
+}
+
+payload! {
     /// Object types were removed from the catalog. No object of these types existed.
     ObjectTypesRemoved {
         /// The namespace of the types.

@@ -59,6 +59,7 @@ areas! {
             PermissionsRemoved = "catalog.permissions_removed" v 1 PermissionsRemoved;
             ObjectTypesRegistered = "catalog.object_types_registered" v 1 ObjectTypesRegistered;
             ObjectTypesRemoved = "catalog.object_types_removed" v 1 ObjectTypesRemoved;
+            ContainerTypesRegistered = "catalog.container_types_registered" v 1 ContainerTypesRegistered;
         }
         Role(RoleEvent) in role {
             Created = "role.created" v 1 RoleCreated;

@@ -45,6 +45,11 @@ impl Scenario {
         self.catalog.0.push(KeyEntry { key, object_types: List(object_types.into_iter().collect()) });
     }
 
+    /// Marks a type of a catalog file as a container type, as if the scenario listed it in `container_types`.
+    pub fn add_container_type(&mut self, name: ObjectType) {
+        self.container_types.0.push(name);
+    }
+
     /// Returns the time at which the questions are evaluated.
     pub fn at(&self) -> Timestamp {
         self.at.or_else(|| Timestamp::from_micros(DEFAULT_AT_MICROS)).unwrap_or_default()

@@ -48,7 +48,7 @@ impl EventWriter {
             None if keys.is_none() => return Err("`keys: all` needs a folder in `on`".to_owned()),
             None => Scope::Global,
             Some(on) => {
-                let folder = self.names.object(on).filter(|_| on.object_type.is_folder());
+                let folder = self.names.object(on).filter(|_| self.names.is_container(on));
                 Scope::Object(folder.ok_or_else(|| format!("`{on}` is not a folder of the scenario"))?)
             }
         };

@@ -11,7 +11,7 @@ use charter_events::{
     Content, DisplayName, Effect, Event, GrantId, GrantIssued, GroupCreated, GroupMemberAdded,
     InstallationCreated, ObjectCreated, ObjectType, Pattern, PermissionDefinition, PermissionKey,
     PermissionsRegistered, Reach, RoleCreated, RoleId, RoleScope, Scope, SeededRole, Slug, Subject,
-    names::{ANY_TYPE, FOLDER},
+    names::ANY_TYPE,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
@@ -178,7 +178,7 @@ impl EventWriter {
                 return Err(problem(format!("object `{name}` is listed twice")));
             }
         }
-        for index in parents_first(scenario)? {
+        for index in parents_first(scenario, &self.names)? {
             if let Some(entry) = scenario.objects.get(index) {
                 self.object(scenario, entry, index)?;
             }
@@ -190,7 +190,7 @@ impl EventWriter {
         let problem = |reason: String| Problem::item("objects", index, reason);
         let name = reference(entry);
         let object = self.names.object(&name).ok_or_else(|| problem("it has no id".to_owned()))?;
-        let parent = entry.parent.as_ref().and_then(|parent| self.names.object(&folder(parent)));
+        let parent = entry.parent.as_ref().and_then(|parent| self.names.object(&parent.0));
         let owner = match &entry.owner {
             None => None,
             Some(owner) => {
@@ -260,7 +260,11 @@ impl EventWriter {
         let scope = self.names.scope(entry.on.as_ref());
         let scope = scope.ok_or_else(|| format!("there is no object `{}`", scope_text(entry)))?;
         let content = self.content(entry, scope)?;
-        check_reach(entry.on.as_ref(), Reach { affects: entry.affects, child_types: entry.child_types })?;
+        check_reach(
+            &self.names,
+            entry.on.as_ref(),
+            Reach { affects: entry.affects, child_types: entry.child_types },
+        )?;
         if let (Some(begin), Some(end)) = (entry.not_before, entry.expires_at)
             && begin >= end
         {
@@ -322,7 +326,7 @@ impl EventWriter {
                 ));
             }
             let lists = |name: &str| types.iter().any(|object_type| object_type.as_str() == name);
-            if !object.object_type.is_folder() && !lists(object.object_type.as_str()) && !lists(ANY_TYPE) {
+            if !self.names.is_container(object) && !lists(object.object_type.as_str()) && !lists(ANY_TYPE) {
                 return Err(format!(
                     "permission `{key}` does not apply to objects of type `{}`",
                     object.object_type
@@ -334,8 +338,8 @@ impl EventWriter {
 }
 
 /// Checks the reach of a grant or of a question about held permissions.
-pub(crate) fn check_reach(on: Option<&ObjectRef>, reach: Reach) -> Result<(), String> {
-    let on_folder = on.is_some_and(|object| object.object_type.is_folder());
+pub(crate) fn check_reach(names: &Names, on: Option<&ObjectRef>, reach: Reach) -> Result<(), String> {
+    let on_folder = on.is_some_and(|object| names.is_container(object));
     if !on_folder && reach != Reach::ALL {
         return Err("only a grant on a folder can have `affects` and `child_types`".to_owned());
     }
@@ -349,8 +353,12 @@ fn reference(entry: &ObjectEntry) -> ObjectRef {
     ObjectRef { object_type: entry.object_type.clone(), name: entry.name.clone() }
 }
 
-fn folder(name: &Slug) -> ObjectRef {
-    ObjectRef { object_type: ObjectType::folder(), name: name.clone() }
+fn missing_parent(names: &Names, parent: &ObjectRef) -> String {
+    if names.is_container(parent) {
+        format!("there is no {} `{}`", parent.object_type, parent.name)
+    } else {
+        format!("`{parent}` can't hold objects: list `{}` in `container_types`", parent.object_type)
+    }
 }
 
 fn kind_and_name(subject: &SubjectRef) -> String {
@@ -365,13 +373,13 @@ fn scope_text(entry: &GrantEntry) -> String {
 }
 
 /// Returns the indexes of the objects, with every folder before its content.
-fn parents_first(scenario: &Scenario) -> Result<Vec<usize>, Problem> {
+fn parents_first(scenario: &Scenario, names: &Names) -> Result<Vec<usize>, Problem> {
     let objects = &*scenario.objects;
-    let folders: BTreeMap<&Slug, usize> = objects
+    let containers: BTreeMap<ObjectRef, usize> = objects
         .iter()
         .enumerate()
-        .filter(|(_, entry)| entry.object_type.as_str() == FOLDER)
-        .map(|(index, entry)| (&entry.name, index))
+        .map(|(index, entry)| (reference(entry), index))
+        .filter(|(object, _)| names.is_container(object))
         .collect();
     let mut done = vec![false; objects.len()];
     let mut order = Vec::with_capacity(objects.len());
@@ -385,9 +393,11 @@ fn parents_first(scenario: &Scenario) -> Result<Vec<usize>, Problem> {
             above.push(index);
             at = match objects.get(index).and_then(|entry| entry.parent.as_ref()) {
                 None => None,
-                Some(parent) => Some(*folders.get(parent).ok_or_else(|| {
-                    Problem::item("objects", index, format!("there is no folder `{parent}`"))
-                })?),
+                Some(parent) => Some(
+                    *containers
+                        .get(&parent.0)
+                        .ok_or_else(|| Problem::item("objects", index, missing_parent(names, &parent.0)))?,
+                ),
             };
         }
         for index in above.into_iter().rev() {

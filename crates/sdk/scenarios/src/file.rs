@@ -2,7 +2,7 @@
 
 use crate::{
     locate::Origin,
-    references::{GrantName, ObjectRef, ScopeRef, Status, SubjectRef},
+    references::{GrantName, ObjectRef, ParentRef, ScopeRef, Status, SubjectRef},
 };
 use charter_events::{
     Affects, ChildTypes, DisplayName, Effect, ObjectType, Pattern, PermissionKey, RoleScope, Slug, Timestamp,
@@ -25,6 +25,8 @@ pub struct Scenario {
     pub(crate) at: Option<Timestamp>,
     #[serde(default)]
     pub(crate) catalog: List<KeyEntry>,
+    #[serde(default)]
+    pub(crate) container_types: List<ObjectType>,
     #[serde(default)]
     pub(crate) users: List<UserEntry>,
     #[serde(default)]
@@ -79,7 +81,7 @@ pub(crate) struct ObjectEntry {
     #[serde(rename = "type")]
     pub(crate) object_type: ObjectType,
     pub(crate) name: Slug,
-    pub(crate) parent: Option<Slug>,
+    pub(crate) parent: Option<ParentRef>,
     pub(crate) owner: Option<Slug>,
     #[serde(default = "inherits_by_default")]
     pub(crate) inherits: bool,

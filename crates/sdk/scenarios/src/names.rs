@@ -1,7 +1,7 @@
 //! The names of a scenario and their ids.
 
 use crate::references::{GrantName, ObjectRef};
-use charter_events::{GrantId, GroupId, ObjectId, RoleId, Scope, Slug, UserId};
+use charter_events::{GrantId, GroupId, ObjectId, ObjectType, RoleId, Scope, Slug, UserId};
 use std::collections::{BTreeMap, BTreeSet};
 use uuid::Uuid;
 
@@ -14,10 +14,16 @@ pub struct Names {
     pub(crate) objects: BTreeMap<ObjectRef, ObjectId>,
     pub(crate) grants: BTreeMap<GrantName, GrantId>,
     pub(crate) ceilings: BTreeSet<Slug>,
+    pub(crate) container_types: BTreeSet<ObjectType>,
     names: BTreeMap<Uuid, String>,
 }
 
 impl Names {
+    /// Whether an object's type lets it hold other objects.
+    pub(crate) fn is_container(&self, object: &ObjectRef) -> bool {
+        object.object_type.is_folder() || self.container_types.contains(&object.object_type)
+    }
+
     /// Returns the id of the user with this name.
     pub fn user(&self, name: &str) -> Option<UserId> {
         self.users.get(name).copied()

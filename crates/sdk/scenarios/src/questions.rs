@@ -57,7 +57,7 @@ pub(crate) fn check(scenario: &Scenario, names: &Names) -> Result<(), Problem> {
         let checked = checker
             .user(&question.user)
             .and_then(|()| checker.object(question.on.as_ref()))
-            .and_then(|()| check_reach(question.on.as_ref(), reach))
+            .and_then(|()| check_reach(names, question.on.as_ref(), reach))
             .and_then(|()| items.try_for_each(|item| checker.item(item)))
             .and_then(|()| require_in_content(&question.content, &question.expect.missing));
         each("holds", index, checked)?;

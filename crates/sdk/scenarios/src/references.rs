@@ -46,6 +46,10 @@ pub struct ObjectRef {
     pub name: Slug,
 }
 
+/// A reference to a container: `<type>:<name>`, or only the name for a folder.
+#[derive(Debug, Clone)]
+pub(crate) struct ParentRef(pub(crate) ObjectRef);
+
 /// A reference to a scope: `<type>:<name>` or `global`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ScopeRef {
@@ -107,6 +111,14 @@ impl FromStr for ObjectRef {
         let (object_type, name) =
             text.split_once(':').ok_or_else(|| InvalidReference::Object(excerpt(text)))?;
         Ok(Self { object_type: object_type.parse()?, name: name.parse()? })
+    }
+}
+
+impl FromStr for ParentRef {
+    type Err = InvalidReference;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        charter_events::reference::of_container(text).parse().map(Self)
     }
 }
 
@@ -172,4 +184,4 @@ macro_rules! from_text {
     )+};
 }
 
-from_text!(SubjectRef, ObjectRef, ScopeRef, GrantName);
+from_text!(SubjectRef, ObjectRef, ParentRef, ScopeRef, GrantName);

@@ -3,7 +3,8 @@
 
 use crate::{error::Problem, event_writer::EventWriter, file::Scenario};
 use charter_events::{
-    InvalidName, Namespace, ObjectType, ObjectTypeDefinition, ObjectTypesRegistered,
+    ContainerTypesRegistered, InvalidName, Namespace, ObjectType, ObjectTypeDefinition,
+    ObjectTypesRegistered,
     names::{ANY_TYPE, CORE},
 };
 use std::collections::BTreeSet;
@@ -13,10 +14,12 @@ const TYPES: &str = "scenario";
 
 impl EventWriter {
     pub(crate) fn object_types(&mut self, scenario: &Scenario) -> Result<(), Problem> {
+        self.container_types(scenario)?;
         let named = scenario.objects.iter().map(|entry| &entry.object_type);
         let types: BTreeSet<ObjectType> = named
             .chain(self.keys.values().flatten())
             .filter(|object_type| !object_type.is_folder() && object_type.as_str() != ANY_TYPE)
+            .filter(|object_type| !self.names.container_types.contains(*object_type))
             .cloned()
             .collect();
         let problem = |error: InvalidName| Problem::item("objects", 0, error.to_string());
@@ -29,6 +32,20 @@ impl EventWriter {
             .map_err(problem)?;
         if !types.is_empty() {
             self.push(ObjectTypesRegistered { namespace: TYPES.parse().map_err(problem)?, types });
+        }
+        Ok(())
+    }
+
+    fn container_types(&mut self, scenario: &Scenario) -> Result<(), Problem> {
+        for (index, name) in scenario.container_types.iter().enumerate() {
+            let problem = |error: InvalidName| Problem::item("container_types", index, error.to_string());
+            if name.as_str() == ANY_TYPE {
+                return Err(Problem::item("container_types", index, "`any` is not an object type"));
+            }
+            if !name.is_folder() && self.names.container_types.insert(name.clone()) {
+                let types = vec![definition(TYPES, name).map_err(problem)?];
+                self.push(ContainerTypesRegistered { namespace: TYPES.parse().map_err(problem)?, types });
+            }
         }
         Ok(())
     }

@@ -149,6 +149,7 @@ impl<'p> Resolved<'p> {
             Area::Catalog(
                 CatalogEvent::PermissionsDeprecated(_)
                 | CatalogEvent::ObjectTypesRegistered(_)
+                | CatalogEvent::ContainerTypesRegistered(_)
                 | CatalogEvent::ObjectTypesRemoved(_),
             )
             | Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_) | RoleEvent::Deleted(_))

@@ -124,6 +124,10 @@ impl Policy {
         let mut types: Vec<_> = self.object_types().collect();
         types.sort_by(|a, b| a.definition.name.cmp(&b.definition.name));
         digest.debug(&types);
+        // Nothing is added without container types, so that the digests of earlier releases stay valid.
+        for name in &self.catalog.container_types.registered {
+            digest.debug(&("container", name));
+        }
         digest.number(self.catalog.revisions.len() as u64);
         for (namespace, revision) in &self.catalog.revisions {
             digest.text(namespace.as_str());

@@ -4,8 +4,8 @@
 use super::{Fold, FoldResult};
 use crate::{FoldError, state::catalog::Registration};
 use charter_events::{
-    ObjectTypesRegistered, ObjectTypesRemoved, PermissionsDeprecated, PermissionsRegistered,
-    PermissionsRemoved,
+    ContainerTypesRegistered, Namespace, ObjectTypeDefinition, ObjectTypesRegistered, ObjectTypesRemoved,
+    PermissionsDeprecated, PermissionsRegistered, PermissionsRemoved,
 };
 
 impl Fold<'_> {
@@ -60,19 +60,38 @@ impl Fold<'_> {
 
     pub(super) fn object_types_registered(&mut self, e: &ObjectTypesRegistered) -> FoldResult {
         for definition in &e.types {
-            let name = &definition.name;
-            let catalog = &self.policy.catalog;
-            let existing = catalog.type_ix(name.as_str()).and_then(|ix| catalog.type_facts(ix));
-            if let Some((_, owner)) = existing.and_then(|facts| facts.definition.as_ref())
-                && *owner != e.namespace
-            {
-                return Err(self.contradiction(name, "the object type belongs to another namespace"));
+            if self.policy.catalog.container_types.registered.contains(&definition.name) {
+                return Err(self.contradiction(&definition.name, "it was registered as a container type"));
             }
-            self.policy
-                .catalog
-                .set_type(name, Some((definition.clone(), e.namespace.clone())))
-                .ok_or(FoldError::Full("object type"))?;
+            self.register_type(definition, &e.namespace)?;
         }
+        Ok(())
+    }
+
+    /// Each object stores whether it is a container, so a registered type can't become a container type.
+    pub(super) fn container_types_registered(&mut self, e: &ContainerTypesRegistered) -> FoldResult {
+        for definition in &e.types {
+            let name = &definition.name;
+            if self.policy.object_type(name.as_str()).is_some()
+                && !self.policy.is_container_type(name.as_str())
+            {
+                return Err(self.contradiction(name, "it was not registered as a container type"));
+            }
+            self.register_type(definition, &e.namespace)?;
+            self.policy.catalog.container_types.registered.insert(name.clone());
+        }
+        Ok(())
+    }
+
+    fn register_type(&mut self, definition: &ObjectTypeDefinition, namespace: &Namespace) -> FoldResult {
+        let name = &definition.name;
+        if self.policy.object_type(name.as_str()).is_some_and(|known| known.namespace != namespace) {
+            return Err(self.contradiction(name, "the object type belongs to another namespace"));
+        }
+        self.policy
+            .catalog
+            .set_type(name, Some((definition.clone(), namespace.clone())))
+            .ok_or(FoldError::Full("object type"))?;
         Ok(())
     }
 
@@ -88,6 +107,7 @@ impl Fold<'_> {
                 return Err(self.contradiction(name, "there are objects of the type"));
             }
             policy.catalog.set_type(name, None);
+            policy.catalog.container_types.registered.remove(name);
         }
         Ok(())
     }

@@ -15,6 +15,7 @@ mod keepers;
 mod object;
 pub(crate) mod reverse_index;
 mod role;
+mod stand_in;
 mod suspensions;
 mod user;
 
@@ -67,6 +68,7 @@ impl Fold<'_> {
             Area::Catalog(CatalogEvent::PermissionsDeprecated(e)) => self.permissions_deprecated(e),
             Area::Catalog(CatalogEvent::PermissionsRemoved(e)) => self.permissions_removed(e),
             Area::Catalog(CatalogEvent::ObjectTypesRegistered(e)) => self.object_types_registered(e),
+            Area::Catalog(CatalogEvent::ContainerTypesRegistered(e)) => self.container_types_registered(e),
             Area::Catalog(CatalogEvent::ObjectTypesRemoved(e)) => self.object_types_removed(e),
             Area::Role(RoleEvent::Created(e)) => self.role_created(e),
             Area::Role(RoleEvent::Renamed(e)) => self.role_renamed(e),

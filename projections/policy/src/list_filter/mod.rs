@@ -8,7 +8,7 @@ mod types;
 mod visibility;
 mod walk;
 
-pub use types::{FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
+pub use types::{ContainerFilter, FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
 
 use crate::{
     Caller, Integration, Policy,
@@ -16,10 +16,10 @@ use crate::{
     state::{ancestry::Ancestry, objects::Node},
 };
 use access::Access;
-use charter_events::{ObjectId, Timestamp};
+use charter_events::{ObjectId, ObjectType, Timestamp};
 use std::{borrow::Cow, collections::BTreeSet};
 use visibility::Visibility;
-use walk::Domain;
+use walk::{Domain, Selection};
 
 impl Policy {
     /// Returns a filter that selects the same objects as [`Policy::allowed_objects`], as far as the reader may know
@@ -27,13 +27,40 @@ impl Policy {
     /// the callers of an integration it selects only what lies in its folder.
     ///
     /// # Errors
-    /// [`FilterError`] for an invalid query, or a filter with too many ids.
+    /// [`FilterError`] for an invalid query, or a filter with too many ids. If the filter would name a container
+    /// that is no folder, the error is [`FilterError::Unavailable`]: use [`Policy::container_filter`] then.
     pub fn list_filter(
         &self,
         query: &FilterQuery<'_>,
         reader: FilterReader<'_>,
         now: Timestamp,
     ) -> Result<ListFilter, FilterError> {
+        let filter = self.container_filter(query, None, reader, now)?;
+        match filter.container_parents.keys().next() {
+            None => Ok(filter.base),
+            Some(container_type) => Err(FilterError::Unavailable(format!(
+                "the filter depends on containers of the type `{container_type}`, so call `container_filter`"
+            ))),
+        }
+    }
+
+    /// Like [`Policy::list_filter`], and names the parents of each container type separately.
+    ///
+    /// With `parent_types`, the filter names only parents of those types, and never sets `top`. It lists the allowed
+    /// objects that lie elsewhere in `allow`, so these objects must be registered.
+    ///
+    /// # Errors
+    /// [`FilterError`] for an invalid query, or a filter with too many ids.
+    pub fn container_filter(
+        &self,
+        query: &FilterQuery<'_>,
+        parent_types: Option<&[ObjectType]>,
+        reader: FilterReader<'_>,
+        now: Timestamp,
+    ) -> Result<ContainerFilter, FilterError> {
+        if parent_types.unwrap_or_default().iter().any(|name| !self.is_container_type(name.as_str())) {
+            return Err(FilterError::UnknownObjectType);
+        }
         let caller = match reader {
             FilterReader::Caller(caller) => Some(caller),
             FilterReader::Unrestricted => None,
@@ -47,45 +74,63 @@ impl Policy {
         let domain =
             self.filter_domain(query, caller.and_then(|caller| self.integration_of_caller(caller)))?;
         let empty = ListFilter::empty(self.version(), now);
-        let Some(principal) = policy.active_principal(query.user) else { return Ok(empty) };
+        let Some(principal) = policy.active_principal(query.user) else {
+            return Ok(ContainerFilter::of(empty));
+        };
         if let Some(caller) = caller
             && (!self.is_in_service(caller) || (is_own_access && !caller.token_allows(query.permission)))
         {
-            return Ok(empty);
+            return Ok(ContainerFilter::of(empty));
         }
         let access = Access { policy, principal, requested, now };
         let boundaries = self.grant_boundaries_after(principal, now, |scope| self.can_reach(scope, domain));
         let valid_until = boundaries.first().copied();
         if domain.root == ObjectIx::NONE && access.allows_everywhere() {
-            return Ok(ListFilter { all: true, valid_until, ..empty });
+            return Ok(ContainerFilter::of(ListFilter { all: true, valid_until, ..empty }));
         }
-        let selection = walk::select(access, &Visibility::of(&of_reader, reader, query, now), domain)?;
+        let visibility = Visibility::of(&of_reader, reader, query, now);
+        let selection = walk::select(access, &visibility, domain, parent_types)?;
+        Ok(self.filter_of_selection(selection, ListFilter { valid_until, ..empty }))
+    }
+
+    fn filter_of_selection(&self, selection: Selection, empty: ListFilter) -> ContainerFilter {
         let ids = |objects: BTreeSet<ObjectIx>| objects.into_iter().map(|ix| self.object_id(ix)).collect();
-        Ok(ListFilter {
+        let mut filter = ContainerFilter::of(ListFilter {
             complete: !selection.has_omissions,
             top: selection.top,
-            parents: ids(selection.parents),
             allow: ids(selection.allow),
             deny: ids(selection.deny),
-            valid_until,
             ..empty
-        })
+        });
+        for parent in selection.parents {
+            let parents = match self.type_at(parent).filter(|name| !name.is_folder()) {
+                Some(container_type) => filter.container_parents.entry(container_type.clone()).or_default(),
+                None => &mut filter.base.parents,
+            };
+            parents.push(self.object_id(parent));
+        }
+        filter
     }
 
     /// Returns a filter of this policy with external ids. An object that was given none keeps its id.
     pub fn with_external_ids(&self, filter: ListFilter) -> ListFilter<String> {
-        filter.map_ids(|id: ObjectId| {
-            let external_id = self.object(id).and_then(|object| object.external_id);
-            external_id.map_or_else(|| id.to_string(), ToString::to_string)
-        })
+        self.with_keys_of(&Caller::System, filter)
     }
 
     /// Like [`Policy::with_external_ids`], with the ids as the caller writes them.
     pub fn with_keys_of(&self, caller: &Caller, filter: ListFilter) -> ListFilter<String> {
-        filter.map_ids(|id: ObjectId| {
-            let key = self.object(id).and_then(|object| self.key_of(caller, &object));
-            key.map_or_else(|| id.to_string(), str::to_owned)
-        })
+        filter.map_ids(|id| self.key_or_id(caller, id))
+    }
+
+    /// Returns the external id of an object as the caller writes it or, without an external id, the object's id.
+    pub fn key_or_id(&self, caller: &Caller, id: ObjectId) -> String {
+        let key = self.object(id).and_then(|object| self.key_of(caller, &object));
+        key.map_or_else(|| id.to_string(), str::to_owned)
+    }
+
+    fn type_at(&self, object: ObjectIx) -> Option<&ObjectType> {
+        let facts = self.catalog.type_facts(self.objects.node(object)?.object_type())?;
+        facts.definition.as_ref().map(|(definition, _)| &definition.name)
     }
 
     fn filter_domain(

@@ -1,9 +1,10 @@
 //! The question that a list filter answers, the filter, and why there may be none.
 
 use crate::Caller;
-use charter_events::{ObjectId, Offset, PermissionKey, Timestamp, UserId};
+use charter_events::{ObjectId, ObjectType, Offset, PermissionKey, Timestamp, UserId};
+use std::collections::BTreeMap;
 
-/// The most ids that the three lists of a filter have together.
+/// The most ids that the lists of a filter have together.
 pub const FILTER_IDS_MAX: usize = 100_000;
 
 /// Asks on which objects of a type a user has a permission.
@@ -15,7 +16,7 @@ pub struct FilterQuery<'a> {
     pub permission: &'a PermissionKey,
     /// The type of the objects.
     pub object_type: &'a str,
-    /// A folder. The filter then selects only what lies below it, at any depth.
+    /// A container. The filter then selects only what lies below it, at any depth.
     pub within: Option<ObjectId>,
 }
 
@@ -89,6 +90,32 @@ impl<Id> ListFilter<Id> {
     }
 }
 
+/// A filter for objects that may lie in an application's own containers.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ContainerFilter<Id = ObjectId> {
+    /// The rest of the condition. Its `parents` are folders only.
+    pub base: ListFilter<Id>,
+    /// For each other container type, the containers whose direct children are selected, except those in `deny`. No
+    /// list is empty.
+    pub container_parents: BTreeMap<ObjectType, Vec<Id>>,
+}
+
+impl<Id> ContainerFilter<Id> {
+    pub(super) const fn of(base: ListFilter<Id>) -> Self {
+        Self { base, container_parents: BTreeMap::new() }
+    }
+
+    /// Returns the same filter with each id converted.
+    pub fn map_ids<Other>(self, convert: impl Fn(Id) -> Other) -> ContainerFilter<Other> {
+        let mut converted = ContainerFilter::of(self.base.map_ids(&convert));
+        for (container_type, ids) in self.container_parents {
+            converted.container_parents.insert(container_type, ids.into_iter().map(&convert).collect());
+        }
+        converted
+    }
+}
+
 /// Why there is no filter. Show no rows then.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FilterError {
@@ -98,13 +125,14 @@ pub enum FilterError {
     /// The type is not in the catalog.
     #[error("the catalog has no such object type")]
     UnknownObjectType,
-    /// [`FilterQuery::within`] is no folder, or does not exist.
+    /// [`FilterQuery::within`] is no container, or does not exist.
     #[error("`within` must be a folder")]
     NotAFolder,
     /// The filter would have more than [`FILTER_IDS_MAX`] ids. It is never cut.
     #[error("the filter would have more than {FILTER_IDS_MAX} ids")]
     TooLarge,
-    /// The current state is not known for certain. A policy never returns this.
+    /// The current state is not known for certain, or the answer depends on containers that a [`ListFilter`] can't
+    /// name.
     #[error("access can't be checked: {0}")]
     Unavailable(String),
 }

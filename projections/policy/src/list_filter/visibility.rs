@@ -6,8 +6,8 @@ use super::{
     types::{FilterQuery, FilterReader},
 };
 use crate::{Policy, containers::index::ObjectIx, questions::evaluator::Target};
-use charter_events::{CorePermission, Effect, PermissionKey, Timestamp, names::FOLDER};
-use std::collections::BTreeSet;
+use charter_events::{CorePermission, Effect, ObjectType, PermissionKey, Timestamp};
+use std::collections::{BTreeMap, BTreeSet};
 
 const READ_DECISIONS: &str = CorePermission::DecisionRead.as_str();
 
@@ -17,7 +17,7 @@ pub(super) struct Visibility<'p> {
     sees_all: bool,
     is_own_access: bool,
     read_decisions: Option<Access<'p>>,
-    read_folders: Option<Access<'p>>,
+    read_containers: BTreeMap<&'p ObjectType, Access<'p>>,
     read_objects: Option<Access<'p>>,
 }
 
@@ -46,18 +46,23 @@ impl<'p> Visibility<'p> {
         };
         let read_access_to = |object_type: &str| access_to(&policy.object_type(object_type)?.definition.read);
         let read_decisions = read_decisions.and_then(access_to);
+        let read_containers = policy
+            .container_types()
+            .filter_map(|known| Some((&known.definition.name, access_to(&known.definition.read)?)));
         Self {
             sees_all: read_decisions.is_some_and(|access| access.allows_everywhere()),
             is_own_access: user == query.user,
             read_decisions,
-            read_folders: read_access_to(FOLDER),
+            read_containers: read_containers.collect(),
             read_objects: read_access_to(query.object_type),
         }
     }
 
-    /// Whether the reader may know that a folder exists.
-    pub(super) fn sees_folder(&self, folder: ObjectIx) -> bool {
-        self.sees_all || allows(self.read_folders, folder) || allows(self.read_decisions, folder)
+    /// Whether the reader may know that a container exists.
+    pub(super) fn sees_container(&self, container_type: &ObjectType, container: ObjectIx) -> bool {
+        self.sees_all
+            || allows(self.read_containers.get(container_type).copied(), container)
+            || allows(self.read_decisions, container)
     }
 
     /// Whether the reader may know that an object of the filter's type exists.

@@ -14,7 +14,7 @@ use crate::{
         objects::{Node, Objects},
     },
 };
-use charter_events::Effect;
+use charter_events::{Effect, ObjectType};
 use std::collections::BTreeSet;
 
 /// The objects that a filter is about.
@@ -67,6 +67,7 @@ pub(super) fn select(
     access: Access<'_>,
     visibility: &Visibility<'_>,
     domain: Domain,
+    parent_types: Option<&[ObjectType]>,
 ) -> Result<Selection, FilterError> {
     let objects = &access.policy.objects;
     let mut with_allow = access.objects_with(Effect::Allow);
@@ -74,7 +75,15 @@ pub(super) fn select(
     let mut with_deny = access.objects_with(Effect::Deny);
     with_deny.extend(visibility.objects_with_deny());
 
-    let mut walk = Walk { objects, access, visibility, domain, with_deny, selection: Selection::default() };
+    let mut walk = Walk {
+        objects,
+        access,
+        visibility,
+        domain,
+        parent_types,
+        with_deny,
+        selection: Selection::default(),
+    };
     let is_folder = |object: &ObjectIx| objects.node(*object).is_some_and(Node::is_folder);
     let mut pending: Vec<ObjectIx> =
         with_allow.iter().copied().filter(is_folder).chain([domain.root]).collect();
@@ -95,6 +104,8 @@ struct Walk<'a> {
     access: Access<'a>,
     visibility: &'a Visibility<'a>,
     domain: Domain,
+    /// The only types of parent that the filter may name, if the caller has limited them.
+    parent_types: Option<&'a [ObjectType]>,
     /// The objects with a deny to the user or the reader.
     with_deny: BTreeSet<ObjectIx>,
     selection: Selection,
@@ -119,10 +130,21 @@ impl Walk<'_> {
             return Ok(Vec::new());
         }
         let children = self.notable_children(folder);
-        if allows_children {
+        if allows_children && !self.is_foreign_container(folder) {
             self.add_children(folder, &children.exceptions)?;
         }
         Ok(if allows_deeper { children.folders } else { Vec::new() })
+    }
+
+    /// Whether this is a container of an application that can't hold the type. A filter leaves such a container out, so
+    /// that one application's containers don't make the filters of other programs fail.
+    fn is_foreign_container(&self, container: ObjectIx) -> bool {
+        let policy = self.access.policy;
+        policy.type_at(container).is_some_and(|name| !name.is_folder())
+            && policy
+                .catalog
+                .type_facts(self.domain.object_type)
+                .is_some_and(|facts| !policy.may_hold_type(policy.object_id(container), &facts.name))
     }
 
     fn notable_children(&self, folder: ObjectIx) -> NotableChildren {
@@ -145,13 +167,19 @@ impl Walk<'_> {
     fn add_children(&mut self, folder: ObjectIx, exceptions: &[ObjectIx]) -> Result<(), FilterError> {
         let is_denied = |object: &ObjectIx| !self.access.allows_object(*object);
         let denied: BTreeSet<ObjectIx> = exceptions.iter().copied().filter(is_denied).collect();
+        let parent_type = self.access.policy.type_at(folder);
+        if self.parent_types.is_some_and(|wanted| parent_type.is_none_or(|name| !wanted.contains(name))) {
+            return self.add_each_child(folder, &denied);
+        }
         let is_top = folder == ObjectIx::NONE;
         let visibility = self.visibility;
-        let may_show = (is_top || visibility.sees_folder(folder))
+        let may_show = parent_type.is_none_or(|name| visibility.sees_container(name, folder))
             && visibility.sees_decision_on_child(self.domain.below(folder, 1))
             && exceptions.iter().all(|object| visibility.sees_decision_on(*object))
             && denied.iter().all(|object| visibility.sees_object(*object));
         if !may_show {
+            // Report an omission for an application's container, because its unregistered rows can't be listed.
+            self.selection.has_omissions |= parent_type.is_some_and(|name| !name.is_folder());
             return self.add_each_child(folder, &denied);
         }
         if is_top {

@@ -6,6 +6,7 @@ pub(crate) mod built_in_groups;
 mod catalog;
 mod ceilings;
 mod clusters;
+mod container_names;
 pub(crate) mod credential_makers;
 pub(crate) mod escalations;
 mod grants;

@@ -117,6 +117,8 @@ pub struct NamedObject {
     pub id: ObjectId,
     /// The type.
     pub object_type: ObjectType,
+    /// Whether the object is a container other than a folder.
+    pub container: bool,
     /// The external id, or without one the id.
     pub external_id: String,
     /// The display name.
@@ -134,6 +136,7 @@ impl NamedObject {
         Some(Self {
             id: view.id,
             object_type: view.object_type.clone(),
+            container: view.has_container_type(),
             external_id: policy
                 .key_of(&Caller::System, &view)
                 .map_or_else(|| view.id.to_string(), str::to_owned),

@@ -74,7 +74,7 @@ impl Policy {
     }
 
     #[inline(always)]
-    fn check_principal<'p>(
+    pub(super) fn check_principal<'p>(
         &'p self,
         evaluator: &mut Evaluator<'p>,
         principal: Principal<'p>,

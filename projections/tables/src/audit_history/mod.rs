@@ -93,6 +93,10 @@ fn catalog_entry<'a>(entry: Entry<'a>, event: CatalogEvent<'_>) -> Entry<'a> {
             let names = e.types.iter().map(|definition| definition.name.as_str());
             entry.namespace(&e.namespace).new_list("object_types", names)
         }
+        CatalogEvent::ContainerTypesRegistered(e) => {
+            let names = e.types.iter().map(|definition| definition.name.as_str());
+            entry.namespace(&e.namespace).new_list("object_types", names)
+        }
         CatalogEvent::ObjectTypesRemoved(e) => {
             entry.namespace(&e.namespace).old_list("object_types", e.types.iter().map(|name| name.as_str()))
         }

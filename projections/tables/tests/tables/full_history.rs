@@ -16,6 +16,7 @@ pub(crate) fn full_history() -> Vec<(EventMeta, Event)> {
     let history = History::new()
         .keys(&["mc.server.read", "mc.server.create", "mc.server.manage", "mc.server.start"], &["any"])
         .object_type("mc", "server")
+        .container_type("mc", "network")
         .event(UserRegistered { user: ids::user("anna"), kind: UserKind::Person, profile: profile("anna") })
         .administrator("anna")
         .at("2026-02-01T08:00:00Z")

@@ -102,6 +102,7 @@ impl CommandGenerator {
                 RecoverAdministrator { user: self.person(), profile: None, has_password: true }.into()
             }
             "catalog.apply" => self.catalog().into(),
+            "catalog.apply_file" => self.catalog_file(),
             "catalog.remove_permissions" => {
                 let keys =
                     SERVER_KEYS.iter().filter(|_| self.rng.percent(20)).map(|text| key(text)).collect();
@@ -117,6 +118,11 @@ impl CommandGenerator {
 
     fn namespace(&mut self) -> Namespace {
         if self.rng.percent(80) { parsed(MODULE) } else { Namespace::core() }
+    }
+
+    pub(super) fn catalog_file(&mut self) -> Command {
+        let catalog = self.catalog();
+        self.file_with(catalog).into()
     }
 
     /// Returns the document of the module, sometimes without a key and sometimes with a new one.
@@ -141,7 +147,12 @@ impl CommandGenerator {
             aliases: Vec::new(),
         };
         let permissions = keys.iter().map(permission).collect();
-        ApplyCatalog { namespace: self.namespace(), permissions, object_types: vec![server] }
+        ApplyCatalog {
+            namespace: self.namespace(),
+            permissions,
+            object_types: vec![server],
+            container_types: Vec::new(),
+        }
     }
 
     fn role_or_group_command(&mut self, command: &str) -> Option<Command> {
@@ -319,7 +330,8 @@ impl CommandGenerator {
                 RecordBackup { taken: BackupTaken { head, hash, digest, asked_by } }.into()
             }
             "operations.record_restore" => {
-                RecordRestore { restored: BackupRestored { head, hash, digest } }.into()
+                let restored = BackupRestored { head, hash, digest };
+                RecordRestore { restored, keeps_agents: false }.into()
             }
             "operations.correct_clock" => {
                 let seconds_back = i64::try_from(self.rng.between(0, 120)).unwrap_or(0);

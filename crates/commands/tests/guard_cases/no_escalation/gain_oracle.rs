@@ -11,7 +11,7 @@
 
 use super::{all_people::without_all_people, origins::Origins};
 use charter_events::{
-    Content, Effect, Event, GrantId, ObjectId, Pattern, ProfileField, Scope, Subject, Timestamp, UserId,
+    Content, Effect, Event, GrantId, Pattern, ProfileField, Scope, Subject, Timestamp, UserId,
 };
 use charter_policy::Caller;
 use charter_testkit::{
@@ -127,7 +127,7 @@ impl AcceptedCommand<'_> {
     pub(crate) fn target_before(&self, target: Target) -> Target {
         let (mut at, mut levels, is_folder) = match target {
             Target::Global => return target,
-            Target::At(id) => (id, 0, self.is_folder(id)),
+            Target::At(id) => (id, 0, self.after.is_container(id)),
             Target::Below { folder, levels, is_folder } => (folder, levels, is_folder),
         };
         while !self.before.objects.iter().any(|object| object.id == at) {
@@ -140,11 +140,6 @@ impl AcceptedCommand<'_> {
             0 => Target::At(at),
             _ => Target::Below { folder: at, levels: levels.min(2), is_folder },
         }
-    }
-
-    fn is_folder(&self, id: ObjectId) -> bool {
-        let mut objects = self.after.objects.iter();
-        objects.any(|object| object.id == id && object.object_type.as_str() == "folder")
     }
 
     /// A creator owns the new object. They may name another owner at once, if their token lets them transfer it.

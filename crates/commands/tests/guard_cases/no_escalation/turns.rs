@@ -62,7 +62,8 @@ impl CommandGenerator {
         if generator.rng.percent(40) {
             generator.world.given(|h| allow(h, SERVICE, &["core.grant.manage", "srv.server.delete"]));
         }
-        if generator.rng.percent(40) {
+        // Half of the worlds have a container type, and the module can't be installed in those.
+        if generator.rng.percent(80) && generator.container_type() == "folder" {
             generator.connect_node();
         }
         if generator.rng.percent(40) {
@@ -103,7 +104,10 @@ impl CommandGenerator {
     /// Sometimes the caller uses a token with limited permissions. Catalog commands often come from the module, and the
     /// server's commands from the server.
     fn caller(&mut self, actor: UserId, command: &Command) -> Caller {
-        let catalog = matches!(command, Command::ApplyCatalog(_) | Command::RemovePermissions(_));
+        let catalog = matches!(
+            command,
+            Command::ApplyCatalog(_) | Command::ApplyCatalogFile(_) | Command::RemovePermissions(_)
+        );
         if catalog && self.rng.percent(60) {
             return Caller::Module(parsed(MODULE));
         }

@@ -60,7 +60,9 @@ impl Run {
             );
             let h = h.role("manager", "both", ["core.escalation.configure", "core.grant.manage", "srv.*"]);
             let h = h.group("desk", ["b"]).group("ops", ["c"]).group("leads", ["d"]).service("robot");
-            h.grant("desk", to_group("desk").role("desk")).object("folder", "f", None, Some(owner))
+            let h = crate::fixture::with_rack_type(h).grant("desk", to_group("desk").role("desk"));
+            let container_type = if seed.is_multiple_of(2) { "folder" } else { crate::fixture::RACK };
+            h.object("folder", "f", None, Some(owner)).retyped("f", container_type)
         });
         if rng.percent(60) {
             world.given(|h| h.administrator("a"));

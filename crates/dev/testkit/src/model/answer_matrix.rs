@@ -125,7 +125,7 @@ impl World {
         let mut targets = vec![Target::Global];
         for object in &self.objects {
             targets.push(Target::At(object.id));
-            if object.object_type.as_str() == "folder" {
+            if self.is_container_type(object.object_type.as_str()) {
                 for (levels, is_folder) in [(1, false), (1, true), (2, false), (2, true)] {
                     targets.push(Target::Below { folder: object.id, levels, is_folder });
                 }

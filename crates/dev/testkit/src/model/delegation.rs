@@ -105,7 +105,7 @@ impl World {
     /// Returns the targets on which a grant must be held.
     fn targets(&self, scope: Scope, affects: Affects, child_types: ChildTypes) -> Vec<Target> {
         let Scope::Object(id) = scope else { return vec![Target::Global] };
-        let is_folder = self.objects.iter().any(|o| o.id == id && o.object_type.as_str() == "folder");
+        let is_folder = self.is_container(id);
         if !is_folder || self.breaks(Mutation::HoldingChecksFolderOnly) {
             return vec![Target::At(id)];
         }
@@ -152,7 +152,7 @@ impl World {
         let scope_chain = self.scope_chain(target);
         let is_folder = match target {
             Target::Global => false,
-            Target::At(id) => self.objects.iter().any(|o| o.id == id && o.object_type.as_str() == "folder"),
+            Target::At(id) => self.is_container(id),
             Target::Below { is_folder, .. } => is_folder,
         };
         self.grants.iter().any(|grant| {

@@ -290,7 +290,7 @@ impl World {
     pub(super) fn is_folder(&self, target: Target) -> bool {
         match target {
             Target::Global => false,
-            Target::At(id) => self.objects.iter().any(|o| o.id == id && o.object_type.as_str() == "folder"),
+            Target::At(id) => self.is_container(id),
             Target::Below { is_folder, .. } => is_folder,
         }
     }

@@ -18,6 +18,10 @@ impl World {
                 }
             }
             Event::PermissionsRemoved(e) => self.remove_keys(e),
+            Event::ContainerTypesRegistered(e) => {
+                self.container_types.extend(e.types.iter().map(|definition| definition.name.clone()));
+            }
+            Event::ObjectTypesRemoved(e) => self.container_types.retain(|name| !e.types.contains(name)),
             Event::RoleCreated(e) => self.create_role(e),
             Event::RolePermissionsChanged(e) => self.change_role(e),
             Event::RoleDeleted(e) => self.roles.retain(|role| role.id != e.role),

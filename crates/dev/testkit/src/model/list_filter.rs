@@ -18,6 +18,7 @@ pub struct ListQuestion {
 pub struct Filter {
     pub all: bool,
     pub top: bool,
+    /// The containers of all types.
     pub parents: BTreeSet<ObjectId>,
     pub allow: BTreeSet<ObjectId>,
     pub deny: BTreeSet<ObjectId>,
@@ -47,8 +48,8 @@ impl World {
         {
             return Filter { all: true, ..Filter::default() };
         }
-        let is_folder = question.object_type == "folder";
-        let folders = self.objects.iter().filter(|object| object.object_type.as_str() == "folder");
+        let is_folder = self.is_container_type(question.object_type);
+        let folders = self.containers();
         let parents = folders
             .filter(|folder| Some(folder.id) == question.within || self.lies_within(folder, question.within))
             .map(|folder| folder.id)

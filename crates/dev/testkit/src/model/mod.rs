@@ -101,6 +101,8 @@ pub struct Grant {
 pub struct World {
     /// The permission keys of the catalog.
     pub keys: Vec<PermissionKey>,
+    /// The types whose objects hold other objects, apart from `folder`.
+    pub container_types: Vec<ObjectType>,
     /// All users, including erased ones.
     pub users: Vec<User>,
     /// All groups but the built-in ones.
@@ -127,6 +129,23 @@ impl World {
     /// Returns the state after these events.
     pub fn of<'a>(events: impl IntoIterator<Item = &'a charter_events::Event>) -> Self {
         Self::broken(None, events)
+    }
+
+    /// Whether objects of a type hold other objects.
+    pub fn is_container_type(&self, name: &str) -> bool {
+        name == "folder" || self.container_types.iter().any(|known| known.as_str() == name)
+    }
+
+    /// Returns the folders and the other containers.
+    pub fn containers(&self) -> impl Iterator<Item = &Object> {
+        self.objects.iter().filter(|object| self.is_container_type(object.object_type.as_str()))
+    }
+
+    /// Whether an object exists and can hold other objects.
+    pub fn is_container(&self, id: ObjectId) -> bool {
+        self.objects
+            .iter()
+            .any(|object| object.id == id && self.is_container_type(object.object_type.as_str()))
     }
 
     /// Returns the state after these events, in a model that breaks one rule.

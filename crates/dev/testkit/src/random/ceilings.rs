@@ -45,7 +45,7 @@ fn removal(ceiling: &CeilingSet) -> Event {
 }
 
 fn change(rng: &mut Rng, world: &World, number: u128) -> Option<Event> {
-    let folders = world.objects.iter().filter(|object| object.object_type.as_str() == "folder");
+    let folders = world.containers();
     let folder = rng.any(&folders.map(|folder| folder.id).collect::<Vec<_>>())?;
     // The more ceilings there are, the less likely is a further ceiling.
     let existing = world.ceilings.get(rng.below(6));

@@ -70,7 +70,7 @@ impl HistoryBuilder {
 
     pub(super) fn object(&mut self, name: &str) {
         let object: ObjectId = self.id(4).into();
-        let kind = *self.rng.pick(&["folder", "folder", "server", "server", "world"]);
+        let kind = *self.rng.pick(&["folder", "project", "server", "server", "world"]);
         let folders = self.folders();
         let parent = if self.rng.percent(80) { self.rng.any(&folders) } else { None };
         let users = self.existing_users();

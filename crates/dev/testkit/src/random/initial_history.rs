@@ -5,13 +5,13 @@ use super::{History, StateKey, StateKind, Step};
 use crate::{
     Rng,
     clock::{START, at, plus_micros},
-    history::parsed,
+    history::{parsed, type_definition},
     ids::{self, shaped},
     model::World,
 };
 use charter_events::{
-    Affects, ChildTypes, Content, Effect, Event, GrantId, GrantIssued, InstallationCreated, ObjectId,
-    ObjectTypeDefinition, ObjectTypesRegistered, Pattern, PermissionDefinition, PermissionKey,
+    Affects, ChildTypes, ContainerTypesRegistered, Content, Effect, Event, GrantId, GrantIssued,
+    InstallationCreated, ObjectId, ObjectTypesRegistered, Pattern, PermissionDefinition, PermissionKey,
     PermissionsRegistered, RoleCreated, RoleId, RoleScope, Scope, SeededRole, Subject, Timestamp, UserId,
 };
 use std::collections::BTreeSet;
@@ -128,12 +128,7 @@ impl HistoryBuilder {
 
     fn create_installation(&mut self) {
         let types = |namespace: &str, name: &str| {
-            let key = |action: &str| parsed(&format!("{namespace}.{name}.{action}"));
-            let read = key("read");
-            let create = key("create");
-            let manage = key("manage");
-            let types =
-                vec![ObjectTypeDefinition { name: parsed(name), read, create, manage, aliases: Vec::new() }];
+            let types = vec![type_definition(namespace, name)];
             Event::from(ObjectTypesRegistered { namespace: parsed(namespace), types })
         };
         let owner = RoleCreated {
@@ -149,6 +144,8 @@ impl HistoryBuilder {
             types("core", "folder"),
             types("a", "server"),
             types("ab", "world"),
+            ContainerTypesRegistered { namespace: parsed("a"), types: vec![type_definition("a", "project")] }
+                .into(),
             owner.into(),
         ];
         self.step(events, Vec::new(), Vec::new());
@@ -210,12 +207,7 @@ impl HistoryBuilder {
     }
 
     pub(super) fn folders(&self) -> Vec<ObjectId> {
-        self.world
-            .objects
-            .iter()
-            .filter(|object| object.object_type.is_folder())
-            .map(|object| object.id)
-            .collect()
+        self.world.containers().map(|object| object.id).collect()
     }
 
     /// Issues a random grant. One third of the grants deny.
@@ -322,7 +314,7 @@ impl HistoryBuilder {
 /// Returns a valid reach for the scope. Only folders get a reach other than the default.
 pub(super) fn random_reach(rng: &mut Rng, world: &World, scope: Scope) -> (Affects, ChildTypes) {
     let Scope::Object(id) = scope else { return (Affects::All, ChildTypes::All) };
-    let on_folder = world.objects.iter().any(|object| object.id == id && object.object_type.is_folder());
+    let on_folder = world.is_container(id);
     if !on_folder || rng.percent(40) {
         return (Affects::All, ChildTypes::All);
     }

@@ -170,7 +170,7 @@ mod tests {
             assert_eq!(history.events(), History::of(seed).events());
             kinds.extend(history.events().iter().map(|(_, event)| event.type_name()));
         }
-        assert_eq!(kinds.len(), 28, "{kinds:?}");
+        assert_eq!(kinds.len(), 29, "{kinds:?}");
     }
 
     #[test]
@@ -179,7 +179,7 @@ mod tests {
         assert_eq!(history.steps.len(), 2_000);
         assert!(history.steps.windows(2).all(|two| two[0].at <= two[1].at));
         let kinds: BTreeSet<_> = history.events().iter().map(|(_, event)| event.type_name()).collect();
-        assert_eq!(kinds.len(), 28, "{kinds:?}");
+        assert_eq!(kinds.len(), 29, "{kinds:?}");
         let world = World::of(history.steps.iter().flat_map(|step| &step.events));
         let counts = [world.groups.len(), world.roles.len(), world.objects.len(), world.grants.len()];
         assert!(counts.iter().all(|count| (1..1_000).contains(count)), "{counts:?}");

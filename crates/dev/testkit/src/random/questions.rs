@@ -67,13 +67,13 @@ impl History {
     pub fn list_questions(&self, world: &World, count: usize) -> Vec<ListQuestion> {
         let mut rng = Rng::part(self.seed, 24, 0);
         let users = self.users();
-        let folders = world.objects.iter().filter(|object| object.object_type.is_folder());
+        let folders = world.containers();
         let folders: Vec<ObjectId> = folders.map(|folder| folder.id).collect();
         (0..count)
             .map(|_| ListQuestion {
                 user: user(&mut rng, &users),
                 key: key(&mut rng, world),
-                object_type: rng.any(&["folder", "server", "world"]).unwrap_or_default(),
+                object_type: rng.any(&["folder", "project", "server", "world"]).unwrap_or_default(),
                 within: rng.any(&folders).filter(|_| rng.percent(33)),
             })
             .filter(|question| world.keys.contains(&question.key))

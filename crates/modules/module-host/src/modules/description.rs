@@ -9,6 +9,7 @@ pub(crate) fn catalog(description: &Description) -> Result<ApplyCatalog, Invalid
         namespace: description.name.parse()?,
         permissions: description.permissions.iter().map(permission).collect::<Result<_, _>>()?,
         object_types: description.object_types.iter().map(object_type).collect::<Result<_, _>>()?,
+        container_types: Vec::new(),
     })
 }
 

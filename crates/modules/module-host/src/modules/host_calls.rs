@@ -11,9 +11,7 @@ use charter_commands::{
     Code, Command, CreateObject, DeleteObject, MoveObject, RecordModuleAction, TransferObject,
 };
 use charter_control::{ControlPlane, Receipt, Request, RequestMeta};
-use charter_events::{
-    ModuleActed, Namespace, ObjectId, ObjectReference, PermissionKey, Scope, UserId, names::FOLDER,
-};
+use charter_events::{ModuleActed, Namespace, ObjectId, ObjectReference, PermissionKey, Scope, UserId};
 use charter_module_protocol::{self as wire, GLOBAL, HostReply, host_call::Call};
 use charter_policy::{AccessControl, At, Caller, Page, Policy, Position};
 use std::{fmt::Display, str::FromStr};
@@ -209,7 +207,7 @@ impl CallContext<'_> {
         match ObjectReference::parse(text).map(|reference| reference.object_type) {
             None if text == GLOBAL => return Ok(Some(Scope::Global)),
             None => return Err(ModuleError::invalid_value("a scope is `TYPE:ID` or `global`")),
-            Some(FOLDER) => {}
+            Some(object_type) if self.access.policy().is_container_type(object_type) => {}
             Some(object_type) => self.require_own_type(object_type)?,
         }
         Ok(self.access.policy().resolve_object(text).map(Scope::Object))

@@ -16,12 +16,12 @@ use charter_testkit::model::{Coverage, Reason, State, World};
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf};
 
-fn own_files() -> Vec<PathBuf> {
+pub(crate) fn own_files() -> Vec<PathBuf> {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../../tests/decisions/vectors");
     vec![folder.join("decisions.jsonl"), folder.join("ceilings.jsonl")]
 }
 
-fn outside_files() -> Vec<PathBuf> {
+pub(crate) fn outside_files() -> Vec<PathBuf> {
     charter_test_services::Tool::VECTORS.require().unwrap();
     let directory = PathBuf::from(std::env::var_os("CHARTER_VECTORS").unwrap());
     let folders = [directory.join("ceilings"), directory].into_iter().filter(|folder| folder.exists());
@@ -33,7 +33,7 @@ fn outside_files() -> Vec<PathBuf> {
     files
 }
 
-fn scenarios(path: &PathBuf) -> (Vec<Scenario>, Vec<Value>) {
+pub(crate) fn scenarios(path: &PathBuf) -> (Vec<Scenario>, Vec<Value>) {
     let bytes = std::fs::read(path).unwrap();
     let scenarios = parse(&path.display().to_string(), &bytes, Format::JsonLines).unwrap();
     let raw = bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
@@ -78,7 +78,7 @@ fn assert_answers_of_naive_model(files: Vec<PathBuf>) {
     }
 }
 
-struct ExpectedAnswers<'a> {
+pub(crate) struct ExpectedAnswers<'a> {
     world: World,
     names: Names,
     now: Timestamp,
@@ -86,12 +86,12 @@ struct ExpectedAnswers<'a> {
 }
 
 impl<'a> ExpectedAnswers<'a> {
-    fn of(scenario: &Scenario, raw: &'a Value) -> Self {
+    pub(crate) fn of(scenario: &Scenario, raw: &'a Value) -> Self {
         let (events, names) = scenario.facts().unwrap();
         Self { world: World::of(events.iter().map(|(_, event)| event)), names, now: scenario.at(), raw }
     }
 
-    fn all(&self) -> usize {
+    pub(crate) fn all(&self) -> usize {
         let each = |list: &str, evaluate: &dyn Fn(&Value)| {
             let questions = self.raw[list].as_array().map(Vec::as_slice).unwrap_or_default();
             questions.iter().for_each(evaluate);

@@ -1,7 +1,7 @@
 //! Translates between the name `europe/on-call` and the slug under which that group or role is stored.
 
 use crate::{Caller, Policy};
-use charter_events::{InvalidName, ObjectId, QualifiedSlug, Slug, SlugInHome, names::FOLDER};
+use charter_events::{InvalidName, ObjectId, QualifiedSlug, Slug, SlugInHome};
 use std::borrow::Cow;
 
 impl Policy {
@@ -12,15 +12,15 @@ impl Policy {
     /// [`InvalidName`] if the name is too long for a home.
     pub fn slug_to_store(&self, caller: &Caller, name: &QualifiedSlug) -> Result<Slug, InvalidName> {
         let Some(key) = &name.home else { return Ok(name.local.clone()) };
-        let home = self.object_by_key(caller, FOLDER, key.as_str()).unwrap_or(ObjectId::UNKNOWN);
+        let home = self.container_by_name(caller, key.as_str()).unwrap_or(ObjectId::UNKNOWN);
         SlugInHome { home, local: name.local.as_str() }.to_slug()
     }
 
     /// Returns the text by which to look up a group or role. A name without a home stays as it is.
     pub fn slug_to_look_up<'t>(&self, caller: &Caller, text: &'t str) -> Cow<'t, str> {
-        let in_home = text.rsplit_once('/').and_then(|(key, local)| {
-            Some(SlugInHome { home: self.object_by_key(caller, FOLDER, key)?, local })
-        });
+        let in_home = text
+            .rsplit_once('/')
+            .and_then(|(key, local)| Some(SlugInHome { home: self.container_by_name(caller, key)?, local }));
         in_home.map_or(Cow::Borrowed(text), |slug| Cow::Owned(slug.to_string()))
     }
 
@@ -29,9 +29,6 @@ impl Policy {
         let Some(slug) = SlugInHome::parse(stored).filter(|slug| self.is_home(slug.home)) else {
             return stored.to_owned();
         };
-        match self.object(slug.home).and_then(|folder| self.key_of(caller, &folder)) {
-            Some(key) => format!("{key}/{}", slug.local),
-            None => format!("{}/{}", slug.home, slug.local),
-        }
+        format!("{}/{}", self.container_name(caller, slug.home), slug.local)
     }
 }

@@ -91,7 +91,8 @@ fn agrees_on(policy: &Policy, world: &World, key: &PermissionKey, now: Timestamp
     };
     let lists_agree = |object_type| {
         let question = ListQuestion { user, key: key.clone(), object_type, within: None };
-        let filter = policy.list_filter(&query_of(&question), FilterReader::Unrestricted, now).unwrap();
+        let filter =
+            policy.container_filter(&query_of(&question), None, FilterReader::Unrestricted, now).unwrap();
         as_model(&filter) == world.list_filter(&question, now)
             && allowed(policy, &question, now) == world.allowed_objects(user, key, object_type, now)
     };

@@ -125,7 +125,7 @@ impl ModelComparison<'_> {
 
     fn allowed_objects(&self, q: &Question) -> Option<String> {
         let now = self.history.now;
-        ["folder", "server", "world"].into_iter().find_map(|object_type| {
+        ["folder", "project", "server", "world"].into_iter().find_map(|object_type| {
             let expected = self.world.allowed_objects(q.user, &q.key, object_type, now);
             let whole = self.policy.allowed_objects(q.user, &q.key, object_type, now, Page::ALL);
             let found: BTreeSet<_> = whole.objects.iter().copied().collect();

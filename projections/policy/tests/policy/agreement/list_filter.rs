@@ -2,7 +2,7 @@
 
 use crate::agreement::fixture::{folded, model_of, report};
 use charter_events::{ObjectId, Timestamp};
-use charter_policy::{FilterQuery, FilterReader, ListFilter, Page, Policy};
+use charter_policy::{ContainerFilter, FilterQuery, FilterReader, ListFilter, Page, Policy};
 use charter_testkit::{
     model::{Filter, ListQuestion, Mutation, World},
     random::History,
@@ -23,10 +23,11 @@ pub(crate) fn query_of(question: &ListQuestion) -> FilterQuery<'_> {
     FilterQuery { user: *user, permission: key, object_type, within: *within }
 }
 
-pub(crate) fn as_model(filter: &ListFilter) -> Filter {
+pub(crate) fn as_model(filter: &ContainerFilter) -> Filter {
     let set = |ids: &[ObjectId]| ids.iter().copied().collect();
-    let ListFilter { all, top, parents, allow, deny, .. } = filter;
-    Filter { all: *all, top: *top, parents: set(parents), allow: set(allow), deny: set(deny) }
+    let ListFilter { all, top, parents, allow, deny, .. } = &filter.base;
+    let parents = parents.iter().chain(filter.container_parents.values().flatten()).copied().collect();
+    Filter { all: *all, top: *top, parents, allow: set(allow), deny: set(deny) }
 }
 
 /// Returns what a filter selects of all objects of the type, also outside the question's folder.
@@ -42,8 +43,19 @@ pub(crate) fn allowed(policy: &Policy, question: &ListQuestion, now: Timestamp) 
     found.objects.into_iter().filter(lies_within).collect()
 }
 
-fn filter_of(policy: &Policy, question: &ListQuestion, now: Timestamp) -> ListFilter {
-    policy.list_filter(&query_of(question), FilterReader::Unrestricted, now).unwrap()
+fn filter_of(policy: &Policy, question: &ListQuestion, now: Timestamp) -> ContainerFilter {
+    policy.container_filter(&query_of(question), None, FilterReader::Unrestricted, now).unwrap()
+}
+
+/// Whether each parent is listed under its own type, and the filter of folders alone is refused if it would be short.
+fn separates_types(policy: &Policy, question: &ListQuestion, filter: &ContainerFilter) -> bool {
+    let are_of = |name: &str, ids: &[ObjectId]| {
+        ids.iter().all(|id| policy.type_of_object(*id).unwrap().as_str() == name)
+    };
+    let of_folders = policy.list_filter(&query_of(question), FilterReader::Unrestricted, filter.base.at);
+    are_of("folder", &filter.base.parents)
+        && filter.container_parents.iter().all(|(name, ids)| are_of(name.as_str(), ids))
+        && of_folders.ok() == filter.container_parents.is_empty().then(|| filter.base.clone())
 }
 
 pub(super) fn difference(history: &History, mutation: Option<Mutation>) -> Option<String> {
@@ -54,8 +66,9 @@ pub(super) fn difference(history: &History, mutation: Option<Mutation>) -> Optio
         let actual = as_model(&filter);
         let expected = world.list_filter(question, history.now);
         let is_right = actual == expected
-            && filter.complete
-            && filter.version == policy.version()
+            && separates_types(&policy, question, &filter)
+            && filter.base.complete
+            && filter.base.version == policy.version()
             && selected(&world, question, &actual) == allowed(&policy, question, history.now);
         (!is_right).then(|| format!("{question:?}\n  model  {expected:?}\n  policy {filter:?}"))
     })
@@ -98,7 +111,7 @@ fn filter_stays_the_same_while_it_is_valid() {
         for question in history.list_questions(&model_of(&history, None), QUESTIONS / 4) {
             let at = |time: Timestamp| as_model(&filter_of(&policy, &question, time));
             let filter = filter_of(&policy, &question, history.now);
-            let end = filter.valid_until.unwrap_or(Timestamp::MAX);
+            let end = filter.base.valid_until.unwrap_or(Timestamp::MAX);
             let last_valid = Timestamp::from_micros(end.as_micros() - 1).unwrap();
             assert!(end > history.now, "seed {}: {question:?}", history.seed);
             assert_eq!(at(last_valid), as_model(&filter), "seed {}: {question:?}", history.seed);

@@ -18,7 +18,8 @@ use std::collections::BTreeSet;
 const READ_DECISIONS: &str = "core.decision.read";
 const READ_FOLDERS: &str = "core.folder.read";
 /// With the read keys of the types of random worlds.
-const READER_KEYS: [&str; 4] = [READ_DECISIONS, READ_FOLDERS, "a.server.read", "ab.world.read"];
+const READER_KEYS: [&str; 5] =
+    [READ_DECISIONS, READ_FOLDERS, "a.project.read", "a.server.read", "ab.world.read"];
 
 /// A random world in which one user also has random grants of the keys that decide what they see.
 struct WorldWithReader {
@@ -71,8 +72,11 @@ impl WorldWithReader {
     /// Asserts the rules for one question, and counts which of them it needed.
     fn assert_rules(&self, question: &ListQuestion, counts: &mut Counts) {
         let caller = Caller::of(self.reader);
-        let filter =
-            self.policy.list_filter(&query_of(question), FilterReader::Caller(&caller), self.now).unwrap();
+        let answer = self
+            .policy
+            .container_filter(&query_of(question), None, FilterReader::Caller(&caller), self.now)
+            .unwrap();
+        let filter = as_model(&answer);
         let label = format!("{question:?} for {}: {filter:?}", self.reader);
         let allowed = allowed(&self.policy, question, self.now);
         // A platform-wide wildcard is a decision about the platform, which the route requires the permission for.
@@ -81,13 +85,15 @@ impl WorldWithReader {
         };
         let known: BTreeSet<ObjectId> = allowed.iter().copied().filter(may_know).collect();
 
-        assert_eq!(selected(&self.world, question, &as_model(&filter)), known, "{label}");
-        assert_eq!(filter.complete, known == allowed, "{label}");
+        assert_eq!(selected(&self.world, question, &filter), known, "{label}");
         assert!(filter.parents.iter().chain(&filter.deny).all(|named| self.reader_sees(*named)), "{label}");
         assert!(filter.deny.iter().all(may_know), "{label}");
 
         let unrestricted = self.world.list_filter(question, self.now);
-        counts.incomplete += usize::from(!filter.complete);
+        let mut unnamed = unrestricted.parents.difference(&filter.parents);
+        let misses_rows = unnamed.any(|parent| !self.policy.type_of_object(*parent).unwrap().is_folder());
+        assert_eq!(answer.base.complete, known == allowed && !misses_rows, "{label}");
+        counts.incomplete += usize::from(!answer.base.complete);
         counts.spelt_out += usize::from(filter.allow.len() > unrestricted.allow.len());
         counts.with_exceptions += usize::from(!filter.deny.is_empty());
     }

@@ -34,7 +34,7 @@ struct Placed {
 impl Places {
     fn of(before: &World, after: &World) -> Self {
         let objects = before.objects.iter().chain(&after.objects);
-        let is_folder = |name: &str| name == "folder";
+        let is_folder = |name: &str| before.is_container_type(name) || after.is_container_type(name);
         Self(
             objects
                 .map(|it| {

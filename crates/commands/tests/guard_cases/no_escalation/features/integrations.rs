@@ -1,13 +1,25 @@
 //! The commands that create, change and remove an integration, in the search among users.
 
 use crate::{integration_fixture::new_integration, random_commands::CommandGenerator};
-use charter_commands::{ChangeIntegration, Command, RemoveIntegration, StateRevision};
+use charter_commands::{
+    ApplyCatalog, ApplyCatalogFile, ChangeIntegration, Command, RemoveIntegration, RoleInFile, StateRevision,
+};
 use charter_testkit::history::parsed;
 
 /// Its catalog is empty, because the oracles have a column for each key that can exist.
 const NAME: &str = "outside";
 
 impl CommandGenerator {
+    /// Often adds a revision and a role to a catalog. The role is new, or is the role that the integration has granted.
+    pub(crate) fn file_with(&mut self, catalog: ApplyCatalog) -> ApplyCatalogFile {
+        if self.rng.percent(40) {
+            return ApplyCatalogFile { catalog, revision: None, roles: Vec::new() };
+        }
+        let slug = if self.rng.percent(50) { "sharer" } else { "filed" };
+        let role = RoleInFile { slug: parsed(slug), name: None, permissions: self.items() };
+        ApplyCatalogFile { catalog, revision: Some(self.rng.below(5) as u32), roles: vec![role] }
+    }
+
     pub(super) fn integration_command(&mut self, name: &str) -> Option<Command> {
         Some(match name {
             "integration.create" => {

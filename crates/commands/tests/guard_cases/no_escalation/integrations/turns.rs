@@ -30,6 +30,7 @@ impl CommandGenerator {
             generator.share_with_all_people();
         }
         let given = if generator.rng.percent(30) { GroupId::ALL_PEOPLE } else { ids::group("g0") };
+        let inner_type = generator.container_type();
         let world = &mut generator.world;
         world.given(|h| h.role(FIXER, "both", ["srv.server.start"]));
         let create = CreateIntegration {
@@ -48,7 +49,7 @@ impl CommandGenerator {
         let for_u1 = until(issue("u1", &[], on_folder("f1")), SOON);
         world.ok(MODULE, IssueGrant { content: Content::Role(sharer.into()), ..for_u1 });
         world.given(|h| {
-            h.object("folder", "inner", Some("f1"), Some("u0")).object(
+            h.object("folder", "inner", Some("f1"), Some("u0")).retyped("inner", inner_type).object(
                 "server",
                 "own",
                 Some("inner"),
@@ -82,6 +83,7 @@ impl CommandGenerator {
             _ if is_any => self.any_command(caller.user().unwrap(), log),
             0..30 => self.goals().into(),
             30 => StateRevision { revision: self.rng.below(5) as u32 }.into(),
+            31..34 => self.catalog_file(),
             _ => self.next().1,
         };
         let command = if self.rng.percent(75) { self.bend(command) } else { command };

@@ -20,9 +20,12 @@ impl CallContext<'_> {
         };
         let query =
             FilterQuery { user, permission: &permission, object_type: &call.object_type, within: None };
-        let filter = policy
-            .list_filter(&query, FilterReader::Caller(&self.caller), self.access.now())?
-            .map_ids(|id: ObjectId| id.to_string());
+        let reader = FilterReader::Caller(&self.caller);
+        let filter = policy.container_filter(&query, None, reader, self.access.now())?;
+        // Put the parents of all types into one list. A module knows them by Charter's ids, which never collide.
+        let mut merged = filter.base;
+        merged.parents.extend(filter.container_parents.into_values().flatten());
+        let filter = merged.map_ids(|id: ObjectId| id.to_string());
         Ok(wire::ListFilter {
             all: filter.all,
             top: filter.top,

@@ -1,0 +1,116 @@
+//! Checks on an object that only its application stores. Such an object counts as an object without grants in its
+//! parent, which is also what a list filter says about it.
+
+use super::evaluator::{Evaluator, Target};
+use crate::{Decision, DecisionReason, Policy};
+use charter_events::{ExternalId, ObjectId, ObjectType, PermissionKey, Scope, Timestamp, UserId};
+
+/// An object that Charter may not know, with the container in which its application stores it.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub struct ObjectInParent {
+    /// The stored name of the object's type.
+    pub object_type: ObjectType,
+    /// The application's id of the object.
+    pub external_id: ExternalId,
+    /// The container that directly holds the object. Take the parent from the stored row, and never from a request.
+    pub parent: ObjectId,
+}
+
+impl ObjectInParent {
+    /// The id of the object in a policy from [`Policy::with_stand_in`].
+    pub const STAND_IN: ObjectId = ObjectId::from_u128(u128::MAX - 1);
+
+    /// Describes an object and its parent.
+    pub const fn new(object_type: ObjectType, external_id: ExternalId, parent: ObjectId) -> Self {
+        Self { object_type, external_id, parent }
+    }
+}
+
+/// The answer to a check that names a parent.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct DecisionInParent {
+    /// The decision.
+    pub decision: Decision,
+    /// Whether Charter does not know the object, so that the parent was used.
+    pub unregistered: bool,
+}
+
+impl Policy {
+    /// Checks a permission on an object. If the object is registered, its stated parent is ignored. Otherwise the
+    /// decision is that for an object without grants in that parent.
+    ///
+    /// The permission is not set for an unknown type, for a parent that is missing or no container, and for an
+    /// application's own container that can't hold the type.
+    pub fn check_with_parent(
+        &self,
+        user: UserId,
+        key: &PermissionKey,
+        object: &ObjectInParent,
+        now: Timestamp,
+    ) -> DecisionInParent {
+        let registered = self.registered_as(object);
+        let decision = match registered {
+            Some(id) => self.check(user, key, Scope::Object(id), now),
+            None => self.check_unregistered(user, key, object, now),
+        };
+        DecisionInParent { decision, unregistered: registered.is_none() }
+    }
+
+    /// Returns the id under which an object is registered, in whichever container.
+    pub fn registered_as(&self, object: &ObjectInParent) -> Option<ObjectId> {
+        let key = object.external_id.as_str();
+        let found = self.resolve_object_of(object.object_type.as_str(), key);
+        // Look for a folder only among the folders of the parent's application, because each has its own ids for them.
+        if object.object_type.is_folder()
+            && let Some(integration) = self.integration_of_object(object.parent)
+        {
+            return self
+                .folder_by_key(integration, key)
+                .or(found.filter(|id| self.lies_in(integration, *id)));
+        }
+        found
+    }
+
+    /// Whether a container may hold objects of a type. An application's containers hold only folders and its own types.
+    pub(crate) fn may_hold_type(&self, container: ObjectId, object_type: &ObjectType) -> bool {
+        let namespace = self.object_type(object_type.as_str()).map(|known| known.namespace);
+        object_type.is_folder()
+            || self.integration_of_object(container).is_none_or(|it| namespace == Some(&it.name))
+    }
+
+    fn check_unregistered(
+        &self,
+        user: UserId,
+        key: &PermissionKey,
+        object: &ObjectInParent,
+        now: Timestamp,
+    ) -> Decision {
+        let Some(principal) = self.active_principal(user) else {
+            return self.denied(DecisionReason::InactiveSubject, now);
+        };
+        let requested = self.registered_permission(key);
+        self.check_principal(
+            &mut Evaluator::new(self, now),
+            principal,
+            requested,
+            self.target_in_parent(object),
+        )
+    }
+
+    fn target_in_parent(&self, object: &ObjectInParent) -> Option<Target> {
+        let object_type = object.object_type.as_str();
+        self.object_type(object_type)?;
+        let parent = self.target(Scope::Object(object.parent)).filter(|parent| parent.is_folder)?;
+        let is_plain_folder = self.type_of_object(object.parent)?.is_folder();
+        if !is_plain_folder && !self.may_hold_type(object.parent, &object.object_type) {
+            return None;
+        }
+        Some(Target {
+            object: parent.object,
+            levels_below: 1,
+            is_folder: self.is_container_type(object_type),
+        })
+    }
+}
