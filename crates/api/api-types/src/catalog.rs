@@ -1,6 +1,6 @@
 //! The permission catalog.
 
-use charter_events::{ActionAlias, DisplayName, Namespace, ObjectType, Offset, PermissionKey};
+use charter_events::{ActionAlias, DisplayName, Namespace, ObjectType, Offset, Pattern, PermissionKey, Slug};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
@@ -27,6 +27,9 @@ pub struct ObjectTypeInfo {
     /// The name of the type.
     #[schema(value_type = String, example = "server")]
     pub name: ObjectType,
+    /// Present for a type other than `folder` whose objects hold other objects.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub container: bool,
     /// The namespace that registered the type.
     #[schema(value_type = String, example = "minecraft")]
     pub namespace: Namespace,
@@ -78,7 +81,8 @@ pub struct ResourceNode {
     pub permissions: Vec<Permission>,
 }
 
-/// All permissions, object types and aliases of a namespace. Registered ones that it leaves out become deprecated.
+/// The catalog file: all permissions and object types of a namespace, and an application's roles and revision.
+/// Registered permissions that it leaves out become deprecated.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({
@@ -97,12 +101,43 @@ pub struct CatalogDocument {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub namespace: Option<Namespace>,
+    /// A number that an application raises with each change of the file. A file with a lower number changes nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<u32>,
     /// The permissions of the namespace.
     #[serde(default)]
     pub permissions: Vec<CatalogPermission>,
     /// The object types of the namespace.
     #[serde(default)]
     pub object_types: Vec<CatalogObjectType>,
+    /// The roles of the application, at most 1,000. A role that is left out stays as it is.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<CatalogRole>,
+}
+
+/// A role of an application, which is granted on objects.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CatalogRole {
+    /// The application's name for the role.
+    #[schema(value_type = String, example = "editor")]
+    pub slug: Slug,
+    /// The display name. Without it, an existing role keeps its name, and a new role shows its slug.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub name: Option<DisplayName>,
+    /// All permissions of the role: at most 1,000 keys and patterns.
+    #[schema(value_type = Vec<String>, max_items = 1000)]
+    pub permissions: Vec<Pattern>,
+}
+
+/// A catalog file as it is saved.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({"file": "namespace: shop\npermissions: [{key: shop.report.read}]\n"}))]
+pub struct CatalogFile {
+    /// The text of the file, in YAML or JSON. It must have a `namespace`.
+    pub file: String,
 }
 
 /// A permission to register.
@@ -130,6 +165,9 @@ pub struct CatalogObjectType {
     /// The name of the type, unique in the installation.
     #[schema(value_type = String)]
     pub name: ObjectType,
+    /// Whether objects of the type hold other objects, as folders do. This can't be changed later.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub container: bool,
     /// The permission needed to read an object of the type.
     #[schema(value_type = String)]
     pub read: PermissionKey,
@@ -154,4 +192,62 @@ pub struct CatalogApplied {
     /// The policy version from which the registration is in effect.
     #[schema(value_type = u64)]
     pub policy_version: Offset,
+    /// The application's revision afterwards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub revision: Option<u32>,
+    /// Present if nothing was changed, because a higher revision has been applied.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub outdated: bool,
+    /// What the file changed or, in a dry run, would change.
+    #[serde(default)]
+    pub changes: Vec<CatalogChange>,
+    /// What stays different from the file, as text for people.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}
+
+/// One change that a catalog file makes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CatalogChange {
+    /// What is changed.
+    pub kind: CatalogPart,
+    /// The name of the type, the key of the permission, the slug of the role, or the new revision.
+    pub name: String,
+    /// How it is changed.
+    pub change: CatalogChangeKind,
+    /// The permissions that a role gains.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub added: Vec<String>,
+    /// The permissions that a role loses.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub removed: Vec<String>,
+}
+
+/// A part of a catalog file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum CatalogPart {
+    /// An object type.
+    ObjectType,
+    /// A permission.
+    Permission,
+    /// A role.
+    Role,
+    /// The revision.
+    Revision,
+}
+
+/// How a part of a catalog is changed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum CatalogChangeKind {
+    /// The part is new, or a deprecated permission is listed again.
+    Created,
+    /// The part differs.
+    Changed,
+    /// The permission can no longer be granted.
+    Deprecated,
 }

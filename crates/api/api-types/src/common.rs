@@ -124,6 +124,16 @@ pub struct ObjectRef {
     /// can't see. Absent at the top level, and in the scope of a decision.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub path: Vec<Option<String>>,
+    /// Present if the object's type is a container type: the object holds other objects, as a folder does.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub container: bool,
+}
+
+impl ObjectRef {
+    /// Whether the object holds other objects: it is a folder, or has a container type.
+    pub fn is_container(&self) -> bool {
+        self.container || self.object_type.is_folder()
+    }
 }
 
 /// The subject of a grant: a user or a group. Exactly one of the members is present.

@@ -122,6 +122,11 @@ pub struct RecordedDecision {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub scope: Option<ScopeRef>,
+    /// The object of a check that Charter did not know, as `<type>:<external id>`. `object_id` and `scope` then name
+    /// its parent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub unregistered_object: Option<String>,
     /// Whether it was allowed. Only a `check` has that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]

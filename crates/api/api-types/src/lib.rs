@@ -43,6 +43,7 @@ mod objects;
 mod offboarding;
 mod oidc;
 mod own_access;
+mod parent_checks;
 mod periods;
 mod projections;
 mod proofs;
@@ -82,8 +83,9 @@ pub use apps::{
 };
 pub use audit::{AuditAction, AuditActor, AuditCommand, AuditEntry, AuditResource, AuditUndo};
 pub use catalog::{
-    CatalogApplied, CatalogDocument, CatalogObjectType, CatalogPermission, NamespaceNode, ObjectTypeInfo,
-    Permission, Permissions, ResourceNode,
+    CatalogApplied, CatalogChange, CatalogChangeKind, CatalogDocument, CatalogFile, CatalogObjectType,
+    CatalogPart, CatalogPermission, CatalogRole, NamespaceNode, ObjectTypeInfo, Permission, Permissions,
+    ResourceNode,
 };
 pub use ceilings::{Ceiling, CeilingTerms};
 pub use changes::{
@@ -115,7 +117,7 @@ pub use factors::{
     AddFactorRequest, CodeEnrolment, Enrolment, EnrolmentRequest, Factor, FactorAdded, FactorKind, Factors,
     NewPasskey, PasskeyEnrolment, RecoveryCodes, SignInProtection,
 };
-pub use filter::{FilterRequest, FilterResponse};
+pub use filter::{ContainerFilterRequest, FilterRequest, FilterResponse};
 pub use findings::{Finding, FindingCount, FindingKind, FindingList, FixStep};
 pub use gateway::{GatewayRedirect, GatewayRoute, GatewaySignIn};
 pub use goals::{
@@ -157,6 +159,7 @@ pub use oidc::{
     SignInMethods, SignInProvider,
 };
 pub use own_access::{OwnAccess, OwnGrant};
+pub use parent_checks::{CheckBatchWithParents, CheckItemWithParent, CheckWithParent};
 pub use periods::{
     AccessPeriod, AccessPeriods, PeriodCause, PeriodCommand, PeriodGrant, SpanEnd, UnknownSpan,
 };

@@ -47,6 +47,16 @@ pub struct ObjectRow {
     /// The number of grants on the object itself, with that of its owner. Absent if the caller may not read them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub grant_count: Option<u64>,
+    /// Present if the object's type is a container type: the object holds other objects, as a folder does.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub container: bool,
+}
+
+impl ObjectRow {
+    /// Whether the object holds other objects: it is a folder, or has a container type.
+    pub fn is_container(&self) -> bool {
+        self.container || self.object_type.is_folder()
+    }
 }
 
 /// An object to create. The caller becomes its owner.

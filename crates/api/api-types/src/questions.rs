@@ -119,6 +119,9 @@ pub struct Decision {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(value_type = Vec<Uuid>)]
     pub ceilings: Vec<CeilingId>,
+    /// Present if Charter does not know the object. The decision is that for an object without grants in `parent`.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub unregistered: bool,
 }
 
 /// The decisions of a batch.
@@ -138,6 +141,9 @@ pub struct ShortCheckBatchResponse {
     pub allowed: Vec<bool>,
     /// The places, from 0, of the checks that are denied because their object is unknown.
     pub unknown_objects: Vec<u64>,
+    /// The places of the checks that were decided by their `parent`, because Charter does not know their object.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unregistered_objects: Vec<u64>,
     /// The policy version that all checks were evaluated at.
     #[schema(value_type = u64)]
     pub policy_version: Offset,
@@ -152,9 +158,13 @@ pub struct Explanation {
     /// The permission key.
     #[schema(value_type = String)]
     pub permission: PermissionKey,
-    /// The object. Absent for the whole platform.
+    /// The object. Absent for the whole platform, and for an unregistered object.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub object: Option<ObjectRef>,
+    /// The parent of an unregistered object, if the caller may see the parent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub parent: Option<ObjectRef>,
     /// The decision.
     pub decision: Decision,
     /// The deciding grants that the caller may see. `decision` has the ids of all of them.

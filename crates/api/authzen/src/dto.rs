@@ -22,9 +22,22 @@ pub struct Entity {
     pub(crate) kind: String,
     /// The id. A user can also be named by username or external id, an object by external id.
     pub(crate) id: String,
-    /// Accepted and ignored: the server has all that a decision needs.
+    /// In an evaluation, a resource's `parent` names the container that holds it, as `"project:7"` or with `type` and
+    /// `id`. The parent counts only if Charter does not know the resource. Other properties are ignored.
     #[serde(default)]
     properties: Option<Map<String, Value>>,
+}
+
+impl Entity {
+    /// Returns the property `parent` as `type:id`. A value of another form is ignored like any other property.
+    pub(crate) fn parent(&self) -> Option<String> {
+        let parent = self.properties.as_ref()?.get("parent")?;
+        if let Some(reference) = parent.as_str() {
+            return Some(reference.to_owned());
+        }
+        let kind = parent.get("type")?.as_str().filter(|kind| !kind.contains(':'))?;
+        Some(format!("{kind}:{}", parent.get("id")?.as_str()?))
+    }
 }
 
 /// The type of the subjects or resources to search for. An `id` is ignored.
@@ -165,6 +178,17 @@ pub enum Reason {
         /// The error.
         error: EvaluationError,
     },
+    /// The evaluation was decided by the resource's parent, and no reason was requested.
+    ByParent(ByParent),
+}
+
+/// Says that the decision is that for a resource without grants in the stated parent.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = AuthzenByParent)]
+pub struct ByParent {
+    /// Always `true`: Charter does not know the resource.
+    pub(crate) unregistered: bool,
 }
 
 /// What decided an evaluation.
@@ -188,6 +212,9 @@ pub struct DecisionContext {
     /// The time at which the policy was evaluated.
     #[schema(value_type = String, format = DateTime)]
     pub(crate) at: Timestamp,
+    /// Present if Charter does not know the resource, and decided by its parent.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) unregistered: bool,
 }
 
 /// The error of an evaluation, with the members of the API's other errors.

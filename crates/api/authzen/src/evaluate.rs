@@ -7,16 +7,18 @@ use crate::{
 };
 use crate::{
     dto::{
-        Decision, DecisionContext, Entity, EvaluationRequest, Evaluations, EvaluationsRequest, Item, Options,
-        Reason, Semantic,
+        ByParent, Decision, DecisionContext, Entity, EvaluationRequest, Evaluations, EvaluationsRequest,
+        Item, Options, Reason, Semantic,
     },
     names,
 };
-use charter_events::UserId;
+use charter_events::{ObjectReference, PermissionKey, Scope, UserId};
 use charter_http_core::{
-    body::from_json_value, problem::Problem, request_context::AuthenticatedRequest, views,
+    body::from_json_value,
+    problem::Problem,
+    request_context::AuthenticatedRequest,
+    views::{self, Checked},
 };
-use charter_policy::Decision as PolicyDecision;
 use serde_json::{Map, Value};
 
 /// The most evaluations in one request.
@@ -28,19 +30,30 @@ const EXPLAIN: &str = "explain";
 pub(crate) fn evaluate(request: &AuthenticatedRequest, question: &EvaluationRequest) -> Decision {
     let explain = wants_explanation(question.context.as_ref());
     match evaluate_question(request, question) {
-        Ok((asked, policy_decision)) => {
-            let decision = policy_decision.allowed();
-            let context = match (explain, decision) {
-                (true, _) => Some(Reason::Evaluated(decision_context(request, &policy_decision))),
-                (false, true) => None,
-                (false, false) => {
-                    asked.hint(request).map(|access_request| Reason::Requestable { access_request })
-                }
+        Ok((key, checked)) => {
+            let decision = checked.decision.allowed();
+            let context = if explain {
+                Some(Reason::Evaluated(decision_context(request, &checked)))
+            } else if checked.unregistered.is_some() {
+                Some(Reason::ByParent(ByParent { unregistered: true }))
+            } else if decision {
+                None
+            } else {
+                how_to_ask(request, key, &checked)
             };
             Decision { decision, context }
         }
         Err(problem) => Decision::failed(problem, explain),
     }
+}
+
+fn how_to_ask(request: &AuthenticatedRequest, key: PermissionKey, checked: &Checked) -> Option<Reason> {
+    let asked = Access {
+        user: checked.subject.user.unwrap_or(UserId::UNKNOWN),
+        key,
+        object: checked.scope.object()?,
+    };
+    asked.hint(request).map(|access_request| Reason::Requestable { access_request })
 }
 
 impl Decision {
@@ -58,22 +71,37 @@ pub(crate) fn wants_explanation(context: Option<&Map<String, Value>>) -> bool {
 fn evaluate_question(
     request: &AuthenticatedRequest,
     question: &EvaluationRequest,
-) -> Result<(Access, PolicyDecision), Problem> {
+) -> Result<(PermissionKey, Checked), Problem> {
     let EvaluationRequest { subject, action, resource, .. } = question;
     if !names::is_user(&request.app.config, &subject.kind) {
         return Err(Problem::no_such("subject type", &subject.kind).with_field("subject"));
     }
     let key = names::permission(request, &resource.kind, &action.name).ok_or_else(unknown_action)?;
     views::require_in_catalog(request, &key, "action")?;
+    if let Some(parent) = resource.parent() {
+        let object = ObjectReference { object_type: &resource.kind, name: &resource.id };
+        let checked =
+            views::Questions::about(request, Some(&subject.id)).evaluate_in_parent(&key, object, &parent);
+        return Ok((key, checked.map_err(in_resource)?));
+    }
     let found = request.resolve_object_of(&resource.kind, &resource.id);
     let name = || format!("{}:{}", resource.kind, resource.id);
     let object = found.ok_or_else(|| Problem::no_such("object", &name()).with_field("resource"))?;
     views::Questions::about(request, Some(&subject.id))
         .evaluate_on_object(&key, object, "resource")
         .map_err(|problem| problem.naming("resource", "object", &name()))
-        .map(|(subject, policy_decision)| {
-            (Access { user: subject.user.unwrap_or(UserId::UNKNOWN), key, object }, policy_decision)
+        .map(|(subject, decision)| {
+            (key, Checked { subject, scope: Scope::Object(object), decision, unregistered: None })
         })
+}
+
+/// Gives the field of a problem the name that it has in an evaluation.
+fn in_resource(problem: Problem) -> Problem {
+    match problem.field() {
+        Some("object") => problem.with_field("resource"),
+        Some("parent") => problem.with_field("resource.properties.parent"),
+        _ => problem,
+    }
 }
 
 fn unknown_action() -> Problem {
@@ -81,8 +109,8 @@ fn unknown_action() -> Problem {
     Problem::invalid_member(Code::UnknownPermission, "action", detail)
 }
 
-fn decision_context(request: &AuthenticatedRequest, policy_decision: &PolicyDecision) -> DecisionContext {
-    let decision = views::decision(request, policy_decision);
+fn decision_context(request: &AuthenticatedRequest, checked: &Checked) -> DecisionContext {
+    let decision = views::decision(request, &checked.decision);
     DecisionContext {
         because: decision.reason_code,
         scope: decision.scope,
@@ -90,6 +118,7 @@ fn decision_context(request: &AuthenticatedRequest, policy_decision: &PolicyDeci
         grants: decision.grants,
         policy_version: decision.policy_version,
         at: decision.at,
+        unregistered: checked.unregistered.is_some(),
     }
 }
 

@@ -65,6 +65,8 @@ error_codes! {
     TOO_MANY_OBJECTS_TO_SEARCH 422 "too_many_objects_to_search";
     /// The [filter](../integrate/lists-in-sql.md#the-request-and-the-response) would have more than 100,000 ids.
     FILTER_TOO_LARGE 422 "filter_too_large";
+    /// The filter depends on an application's own containers, and the request has no `parent_types` or `containers`.
+    CONTAINERS_NOT_UNDERSTOOD 422 "containers_not_understood";
     /// Send the header `If-Match`.
     PRECONDITION_REQUIRED 428 "precondition_required";
 }

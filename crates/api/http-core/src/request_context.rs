@@ -15,7 +15,7 @@ use charter_events::{
     CorePermission, Hash, Head, ObjectId, ObjectReference, Offset, Pattern, PermissionKey, Scope, Timestamp,
     UserId, Via, envelope::REASON_BYTES_MAX,
 };
-use charter_policy::{AccessControl, AccessError, Caller, ObjectView, Policy, work};
+use charter_policy::{AccessControl, AccessError, Caller, ObjectInParent, ObjectView, Policy, work};
 use charter_store::as_of::AsOf;
 use std::{
     net::IpAddr,
@@ -239,6 +239,12 @@ impl AuthenticatedRequest {
         self.with_state(historical.policy, Some(historical.head), historical.now)
     }
 
+    /// Returns the same request with a policy that has a stand-in for an unregistered object.
+    pub fn with_stand_in(&self, object: &ObjectInParent) -> Result<Self, Problem> {
+        let policy = self.policy.with_stand_in(object).ok_or_else(Problem::internal)?;
+        Ok(self.with_state(Arc::new(policy), self.as_of, self.now))
+    }
+
     fn with_state(&self, policy: Arc<Policy>, as_of: Option<Head>, now: Timestamp) -> Self {
         let context = RequestContext {
             app: self.app.clone(),
@@ -356,6 +362,18 @@ impl AuthenticatedRequest {
             .and_then(|id| self.policy.object(id))
             .filter(|object| self.can_see(object) || self.has_required_permission(object, key))
             .ok_or_else(|| Problem::no_such("object", &format!("{object_type}:{name}")))
+    }
+
+    /// Finds a folder by its id or external id, or another container by its id or `type:external_id`.
+    ///
+    /// # Errors
+    /// 404, as for [`Self::object`].
+    pub fn container(&self, name: &str, key: &RequiredPermission) -> Result<ObjectView<'_>, Problem> {
+        self.policy
+            .container_by_name(&self.caller, name)
+            .and_then(|id| self.policy.object(id))
+            .filter(|object| self.can_see(object) || self.has_required_permission(object, key))
+            .ok_or_else(|| Problem::no_such("object", &charter_events::reference::of_container(name)))
     }
 
     fn has_required_permission(&self, object: &ObjectView<'_>, needs: &RequiredPermission) -> bool {

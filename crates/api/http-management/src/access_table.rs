@@ -6,7 +6,7 @@ use crate::{
         factors, handover, invitation_draft, invitations, me, offboarding, running_sessions, sign_ins,
         tokens, users,
     },
-    applications::{demo, integrations, permissions},
+    applications::{catalog_file, demo, integrations, permissions},
     first_application::{connection, draft},
     history::{audit, audit_commands, diff, home_history, periods, preview, transparency_log, undo},
     revision::REVISION,
@@ -94,7 +94,11 @@ static ROUTES: &[Route] = routes! {
             AS_OF],
            permissions::list;
     write  PUT    "/api/v1/catalog/{namespace}", Key(CorePermission::ModuleInstall),
-           [REVISION], permissions::apply + ForIntegrations;
+           [REVISION, catalog_file::DRY_RUN], catalog_file::put + ForIntegrations;
+    write  POST   "/api/v1/catalog", Key(CorePermission::ModuleInstall),
+           [catalog_file::DRY_RUN], catalog_file::post + ForIntegrations;
+    read   GET    "/api/v1/catalog/{namespace}", Key(CorePermission::PermissionRead),
+           [], catalog_file::get + ForIntegrations;
     write  DELETE "/api/v1/catalog/{namespace}", Key(CorePermission::ModuleUninstall), [], permissions::remove;
     read   GET    "/api/v1/demo/company", Key(CorePermission::ModuleInstall), [], demo::company;
 

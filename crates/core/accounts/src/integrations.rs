@@ -11,7 +11,7 @@ use crate::{
     tokens::IssuedToken,
     users::PreparedUser,
 };
-use charter_commands::{ApplyCatalog, Code, CreateIntegration};
+use charter_commands::{ApplyCatalogFile, Code, Command, CommandBatch, CreateIntegration};
 use charter_engine::{NewCredential, Request, RequestMeta};
 use charter_events::{
     ExternalId, GroupId, IntegrationCounts, NameTag, Profile, SealedProfile, Slug, TokenId, UserId, UserKind,
@@ -24,7 +24,7 @@ use uuid::Uuid;
 #[derive(Debug, Clone)]
 pub struct NewIntegration {
     /// The integration and its service get the name of this namespace.
-    pub catalog: ApplyCatalog,
+    pub file: ApplyCatalogFile,
     /// The id or external id of its folder, which is created if there is none.
     pub folder: ExternalId,
     pub acts_for: Vec<GroupId>,
@@ -42,7 +42,8 @@ impl Accounts {
         new: NewIntegration,
         meta: RequestMeta,
     ) -> Result<IssuedToken, IdentityError> {
-        let NewIntegration { catalog, folder, acts_for, quota } = new;
+        let NewIntegration { file, folder, acts_for, quota } = new;
+        let catalog = file.catalog.clone();
         let username = catalog.namespace.as_str().parse().map_err(|_| IdentityError::Invalid {
             field: "name",
             code: codes::INVALID_NAME,
@@ -70,12 +71,18 @@ impl Accounts {
             origin: None,
             recipient_tag: None,
         };
-        let command = CreateIntegration { catalog, folder, service, profile, token, acts_for, quota };
+        let create =
+            Command::from(CreateIntegration { catalog, folder, service, profile, token, acts_for, quota });
+        let command = if file.describes_application() {
+            CommandBatch::of([create, file.into()]).into()
+        } else {
+            create
+        };
         let request = Request {
             secrets: vec![key],
             credential: Some(NewCredential { hash, row }),
             returns_secret: true,
-            ..Request::new(caller, command.into(), meta)
+            ..Request::new(caller, command, meta)
         };
         Ok(IssuedToken { secret, token, receipt: self.engine.submit(request).await? })
     }

@@ -7,7 +7,7 @@ use crate::{
     row::Answer,
 };
 use charter_events::{PermissionKey, Scope, UserId};
-use charter_policy::Decision;
+use charter_policy::{Decision, ObjectInParent};
 
 /// Other requests wait for no more checks than these.
 const CHECKS_MAX: usize = 128;
@@ -26,6 +26,21 @@ impl<'a> CheckSeries<'a> {
     }
 
     pub fn record(&mut self, permission: &PermissionKey, scope: Scope, decision: &Decision) {
+        self.add(Asked::Check { permission: permission.clone(), scope }, decision);
+    }
+
+    pub fn record_in_parent(
+        &mut self,
+        permission: &PermissionKey,
+        object: &ObjectInParent,
+        decision: &Decision,
+    ) {
+        let object = Box::new(object.clone());
+        self.add(Asked::CheckInParent { permission: permission.clone(), object }, decision);
+    }
+
+    #[inline]
+    fn add(&mut self, asked: Asked, decision: &Decision) {
         if self.checks.len() == CHECKS_MAX {
             self.log.count_all(self.checks.drain(..));
         }
@@ -33,7 +48,6 @@ impl<'a> CheckSeries<'a> {
         if self.checks.len() == 1 {
             self.checks.reserve(CHECKS_MAX - 1);
         }
-        let asked = Asked::Check { permission: permission.clone(), scope };
         let question = Question { asker: self.asker, user: self.user, asked };
         let is_own = question.is_sent_by_its_user();
         let key = RowKey { question, answer: Answer::of(decision) };

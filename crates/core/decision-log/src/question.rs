@@ -1,7 +1,7 @@
 //! A question as it is recorded, and how it is asked again of another policy.
 
 use charter_events::{CorePermission, PermissionKey, Scope, Timestamp, UserId};
-use charter_policy::{AccessControl, Caller, Decision, Policy};
+use charter_policy::{AccessControl, Caller, Decision, ObjectInParent, Policy};
 use serde::{Deserialize, Serialize};
 
 const READ_DECISIONS: &str = CorePermission::DecisionRead.as_str();
@@ -55,6 +55,11 @@ pub enum Asked {
         permission: PermissionKey,
         scope: Scope,
     },
+    /// A check on an object that Charter did not know. Its scope is the parent.
+    CheckInParent {
+        permission: PermissionKey,
+        object: Box<ObjectInParent>,
+    },
     /// A filter, or a list of allowed objects.
     List {
         permission: PermissionKey,
@@ -72,16 +77,23 @@ pub enum Asked {
 impl Asked {
     pub const fn permission(&self) -> Option<&PermissionKey> {
         match self {
-            Self::Check { permission, .. } | Self::List { permission } => Some(permission),
+            Self::Check { permission, .. }
+            | Self::CheckInParent { permission, .. }
+            | Self::List { permission } => Some(permission),
             Self::Effective { .. } | Self::Visit | Self::LogRead => None,
         }
     }
 
-    pub const fn scope(&self) -> Option<Scope> {
+    pub fn scope(&self) -> Option<Scope> {
         match self {
             Self::Check { scope, .. } | Self::Effective { scope } => Some(*scope),
+            Self::CheckInParent { object, .. } => Some(Scope::Object(object.parent)),
             Self::List { .. } | Self::Visit | Self::LogRead => None,
         }
+    }
+
+    pub fn unregistered_object(&self) -> Option<&ObjectInParent> {
+        if let Self::CheckInParent { object, .. } = self { Some(object) } else { None }
     }
 
     /// The other rows only say what can't be called unused.
@@ -115,6 +127,10 @@ impl Question {
         scope: Scope,
         now: Timestamp,
     ) -> Decision {
+        if let Some(object) = self.asked.unregistered_object() {
+            let viewer = if self.is_about_asker() { self.asker.without_token() } else { Caller::System };
+            return policy.as_seen_by(&viewer).check_with_parent(self.user, permission, object, now).decision;
+        }
         if !self.is_about_asker() {
             return policy.check(self.user, permission, scope, now);
         }

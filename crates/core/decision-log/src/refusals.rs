@@ -101,17 +101,18 @@ impl RowReader for RunningTrial {
         }
         self.tried += 1;
         let user = row.question.user;
-        if let Asked::Check { permission, scope } = &row.question.asked
+        if let Some(permission) = row.question.asked.permission()
+            && let Some(scope) = row.question.asked.scope()
             && row.answer.allowed() == Some(true)
             && self.trial.user.is_none_or(|only| only == user)
-            && self.trial.refuses(&row.question, permission, *scope)
+            && self.trial.refuses(&row.question, permission, scope)
         {
             let last_at = row.tally.last_at;
             let first = RefusedQuestion {
                 row: row.id,
                 user,
                 permission: permission.clone(),
-                scope: *scope,
+                scope,
                 count: 0,
                 last_at,
             };

@@ -1,7 +1,10 @@
 //! Finds a page of the rows that fit a filter.
 
-use crate::row::{Row, RowReader};
-use charter_events::{GrantId, ObjectId, PermissionKey, Scope, Timestamp, UserId};
+use crate::{
+    question::Asked,
+    row::{Row, RowReader},
+};
+use charter_events::{GrantId, ObjectId, ObjectReference, PermissionKey, Scope, Timestamp, UserId};
 use std::ops::ControlFlow;
 use uuid::Uuid;
 
@@ -12,7 +15,10 @@ const SCANNED_ROWS_MAX: usize = 500_000;
 pub struct RowFilter {
     pub user: Option<UserId>,
     pub caller: Option<UserId>,
+    /// Also finds the checks on unregistered objects in this container.
     pub object: Option<ObjectId>,
+    /// The same object as `type:external_id`. This finds the checks from the time when it was not registered.
+    pub object_name: Option<String>,
     pub permission: Option<PermissionKey>,
     pub grant: Option<GrantId>,
     pub allowed: Option<bool>,
@@ -21,12 +27,24 @@ pub struct RowFilter {
 }
 
 impl RowFilter {
+    fn fits_object(&self, asked: &Asked) -> bool {
+        let Some(wanted) = self.object else { return true };
+        let has_name = asked.unregistered_object().is_some_and(|object| {
+            let name = ObjectReference {
+                object_type: object.object_type.as_str(),
+                name: object.external_id.as_str(),
+            };
+            self.object_name.as_deref().and_then(ObjectReference::parse) == Some(name)
+        });
+        has_name || asked.scope() == Some(Scope::Object(wanted))
+    }
+
     fn fits(&self, row: &Row) -> bool {
         let question = &row.question;
         question.asked.is_decision()
             && self.user.is_none_or(|user| question.user == user)
             && self.caller.is_none_or(|caller| question.asker.caller == caller)
-            && self.object.is_none_or(|object| question.asked.scope() == Some(Scope::Object(object)))
+            && self.fits_object(&question.asked)
             && self.permission.as_ref().is_none_or(|key| question.asked.permission() == Some(key))
             && self.grant.is_none_or(|grant| row.answer.grants().contains(&grant))
             && self.allowed.is_none_or(|allowed| row.answer.allowed() == Some(allowed))

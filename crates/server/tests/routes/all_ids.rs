@@ -247,6 +247,7 @@ const OTHER_PARAMETERS: &[&str] = &[
     "return_to",
     "fresh",
     "revision",
+    "dry_run",
     // The routes of gateways are compared with it, and nothing is looked up.
     "request",
     // An identity provider sends these.

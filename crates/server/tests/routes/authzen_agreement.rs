@@ -20,7 +20,7 @@ pub(crate) const KEYS: [(&str, &[&str]); 4] = [
 ];
 pub(crate) const OBJECTS: [(&str, &str); 7] = [
     ("folder", "top"),
-    ("folder", "inner"),
+    ("shelf", "inner"),
     ("folder", "apart"),
     ("doc", "a"),
     ("doc", "b"),
@@ -46,7 +46,7 @@ impl RandomInstallation {
         for (kind, name) in OBJECTS {
             let parent = match name {
                 "inner" | "a" => json!("folder:top"),
-                "b" => json!("folder:inner"),
+                "b" => json!("shelf:inner"),
                 "c" => json!("folder:apart"),
                 _ => Value::Null,
             };
@@ -120,9 +120,13 @@ fn catalog() -> Value {
         .flat_map(|(key, names)| names.iter().map(move |name| ((*name).to_owned(), json!(key))))
         .collect();
     json!({
-        "permissions": [key("lib.doc.read"), key("lib.doc.edit"), key("lib.doc.share")],
+        "permissions": [key("lib.doc.read"), key("lib.doc.edit"), key("lib.doc.share"),
+                        {"key": "lib.shelf.read", "object_types": ["shelf"]},
+                        {"key": "lib.shelf.edit", "object_types": ["shelf"]}],
         "object_types": [{"name": "doc", "read": "lib.doc.read", "create": "lib.doc.edit",
-                          "manage": "lib.doc.edit", "aliases": aliases}]
+                          "manage": "lib.doc.edit", "aliases": aliases},
+                         {"name": "shelf", "container": true, "read": "lib.shelf.read",
+                          "create": "lib.shelf.edit", "manage": "lib.shelf.edit"}]
     })
 }
 
@@ -138,7 +142,7 @@ pub(crate) fn grant(rng: &mut Rng) -> Value {
         grant["permissions"] = json!([key]);
         grant["effect"] = json!(if rng.percent(35) { "deny" } else { "allow" });
     }
-    if kind == "folder" && scope != "global" && rng.percent(50) {
+    if kind != "doc" && scope != "global" && rng.percent(50) {
         let affects = ["children_only", "self_only", "direct_children_only", "self_and_direct_children"];
         grant["affects"] = json!(rng.pick(&affects));
     }
@@ -226,7 +230,9 @@ async fn searches_agree(
         }
     }
     for user in USERS {
-        for (kind, key) in ["doc", "folder"].iter().flat_map(|kind| KEYS.map(|(key, _)| (*kind, key))) {
+        for (kind, key) in
+            ["doc", "folder", "shelf"].iter().flat_map(|kind| KEYS.map(|(key, _)| (*kind, key)))
+        {
             let action = action_names(kind, key)[0].clone();
             let where_to = json!({"user": user, "permission": key, "type": kind});
             let native = installation.native(caller, "/allowed-objects", where_to).await;
@@ -255,8 +261,9 @@ async fn searches_agree(
             }
             let allowed = |row: &Value| (row["state"] == "allowed").then(|| text(&row["permission"]))?;
             let keys = names_of(&native, "permissions", &allowed);
-            let own =
-                |key: &&String| key.starts_with(if kind == "doc" { "lib.doc." } else { "core.folder." });
+            let own = |key: &&String| {
+                key.starts_with(&format!("lib.{kind}.")) || (kind != "doc" && key.starts_with("core.folder."))
+            };
             let expected: BTreeSet<String> =
                 keys.iter().filter(own).flat_map(|key| searchable_action_names(kind, key)).collect();
             let found: BTreeSet<String> = found.ok(200).texts("results", "name").into_iter().collect();

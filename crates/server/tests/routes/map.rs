@@ -15,7 +15,9 @@ fn list(value: &Value) -> &[Value] {
 }
 
 fn object_of(row: &Value) -> Value {
-    row["scope"]["object"]["id"].as_str().map_or(Value::Null, |id| format!("folder:{id}").into())
+    let object = &row["scope"]["object"];
+    let reference = object["type"].as_str().zip(object["id"].as_str());
+    reference.map_or(Value::Null, |(object_type, id)| format!("{object_type}:{id}").into())
 }
 
 fn name_of(column: &Value) -> String {
@@ -111,7 +113,7 @@ async fn map_shows_a_caller_only_what_who_can_shows() {
     for seed in 0..short_or_full(5, 10) {
         let api = &RandomInstallation::new(seed).await.api;
         let reader = api.user("reader").await;
-        let scope = ["global", "folder:top", "folder:inner"][seed as usize % 3];
+        let scope = ["global", "folder:top", "shelf:inner"][seed as usize % 3];
         api.grant("user:reader", &["core.decision.read"], scope).await;
         for (key, _) in KEYS {
             let map = api.by(&reader, "POST", "/map", json!({"permission": key})).await.ok(200).body;

@@ -21,6 +21,7 @@ pub(crate) async fn register(api: &Api) {
                 namespace: parsed("idle"),
                 permissions: vec![permission],
                 object_types: Vec::new(),
+                container_types: Vec::new(),
             },
             release: ModuleRelease {
                 title: parsed("Idle"),

@@ -170,6 +170,7 @@ fn changes_of_access() -> Vec<Change> {
         |name: &str| json!({"type": "server", "name": name, "external_id": name, "parent": "folder:eu"});
     vec![
         ("PUT", "/catalog/minecraft", "/catalog/{namespace}", more),
+        ("POST", "/catalog", "", json!({"file": "namespace: shop\npermissions: [{key: shop.report.read}]"})),
         (
             "POST",
             "/roles",

@@ -12,12 +12,13 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 const AUDITOR: &str = "u3";
-const READS: [&str; 6] = [
+const READS: [&str; 7] = [
     "core.grant.read",
     "core.decision.read",
     "core.escalation.read",
     "core.folder.read",
     "lib.doc.read",
+    "lib.shelf.read",
     "core.grant.manage",
 ];
 
@@ -84,7 +85,7 @@ impl Reader<'_> {
         let rows = reply.body["rows"].as_array().unwrap();
         let is_whole = reply.body["gaps"] == json!([]);
         assert!(is_whole || self.name != AUDITOR, "{about}");
-        for folder in model.objects.iter().filter(|object| object.object_type.is_folder()) {
+        for folder in model.containers() {
             let Some(row) = rows.iter().find(|row| row["scope"]["object"]["id"] == json!(folder.id)) else {
                 assert!(reply.body["gaps"].as_array().unwrap().contains(&json!("hidden_folders")), "{about}");
                 self.incomplete += 1;
@@ -145,12 +146,12 @@ fn ids(all: impl Iterator<Item = impl ToString>) -> Ids {
 
 /// Adds permissions to read, a folder without inheritance, and eligibilities. Returns the ids of the eligibilities.
 async fn add_readers(api: &Api, rng: &mut Rng) -> Ids {
-    api.admin("POST", "/objects/folder/inner/inheritance", json!({"inherits": false})).await.ok(200);
+    api.admin("POST", "/objects/shelf/inner/inheritance", json!({"inherits": false})).await.ok(200);
     api.grant(&format!("user:{AUDITOR}"), &["core.audit.read"], "global").await;
     let mut eligibilities = Ids::new();
     for user in USERS {
         api.admin("POST", &format!("/users/{user}/reactivate"), Value::Null).await.ok(200);
-        let scope = rng.pick(&["global", "global", "folder:top", "folder:inner", "folder:apart"]);
+        let scope = rng.pick(&["global", "global", "folder:top", "shelf:inner", "folder:apart"]);
         let keys: Vec<_> =
             READS.into_iter().filter(|key| *key == "core.folder.read" || rng.percent(60)).collect();
         api.grant(&format!("user:{user}"), &keys, scope).await;

@@ -10,7 +10,7 @@ use crate::{
     projections::GROUPS,
     protocol_bodies::{authzen_body, documented_body, scim_body},
     scim::USER,
-    support::{Api, Call, PASSWORD, catalog},
+    support::{Api, Call, PASSWORD},
 };
 use charter_control::{Clock, Config, NewToken, RequestMeta};
 use charter_events::{Timestamp, UserId, Via};
@@ -514,7 +514,7 @@ impl RouteFixture {
                 json!({"issuer": "https://id.example.org", "subject": format!("s{n}")})
             }
             ("POST", "/users/{id}/tokens") => json!({"name": "its"}),
-            ("PUT", "/catalog/{namespace}") => catalog(),
+            (_, "/catalog" | "/catalog/{namespace}") => crate::catalog_file::body(row.method),
             ("POST", "/modules" | "/modules/{name}/upgrade") => json!({"path": "/charter-module-idle"}),
             ("POST", "/modules/{name}/uninstall") => {
                 json!({"name": "idle", "policy_version": self.api.head()})

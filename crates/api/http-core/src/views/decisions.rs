@@ -62,6 +62,7 @@ pub(super) fn decision_if(
         at: decision.at,
         does_not_apply: false,
         ceilings: Vec::new(),
+        unregistered: false,
     }
 }
 

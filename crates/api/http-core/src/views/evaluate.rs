@@ -4,6 +4,10 @@
 //! If callers ask about themselves, the permissions of their token apply: a permission that the token does not allow is
 //! denied.
 
+mod with_parent;
+
+pub use with_parent::Checked;
+
 use super::decisions::decision_if;
 use crate::{
     attempt::record_once,
@@ -22,6 +26,9 @@ use charter_policy::{
 };
 use smallvec::SmallVec;
 use std::{borrow::Cow, cell::RefCell};
+
+/// The most applications among whose users an unknown name is looked for.
+const SUGGESTING_APPLICATIONS_MAX: usize = 20;
 
 /// The user that a question is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -178,14 +185,46 @@ impl<'a> Questions<'a> {
         if !self.subject.is_caller && !self.reads_decisions(scope) {
             self.request.require_key(self.read_decisions, scope)?;
         }
-        if self.subject.user.is_none() && self.subject.may_see_accounts {
-            return Err(Problem::no_such("user", self.name.unwrap_or_default()).with_field("user"));
+        self.subject_known_at(scope)
+    }
+
+    /// Returns the user as a caller who may ask at this scope knows them.
+    #[inline]
+    fn subject_known_at(&self, scope: Scope) -> Result<QuestionSubject, Problem> {
+        if self.subject.user.is_none() {
+            self.report_unknown_user()?;
         }
         let request = self.request;
         let is_outsider = |user: &UserId| {
             request.is_outsider(*user, scope) && !request.policy.is_administrator(*user, request.now)
         };
         Ok(QuestionSubject { user: self.subject.user.filter(|user| !is_outsider(user)), ..self.subject })
+    }
+
+    /// Refuses a name that finds no user, as far as the caller may learn that, and suggests the likely name.
+    #[cold]
+    fn report_unknown_user(&self) -> Result<(), Problem> {
+        let request = self.request;
+        let name = self.name.unwrap_or_default();
+        let exists = |name: &str| request.find_user(name).is_some();
+        // Never accept the prefix, because `user:alice` may become the external id of another user.
+        let unprefixed = name.strip_prefix("user:").filter(|rest| exists(rest));
+        if self.subject.may_see_accounts {
+            let applications = request.policy.integrations().take(SUGGESTING_APPLICATIONS_MAX);
+            let mut long_names = applications.map(|application| format!("{}:{name}", application.name));
+            let problem = Problem::no_such("user", name).with_field("user");
+            return Err(
+                match unprefixed.map(str::to_owned).or_else(|| long_names.find(|name| exists(name))) {
+                    Some(likely) => problem.with_advice(&format!("did you mean `{likely}`?")),
+                    None => problem,
+                },
+            );
+        }
+        if unprefixed.is_some() && request.policy.integration_served_by(&request.caller).is_some() {
+            let detail = "name the user without `user:`, which only the subject of a grant has";
+            return Err(Problem::invalid_member(codes::INVALID_VALUE, "user", detail));
+        }
+        Ok(())
     }
 
     /// Evaluates whether the user has a permission on an object, or platform-wide. Problems name the fields
@@ -265,8 +304,6 @@ impl<'a> Questions<'a> {
     }
 }
 
-/// Evaluates the permission. If the caller may not know which users exist, the result for an unknown or inactive user
-/// is the same as for a user without grants.
 fn check(
     request: &AuthenticatedRequest,
     subject: QuestionSubject,
@@ -275,6 +312,19 @@ fn check(
 ) -> Decision {
     let decision =
         subject.user.map(|user| subject.policy(request).check(user, permission, scope, request.now));
+    as_caller_may_know(request, subject, permission, scope, decision)
+}
+
+/// Applies the limits of the caller's token. If the caller may not know which users exist, the result for an unknown or
+/// inactive user is the same as for a user without grants.
+#[inline]
+fn as_caller_may_know(
+    request: &AuthenticatedRequest,
+    subject: QuestionSubject,
+    permission: &PermissionKey,
+    scope: Scope,
+    decision: Option<Decision>,
+) -> Decision {
     match decision {
         Some(decision) if subject.is_caller => decision.restricted_to_token(&request.caller, permission),
         Some(decision) if subject.may_see_accounts || decision.because != DecisionReason::InactiveSubject => {

@@ -11,8 +11,8 @@ pub use decisions::{
     allowed_user, decision, decision_reason, effective_permission, permission_state, summary,
 };
 pub use evaluate::{
-    QuestionSubject, Questions, decision_for_stranger, decision_without_token, effective, question_object,
-    question_subject, question_type, require_in_catalog,
+    Checked, QuestionSubject, Questions, decision_for_stranger, decision_without_token, effective,
+    question_object, question_subject, question_type, require_in_catalog,
 };
 pub use lists::{
     AllowedObjectsPage, GrantFilter, allowed_objects, grants as list_grants, objects, objects_in,

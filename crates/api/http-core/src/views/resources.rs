@@ -210,6 +210,7 @@ fn object_ref_without_path(request: &AuthenticatedRequest, view: &ObjectView<'_>
     dto::ObjectRef {
         id: view.id,
         object_type: request.type_name(view.object_type),
+        container: view.has_container_type(),
         external_id: request.external_id(view),
         name: view.name.as_str().to_owned(),
         path: Vec::new(),
@@ -243,6 +244,7 @@ pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &Use
     dto::ObjectRow {
         id: view.id,
         object_type: request.type_name(view.object_type),
+        container: view.has_container_type(),
         external_id: request.external_id(view),
         name: view.name.to_string(),
         parent: parent.as_ref().map(|parent| object_ref(request, parent)),

@@ -27,7 +27,7 @@ enum Step {
 /// The ceilings of a folder come last, when the folder is empty. The caller is an integration, or may read all grants,
 /// groups and roles everywhere.
 #[describe(operation_id = "plan_home_removal", tag = "objects",
-    params(("id" = String, Path, description = "The id or external id of the folder")),
+    params(("id" = String, Path, description = "The id or external id of the folder, or a container as `type:id`")),
     responses((status = 200, description = "The counts, and the next items", body = dto::HomeRemoval)))]
 pub(crate) async fn plan(request: AuthenticatedRequest) -> ApiResult<dto::HomeRemoval> {
     let needed = [CorePermission::GrantRead, CorePermission::GroupRead, CorePermission::RoleRead];
@@ -35,9 +35,8 @@ pub(crate) async fn plan(request: AuthenticatedRequest) -> ApiResult<dto::HomeRe
         return Err(Problem::forbidden(missing.as_str()));
     }
     let policy = &request.policy;
-    let home = request
-        .object("folder", request.path_param("id"), &RequiredPermission::Core(CorePermission::GrantRead))?
-        .id;
+    let home =
+        request.container(request.path_param("id"), &RequiredPermission::Core(CorePermission::GrantRead))?.id;
     if !policy.is_home(home) {
         return Err(Problem::new(Code::InvalidState, "this folder is not a home"));
     }
@@ -85,7 +84,8 @@ fn item(request: &AuthenticatedRequest, step: &Step) -> Option<Value> {
         Step::Group(id) => json!({"group": {"slug": policy.group(id)?.slug}, "remove": true}),
         Step::Ceiling(id) => {
             let terms = policy.ceiling(id)?;
-            let scope = format!("folder:{}", terms.scope.object()?);
+            let container = terms.scope.object()?;
+            let scope = format!("{}:{container}", request.type_name(policy.type_of_object(container)?));
             json!({"ceiling": {"slug": terms.slug, "scope": scope}, "remove": true})
         }
         Step::Object(id) => {

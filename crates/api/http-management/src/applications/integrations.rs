@@ -1,6 +1,6 @@
 //! The routes with which administrators manage integrations.
 
-use super::permissions::catalog_command;
+use super::catalog_file::file_command;
 use crate::views::{self, UserNames};
 use charter_api_types as dto;
 use charter_commands::{ChangeIntegration, Code, DEFAULT_QUOTA, RemoveIntegration};
@@ -46,7 +46,7 @@ pub(crate) async fn create(
     }
     let location = format!("/api/v1/integrations/{name}");
     let new = NewIntegration {
-        catalog: catalog_command(name, catalog)?,
+        file: file_command(name, catalog)?,
         folder,
         acts_for: groups(&request, &acts_for)?,
         quota: with_changes(DEFAULT_QUOTA, quota.unwrap_or_default()),

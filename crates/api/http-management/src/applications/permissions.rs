@@ -1,16 +1,13 @@
 //! The routes for the permission catalog.
 
-use crate::{revision::with_revision, views};
+use crate::views;
 use charter_api_types as dto;
-use charter_commands::{ApplyCatalog, Code, RemoveNamespace};
-use charter_events::{
-    AliasDefinition, CorePermission, DisplayName, Namespace, ObjectType, ObjectTypeDefinition,
-    PermissionDefinition, Scope, names::ANY_TYPE,
-};
+use charter_commands::RemoveNamespace;
+use charter_events::{CorePermission, Namespace, ObjectType, Scope, names::ANY_TYPE};
 use charter_http::views::lists::filters;
 use charter_http_core::{
-    body::{Body, NoBody},
-    codes, describe,
+    body::NoBody,
+    describe,
     parameter::Parameter,
     problem::Problem,
     request_context::{AuthenticatedRequest, PageRequest},
@@ -54,30 +51,6 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Permis
     Ok(ApiResponse::ok(request.policy.version(), response))
 }
 
-/// Registers the permissions, object types and aliases of a namespace.
-///
-/// The document replaces the earlier one: registered permissions that it leaves out become deprecated. Sending the same
-/// document again changes nothing.
-#[describe(operation_id = "apply_catalog", tag = "catalog",
-    params(("namespace" = String, Path, description = "The namespace")),
-    request_body = dto::CatalogDocument,
-    responses((status = 200, description = "The namespace is registered", body = dto::CatalogApplied)))]
-pub(crate) async fn apply(
-    request: AuthenticatedRequest,
-    body: Body<dto::CatalogDocument>,
-) -> ApiResult<dto::CatalogApplied> {
-    let namespace = path_namespace(&request)?;
-    let Body { value: document, hash } = body;
-    if document.namespace.as_ref().is_some_and(|namespace_in_body| *namespace_in_body != namespace) {
-        let detail = "must be the namespace in the path";
-        return Err(Problem::invalid_member(Code::OutsideNamespace, "namespace", detail));
-    }
-    let command = with_revision(&request, catalog_command(namespace.clone(), document)?)?;
-    let receipt = request.submit(command, hash).await?;
-    let applied = dto::CatalogApplied { namespace, policy_version: receipt.last };
-    Ok(ApiResponse::ok(receipt.last, applied))
-}
-
 /// Removes a namespace that a catalog file registered.
 ///
 /// It must have no objects. Roles and allow grants lose its keys and wildcards; denies keep them.
@@ -87,36 +60,6 @@ pub(crate) async fn apply(
 pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let namespace = request.path_param("namespace").parse().map_err(|_| Problem::not_found())?;
     Ok(ApiResponse::no_content(request.submit(RemoveNamespace { namespace }, body.hash).await?.last))
-}
-
-pub(crate) fn catalog_command(
-    namespace: Namespace,
-    document: dto::CatalogDocument,
-) -> Result<ApplyCatalog, Problem> {
-    let permissions = document.permissions.into_iter().map(permission).collect::<Result<_, _>>()?;
-    let object_types = document.object_types.into_iter().map(object_type).collect();
-    Ok(ApplyCatalog { namespace, permissions, object_types })
-}
-
-fn path_namespace(request: &AuthenticatedRequest) -> Result<Namespace, Problem> {
-    let text = request.path_param("namespace");
-    text.parse().map_err(|error: charter_events::InvalidName| {
-        Problem::invalid_member(codes::INVALID_VALUE, "namespace", error.to_string())
-    })
-}
-
-fn permission(new: dto::CatalogPermission) -> Result<PermissionDefinition, Problem> {
-    let key_as_description = || new.key.as_str().chars().take(128).collect::<String>().parse::<DisplayName>();
-    let description = match new.description {
-        Some(description) => description,
-        None => key_as_description().map_err(|_| Problem::internal())?,
-    };
-    Ok(PermissionDefinition { key: new.key, description, object_types: new.object_types })
-}
-
-fn object_type(new: dto::CatalogObjectType) -> ObjectTypeDefinition {
-    let aliases = new.aliases.into_iter().map(|(alias, key)| AliasDefinition { alias, key }).collect();
-    ObjectTypeDefinition { name: new.name, read: new.read, create: new.create, manage: new.manage, aliases }
 }
 
 fn matching(request: &AuthenticatedRequest) -> Result<Vec<PermissionView<'_>>, Problem> {
@@ -174,6 +117,8 @@ pub(crate) fn object_types(request: &AuthenticatedRequest) -> Vec<dto::ObjectTyp
         })
         .map(|view| dto::ObjectTypeInfo {
             name: request.type_name(&view.definition.name),
+            container: !view.definition.name.is_folder()
+                && request.policy.is_container_type(view.definition.name.as_str()),
             namespace: view.namespace.clone(),
             read: view.definition.read.clone(),
             create: view.definition.create.clone(),

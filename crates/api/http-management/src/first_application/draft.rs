@@ -75,7 +75,21 @@ fn draft(description: dto::ApplicationDescription) -> Result<dto::ApplicationDra
         tracing::error!(%error, "a catalog can't be written as YAML");
         Problem::internal()
     })?;
-    Ok(dto::ApplicationDraft { roles: roles_of(&name, &catalog)?, name, catalog, catalog_file })
+    // Propose the file's own roles, if it has any. They leave the catalog, because the caller creates the chosen roles.
+    let mut roles: Vec<_> = std::mem::take(&mut catalog.roles).into_iter().map(role_of_file).collect();
+    if roles.is_empty() {
+        roles = roles_of(&name, &catalog)?;
+    }
+    Ok(dto::ApplicationDraft { roles, name, catalog, catalog_file })
+}
+
+fn role_of_file(role: dto::CatalogRole) -> dto::RoleCreate {
+    dto::RoleCreate {
+        slug: role.slug,
+        name: role.name,
+        scope: RoleScope::Object,
+        permissions: role.permissions,
+    }
 }
 
 fn catalog_of(namespace: &str, types: &[dto::TypeDescription]) -> Result<dto::CatalogDocument, Problem> {
@@ -121,6 +135,7 @@ fn add_type(
     }
     catalog.object_types.push(dto::CatalogObjectType {
         name: parse(&name, "types")?,
+        container: false,
         read: key("read")?,
         create: key("create")?,
         manage: key("manage")?,
@@ -137,10 +152,12 @@ fn roles_of(name: &str, catalog: &dto::CatalogDocument) -> Result<Vec<dto::RoleC
         catalog.object_types.iter().map(|object_type| object_type.read.as_str()).chain([SEE_FOLDERS]);
     let creating = catalog.object_types.iter().map(|object_type| object_type.create.as_str());
     let editing = all.clone().filter(|key| key.rsplit('.').next() == Some("edit"));
+    // Add a wildcard, so that the admin also gets the permissions that are added later.
+    let later = format!("{name}.*");
     Ok(vec![
         role(name, "viewer", reading.clone())?,
         role(name, "editor", reading.chain(creating).chain(editing))?,
-        role(name, "admin", all.chain([SEE_FOLDERS]).chain(ORGANIZE_AND_SHARE))?,
+        role(name, "admin", all.chain([later.as_str(), SEE_FOLDERS]).chain(ORGANIZE_AND_SHARE))?,
     ])
 }
 

@@ -119,9 +119,9 @@ const fn user_of(actor: &Actor) -> Option<UserId> {
 }
 
 fn scope(object: Option<&NamedObject>) -> dto::ScopeRef {
-    let Some(NamedObject { id, object_type, external_id, name, path }) = object.cloned() else {
+    let Some(NamedObject { id, object_type, external_id, name, path, container }) = object.cloned() else {
         return dto::ScopeRef::Global;
     };
     let path = path.into_iter().map(Some).collect();
-    dto::ScopeRef::Object { object: dto::ObjectRef { id, object_type, external_id, name, path } }
+    dto::ScopeRef::Object { object: dto::ObjectRef { id, object_type, external_id, name, path, container } }
 }

@@ -1,9 +1,8 @@
 //! Several checks for one user at one policy version, with their reasons or without.
 
 use super::check_bodies::{Batch, Check};
-use crate::views::{self, Questions, access::decision_json::batch_json};
+use crate::views::{self, Checked, Questions, access::decision_json::batch_json};
 use charter_api_types as dto;
-use charter_events::Scope;
 use charter_http_core::{
     body::{JsonBytes, parse},
     codes::Code,
@@ -12,7 +11,6 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult, JsonText},
 };
-use charter_policy::Decision;
 
 /// The most checks in a batch.
 const BATCH_CHECKS_MAX: usize = 1_000;
@@ -22,14 +20,14 @@ const BATCH_CHECKS_MAX: usize = 1_000;
 /// If one of the checks is invalid, the whole request is refused. So it is for an unknown object, unless
 /// `deny_unknown_objects` is set. An unknown type is refused then too.
 #[describe(operation_id = "check_batch", tag = "questions",
-    request_body = dto::CheckBatchRequest,
+    request_body = dto::CheckBatchWithParents,
     responses((status = 200, description = "The decisions, in the order of the checks",
                body = dto::CheckBatchResponse)))]
 pub(crate) async fn decisions(request: AuthenticatedRequest, body: JsonBytes) -> ApiResult<JsonText> {
     answer(&request, &body, |batch, questions| {
         let results = batch.checks.iter().enumerate().map(|(index, item)| {
             Ok(match evaluate(&request, questions, batch, index, item)? {
-                Some((scope, decision)) => questions.to_response(&decision, item.permission, scope),
+                Some(checked) => questions.response_to(&checked, item.permission),
                 None => unknown_object(&request),
             })
         });
@@ -41,7 +39,7 @@ pub(crate) async fn decisions(request: AuthenticatedRequest, body: JsonBytes) ->
 ///
 /// The request and its refusals are those of `POST /api/v1/check/batch`.
 #[describe(operation_id = "check_batch_short", tag = "questions",
-    request_body = dto::CheckBatchRequest,
+    request_body = dto::CheckBatchWithParents,
     responses((status = 200, description = "One boolean for each check", body = dto::ShortCheckBatchResponse)))]
 pub(crate) async fn short(
     request: AuthenticatedRequest,
@@ -50,16 +48,20 @@ pub(crate) async fn short(
     answer(&request, &body, |batch, questions| {
         let mut allowed = Vec::with_capacity(batch.checks.len());
         let mut unknown_objects = Vec::new();
+        let mut unregistered_objects = Vec::new();
         for (index, item) in batch.checks.iter().enumerate() {
             let evaluated = evaluate(&request, questions, batch, index, item)?;
-            if evaluated.is_none() {
-                unknown_objects.push(index as u64);
+            match &evaluated {
+                None => unknown_objects.push(index as u64),
+                Some(checked) if checked.unregistered.is_some() => unregistered_objects.push(index as u64),
+                Some(_) => {}
             }
-            allowed.push(evaluated.is_some_and(|(_, decision)| decision.allowed()));
+            allowed.push(evaluated.is_some_and(|checked| checked.decision.allowed()));
         }
         Ok(dto::ShortCheckBatchResponse {
             allowed,
             unknown_objects,
+            unregistered_objects,
             policy_version: request.policy.version(),
         })
     })
@@ -96,15 +98,21 @@ fn evaluate(
     batch: &Batch<'_>,
     index: usize,
     item: &Check<'_>,
-) -> Result<Option<(Scope, Decision)>, Problem> {
-    let is_unknown_object =
-        |problem: &Problem| problem.code() == "not_found" && problem.field() == Some("object");
-    match questions.evaluate(item.permission, item.object) {
-        Ok((subject, scope, decision)) => {
+) -> Result<Option<Checked>, Problem> {
+    let is_unknown_object = |problem: &Problem| {
+        problem.code() == "not_found" && matches!(problem.field(), Some("object" | "parent"))
+    };
+    match questions.check(item.permission, item.object, item.parent) {
+        Ok(checked) => {
             if index == 0 {
-                request.remember_check(subject.user, item.permission, scope, &decision);
+                request.remember_check(
+                    checked.subject.user,
+                    item.permission,
+                    checked.scope,
+                    &checked.decision,
+                );
             }
-            Ok(Some((scope, decision)))
+            Ok(Some(checked))
         }
         Err(problem) if batch.deny_unknown_objects && is_unknown_object(&problem) => {
             if index == 0 {
@@ -131,13 +139,14 @@ fn unknown_object(request: &AuthenticatedRequest) -> dto::Decision {
         at: request.now,
         does_not_apply: false,
         ceilings: Vec::new(),
+        unregistered: false,
     }
 }
 
 /// Adds the place in a batch to a problem with a member of one check.
 fn in_batch(problem: Problem, index: usize) -> Problem {
     match problem.field() {
-        Some(member @ ("permission" | "object")) => {
+        Some(member @ ("permission" | "object" | "parent")) => {
             let field = format!("checks[{index}].{member}");
             problem.with_field(&field)
         }

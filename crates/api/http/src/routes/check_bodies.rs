@@ -9,18 +9,19 @@ use serde::{
 };
 use std::{fmt, marker::PhantomData};
 
-/// A borrowed [`dto::CheckRequest`].
+/// A borrowed [`dto::CheckWithParent`].
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Question<'a> {
     pub(super) user: Option<&'a str>,
     pub(super) permission: &'a PermissionKey,
     pub(super) object: Option<&'a str>,
+    pub(super) parent: Option<&'a str>,
 }
 
 impl<'a> Question<'a> {
-    pub(super) fn of(request: &'a dto::CheckRequest) -> Self {
-        let dto::CheckRequest { user, permission, object } = request;
-        Self { user: user.as_deref(), permission, object: object.as_deref() }
+    pub(super) fn of(request: &'a dto::CheckWithParent) -> Self {
+        let dto::CheckWithParent { user, permission, object, parent, .. } = request;
+        Self { user: user.as_deref(), permission, object: object.as_deref(), parent: parent.as_deref() }
     }
 
     /// Reads a valid body whose values have no escapes, and whose permission is found.
@@ -28,12 +29,12 @@ impl<'a> Question<'a> {
         body: &'a [u8],
         find_key: impl Fn(&str) -> Option<&'a PermissionKey>,
     ) -> Option<Self> {
-        let SentQuestion { user, permission, object } = read_object(body)?;
-        Some(Self { user, permission: find_key(permission)?, object })
+        let SentQuestion { user, permission, object, parent } = read_object(body)?;
+        Some(Self { user, permission: find_key(permission)?, object, parent })
     }
 }
 
-/// A borrowed [`dto::CheckBatchRequest`].
+/// A borrowed [`dto::CheckBatchWithParents`].
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Batch<'a> {
     pub(super) user: Option<&'a str>,
@@ -45,14 +46,17 @@ pub(super) struct Batch<'a> {
 pub(super) struct Check<'a> {
     pub(super) permission: &'a PermissionKey,
     pub(super) object: Option<&'a str>,
+    pub(super) parent: Option<&'a str>,
 }
 
 impl<'a> Batch<'a> {
-    pub(super) fn of(request: &'a dto::CheckBatchRequest) -> Self {
-        let dto::CheckBatchRequest { user, checks, deny_unknown_objects } = request;
-        let checks = checks
-            .iter()
-            .map(|dto::CheckItem { permission, object }| Check { permission, object: object.as_deref() });
+    pub(super) fn of(request: &'a dto::CheckBatchWithParents) -> Self {
+        let dto::CheckBatchWithParents { user, checks, deny_unknown_objects, .. } = request;
+        let checks = checks.iter().map(|dto::CheckItemWithParent { permission, object, parent, .. }| Check {
+            permission,
+            object: object.as_deref(),
+            parent: parent.as_deref(),
+        });
         Self { user: user.as_deref(), checks: checks.collect(), deny_unknown_objects: *deny_unknown_objects }
     }
 
@@ -64,7 +68,11 @@ impl<'a> Batch<'a> {
         let sent: SentBatch<'a> = read_object(body)?;
         let mut checks = Vec::with_capacity(sent.checks.len());
         for Object(check) in sent.checks {
-            checks.push(Check { permission: find_key(check.permission)?, object: check.object });
+            checks.push(Check {
+                permission: find_key(check.permission)?,
+                object: check.object,
+                parent: check.parent,
+            });
         }
         Some(Self { user: sent.user, checks, deny_unknown_objects: sent.deny_unknown_objects })
     }
@@ -81,6 +89,7 @@ struct SentQuestion<'a> {
     user: Option<&'a str>,
     permission: &'a str,
     object: Option<&'a str>,
+    parent: Option<&'a str>,
 }
 
 #[derive(Deserialize)]
@@ -98,6 +107,7 @@ struct SentBatch<'a> {
 struct SentCheck<'a> {
     permission: &'a str,
     object: Option<&'a str>,
+    parent: Option<&'a str>,
 }
 
 /// Derived code alone would also accept an array in place of an object.
@@ -156,14 +166,14 @@ mod tests {
         let key: PermissionKey = "a.b.c".parse().unwrap();
         let find_key = |text: &str| (text == key.as_str()).then_some(&key);
         if let Some(usual) = Question::read_usual(body, find_key) {
-            let strict = parse::<dto::CheckRequest>(body).ok();
+            let strict = parse::<dto::CheckWithParent>(body).ok();
             assert_eq!(Some(usual), strict.as_ref().map(Question::of), "{}", String::from_utf8_lossy(body));
             return true;
         }
         let Some(usual) = Batch::read_usual(body, find_key) else {
             return false;
         };
-        let strict = parse::<dto::CheckBatchRequest>(body).ok();
+        let strict = parse::<dto::CheckBatchWithParents>(body).ok();
         assert_eq!(Some(usual), strict.as_ref().map(Batch::of), "{}", String::from_utf8_lossy(body));
         true
     }
@@ -187,7 +197,9 @@ mod tests {
 
     #[test]
     fn no_changed_byte_makes_the_readers_disagree() {
-        for members in [[MEMBERS[0], MEMBERS[9]], [MEMBERS[16], MEMBERS[18]]] {
+        for members in
+            [[MEMBERS[0], MEMBERS[9]], [MEMBERS[16], MEMBERS[18]], [MEMBERS[16], r#""parent":"a:1""#]]
+        {
             let body = format!(" {{{}}} ", members.join(",")).into_bytes();
             assert!(assert_readers_agree(&body));
             for position in 0..body.len() {

@@ -2,11 +2,11 @@
 
 use super::check_bodies::Question;
 use crate::views::{
-    self, Questions, UserNames,
+    self, Checked, Questions, UserNames,
     access::{
         decision_json::decision_json,
         eligible_access,
-        explanation::{Evaluated, explanation},
+        explanation::{Evaluated, STAND_IN, explanation, without_stand_in},
         question_details, who_can_details,
     },
 };
@@ -23,12 +23,12 @@ use charter_http_core::{
 ///
 /// All users can check their own permissions. The decision then also depends on the token of the request.
 #[describe(operation_id = "check", tag = "questions",
-    request_body = dto::CheckRequest,
+    request_body = dto::CheckWithParent,
     responses((status = 200, description = "The decision", body = dto::Decision)))]
 pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> ApiResult<JsonText> {
     let unusual;
     let find_key = |key: &str| request.policy.permission(key).map(|known| known.key);
-    let Question { user, permission, object } = match Question::read_usual(&body.0, find_key) {
+    let Question { user, permission, object, parent } = match Question::read_usual(&body.0, find_key) {
         Some(question) => question,
         None => {
             unusual = parse(&body.0)?;
@@ -39,9 +39,9 @@ pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> Api
         request.policy.preload_references_of_check(user, object);
     }
     let questions = Questions::about(&request, user);
-    let (subject, scope, result) = questions.evaluate(permission, object)?;
-    request.remember_check(subject.user, permission, scope, &result);
-    let decision = questions.to_response(&result, permission, scope);
+    let checked = questions.check(permission, object, parent)?;
+    request.remember_check(checked.subject.user, permission, checked.scope, &checked.decision);
+    let decision = questions.response_to(&checked, permission);
     Ok(ApiResponse::ok(request.policy.version(), decision_json(&decision)?))
 }
 
@@ -50,19 +50,25 @@ pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> Api
 /// The response has the names and the grants behind the decision, the grants that lost, and the scopes in the order of
 /// their evaluation. With `details=true` it also has the grants that are not yet or no longer active.
 #[describe(operation_id = "explain", tag = "questions",
-    request_body = dto::CheckRequest,
+    request_body = dto::CheckWithParent,
     responses((status = 200, description = "The decision with its explanation", body = dto::Explanation)))]
 pub(crate) async fn explain(
     request: AuthenticatedRequest,
-    body: Body<dto::CheckRequest>,
+    body: Body<dto::CheckWithParent>,
 ) -> ApiResult<dto::Explanation> {
     let question = body.value;
     let user = question.user.as_deref();
     let object = question.object.as_deref();
     let permission = &question.permission;
     let questions = Questions::about(&request, user).unrecorded();
-    let (subject, scope, decision) = questions.evaluate(permission, object)?;
-    let shown = questions.to_response(&decision, permission, scope);
+    let checked = questions.check(permission, object, question.parent.as_deref())?;
+    let shown = questions.response_to(&checked, permission);
+    let Checked { subject, scope, decision, unregistered } = checked;
+    let scope = if unregistered.is_some() { STAND_IN } else { scope };
+    let request = match &unregistered {
+        Some(object) => request.with_stand_in(object)?,
+        None => request.clone(),
+    };
     let without_token = views::decision_without_token(&request, &decision, permission, scope);
     let evaluated = Evaluated { subject, permission, scope, decision: &decision, without_token };
     let mut explanation = explanation(&request, evaluated, shown).await;
@@ -71,6 +77,9 @@ pub(crate) async fn explain(
     if question_details::are_wanted(&request)? {
         let details = question_details::of_explanation(&request, subject, permission, scope, &decision);
         explanation.details = Some(details.await);
+    }
+    if unregistered.is_some() {
+        explanation = without_stand_in(explanation);
     }
     Ok(ApiResponse::ok(request.policy.version(), explanation))
 }

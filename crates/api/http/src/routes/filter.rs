@@ -3,15 +3,18 @@
 use crate::views;
 use charter_api_types as dto;
 use charter_control::decision_log::Asked;
-use charter_events::{ObjectId, Scope, UserId};
+use charter_events::{ObjectId, ObjectType, Scope, UserId};
 use charter_http_core::{
     body::Body,
+    codes::{self, Code},
     describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::{FilterQuery, FilterReader};
+
+const PARENT_TYPES_MAX: usize = 100;
 
 /// Returns a condition that selects the objects of a type on which a user has a permission.
 ///
@@ -22,11 +25,11 @@ use charter_policy::{FilterQuery, FilterReader};
 /// objects on which they have it, and `complete` says whether that leaves any out. For an integration, it
 /// selects only what lies in its folder.
 #[describe(operation_id = "filter", tag = "questions",
-    request_body = dto::FilterRequest,
+    request_body = dto::ContainerFilterRequest,
     responses((status = 200, description = "The filter", body = dto::FilterResponse)))]
 pub(crate) async fn filter(
     request: AuthenticatedRequest,
-    body: Body<dto::FilterRequest>,
+    body: Body<dto::ContainerFilterRequest>,
 ) -> ApiResult<dto::FilterResponse> {
     let mut question = body.value;
     views::require_in_catalog(&request, &question.permission, "permission")?;
@@ -51,26 +54,61 @@ pub(crate) async fn filter(
 
 fn evaluate(
     request: &AuthenticatedRequest,
-    question: &dto::FilterRequest,
+    question: &dto::ContainerFilterRequest,
     user: UserId,
     within: Option<ObjectId>,
 ) -> Result<dto::FilterResponse, Problem> {
     let query =
         FilterQuery { user, permission: &question.permission, object_type: &question.object_type, within };
-    let filter =
-        request.policy.list_filter(&query, reader_of(request, &query), request.now).map_err(Problem::from)?;
-    let filter = request.policy.with_keys_of(&request.caller, filter);
+    let policy = &request.policy;
+    let parent_types =
+        question.parent_types.as_deref().map(|names| container_types(request, names)).transpose()?;
+    let found =
+        policy.container_filter(&query, parent_types.as_deref(), reader_of(request, &query), request.now)?;
+    let understands_containers = question.containers || parent_types.is_some();
+    if let Some(container_type) = found.container_parents.keys().next().filter(|_| !understands_containers) {
+        let detail = format!(
+            "the filter depends on containers of the type `{}`: name the `parent_types` of your table, or send \
+             `\"containers\": true`, and read `container_parents`",
+            request.type_name(container_type)
+        );
+        return Err(Problem::invalid_member(codes::CONTAINERS_NOT_UNDERSTOOD, "containers", detail));
+    }
+    let found = found.map_ids(|id| policy.key_or_id(&request.caller, id));
+    let by_type = found.container_parents.into_iter();
+    let filter = found.base;
     Ok(dto::FilterResponse {
         complete: filter.complete,
         all: filter.all,
         top: filter.top,
         parents: filter.parents,
+        container_parents: by_type.map(|(name, ids)| (request.type_name(&name).to_string(), ids)).collect(),
+        application_folder: request.integration().map(|it| policy.key_or_id(&request.caller, it.folder)),
         allow: filter.allow,
         deny: filter.deny,
         policy_version: filter.version,
         valid_until: filter.valid_until,
         does_not_apply: false,
     })
+}
+
+/// Resolves the member `parent_types`.
+fn container_types(request: &AuthenticatedRequest, names: &[String]) -> Result<Vec<ObjectType>, Problem> {
+    const FIELD: &str = "parent_types";
+    if names.len() > PARENT_TYPES_MAX {
+        let detail = format!("must have at most {PARENT_TYPES_MAX} types");
+        return Err(Problem::invalid_member(Code::LimitExceeded, FIELD, detail));
+    }
+    let mut types = Vec::new();
+    for name in names {
+        let stored = views::question_type(request, name).map_err(|problem| problem.with_field(FIELD))?;
+        if !request.policy.is_container_type(stored.as_str()) {
+            let detail = format!("objects of the type `{name}` hold no other objects");
+            return Err(Problem::invalid_member(Code::NotAFolder, FIELD, detail));
+        }
+        types.push(stored);
+    }
+    Ok(types)
 }
 
 /// Nothing in a historical state is hidden from a caller who may read the log. Their token still limits their own

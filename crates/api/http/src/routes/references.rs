@@ -37,7 +37,7 @@ pub fn named_member(
 /// Repeats the name of a home that is missing.
 pub fn naming_home(problem: Problem, name: &QualifiedSlug) -> Problem {
     match &name.home {
-        Some(key) => problem.naming("home", "object", &format!("folder:{key}")),
+        Some(key) => problem.naming("home", "object", &charter_events::reference::of_container(key.as_str())),
         None => problem,
     }
 }

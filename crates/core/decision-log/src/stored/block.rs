@@ -1,7 +1,8 @@
 //! The bytes of a block of rows. Ids, keys and versions repeat, so a block has each once, and its rows have their
 //! positions.
 //!
-//! The first byte is the format. The rest is bincode, so any change of the types here is a new format.
+//! The first byte is the format. The rest is bincode, so any change of the types here is a new format. Only a new
+//! last variant of an enum is not: earlier releases still read the blocks that lack it.
 
 use super::period::{PeriodId, row_number};
 use crate::{
@@ -10,8 +11,10 @@ use crate::{
     row::{Answer, Row, Tally},
 };
 use bincode::config::{Config, standard};
-use charter_events::{GrantId, GroupId, Hash, ObjectId, Offset, PermissionKey, Scope, Timestamp, UserId};
-use charter_policy::DecisionReason;
+use charter_events::{
+    ExternalId, GrantId, GroupId, Hash, ObjectId, ObjectType, Offset, PermissionKey, Scope, Timestamp, UserId,
+};
+use charter_policy::{DecisionReason, ObjectInParent};
 use charter_store::RECORD_VALUE_BYTES_MAX;
 use foldhash::fast::RandomState;
 use indexmap::IndexSet;
@@ -26,7 +29,10 @@ pub(crate) const BLOCK_BYTES_MAX: usize = RECORD_VALUE_BYTES_MAX - 64;
 /// Returns the size of a row that shares nothing with the others of its block.
 pub(crate) fn row_bytes_max(question: &Question, answer: &Answer) -> usize {
     let key = question.asked.permission().map_or(0, |key| key.as_str().len());
-    180 + key + 20 * (answer.grants().len() + answer.groups().len())
+    let name_bytes =
+        |object: &ObjectInParent| 6 + object.object_type.as_str().len() + object.external_id.as_str().len();
+    let name = question.asked.unregistered_object().map_or(0, name_bytes);
+    180 + key + name + 20 * (answer.grants().len() + answer.groups().len())
 }
 
 const fn encoding() -> impl Config {
@@ -72,6 +78,7 @@ enum BlockAsked {
     Effective { object: Option<usize> },
     Visit,
     LogRead,
+    CheckInParent { key: usize, parent: usize, object_type: ObjectType, external_id: ExternalId },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -166,6 +173,12 @@ impl<'a> Encoder<'a> {
             Asked::Check { permission, .. } => {
                 BlockAsked::Check { key: self.keys.insert_full(permission).0, object }
             }
+            Asked::CheckInParent { permission, object } => BlockAsked::CheckInParent {
+                key: self.keys.insert_full(permission).0,
+                parent: self.id(object.parent.as_uuid()),
+                object_type: object.object_type.clone(),
+                external_id: object.external_id.clone(),
+            },
             Asked::List { permission } => BlockAsked::List { key: self.keys.insert_full(permission).0 },
             Asked::Effective { .. } => BlockAsked::Effective { object },
             Asked::Visit => BlockAsked::Visit,
@@ -207,6 +220,11 @@ impl Block {
             BlockAsked::Check { key, object } => {
                 Asked::Check { permission: self.keys.get(key)?.clone(), scope: scope(object)? }
             }
+            BlockAsked::CheckInParent { key, parent, ref object_type, ref external_id } => {
+                let parent = ObjectId::new(*self.ids.get(parent)?);
+                let object = Box::new(ObjectInParent::new(object_type.clone(), external_id.clone(), parent));
+                Asked::CheckInParent { permission: self.keys.get(key)?.clone(), object }
+            }
             BlockAsked::List { key } => Asked::List { permission: self.keys.get(key)?.clone() },
             BlockAsked::Effective { object } => Asked::Effective { scope: scope(object)? },
             BlockAsked::Visit => Asked::Visit,
@@ -239,7 +257,14 @@ mod tests {
         let acting_for = Some(UserId::from_u128(id(1)));
         let asker = Asker { source: Source::Module, caller: UserId::from_u128(id(2)), acting_for };
         let permission = format!("docs.page.read{number}").parse().unwrap();
-        let asked = Asked::Check { permission, scope: Scope::Object(ObjectId::from_u128(id(3))) };
+        let place = ObjectId::from_u128(id(3));
+        let asked = if number.is_multiple_of(2) {
+            let object =
+                ObjectInParent::new("page".parse().unwrap(), "x".repeat(256).parse().unwrap(), place);
+            Asked::CheckInParent { permission, object: Box::new(object) }
+        } else {
+            Asked::Check { permission, scope: Scope::Object(place) }
+        };
         let grants = [4, 5, 6].map(|nth| GrantId::from_u128(id(nth))).into_iter().collect();
         let version = Offset::new(Offset::MAX.get() - number as u64).unwrap();
         let at = Timestamp::from_micros(1_000_000_000_000 * number as i64).unwrap();

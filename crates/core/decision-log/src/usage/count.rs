@@ -18,12 +18,9 @@ impl RowReader for Usage {
         let question = &row.question;
         self.last.count(&self.policy, &row);
         match &question.asked {
-            Asked::Check { .. } if row.answer.allowed() == Some(false) => {}
-            Asked::Check { permission, scope } => {
-                for grant in row.answer.grants() {
-                    self.count_grant(*grant, permission, &row);
-                }
-                self.count_deciding_now(permission, *scope, &row);
+            Asked::Check { permission, scope } => self.count_check(permission, *scope, &row),
+            Asked::CheckInParent { permission, object } => {
+                self.count_check(permission, Scope::Object(object.parent), &row);
             }
             Asked::Effective { scope } => self.count_effective(*scope, &row),
             Asked::List { permission } if matches!(row.answer, Answer::ByGrants(_)) => {
@@ -56,6 +53,16 @@ impl RowReader for Usage {
 }
 
 impl Usage {
+    fn count_check(&mut self, permission: &PermissionKey, scope: Scope, row: &Row) {
+        if row.answer.allowed() == Some(false) {
+            return;
+        }
+        for grant in row.answer.grants() {
+            self.count_grant(*grant, permission, row);
+        }
+        self.count_deciding_now(permission, scope, row);
+    }
+
     fn count_effective(&mut self, scope: Scope, row: &Row) {
         let policy = Arc::clone(&self.policy);
         for known in policy.permissions() {

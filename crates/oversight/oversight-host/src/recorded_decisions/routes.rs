@@ -8,7 +8,7 @@ use charter_control::{
 };
 use charter_events::{CorePermission, ObjectId, ObjectReference, PermissionKey, Scope, UserId};
 use charter_http::views::{
-    access::explanation::{Evaluated, explanation},
+    access::explanation::{Evaluated, STAND_IN, explanation, without_stand_in},
     decision_coverage::coverage,
     lists::filters,
 };
@@ -64,13 +64,15 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Record
     let control = &request.app.control;
     let search = control.decision_log().search(request.share, row_filter(&request)?, before, page.limit);
     let Report { found, coverage: covered } = search.await?;
-    // A permission that has left the catalog is still found. One that finds nothing is probably misspelt.
-    if let Some(key) = request.params.get(PERMISSION)?
-        && before.is_none()
-        && found.rows.is_empty()
-        && found.continues_before.is_none()
-    {
-        views::require_in_catalog(&request, &key, "permission")?;
+    // An unregistered object is found, and so is a permission that has left the catalog. But an unknown name that
+    // finds nothing is probably misspelt.
+    if before.is_none() && found.rows.is_empty() && found.continues_before.is_none() {
+        if let Some(text) = request.params.text(OBJECT) {
+            object_filter(&request, text)?;
+        }
+        if let Some(key) = request.params.get(PERMISSION)? {
+            views::require_in_catalog(&request, &key, "permission")?;
+        }
     }
     // Nothing is hidden from a caller who may read the whole log.
     let reader = request.with_historical_policy(control.current());
@@ -92,7 +94,8 @@ fn row_filter(request: &AuthenticatedRequest) -> Result<RowFilter, Problem> {
     Ok(RowFilter {
         user: user(USER)?,
         caller: user(CALLER)?,
-        object: params.text(OBJECT).map(|text| object_filter(request, text)).transpose()?,
+        object: params.text(OBJECT).map(|text| object_filter(request, text).unwrap_or(ObjectId::UNKNOWN)),
+        object_name: params.text(OBJECT).map(str::to_owned),
         permission: params.get(PERMISSION)?,
         grant: params.get(GRANT)?,
         allowed: params.one_of(VERDICT)?.map(|verdict| verdict == "allow"),
@@ -125,6 +128,10 @@ pub(crate) async fn explain(request: AuthenticatedRequest) -> ApiResult<dto::Rec
     let then = as_decided(&request, &row).await?;
     let explanation = match &row.question.asked {
         Asked::Check { permission, scope } => Some(explain_check(&then, &row, permission, *scope).await?),
+        Asked::CheckInParent { permission, object } => {
+            let with_object = then.with_stand_in(object)?;
+            Some(without_stand_in(explain_check(&with_object, &row, permission, STAND_IN).await?))
+        }
         _ => None,
     };
     let grants = grants_without_verdict(&then.policy, &row);
@@ -219,6 +226,6 @@ fn grants_without_verdict<'a>(policy: &'a Policy, row: &Row) -> Vec<GrantView<'a
         Asked::List { .. } | Asked::Effective { .. } => {
             row.answer.grants().iter().filter_map(|id| policy.grant(*id)).collect()
         }
-        Asked::Check { .. } | Asked::Visit | Asked::LogRead => Vec::new(),
+        Asked::Check { .. } | Asked::CheckInParent { .. } | Asked::Visit | Asked::LogRead => Vec::new(),
     }
 }

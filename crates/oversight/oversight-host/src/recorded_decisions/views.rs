@@ -30,11 +30,12 @@ pub fn with_ids_only(row: &Row) -> Option<dto::RecordedDecision> {
 
 fn convert(row: &Row, names: &UserNames) -> Option<dto::RecordedDecision> {
     let Row { question, answer, tally, .. } = row;
+    let unregistered = question.asked.unregistered_object();
     let unless_erased = |user: UserId| (user != UserId::UNKNOWN).then(|| names.user(user));
     Some(dto::RecordedDecision {
         id: row.id,
         kind: match question.asked {
-            Asked::Check { .. } => dto::QuestionKind::Check,
+            Asked::Check { .. } | Asked::CheckInParent { .. } => dto::QuestionKind::Check,
             Asked::List { .. } => dto::QuestionKind::List,
             Asked::Effective { .. } => dto::QuestionKind::Effective,
             Asked::Visit | Asked::LogRead => return None,
@@ -50,6 +51,8 @@ fn convert(row: &Row, names: &UserNames) -> Option<dto::RecordedDecision> {
         permission: question.asked.permission().cloned(),
         object_id: question.asked.scope().and_then(Scope::object),
         scope: None,
+        unregistered_object: unregistered
+            .map(|object| format!("{}:{}", object.object_type, object.external_id)),
         allowed: answer.allowed(),
         reason_code: answer.reason().map(decision_reason),
         grants: answer.grants().to_vec(),

@@ -111,7 +111,7 @@ impl World {
         let name = self.new_name();
         match self.rng.below(10) {
             0..4 => {
-                let object_type = parsed(self.rng.pick::<&str>(&["folder", "server"]));
+                let object_type = parsed(self.rng.pick::<&str>(&["folder", "rack", "server", "server"]));
                 CreateObject { object_type, external_id: None, name: ids::shown(&name), parent }.into()
             }
             4 => MoveObject { object, parent }.into(),
@@ -237,7 +237,7 @@ impl World {
     pub(super) fn any_ceiling(&mut self) -> SetCeiling {
         let group = self.any_group();
         let binds_group = self.rng.percent(60);
-        let folders = self.rules.model.objects.iter().filter(|it| it.object_type.as_str() == "folder");
+        let folders = self.rules.model.containers();
         let folders: Vec<_> = folders.map(|it| it.id).collect();
         SetCeiling {
             scope: Scope::Object(self.rng.any(&folders).unwrap_or(self.home)),

@@ -107,6 +107,16 @@ pub(super) fn profile(name: &str) -> Profile {
     }
 }
 
+/// Adds the container type `rack`, which has the keys of a server.
+async fn register_racks(api: &Api) {
+    let mut catalog = crate::support::catalog();
+    let mut rack = catalog["object_types"][0].clone();
+    rack["name"] = json!("rack");
+    rack["container"] = json!(true);
+    catalog["object_types"].as_array_mut().unwrap().push(rack);
+    api.admin("PUT", "/catalog/minecraft", catalog).await.ok(200);
+}
+
 async fn register(api: &Api, creator: UserId, name: &str, kind: UserKind) -> UserId {
     let mut profile = profile(name);
     if kind == UserKind::Service {
@@ -130,6 +140,7 @@ impl World {
             config.housekeeping_every = Duration::from_secs(3_600);
         });
         let api = Api::populated_with(config).await;
+        register_racks(&api).await;
         let ada = api.id_of("ada");
         let home = api.control.policy().objects().find(|object| object.is_folder).unwrap().id;
         let mut world = Self {

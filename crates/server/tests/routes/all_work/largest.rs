@@ -73,6 +73,9 @@ impl Resources {
                 let actions = list(20, |number| json!(format!("action{number}")));
                 list(20, |number| json!({"name": format!("type{number}"), "actions": actions}))
             }
+            (_, "parent_types") => list(100, |_| json!("folder")),
+            // Only an application has roles. The tests of catalog files send the longest list.
+            ("/catalog/{namespace}", "roles") => return None,
             (_, "binds") => repeated(100),
             (_, "excepts") => list(GROUPS.min(100), |number| json!(format!("many-{number}"))),
             (_, "reviewers") => json!(maze::guests()[..20]),

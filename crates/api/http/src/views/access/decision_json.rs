@@ -70,6 +70,7 @@ impl Writer {
             at,
             does_not_apply,
             ceilings,
+            unregistered,
         } = decision;
         self.raw(if *allowed { r#"{"allowed":true"# } else { r#"{"allowed":false"# });
         self.raw(match verdict {
@@ -102,13 +103,16 @@ impl Writer {
             self.raw(r#","ceilings":"#);
             self.value(ceilings)?;
         }
+        if *unregistered {
+            self.raw(r#","unregistered":true"#);
+        }
         self.raw("}");
         Ok(())
     }
 
     fn scope(&mut self, scope: &dto::ScopeRef) -> Result<(), Problem> {
         let dto::ScopeRef::Object { object } = scope else { return self.value(scope) };
-        let dto::ObjectRef { id, object_type, external_id, name, path } = object;
+        let dto::ObjectRef { id, object_type, external_id, name, path, container } = object;
         self.raw(r#"{"kind":"object","object":{"id":"#);
         self.id(id.as_uuid());
         self.raw(r#","type":"#);
@@ -120,6 +124,9 @@ impl Writer {
         if !path.is_empty() {
             self.raw(r#","path":"#);
             self.value(path)?;
+        }
+        if *container {
+            self.raw(r#","container":true"#);
         }
         self.raw("}}");
         Ok(())
@@ -177,7 +184,9 @@ mod tests {
     /// Each member takes all its forms, in many combinations.
     fn decision(number: usize) -> dto::Decision {
         let object = |name: &str, path: &[Option<&str>]| {
-            let object = json!({"id": ID, "type": "folder", "external_id": name, "name": name, "path": path});
+            let object = json!({
+                "id": ID, "type": "site", "external_id": name, "name": name, "path": path, "container": !path.is_empty()
+            });
             json!({"kind": "object", "object": object})
         };
         let scopes = [
@@ -194,7 +203,7 @@ mod tests {
         let members = json!({
             "allowed": verdict == "allow", "verdict": verdict, "because": reason, "scope": scopes[number % 5],
             "subject": subject, "grants": vec![ID; number % 4], "policy_version": number / 13, "at": at,
-            "does_not_apply": number.is_multiple_of(7),
+            "does_not_apply": number.is_multiple_of(7), "unregistered": number.is_multiple_of(9),
         });
         serde_json::from_value(members).unwrap()
     }

@@ -8,7 +8,10 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     views::{can_see_ceiling, ceiling},
 };
-use charter_policy::{Decision, DecisionReason};
+use charter_policy::{Decision, DecisionReason, ObjectInParent};
+
+/// The scope on which a check of an unregistered object is explained.
+pub const STAND_IN: Scope = Scope::Object(ObjectInParent::STAND_IN);
 
 /// A check that was evaluated on the policy of the request.
 pub struct Evaluated<'a> {
@@ -73,6 +76,7 @@ pub async fn explanation(
         user: known_user.map(|id| names.user(id)),
         permission: permission.clone(),
         object: object.map(|view| views::object_ref(request, &view)),
+        parent: None,
         summary,
         causes,
         token_allows: None,
@@ -82,6 +86,18 @@ pub async fn explanation(
         decision: shown,
         grants: views::grants(request, &visible_grants).await,
     }
+}
+
+/// Turns an explanation on [`STAND_IN`] into the explanation for the unregistered object.
+pub fn without_stand_in(mut explained: dto::Explanation) -> dto::Explanation {
+    explained.object = None;
+    explained.scopes = explained.scopes.into_iter().skip(1).collect();
+    if let Some(dto::ScopeRef::Object { object }) = explained.scopes.first() {
+        explained.parent = Some(object.clone());
+    }
+    explained.decision.unregistered = true;
+    explained.summary.push_str("; the object is not registered, so it inherits from the stated parent");
+    explained
 }
 
 fn visible_ceilings(request: &AuthenticatedRequest, ids: &[CeilingId]) -> Vec<dto::Ceiling> {

@@ -1,0 +1,173 @@
+//! Checks that name the parent of their object. A caller learns about an unregistered object what they would learn if
+//! the object were registered there without grants.
+
+use super::{QuestionSubject, Questions, as_caller_may_know, question_type, require_in_catalog};
+use crate::{
+    attempt::record_once,
+    codes::{self, Code},
+    problem::Problem,
+    views::decisions::decision_if,
+};
+use charter_api_types as dto;
+use charter_events::{ExternalId, ObjectReference, PermissionKey, Scope};
+use charter_policy::{Decision, ObjectInParent};
+
+/// An evaluated check.
+pub struct Checked {
+    pub subject: QuestionSubject,
+    /// The platform, the object, or the parent of an unregistered object.
+    pub scope: Scope,
+    pub decision: Decision,
+    /// The object, if Charter does not know it.
+    pub unregistered: Option<Box<ObjectInParent>>,
+}
+
+impl Questions<'_> {
+    /// Like [`Self::evaluate`], for a check that may name a parent.
+    ///
+    /// # Errors
+    /// As [`Self::evaluate`] and [`Self::evaluate_in_parent`].
+    #[inline]
+    pub fn check(
+        &self,
+        permission: &PermissionKey,
+        object: Option<&str>,
+        parent: Option<&str>,
+    ) -> Result<Checked, Problem> {
+        let Some(parent) = parent else {
+            let (subject, scope, decision) = self.evaluate(permission, object)?;
+            return Ok(Checked { subject, scope, decision, unregistered: None });
+        };
+        require_in_catalog(self.request, permission, "permission")?;
+        let Some(object) = object else {
+            return Err(Problem::invalid_member(codes::INVALID_VALUE, "parent", "needs an `object`"));
+        };
+        let object = ObjectReference::parse(object).ok_or_else(|| Problem::invalid_reference("object"))?;
+        self.evaluate_in_parent(permission, object, parent)
+    }
+
+    /// Evaluates a key of the catalog on an object. The parent counts only if the object is not registered.
+    ///
+    /// # Errors
+    /// 422 for an unknown type, or a parent that is no container. 404 with the field `parent`, which is the same for a
+    /// hidden object, a hidden parent and a missing parent. Otherwise as [`Self::evaluate`].
+    pub fn evaluate_in_parent(
+        &self,
+        permission: &PermissionKey,
+        object: ObjectReference<'_>,
+        parent: &str,
+    ) -> Result<Checked, Problem> {
+        let registered = self.request.resolve_object_of(object.object_type, object.name);
+        if let Some(id) = registered {
+            match self.evaluate_on_object(permission, id, "object") {
+                Ok((subject, decision)) => {
+                    return Ok(Checked { subject, scope: Scope::Object(id), decision, unregistered: None });
+                }
+                // Continue with a hidden object, so that a faulty parent is refused as it is for a missing object.
+                Err(problem) if problem.field() == Some("object") => {}
+                Err(problem) => return Err(problem),
+            }
+        }
+        let checked = match self.resolve_unregistered(object, parent)? {
+            Some(object) if registered.is_none() => self.evaluate_unregistered(permission, object)?,
+            Some(_) | None => None,
+        };
+        checked.ok_or_else(|| {
+            let detail = "the parent does not exist, or you can't see the object";
+            self.with_likely_cause(Problem::new(Code::NotFound, detail).with_field("parent"))
+        })
+    }
+
+    /// Returns `None` if the parent is missing, or if the object is registered, even out of the caller's reach.
+    fn resolve_unregistered(
+        &self,
+        object: ObjectReference<'_>,
+        parent: &str,
+    ) -> Result<Option<ObjectInParent>, Problem> {
+        let request = self.request;
+        let policy = &request.policy;
+        let type_in = |field, name| question_type(request, name).map_err(|problem| problem.with_field(field));
+        let object_type = type_in("object", object.object_type)?;
+        let parent = ObjectReference::parse(parent).ok_or_else(|| Problem::invalid_reference("parent"))?;
+        if !policy.is_container_type(type_in("parent", parent.object_type)?.as_str()) {
+            let detail = format!("objects of the type `{}` hold no other objects", parent.object_type);
+            return Err(Problem::invalid_member(Code::NotAFolder, "parent", detail));
+        }
+        // An application has no object of another namespace's type, and must not learn which of those exist.
+        let is_foreign = request.integration().zip(policy.object_type(object_type.as_str())).is_some_and(
+            |(application, known)| !object_type.is_folder() && *known.namespace != application.name,
+        );
+        let parent = request.resolve_object_of(parent.object_type, parent.name).filter(|_| !is_foreign);
+        // An invalid id names nothing, as in a check without a parent.
+        let external_id = object.name.parse::<ExternalId>().ok();
+        let found = external_id.zip(parent).map(|(id, parent)| ObjectInParent::new(object_type, id, parent));
+        Ok(found.filter(|object| policy.registered_as(object).is_none()))
+    }
+
+    /// Returns `None` if the caller could not know such an object.
+    fn evaluate_unregistered(
+        &self,
+        permission: &PermissionKey,
+        object: ObjectInParent,
+    ) -> Result<Option<Checked>, Problem> {
+        let request = self.request;
+        let scope = Scope::Object(object.parent);
+        if !self.subject.is_caller && !self.caller_has(self.read_decisions, &object) {
+            return if self.caller_sees(&object) { Err(self.may_not_ask()) } else { Ok(None) };
+        }
+        let subject = self.subject_known_at(scope)?;
+        let policy = subject.policy(request);
+        let decision = subject
+            .user
+            .map(|user| policy.check_with_parent(user, permission, &object, request.now).decision);
+        let decision = as_caller_may_know(request, subject, permission, scope, decision);
+        if let Some(series) = &self.recording {
+            record_once(|| series.borrow_mut().record_in_parent(permission, &object, &decision));
+        }
+        let may_know = !subject.is_caller || decision.allowed() || self.caller_sees(&object);
+        Ok(may_know.then(|| Checked { subject, scope, decision, unregistered: Some(Box::new(object)) }))
+    }
+
+    fn may_not_ask(&self) -> Problem {
+        if self.request.caller.token_allows(self.read_decisions) {
+            Problem::forbidden(self.read_decisions.as_str())
+        } else {
+            Problem::token_too_narrow(self.read_decisions.as_str())
+        }
+    }
+
+    fn caller_sees(&self, object: &ObjectInParent) -> bool {
+        let known = self.request.policy.object_type(object.object_type.as_str());
+        known.is_some_and(|known| self.caller_has(&known.definition.read, object))
+            || self.caller_has(self.read_decisions, object)
+    }
+
+    fn caller_has(&self, key: &PermissionKey, object: &ObjectInParent) -> bool {
+        let request = self.request;
+        let caller = &request.caller;
+        // These callers need no grant, so they have in a container whatever they have on it.
+        if request.as_of.is_some() || request.policy.integration_served_by(caller).is_some() {
+            return request.has_permission(key, Scope::Object(object.parent));
+        }
+        let own = request.policy.as_seen_by(caller).check_with_parent(request.user, key, object, request.now);
+        (own.decision.allowed() && caller.token_allows(key) && request.policy.is_in_service(caller))
+            || request.reads_as_auditor(key)
+    }
+
+    /// Converts the result of [`Self::check`].
+    #[inline]
+    pub fn response_to(&self, checked: &Checked, permission: &PermissionKey) -> dto::Decision {
+        let Checked { scope, decision, .. } = checked;
+        let Some(object) = &checked.unregistered else {
+            return self.to_response(decision, permission, *scope);
+        };
+        let known = self.request.policy.permission(permission.as_str());
+        let may_see = !self.subject.is_caller && decision.scope.is_some_and(|at| self.reads_decisions(at));
+        dto::Decision {
+            does_not_apply: known.is_some_and(|known| !known.applies_to_type(&object.object_type)),
+            ceilings: checked.subject.capping_ceilings(self.request, decision, permission, *scope),
+            unregistered: true,
+            ..decision_if(self.request, decision, may_see)
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! The one file that describes an application: types, permissions, roles and a revision.
+
+use crate::{
+    integrations::{Docs, READ, create_empty},
+    support::{Api, Reply},
+};
+use charter_control::Config;
+use serde_json::{Value, json};
+
+const PRINT: &str = "docs.doc.print";
+
+fn file(revision: u32, more_keys: &[&str]) -> Value {
+    let keys = [&[READ], more_keys].concat();
+    let mut permissions: Vec<Value> =
+        keys.iter().map(|key| json!({"key": key, "object_types": ["doc"]})).collect();
+    permissions.push(json!({"key": "docs.project.use", "object_types": ["project"]}));
+    let object_type = |name: &str, key: &str| json!({"name": name, "container": name == "project", "read": key, "create": key, "manage": key});
+    json!({
+        "namespace": "docs", "revision": revision, "permissions": permissions,
+        // The name `server` is taken by another namespace.
+        "object_types": [
+            object_type("doc", READ), object_type("server", READ), object_type("project", "docs.project.use"),
+        ],
+        "roles": [{"slug": "viewer", "permissions": keys}],
+    })
+}
+
+/// Creates the application `docs` from its first file, on a server that records decisions.
+pub(crate) async fn application() -> Docs {
+    let api = Api::populated_with(Config::default().with(|config| config.decision_log.days = 90)).await;
+    let new = json!({"name": "docs", "folder": "docs", "catalog": file(1, &[])});
+    let created = api.admin("POST", "/integrations", new).await.ok(201);
+    Docs { token: created.body["secret"].as_str().unwrap().to_owned(), api }
+}
+
+/// Returns a valid body for `PUT /catalog/{namespace}` or `POST /catalog`.
+pub(crate) fn body(method: &str) -> Value {
+    match method {
+        "PUT" => crate::support::catalog(),
+        _ => json!({"file": "namespace: shop\npermissions: [{key: shop.report.read}]"}),
+    }
+}
+
+async fn apply(docs: &Docs, file: &(impl ToString + ?Sized)) -> Reply {
+    docs.send("POST", "/catalog", json!({"file": file.to_string()})).await
+}
+
+async fn exported(docs: &Docs) -> Value {
+    docs.send("GET", "/catalog/docs", Value::Null).await.ok(200).body
+}
+
+#[tokio::test]
+async fn dry_run_reports_what_the_file_then_changes() {
+    let docs = application().await;
+    let head = docs.api.head();
+    let planned = docs.send("PUT", "/catalog/docs?dry_run=true", file(2, &[PRINT])).await.ok(200);
+    docs.api.unchanged_since(head);
+
+    let expected = json!([
+        {"kind": "permission", "name": PRINT, "change": "created"},
+        {"kind": "role", "name": "viewer", "change": "changed", "added": [PRINT]},
+        {"kind": "revision", "name": "2", "change": "changed"},
+    ]);
+    assert_eq!(planned.body["changes"], expected);
+    assert_eq!(apply(&docs, &file(2, &[PRINT])).await.ok(200).body["changes"], expected);
+    let reduced = apply(&docs, &file(3, &[])).await.ok(200).body;
+    assert_eq!(reduced["changes"][0]["change"], "deprecated");
+    assert_eq!(reduced["changes"][1]["removed"], json!([PRINT]));
+}
+
+#[tokio::test]
+async fn file_that_the_server_gives_back_changes_nothing() {
+    let docs = application().await;
+    apply(&docs, &file(2, &[PRINT])).await.ok(200);
+    let mut third = file(3, &[]);
+    third["roles"] = json!([{"slug": "docs.docs.odd", "name": "Odd", "permissions": ["docs.*"]}]);
+    let applied = docs.api.admin("PUT", "/catalog/docs", third).await.ok(200);
+    assert!(applied.body["warnings"][0].as_str().unwrap().ends_with("viewer"));
+
+    let given = docs.api.admin("GET", "/catalog/docs", Value::Null).await.ok(200);
+    assert_eq!(given.body, exported(&docs).await);
+    assert_eq!(given.texts("object_types", "name"), ["doc", "project", "server"]);
+    assert_eq!(given.texts("roles", "slug"), ["docs.docs.odd", "viewer"]);
+    let head = docs.api.head();
+    assert_eq!(apply(&docs, &given.body).await.ok(200).body["changes"], json!([]));
+    docs.api.unchanged_since(head);
+}
+
+#[tokio::test]
+async fn older_file_takes_nothing_away() {
+    let docs = application().await;
+    apply(&docs, &file(2, &[PRINT])).await.ok(200);
+    let head = docs.api.head();
+    let mut older = file(1, &[]);
+
+    assert_eq!(apply(&docs, &older).await.ok(200).body["outdated"], true);
+    assert_eq!(docs.api.admin("PUT", "/catalog/docs", older.clone()).await.ok(200).body["outdated"], true);
+    older["revision"] = Value::Null;
+    assert_eq!(apply(&docs, &older).await.ok(200).body["outdated"], true);
+    older["roles"] = json!([]);
+    assert!(apply(&docs, &older).await.ok(200).body["warnings"][0].as_str().unwrap().ends_with(PRINT));
+    docs.api.unchanged_since(head);
+
+    let as_in_earlier_releases = docs.send("PUT", "/catalog/docs", older).await.ok(200);
+    assert_eq!(as_in_earlier_releases.texts("changes", "change"), ["deprecated"]);
+}
+
+#[tokio::test]
+async fn refused_role_leaves_the_whole_file_unapplied() {
+    let docs = application().await;
+    let head = docs.api.head();
+    let role = |slug: &str, key: &str| json!({"slug": slug, "permissions": [key]});
+    let many = |count: usize| (0..count).map(|number| role(&format!("r{number}"), READ)).collect::<Value>();
+    for (roles, code, field) in [
+        (json!([role("viewer", "docs.doc.typo")]), "unknown_permission", "roles[0].permissions"),
+        (json!([role("viewer", "core.user.edit")]), "integration_boundary", "roles[0].permissions"),
+        (json!([role("new", "*")]), "integration_boundary", "roles[0].permissions"),
+        (json!([role("new", READ), role("docs.new", READ)]), "duplicate", "roles[1].slug"),
+        (many(1_000), "quota_exceeded", "roles["),
+        (many(1_001), "limit_exceeded", "roles"),
+    ] {
+        let mut faulty = file(2, &[PRINT]);
+        faulty["roles"] = roles;
+        for caller in [&docs.token, &docs.api.admin] {
+            let refused = docs.api.by(caller, "PUT", "/catalog/docs", faulty.clone()).await;
+            assert_eq!(refused.body["code"], code, "{}", refused.text);
+            assert!(refused.body["field"].as_str().unwrap().starts_with(field), "{}", refused.text);
+        }
+    }
+    docs.api.unchanged_since(head);
+}
+
+#[tokio::test]
+async fn application_neither_reads_nor_changes_the_file_of_another() {
+    let docs = application().await;
+    let other = create_empty(&docs.api, "other").await;
+
+    docs.api.by(&other, "GET", "/catalog/docs", Value::Null).await.refused(404, "not_found");
+    for revision in [0, 2] {
+        docs.api
+            .by(&other, "PUT", "/catalog/docs", file(revision, &[]))
+            .await
+            .refused(403, "foreign_namespace");
+    }
+    docs.api.admin("PUT", "/catalog/shop", json!({"revision": 1})).await.refused(403, "integration_boundary");
+}
+
+#[tokio::test]
+async fn file_is_read_as_people_save_it_or_the_refusal_names_the_cause() {
+    let docs = application().await;
+    let saved = "\u{feff}# Docs\r\nnamespace: docs\r\nrevision: 2\r\npermissions: [{key: docs.doc.read}]\r\nroles:\r\n\
+                 - {slug: a, permissions: &read [docs.doc.read]}\r\n- {slug: b, permissions: *read}\r\n";
+    apply(&docs, saved).await.ok(200);
+    assert_eq!(exported(&docs).await["roles"][1]["permissions"], json!([READ]));
+
+    let repeated = format!("a: &a [{}]\nb: [{}]", "docs.doc.read,".repeat(1_000), "*a,".repeat(1_000));
+    for (text, cause) in [
+        ("permissions: []", "no `namespace`"),
+        ("namespace: docs\nrole: []", "line 2"),
+        ("namespace:\u{a0}docs", "U+00A0"),
+        (&format!("{}{}", "[".repeat(50), "]".repeat(50)), "nested"),
+        (&repeated, "aliases"),
+    ] {
+        let refused = apply(&docs, text).await.refused(422, "invalid_value");
+        assert!(refused.text.contains(cause), "{}", refused.text);
+    }
+}
