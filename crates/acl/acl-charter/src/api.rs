@@ -163,15 +163,14 @@ impl Api {
         object: &ObjectRow,
         folders: &mut BTreeMap<ObjectId, ObjectRow>,
     ) -> Result<(), Error> {
-        let mut next = object.parent.as_ref().map(|parent| parent.id);
-        while let Some(id) = next.filter(|id| !folders.contains_key(id)) {
-            let folder = match self.object(&format!("folder:{id}")).await {
+        let mut next = object.parent.clone();
+        while let Some(parent) = next.filter(|parent| !folders.contains_key(&parent.id)) {
+            let folder = match self.object(&format!("{}:{}", parent.object_type, parent.id)).await {
                 Ok(Some(folder)) => folder,
                 Ok(None) | Err(Error::Denied(_)) => break,
                 Err(error) => return Err(error),
             };
-            next = folder.parent.as_ref().map(|parent| parent.id);
-            folders.insert(id, folder);
+            next = folders.entry(parent.id).or_insert(folder).parent.clone();
         }
         Ok(())
     }

@@ -42,6 +42,10 @@ pub(crate) struct Meaning {
     pub(crate) roles: BTreeSet<String>,
 }
 
+fn is_container(known: &ObjectTypeInfo) -> bool {
+    known.container || known.name.is_folder()
+}
+
 impl<'a> Catalog<'a> {
     pub(crate) async fn read(api: &Api, mapping: &'a Mapping) -> Result<Self, Error> {
         let page: Permissions = api.get("/permissions", &[("limit", "1".to_owned())]).await?;
@@ -83,19 +87,25 @@ impl<'a> Catalog<'a> {
         Ok(())
     }
 
-    /// Returns the folder type, or all others.
-    pub(crate) fn types(&self, is_folder: bool) -> impl Iterator<Item = &ObjectTypeInfo> {
-        self.types.iter().filter(move |known| (known.name == ObjectType::folder()) == is_folder)
+    /// Whether objects of a type hold other objects.
+    pub(crate) fn is_container_type(&self, name: &str) -> bool {
+        self.types(true).any(|known| known.name.as_str() == name)
+    }
+
+    /// Returns the container types with `folder`, or all other types.
+    pub(crate) fn types(&self, containers: bool) -> impl Iterator<Item = &ObjectTypeInfo> {
+        self.types.iter().filter(move |known| is_container(known) == containers)
     }
 
     fn reached_types(&self, usage: Usage<'_>) -> Vec<&ObjectTypeInfo> {
-        if *usage.object_type != ObjectType::folder() {
+        if !self.is_container_type(usage.object_type.as_str()) {
             return self.types(false).filter(|known| known.name == *usage.object_type).collect();
         }
-        let is_reached = |is_folder: &bool| {
-            usage.reach.reaches(usize::from(!is_folder), *is_folder) || usage.reach.reaches(1, *is_folder)
+        let is_reached = |known: &&ObjectTypeInfo| {
+            (known.name == *usage.object_type && usage.reach.reaches(0, true))
+                || usage.reach.reaches(1, is_container(known))
         };
-        [true, false].into_iter().filter(is_reached).flat_map(|is_folder| self.types(is_folder)).collect()
+        self.types.iter().filter(is_reached).collect()
     }
 
     /// Returns the permissions that mean something on at least one of the types.
@@ -103,8 +113,10 @@ impl<'a> Catalog<'a> {
         &'s self,
         types: &'s [&ObjectTypeInfo],
     ) -> impl Iterator<Item = &'s Permission> {
-        let is_wanted =
-            |name: &ObjectType| name.as_str() == ANY_TYPE || types.iter().any(|known| known.name == *name);
+        let is_wanted = |name: &ObjectType| {
+            name.as_str() == ANY_TYPE
+                || types.iter().any(|known| known.name == *name || (known.container && name.is_folder()))
+        };
         self.permissions
             .iter()
             .filter(move |known| !types.is_empty() && known.object_types.iter().any(is_wanted))
@@ -171,7 +183,7 @@ impl<'a> Catalog<'a> {
                 named => {
                     own = self.meaning(included_in(named, usage.dialect), usage)?;
                     for known in &types {
-                        for item in self.mapping.items(known.name.as_str(), named) {
+                        for item in self.mapping.items(known, named) {
                             self.add_item(&mut own, item, &[known], usage.effect)?;
                         }
                     }
@@ -186,9 +198,9 @@ impl<'a> Catalog<'a> {
     fn literal(&self, key: &str, object_type: &ObjectType) -> Result<Keys, String> {
         let known = self.permissions.iter().find(|known| known.key.as_str() == key);
         let known = known.ok_or_else(|| format!("the catalog has no permission `{key}`"))?;
-        // A folder takes the keys of everything that it can hold.
+        // A container takes the keys of everything that it can hold.
         let fits = |name: &ObjectType| {
-            name == object_type || name.as_str() == ANY_TYPE || *object_type == ObjectType::folder()
+            name == object_type || name.as_str() == ANY_TYPE || self.is_container_type(object_type.as_str())
         };
         if !known.object_types.iter().any(fits) {
             return Err(format!("`{key}` does not apply to the type `{object_type}`"));

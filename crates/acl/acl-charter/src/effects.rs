@@ -112,8 +112,7 @@ pub(crate) async fn add_to(
         found => found?,
     };
     let is_blind = |object: &&ObjectRow| !object.permissions.iter().any(|key| key == READ_DECISIONS);
-    let may_hide =
-        changed.iter().any(|object| object.object_type.is_folder()) && !api.sees_everything().await?;
+    let may_hide = changed.iter().any(|object| object.is_container()) && !api.sees_everything().await?;
     let causes = [
         (!found.is_complete)
             .then(|| "is cut in the member `access` of the JSON: read `summary` there".to_owned()),

@@ -97,7 +97,7 @@ impl Entry {
             affects: to_charter(&AFFECTS, &permission.affects),
             child_types: to_charter(&CHILD_TYPES, &permission.child_types),
         };
-        if *object_type != ObjectType::folder() {
+        if !catalog.is_container_type(object_type.as_str()) {
             if !reach.reaches(0, false) {
                 return Err(invalid(format!(
                     "`{}` needs a folder, and this is a {object_type}",

@@ -5,7 +5,7 @@ use crate::{
     entry::Entry,
 };
 use charter_api_types::ObjectRow;
-use charter_events::{Effect, ObjectId, ObjectType, PermissionKey};
+use charter_events::{Effect, ObjectId, PermissionKey};
 use std::collections::BTreeMap;
 
 /// An entry with its object. `None` is the platform.
@@ -44,7 +44,7 @@ pub(crate) fn on(
     above: &[Option<ObjectId>],
     entries: &[Placed],
 ) -> Inherited {
-    let is_folder = object.object_type == ObjectType::folder();
+    let is_folder = object.is_container();
     let own_type =
         catalog.types(is_folder).filter(|known| known.name == object.object_type).collect::<Vec<_>>();
     let below = catalog.types(false).filter(|_| is_folder).collect();

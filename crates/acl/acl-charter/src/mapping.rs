@@ -1,6 +1,8 @@
 //! The mapping file: what each right stands for on each type of object.
 
 use charter_acl::Right;
+use charter_api_types::ObjectTypeInfo;
+use charter_events::names::FOLDER;
 use charter_input::with_invisible_character;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -82,10 +84,12 @@ impl Mapping {
         Self { file: String::new(), own: BTreeMap::new(), default: self.default.clone() }
     }
 
-    /// Returns what a right adds to the rights that it includes.
-    pub(crate) fn items(&self, object_type: &str, right: &Right) -> &[String] {
+    /// Returns what a right adds to the rights that it includes. The entry `folder` also serves container types.
+    pub(crate) fn items(&self, object_type: &ObjectTypeInfo, right: &Right) -> &[String] {
+        let names =
+            [Some(object_type.name.as_str()), object_type.container.then_some(FOLDER), Some(ANY_TYPE)];
         let entries = [&self.own, &self.default].into_iter();
-        let mut entries = entries.flat_map(|types| [types.get(object_type), types.get(ANY_TYPE)]).flatten();
+        let mut entries = entries.flat_map(|types| names.map(|name| types.get(name?))).flatten();
         entries.find_map(|rights| rights.get(right)).unwrap_or_default()
     }
 

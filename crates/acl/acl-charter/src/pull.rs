@@ -7,7 +7,6 @@ use crate::{
 };
 use charter_acl::{Declaration, Dialect, Error};
 use charter_api_types::ObjectRow;
-use charter_events::ObjectType;
 use std::collections::VecDeque;
 
 /// Returns a declaration for each object that has lasting grants.
@@ -25,7 +24,7 @@ pub(crate) async fn tree(api: &Api, catalog: &Catalog<'_>, path: &str) -> Result
                 "`{path}` holds more than {ROWS_MAX} objects: pull its folders"
             )));
         }
-        if object.object_type == ObjectType::folder() {
+        if object.is_container() {
             queue.extend(
                 api.all::<ObjectRow>("/objects", &[("parent", reference_of(&object))], ROWS_MAX).await?,
             );

@@ -156,8 +156,9 @@ impl Target for CharterTarget {
     }
 
     async fn pull(&mut self, path: &str) -> Result<Pulled, Error> {
-        let may_hide = path.starts_with("folder:") && !self.api.sees_everything().await?;
         let catalog = Catalog::read(&self.api, &self.mapping).await?;
+        let is_container = path.split_once(':').is_some_and(|(name, _)| catalog.is_container_type(name));
+        let may_hide = is_container && !self.api.sees_everything().await?;
         Ok(Pulled {
             declarations: pull::tree(&self.api, &catalog, path).await?,
             warnings: Vec::from_iter(may_hide.then(|| "objects that you can't see are left out".to_owned())),

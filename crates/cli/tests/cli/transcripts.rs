@@ -187,6 +187,11 @@ fn messages_leave_nothing_out() {
 }
 
 #[test]
+fn containers_work_wherever_folders_do() {
+    in_company("containers.md");
+}
+
+#[test]
 fn help_desk_keeps_nothing_of_an_account() {
     in_company("help_desk.md");
 }

@@ -40,6 +40,9 @@ pub(crate) struct Check {
     pub(super) permission: PermissionKey,
     /// Object as `type:id`, such as server:s1 [default: platform-wide]
     pub(super) object: Option<String>,
+    /// The container that holds the object, such as project:7. It counts only if the object is not registered
+    #[arg(long, value_name = "CONTAINER", requires = "object")]
+    pub(super) parent: Option<String>,
     #[command(flatten)]
     pub(super) as_of: AsOfArgs,
 }
@@ -122,7 +125,8 @@ impl Check {
         let client = app.client()?;
         let object = resolve_optional(&client, self.object).await?;
         let request = CheckRequest { user: user_unless_me(&self.user), permission: self.permission, object };
-        client.post_query(path, &self.as_of.query(), &request).await
+        let parent = resolve_optional(&client, self.parent).await?;
+        client.post_query(path, &self.as_of.query(), &request.with_parent(parent)).await
     }
 }
 
@@ -145,6 +149,9 @@ pub(crate) async fn check(app: &App, args: Check) -> Outcome {
     let answer = args.send(app, "/check").await?;
     let decision: Decision = answer.parse()?;
     app.out.value(&answer.body, || yes_or_no(app, &decision))?;
+    if decision.unregistered && app.out.format() == Format::Table {
+        app.out.note("The object is not registered, so it inherits from the stated parent.");
+    }
     note_platform_wide(app, is_platform_wide);
     Ok(exit_code(&decision))
 }
@@ -186,6 +193,7 @@ pub(super) async fn explain(app: &App, args: Check) -> Outcome {
             app.out.rows(&GRANT, overruled)?;
         }
         let asking_may_help = !decision.allowed
+            && !decision.unregistered
             && !matches!(decision.reason_code, DecisionReason::Ceiling | DecisionReason::InactiveSubject)
             && explanation.token_allows != Some(false);
         if let Some(text) = how_to_ask.filter(|_| asking_may_help) {

@@ -34,6 +34,9 @@ pub(crate) struct Args {
     /// Select only what lies below this folder, such as folder:eu
     #[arg(long, value_name = "FOLDER")]
     within: Option<String>,
+    /// Accept `container_parents` in output for programs. Without this, a filter that needs them is refused
+    #[arg(long)]
+    containers: bool,
     #[command(flatten)]
     as_of: AsOfArgs,
 }
@@ -47,7 +50,17 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         object_type: args.object_type,
         within: resolve_optional(&client, folder).await?,
     };
-    let answer = client.post_query("/filter", &args.as_of.query(), &request).await?;
+    let query = args.as_of.query();
+    let answer = match client.post_query("/filter", &query, &request).await {
+        Err(failure) if failure.code.as_deref() == Some("containers_not_understood") => {
+            // Refuse for a script that may read only `parents`, because it would silently miss rows.
+            if !args.containers && app.out.format() != Format::Table {
+                return Err(failure.hint("add `--containers`"));
+            }
+            client.post_query("/filter", &query, &request.with_containers()).await?
+        }
+        answer => answer?,
+    };
     refuse_if_not_applicable(&answer.body)?;
     let filter: FilterResponse = answer.parse()?;
     if !filter.complete {
@@ -71,6 +84,11 @@ fn rows_of(filter: &FilterResponse) -> Vec<Value> {
         .filter(|(_, is_set)| *is_set)
         .map(|(part, _)| json!({"part": part, "id": "*"}))
         .collect();
+    for (container_type, ids) in &filter.container_parents {
+        rows.extend(
+            ids.iter().map(|id| json!({"part": "container_parents", "id": format!("{container_type}:{id}")})),
+        );
+    }
     for (part, ids) in [("parents", &filter.parents), ("allow", &filter.allow), ("deny", &filter.deny)] {
         rows.extend(ids.iter().map(|id| json!({"part": part, "id": id})));
     }

@@ -29,6 +29,9 @@ pub(crate) struct Args {
     permission: Option<PermissionKey>,
     /// Object as `type:id`, such as server:s1 [default: platform-wide]
     object: Option<String>,
+    /// The container that holds the object, such as project:7. It counts only if the object is not registered
+    #[arg(long, value_name = "CONTAINER", requires = "object")]
+    parent: Option<String>,
     /// Explain what a gateway does with this request: a method, and a path or URL
     #[arg(long, value_name = "REQUEST", conflicts_with_all = ["permission", "object"])]
     request: Option<String>,
@@ -61,7 +64,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let user = args.user.unwrap_or_else(|| "me".to_owned());
     let as_of = args.as_of;
     if let Some(permission) = args.permission {
-        return explain(app, Check { user, permission, object: args.object, as_of }).await;
+        return explain(app, Check { user, permission, object: args.object, parent: args.parent, as_of })
+            .await;
     }
     let query = [("request", args.request.unwrap_or_default())];
     let client = app.client()?;
@@ -76,7 +80,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         if let Some(object) = &route.object {
             require_external_id(&client, object).await?;
         }
-        return explain(app, Check { user, permission, object: route.object, as_of }).await;
+        return explain(app, Check { user, permission, object: route.object, parent: None, as_of }).await;
     }
     let (is_allowed, cause) = match (route.refusal, route.allow.as_deref()) {
         (Some(refusal), _) => (false, refusal),

@@ -208,7 +208,11 @@ async fn read_pages(
 
 fn place_of(row: &Value) -> Option<String> {
     let deleted = || Some(format!("{} (deleted)", row.get("object_id")?.as_str()?));
-    row.get("scope").map(scope_name).or_else(deleted)
+    let place = row.get("scope").map(scope_name).or_else(deleted)?;
+    Some(match row.get("unregistered_object").and_then(Value::as_str) {
+        Some(object) => format!("{object} in {place}"),
+        None => place,
+    })
 }
 
 fn in_words(row: &Value) -> Cow<'_, Value> {

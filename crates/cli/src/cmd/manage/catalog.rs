@@ -4,26 +4,32 @@
 use super::catalog_types::{Language, Names, parse_go_package};
 use crate::{
     app::App,
-    client::{Client, route},
+    client::{ApiResponse, Client, route},
     cmd::shared::{args::ConfirmArgs, documents::read_document, values::counted},
     example::example,
-    exit::{Exit, Failure, Outcome},
+    exit::{Exit, Failure, Outcome, ResultExt},
 };
-use charter_api_types::{CatalogApplied, CatalogDocument, Permissions};
+use charter_api_types::{
+    CatalogApplied, CatalogChange, CatalogChangeKind, CatalogDocument, CatalogFile, CatalogPart, Permissions,
+};
 use charter_events::{Namespace, PermissionKey};
 use charter_input::with_invisible_character;
-use serde_json::Value;
 use std::path::{Path, PathBuf};
-
-/// The most permissions of a namespace that are compared with a new document.
-const PERMISSIONS_MAX: usize = 10_000;
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
-    /// Register all permissions and object types of a namespace. Permissions missing in the file become deprecated
+    /// Register the permissions, object types and roles in a file. Permissions missing in the file become deprecated
     Apply {
         /// YAML or JSON file with the `namespace`; `-` reads stdin
         file: PathBuf,
+        /// Only list what would change. Unlike `--preview`, this works with the application's own token
+        #[arg(long)]
+        dry_run: bool,
+    },
+    /// Print the catalog file of a namespace, with an application's roles and revision
+    Export {
+        /// The namespace
+        namespace: Namespace,
     },
     /// Print the permissions and object types of a namespace as source code, so that a mistyped key fails a type check
     #[command(after_help = example(&[
@@ -57,7 +63,8 @@ pub(crate) struct TypesArgs {
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     match verb {
-        Verb::Apply { file } => apply_file(app, &file).await,
+        Verb::Apply { file, dry_run } => apply_file(app, &file, dry_run).await,
+        Verb::Export { namespace } => export(app, &namespace).await,
         Verb::Types(args) => print_types(app, args).await,
         Verb::Rm { namespace, confirm } => {
             app.confirm(confirm.yes, "remove the namespace from the catalog, roles and grants", &namespace)?;
@@ -104,28 +111,79 @@ async fn names_at_server(client: &Client, namespace: &Namespace) -> Outcome<Name
     Ok(Names::new(&keys, &own_types.map(|it| it.name).collect::<Vec<_>>()))
 }
 
-async fn apply_file(app: &App, file: &Path) -> Outcome {
+async fn apply_file(app: &App, file: &Path, is_dry_run: bool) -> Outcome {
     let document = parse(file, &read_document(file)?)?;
     let client = app.client()?;
-    let dropped = dropped_permissions(&client, &document).await;
-    let (applied, body) = apply(&client, &document).await?;
-    app.out.value(&body, || {
-        let permissions = counted(document.permissions.len(), "permission");
-        let types = counted(document.object_types.len(), "object type");
-        let text = format!("Registered {}: {permissions}, {types}.", applied.namespace);
-        if dropped.is_empty() { text } else { format!("{text} Deprecated: {}.", dropped.join(", ")) }
+    let sent = CatalogFile { file: serde_json::to_string(&document).context("encode the catalog")? };
+    let answer = if is_dry_run {
+        client.post_query("/catalog", &[("dry_run", "true".to_owned())], &sent).await?
+    } else {
+        match client.post("/catalog", &sent).await {
+            // Earlier servers have only the route with the namespace.
+            Err(failure) if matches!(failure.status, Some(404 | 405)) => apply(&client, &document).await?,
+            answer => answer?,
+        }
+    };
+    let applied: CatalogApplied = answer.parse()?;
+    for warning in &applied.warnings {
+        app.out.warn(warning);
+    }
+    app.out.value(&answer.body, || {
+        if is_dry_run { planned(&applied) } else { registered(&document, &applied) }
     })?;
     Ok(Exit::Done)
 }
 
-/// Returns the registered permissions that the document no longer has. Without the right to list them, there are none.
-async fn dropped_permissions(client: &Client, document: &CatalogDocument) -> Vec<String> {
-    let namespace = document.namespace.as_ref().map(ToString::to_string).unwrap_or_default();
-    let listed = client.list("/permissions", &[("namespace", namespace)], PERMISSIONS_MAX).await;
-    let active = listed.map(|found| found.rows).unwrap_or_default().into_iter();
-    let active = active.filter(|row| row.get("deprecated") != Some(&Value::Bool(true)));
-    let keys = active.filter_map(|row| row.get("key").and_then(Value::as_str).map(str::to_owned));
-    keys.filter(|key| !document.permissions.iter().any(|kept| kept.key.as_str() == key)).collect()
+fn registered(document: &CatalogDocument, applied: &CatalogApplied) -> String {
+    if applied.outdated {
+        return "Nothing was changed.".to_owned();
+    }
+    let mut parts = vec![
+        counted(document.permissions.len(), "permission"),
+        counted(document.object_types.len(), "object type"),
+    ];
+    if !document.roles.is_empty() {
+        parts.push(counted(document.roles.len(), "role"));
+    }
+    parts.extend(document.revision.map(|revision| format!("revision {revision}")));
+    let text = format!("Registered {}: {}.", applied.namespace, parts.join(", "));
+    let deprecated = applied.changes.iter().filter(|it| it.change == CatalogChangeKind::Deprecated);
+    let keys: Vec<&str> = deprecated.map(|it| it.name.as_str()).collect();
+    if keys.is_empty() { text } else { format!("{text} Deprecated: {}.", keys.join(", ")) }
+}
+
+fn planned(applied: &CatalogApplied) -> String {
+    if applied.changes.is_empty() {
+        return "Nothing would change.".to_owned();
+    }
+    applied.changes.iter().map(planned_change).collect::<Vec<_>>().join("\n")
+}
+
+fn planned_change(change: &CatalogChange) -> String {
+    let verb = match change.change {
+        CatalogChangeKind::Created => "create",
+        CatalogChangeKind::Deprecated => "deprecate",
+        _ => "change",
+    };
+    let part = match change.kind {
+        CatalogPart::ObjectType => "object type",
+        CatalogPart::Permission => "permission",
+        CatalogPart::Role => "role",
+        CatalogPart::Revision => "revision to",
+        _ => "part",
+    };
+    let mut words = vec![format!("Would {verb} the {part} {}", change.name)];
+    words.extend(change.added.iter().map(|key| format!("+{key}")));
+    words.extend(change.removed.iter().map(|key| format!("-{key}")));
+    words.join(" ")
+}
+
+async fn export(app: &App, namespace: &Namespace) -> Outcome {
+    let answer = app.client()?.get(&route(&["catalog", namespace.as_str()])?, &[]).await?;
+    let text =
+        serde_norway::to_string(&answer.parse::<CatalogDocument>()?).context("write the catalog as YAML")?;
+    app.out.value(&answer.body, || text)?;
+    Ok(Exit::Done)
 }
 
 /// Parses a document in YAML or JSON.
@@ -151,8 +209,7 @@ pub(crate) fn parse(file: &Path, text: &str) -> Outcome<CatalogDocument> {
 }
 
 /// Registers the catalog at the server.
-pub(crate) async fn apply(client: &Client, document: &CatalogDocument) -> Outcome<(CatalogApplied, Value)> {
+pub(crate) async fn apply(client: &Client, document: &CatalogDocument) -> Outcome<ApiResponse> {
     let namespace = document.namespace.as_ref().map_or("", |n| n.as_str());
-    let answer = client.put(&route(&["catalog", namespace])?, document).await?;
-    Ok((answer.parse()?, answer.body))
+    client.put(&route(&["catalog", namespace])?, document).await
 }

@@ -3,7 +3,10 @@
 use super::object;
 use crate::{
     app::App,
-    cmd::shared::args::{AsOfArgs, ConfirmArgs, LimitArgs},
+    cmd::shared::{
+        args::{AsOfArgs, ConfirmArgs, LimitArgs},
+        object_names::{container_ref, folder_ref},
+    },
     example::example,
     exit::{Exit, Outcome},
 };
@@ -59,7 +62,7 @@ pub(crate) enum Verb {
     /// Let a folder have groups and roles of its own. This can't be undone
     #[command(after_help = example(&["charter object folder make-home eu"]))]
     MakeHome {
-        /// External id or id of the folder
+        /// External id or id of the folder, or a container such as project:7
         folder: String,
     },
     /// Delete an empty folder and its grants
@@ -78,23 +81,19 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             Ok(Exit::Done)
         }
         Verb::Show { folder } => {
-            object::run(app, object::Verb::Show { object: object::folder_ref(&folder), as_of: AsOfArgs::NOW })
-                .await
+            object::run(app, object::Verb::Show { object: folder_ref(&folder), as_of: AsOfArgs::NOW }).await
         }
         Verb::Create { folder, name, parent } => {
-            object::create(app, &app.client()?, &object::folder_ref(&folder), name, parent).await?;
+            object::create(app, &app.client()?, &folder_ref(&folder), name, parent).await?;
             Ok(Exit::Done)
         }
         Verb::Mv { folder, into, parent, top } => {
-            object::run(
-                app,
-                object::Verb::Mv { object: object::folder_ref(&folder), folder: into, parent, top },
-            )
-            .await
+            object::run(app, object::Verb::Mv { object: folder_ref(&folder), folder: into, parent, top })
+                .await
         }
         Verb::MakeHome { folder } => make_home(app, &folder).await,
         Verb::Rm { folder, confirm } => {
-            object::run(app, object::Verb::Rm { object: object::folder_ref(&folder), confirm }).await
+            object::run(app, object::Verb::Rm { object: folder_ref(&folder), confirm }).await
         }
     }
 }
@@ -102,11 +101,12 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
 async fn make_home(app: &App, folder: &str) -> Outcome {
     let client = app.client()?;
     // The item alone would create a folder whose name is mistyped.
-    let at = object::object_route(&client, &object::folder_ref(folder), &[]).await?;
+    let at = object::object_route(&client, &container_ref(&client, folder).await?, &[]).await?;
     let found: ObjectRow = client.get(&at, &[]).await?.parse()?;
     let item = json!({"object": {"type": found.object_type, "external_id": found.id, "home": true}});
     client.post("/changes", &json!({"changes": [item]})).await?;
-    let example = format!("charter group create {}/SLUG", found.external_id);
+    let prefix = if found.container { format!("{}:", found.object_type) } else { String::new() };
+    let example = format!("charter group create {prefix}{}/SLUG", found.external_id);
     app.out.note(&format!("{} is a home. Give it a group with `{example}`.", found.name));
     Ok(Exit::Done)
 }

@@ -101,7 +101,14 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     match verb {
         Verb::Ls { sharing, home, search, limit } => {
             sharing
-                .list(app, &client, "/groups", &[search.query(), home.query()].concat(), limit, &GROUP)
+                .list(
+                    app,
+                    &client,
+                    "/groups",
+                    &[search.query(), home.query(&client).await?].concat(),
+                    limit,
+                    &GROUP,
+                )
                 .await?;
         }
         Verb::Show { group, as_of } => {

@@ -1,6 +1,6 @@
 //! What `charter group` and `charter role` share for the groups and roles that belong to a folder.
 
-use super::object::folder_ref;
+use crate::{client::Client, cmd::shared::object_names::optional_container_ref, exit::Outcome};
 
 /// Of which home.
 #[derive(Debug, clap::Args)]
@@ -11,7 +11,8 @@ pub(crate) struct HomeArgs {
 }
 
 impl HomeArgs {
-    pub(super) fn query(&self) -> Vec<(&'static str, String)> {
-        self.home.iter().map(|folder| ("home", folder_ref(folder))).collect()
+    pub(super) async fn query(&self, client: &Client) -> Outcome<Vec<(&'static str, String)>> {
+        let home = optional_container_ref(client, self.home.as_deref()).await?;
+        Ok(home.into_iter().map(|home| ("home", home)).collect())
     }
 }

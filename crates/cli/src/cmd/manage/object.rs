@@ -8,7 +8,7 @@ use crate::{
         eligible_access,
         lists::list,
         names::user_name,
-        object_names::{named_in, resolve, resolve_optional},
+        object_names::{named_in, optional_container_ref, resolve, resolve_optional},
         table_layouts::{GRANT, OBJECT},
         values::{counted, is_true},
     },
@@ -37,7 +37,7 @@ pub(crate) enum Verb {
         /// Only objects of this type
         #[arg(long = "type", value_name = "TYPE")]
         object_type: Option<String>,
-        /// Only objects directly in this folder
+        /// Only objects directly in this folder or other container
         #[arg(long = "in", value_name = "FOLDER")]
         parent: Option<String>,
         #[command(flatten)]
@@ -68,7 +68,7 @@ pub(crate) enum Verb {
         /// Display name [default: the external id]
         #[arg(long)]
         name: Option<DisplayName>,
-        /// Folder to create it in [default: the top]
+        /// Folder to create it in, or a container such as project:7 [default: the top]
         #[arg(long = "in", value_name = "FOLDER")]
         parent: Option<String>,
     },
@@ -88,7 +88,7 @@ pub(crate) enum Verb {
     Mv {
         /// Object as `type:id`, such as server:s1
         object: String,
-        /// Folder to move it into
+        /// Folder or other container to move it into
         #[arg(required_unless_present_any = ["top", "parent"], conflicts_with = "top", value_name = "FOLDER|--top")]
         folder: Option<String>,
         /// The same as the folder without `--in`
@@ -147,7 +147,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Create { object, name, parent } => create(app, &client, &object, name, parent).await?,
         Verb::Edit { object, name, external_id } => edit(app, &client, &object, name, external_id).await?,
         Verb::Mv { object, folder, parent, top: _ } => {
-            let parent = folder.or(parent).map(|folder| folder_ref(&folder));
+            let parent = optional_container_ref(&client, folder.or(parent).as_deref()).await?;
             let target = parent.clone().unwrap_or_else(|| "the top".to_owned());
             let parent = resolve_optional(&client, parent).await?;
             let done = format!("Moved {object} to {target}.");
@@ -190,7 +190,8 @@ pub(super) async fn ls(
         query.push(("owner", user_name(client, &owner).await?));
     }
     query.extend(object_type.map(|t| ("type", t)));
-    query.extend(resolve_optional(client, parent.map(|p| folder_ref(&p))).await?.map(|p| ("parent", p)));
+    let parent = optional_container_ref(client, parent.as_deref()).await?;
+    query.extend(resolve_optional(client, parent).await?.map(|p| ("parent", p)));
     list(app, client, "/objects", &query, limit, &OBJECT).await
 }
 
@@ -218,7 +219,7 @@ pub(super) async fn create(
         object_type: valid::<ObjectType>(object_type)?,
         name: Some(name.clone()),
         external_id: external_id.map(valid::<ExternalId>).transpose()?,
-        parent: resolve_optional(client, parent.as_deref().map(folder_ref)).await?,
+        parent: resolve_optional(client, optional_container_ref(client, parent.as_deref()).await?).await?,
     };
     match (client.post("/objects", &body).await, parent) {
         (Err(failure), Some(folder))
@@ -327,11 +328,6 @@ pub(super) async fn object_route(client: &Client, object: &str, more: &[&str]) -
     let mut segments = vec!["objects", object_type, id];
     segments.extend(more);
     route(&segments)
-}
-
-/// Returns a folder as the API names it. The prefix `folder:` may be left out.
-pub(super) fn folder_ref(text: &str) -> String {
-    if text.starts_with("folder:") { text.to_owned() } else { format!("folder:{text}") }
 }
 
 fn valid<T>(text: &str) -> Outcome<T>

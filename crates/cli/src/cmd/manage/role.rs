@@ -111,7 +111,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
         Verb::Ls { sharing, home, scope, search, limit, as_of } => {
-            let mut query = [search.query(), home.query(), as_of.query()].concat();
+            let mut query = [search.query(), home.query(&client).await?, as_of.query()].concat();
             query.extend(scope.map(|scope| ("scope", scope)));
             sharing.list(app, &client, "/roles", &query, limit, &ROLE).await?;
         }

@@ -13,7 +13,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     output::Format as Output,
 };
-use charter_api_types::CatalogPermission;
+use charter_api_types::CatalogDocument;
 use charter_scenarios::{
     FILE_BYTES_MAX, Format, Outcome as ScenarioOutcome, Report, parse, run as run_scenario,
 };
@@ -43,11 +43,11 @@ struct Count {
 
 pub(crate) fn run(app: &App, args: Args) -> Outcome {
     let is_table = app.out.format() == Output::Table;
-    let permissions = catalog_permissions(&args.catalog)?;
+    let catalogs = read_catalogs(&args.catalog)?;
     let mut count = Count::default();
     let mut rows = Vec::new();
     for file in &args.files {
-        match read(file, &permissions) {
+        match read(file, &catalogs) {
             Ok(scenarios) => {
                 let bar = app.out.progress(&file.display().to_string(), Some(scenarios.len() as u64));
                 for (at, scenario) in scenarios.iter().enumerate() {
@@ -98,22 +98,21 @@ fn require_expectations(report: Report, number: usize) -> Report {
     Report { outcome: ScenarioOutcome::Invalid(refused), ..report }
 }
 
-fn catalog_permissions(files: &[PathBuf]) -> Outcome<Vec<CatalogPermission>> {
-    let mut permissions = Vec::new();
-    for file in files {
-        permissions.extend(catalog::parse(file, &read_document(file)?)?.permissions);
-    }
-    Ok(permissions)
+fn read_catalogs(files: &[PathBuf]) -> Outcome<Vec<CatalogDocument>> {
+    files.iter().map(|file| catalog::parse(file, &read_document(file)?)).collect()
 }
 
-fn read(file: &Path, permissions: &[CatalogPermission]) -> Result<Vec<charter_scenarios::Scenario>, String> {
+fn read(file: &Path, catalogs: &[CatalogDocument]) -> Result<Vec<charter_scenarios::Scenario>, String> {
     let name = file.display().to_string();
     let format = Format::of_name(&name)
         .ok_or_else(|| format!("{name}: the name must end in .yaml, .yml, .json or .jsonl"))?;
     let text = read_text(file, FILE_BYTES_MAX as u64).map_err(|failure: Failure| failure.message)?;
     let mut scenarios = parse(&name, text.as_bytes(), format).map_err(|refused| refused.to_string())?;
     for scenario in &mut scenarios {
-        for permission in permissions {
+        for container in catalogs.iter().flat_map(|catalog| &catalog.object_types).filter(|it| it.container) {
+            scenario.add_container_type(container.name.clone());
+        }
+        for permission in catalogs.iter().flat_map(|catalog| &catalog.permissions) {
             scenario.add_permission(permission.key.clone(), &permission.object_types);
         }
     }

@@ -171,7 +171,7 @@ fn scope(scope: &ScopeRef) -> String {
 fn place(place: &SummaryPlace, extent: SummaryExtent) -> String {
     let name = scope(&place.scope);
     let is_folder = match &place.scope {
-        ScopeRef::Object { object } => object.object_type.is_folder(),
+        ScopeRef::Object { object } => object.is_container(),
         ScopeRef::Hidden => true,
         ScopeRef::Global => false,
     };

@@ -38,7 +38,7 @@ pub(super) fn api_activity(decision: &RecordedDecision, log_id: LogId) -> Value 
         "status_code": decision.reason_code,
         "actor": {"user": {"uid": decision.user.id}},
         "api": {"operation": operation, "service": {"name": "Charter", "uid": log_id}},
-        "resources": decision.object_id.map(|object| json!([{"uid": object}])),
+        "resources": decision.object_id.map(|object| json!([resource(decision, object)])),
         "src_endpoint": source,
         "metadata": {
             "version": OCSF_VERSION,
@@ -65,4 +65,12 @@ fn unmapped(decision: &RecordedDecision) -> Value {
         "policy_version": decision.policy_version,
         "policy_hash": decision.policy_hash,
     })
+}
+
+/// An unregistered object has only a name, and the recorded id is that of its parent.
+fn resource(decision: &RecordedDecision, id: charter_events::ObjectId) -> Value {
+    match &decision.unregistered_object {
+        Some(name) => json!({"name": name, "data": {"parent": id}}),
+        None => json!({"uid": id}),
+    }
 }

@@ -9,6 +9,7 @@ use super::{
 use crate::{
     app::App,
     client::Client,
+    cmd::shared::object_names::ContainerTypes,
     exit::{Failure, Outcome},
 };
 use charter_api_types::{ChangeItem, ChangesRequest, ChangesResponse, ItemOutcome, ItemResult, ObjectItem};
@@ -41,8 +42,9 @@ impl LineKind for Objects {
     const COLUMNS: Columns = Columns::OBJECTS;
 
     fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
+        // A name with a colon is completed in `complete_parents`, which knows the server's container types.
         if let Some(Value::String(parent)) = members.get_mut("parent")
-            && !parent.starts_with("folder:")
+            && !parent.contains(':')
         {
             parent.insert_str(0, "folder:");
         }
@@ -80,13 +82,10 @@ struct Import {
 }
 
 /// Imports the lines of a file, all of which are valid.
-pub(super) async fn import(app: &App, args: &Args, lines: Vec<Line<ObjectItem>>) -> Outcome {
-    let mut import = Import {
-        client: app.client()?.with_preview(false),
-        rows: to_rows(lines),
-        dry_run: args.dry_run,
-        update: args.update,
-    };
+pub(super) async fn import(app: &App, args: &Args, mut lines: Vec<Line<ObjectItem>>) -> Outcome {
+    let client = app.client()?.with_preview(false);
+    complete_parents(&client, &mut lines).await?;
+    let mut import = Import { client, rows: to_rows(lines), dry_run: args.dry_run, update: args.update };
     let bar = app.out.progress("importing", Some(import.rows.len() as u64));
     let mut done = 0;
     let mut stopped = None;
@@ -114,6 +113,18 @@ pub(super) async fn import(app: &App, args: &Args, lines: Vec<Line<ObjectItem>>)
         }
         None => Ok(report.exit()),
     }
+}
+
+/// Puts `folder:` before each parent that begins with no container type, such as the folder `docs:acme`.
+async fn complete_parents(client: &Client, lines: &mut [Line<ObjectItem>]) -> Outcome<()> {
+    let objects = lines.iter_mut().filter_map(|line| line.read.as_mut().ok());
+    let parents: Vec<&mut String> = objects.filter_map(|object| object.parent.as_mut()?.as_mut()).collect();
+    let names: Vec<&str> = parents.iter().map(|parent| parent.as_str()).collect();
+    let types = ContainerTypes::for_names(client, &names).await?;
+    for parent in parents {
+        *parent = types.reference(parent);
+    }
+    Ok(())
 }
 
 fn to_rows(lines: Vec<Line<ObjectItem>>) -> Vec<Row> {
