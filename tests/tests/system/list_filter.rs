@@ -90,7 +90,10 @@ impl Application {
         let ListQuestion { user, key, object_type, within } = question;
         let now = self.history.now;
         let query = FilterQuery { user: *user, permission: key, object_type, within: *within };
-        let filter = self.policy.list_filter(&query, FilterReader::Unrestricted, now).unwrap();
+        let found = self.policy.container_filter(&query, None, FilterReader::Unrestricted, now).unwrap();
+        // The manual's table has one column for all parents, and no two objects here have the same id.
+        let mut filter = found.base;
+        filter.parents.extend(found.container_parents.into_values().flatten());
         let filter = filter.map_ids(|object| self.id_of(object));
         let allowed = self.policy.allowed_objects(*user, key, object_type, now, Page::ALL).objects;
         let lies_within =

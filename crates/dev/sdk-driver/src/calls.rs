@@ -4,17 +4,23 @@ use crate::{
     access_requests::{Asking, Granting, describe, request_ids},
     failure::{Failure, access_of},
     feed::Following,
+    questions::{Check, FilterCall, SingleCheck, can_each},
 };
-use charter_client::application::{Access, Charter, Error, Filter, List, Timestamp};
+use charter_client::{
+    application::{Access, Charter, Error, List, Timestamp},
+    types::{CatalogApplied, CatalogChange},
+};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 #[derive(Deserialize)]
 #[serde(tag = "call", rename_all = "snake_case")]
 pub(crate) enum Call {
-    Can { user: String, permission: String, object: String },
-    Require { user: String, permission: String, object: String },
+    Can(SingleCheck),
+    Require(SingleCheck),
     CanEach { user: String, checks: Vec<Check> },
+    ApplyCatalog { file: String, dry_run: Option<bool> },
+    Catalog { namespace: String },
     Filter(FilterCall),
     Feed(Following),
     Create { object: String, parent: String, name: Option<String> },
@@ -45,29 +51,6 @@ pub(crate) enum Call {
 }
 
 #[derive(Deserialize)]
-pub(crate) struct Check {
-    permission: String,
-    object: String,
-}
-
-#[derive(Deserialize)]
-pub(crate) struct FilterCall {
-    user: String,
-    permission: String,
-    #[serde(rename = "type")]
-    object_type: String,
-    within: Option<String>,
-    #[serde(default)]
-    rows: Vec<Row>,
-}
-
-#[derive(Deserialize)]
-struct Row {
-    id: String,
-    folder: Option<String>,
-}
-
-#[derive(Deserialize)]
 pub(crate) struct Sharing {
     object: String,
     subject: String,
@@ -86,20 +69,15 @@ impl Call {
     /// Makes the call. As JSON, `()` is null.
     pub(crate) async fn make(self, client: &Charter) -> Result<Value, Failure> {
         Ok(match self {
-            Self::Can { user, permission, object } => client.can(&user, permission, &object).await?.into(),
-            Self::Require { user, permission, object } => {
-                client.require(&user, permission, &object).await?.into()
+            Self::Can(call) => call.can(client).await?.into(),
+            Self::Require(call) => call.require(client).await?.into(),
+            Self::CanEach { user, checks } => can_each(client, &user, &checks).await?.into(),
+            Self::Filter(call) => call.make(client).await?,
+            Self::ApplyCatalog { file, dry_run: Some(true) } => {
+                outcome_of(&client.dry_run_catalog(&file).await?)
             }
-            Self::CanEach { user, checks } => {
-                let pairs: Vec<_> =
-                    checks.into_iter().map(|check| (check.permission, check.object)).collect();
-                client.can_each(&user, &pairs).await?.into()
-            }
-            Self::Filter(call) => {
-                let filter =
-                    client.filter(&call.user, call.permission, call.object_type, call.within.as_deref());
-                applied_to(&filter.await?, &call.rows)
-            }
+            Self::ApplyCatalog { file, .. } => outcome_of(&client.apply_catalog(&file).await?),
+            Self::Catalog { namespace } => json!(client.catalog(&namespace).await?),
             Self::Feed(call) => call.follow(client).await?,
             Self::Create { object, parent, name } => {
                 client.create(&object, &parent, name.as_deref()).await?.into()
@@ -154,13 +132,12 @@ impl Call {
     }
 }
 
-fn applied_to(filter: &Filter, rows: &[Row]) -> Value {
-    let Filter { all, top, parents, allow, deny, complete, .. } = filter;
-    let selected: Vec<bool> = rows.iter().map(|row| filter.selects(&row.id, row.folder.as_deref())).collect();
-    json!({
-        "all": all, "top": top, "parents": parents, "allow": allow, "deny": deny, "complete": complete,
-        "selected": selected,
-    })
+fn outcome_of(applied: &CatalogApplied) -> Value {
+    let word = |value: Value| value.as_str().unwrap_or_default().to_owned();
+    let describe =
+        |it: &CatalogChange| format!("{} {} {}", word(json!(it.change)), word(json!(it.kind)), it.name);
+    let changes: Vec<String> = applied.changes.iter().map(describe).collect();
+    json!({"revision": applied.revision, "outdated": applied.outdated, "changes": changes})
 }
 
 async fn names_in<Row: DeserializeOwned>(

@@ -5,6 +5,7 @@ mod access_requests;
 mod calls;
 mod failure;
 mod feed;
+mod questions;
 
 use anyhow::Context;
 use calls::Call;

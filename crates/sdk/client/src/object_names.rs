@@ -5,6 +5,7 @@
 
 use crate::{client::Client, error::Error, request::route};
 use charter_api_types::ObjectRow;
+use charter_events::ObjectType;
 use reqwest::StatusCode;
 use serde::de::IgnoredAny;
 
@@ -20,8 +21,15 @@ impl Client {
         if !by_external_id.is_err_and(|error| error.status() == Some(StatusCode::NOT_FOUND)) {
             return Ok(text.to_owned());
         }
-        let folder = Box::pin(self.resolve_object(&format!("folder:{folder}"))).await?;
-        let mut references = self.objects_named(object_type, &folder, name).await?;
+        let parent = Box::pin(self.resolve_object(&format!("folder:{folder}"))).await?;
+        let mut references = self.objects_named(object_type, &parent, name).await?;
+        // The path may also begin with another container, as in `task:project:7/Launch`.
+        if folder
+            .split_once(':')
+            .is_some_and(|(prefix, key)| prefix.parse::<ObjectType>().is_ok() && !key.is_empty())
+        {
+            references.extend(self.objects_named(object_type, folder, name).await?);
+        }
         if references.len() > 1 {
             return Err(Error::AmbiguousName { name: text.to_owned(), references });
         }

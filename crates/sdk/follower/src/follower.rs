@@ -9,10 +9,10 @@ use crate::{
     snapshots,
     status::Status,
 };
-use charter_events::{Offset, PermissionKey, Scope, StoredEvent, Timestamp, UserId};
+use charter_events::{ObjectType, Offset, PermissionKey, Scope, StoredEvent, Timestamp, UserId};
 use charter_policy::{
-    AccessControl, AccessError, AllowedObjects, Caller, Decision, EffectiveEntry, FilterError, FilterQuery,
-    FilterReader, ListFilter, Page, Policy,
+    AccessControl, AccessError, AllowedObjects, Caller, ContainerFilter, Decision, DecisionInParent,
+    EffectiveEntry, FilterError, FilterQuery, FilterReader, ListFilter, ObjectInParent, Page, Policy,
 };
 use charter_store::chain;
 use std::{
@@ -150,6 +150,20 @@ impl Follower {
         self.fresh_policy().map(|policy| policy.check(user, permission, scope, now))
     }
 
+    /// Checks a permission on an object that need not be registered, as [`Policy::check_with_parent`] does.
+    ///
+    /// # Errors
+    /// [`StaleError`]: refuse the request then.
+    pub fn check_with_parent(
+        &self,
+        user: UserId,
+        permission: &PermissionKey,
+        object: &ObjectInParent,
+        now: Timestamp,
+    ) -> Result<DecisionInParent, StaleError> {
+        self.fresh_policy().map(|policy| policy.check_with_parent(user, permission, object, now))
+    }
+
     /// Returns the condition that selects the objects on which a user has a permission, for your own database. It has
     /// external ids, and is of the current version.
     ///
@@ -159,6 +173,22 @@ impl Follower {
         let policy = self.fresh_policy().map_err(|error| FilterError::Unavailable(error.to_string()))?;
         let filter = policy.list_filter(query, FilterReader::Unrestricted, now)?;
         Ok(policy.with_external_ids(filter))
+    }
+
+    /// Like [`Follower::filter`], which fails if the answer depends on an application's own containers.
+    /// [`Policy::container_filter`] explains `parent_types`.
+    ///
+    /// # Errors
+    /// [`FilterError`], also if the policy is too old: show no rows then.
+    pub fn container_filter(
+        &self,
+        query: &FilterQuery<'_>,
+        parent_types: Option<&[ObjectType]>,
+        now: Timestamp,
+    ) -> Result<ContainerFilter<String>, FilterError> {
+        let policy = self.fresh_policy().map_err(|error| FilterError::Unavailable(error.to_string()))?;
+        let filter = policy.container_filter(query, parent_types, FilterReader::Unrestricted, now)?;
+        Ok(filter.map_ids(|id| policy.key_or_id(&Caller::System, id)))
     }
 
     /// Returns the time for evaluations: the system time, but never before the last event, so that a clock that is set

@@ -79,9 +79,10 @@ mod wait_for_version;
 
 // What appears in signatures, so that a check needs no other dependency.
 pub use charter_bus_nats::NatsConfig;
-pub use charter_events::{ObjectId, Offset, PermissionKey, Scope, Timestamp, UserId};
+pub use charter_events::{ExternalId, ObjectId, ObjectType, Offset, PermissionKey, Scope, Timestamp, UserId};
 pub use charter_policy::{
-    AccessControl, AccessError, Caller, Decision, FilterError, FilterQuery, FilterReader, ListFilter, Policy,
+    AccessControl, AccessError, Caller, ContainerFilter, Decision, DecisionInParent, FilterError,
+    FilterQuery, FilterReader, ListFilter, ObjectInParent, Policy,
 };
 pub use config::{FollowerConfig, Token};
 pub use error::{FollowerError, StaleError, StoppedError, VersionWaitError};

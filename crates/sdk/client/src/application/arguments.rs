@@ -9,6 +9,12 @@ pub(super) struct ObjectName<'a> {
 }
 
 impl<'a> ObjectName<'a> {
+    /// Returns the name for a place that takes only containers. There, a folder is written without its type.
+    pub(super) fn as_container(&self) -> String {
+        let Self { object_type, id } = *self;
+        if object_type == "folder" { id.to_owned() } else { format!("{object_type}:{id}") }
+    }
+
     /// An id may contain colons.
     pub(super) fn parse(text: &'a str) -> Result<Self, Error> {
         match text.split_once(':') {

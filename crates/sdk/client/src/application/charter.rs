@@ -62,7 +62,7 @@ impl CharterBuilder {
         }
         let client = client.build()?.with_secret(Some(self.token));
         let transport = Transport::new(client, self.retries, self.allows_stale);
-        Ok(Charter { transport: Arc::new(transport), acts_for: None })
+        Ok(Charter { transport: Arc::new(transport), acts_for: None, customer_type: "folder".into() })
     }
 }
 
@@ -73,6 +73,7 @@ impl CharterBuilder {
 pub struct Charter {
     pub(super) transport: Arc<Transport>,
     pub(super) acts_for: Option<String>,
+    pub(super) customer_type: Arc<str>,
 }
 
 impl Charter {

@@ -24,16 +24,28 @@ pub struct NewCustomer<'a> {
 }
 
 impl Charter {
+    /// Returns a copy whose customers are containers of this type, and not folders. With `organisation`, the key `7`
+    /// means `organisation:7`, whose members are in the group `organisation:7/members`.
+    #[must_use]
+    pub fn with_customer_type(&self, container_type: impl AsRef<str>) -> Self {
+        Self { customer_type: container_type.as_ref().into(), ..self.clone() }
+    }
+
+    fn home_name(&self, key: &str) -> String {
+        ObjectName { object_type: &self.customer_type, id: key }.as_container()
+    }
+
     /// Makes `folder:<key>` a home that only the group `<key>/members` can enter. It is safe to repeat.
     pub async fn create_customer(&self, key: &str, customer: NewCustomer<'_>) -> Result<(), Error> {
         let NewCustomer { parent, administrator, role, name } = customer;
         path(&[key])?;
         ObjectName::parse(parent)?;
-        let scope = format!("folder:{key}");
-        let group = format!("{key}/members");
+        let of_type = &*self.customer_type;
+        let scope = format!("{of_type}:{key}");
+        let group = format!("{}/members", self.home_name(key));
         let name = name.unwrap_or_default();
         let mut changes = vec![
-            json!({"object": {"type": "folder", "external_id": key, "parent": parent, "name": name, "home": true}}),
+            json!({"object": {"type": of_type, "external_id": key, "parent": parent, "name": name, "home": true}}),
             json!({"group": {"slug": group}}),
             json!({"ceiling": {"slug": "only", "scope": scope, "excepts": [group]}}),
         ];
@@ -56,15 +68,16 @@ impl Charter {
     pub async fn remove_member(&self, customer: &str, user: &str, heir: &str) -> Result<(), Error> {
         require_user(user)?;
         require_user(heir)?;
-        let member = json!({"group": format!("{customer}/members"), "user": user});
+        let member = json!({"group": format!("{}/members", self.home_name(customer)), "user": user});
         self.apply_one(json!({"member": member, "remove": true})).await?;
-        let leaver = json!({"home": format!("folder:{customer}"), "user": user, "heir": heir});
+        let leaver =
+            json!({"home": format!("{}:{customer}", self.customer_type), "user": user, "heir": heir});
         Self { acts_for: None, ..self.clone() }.apply_one(json!({"leaver": leaver})).await
     }
 
     /// Counts what [`Self::remove_customer`] would delete. Returns `None` if there is no such customer.
     pub async fn preview_customer_removal(&self, key: &str) -> Result<Option<HomeRemoval>, Error> {
-        let request = Request::new(Method::GET, &path(&["homes", key, "removal"])?);
+        let request = Request::new(Method::GET, &path(&["homes", &self.home_name(key), "removal"])?);
         let fits = |step: &HomeRemoval| !step.changes.is_empty();
         match self.transport.send(request, self.acts_for.as_deref(), fits).await {
             // An earlier release of Charter lacks the route, which must not read as a customer who is gone.

@@ -18,7 +18,7 @@ const OUTAGE_PAUSE: Duration = Duration::from_secs(1);
 pub struct FeedOptions {
     /// The type of the objects.
     pub object_type: Option<String>,
-    /// A folder, such as `folder:acme`.
+    /// A container, such as `folder:acme` or `project:7`.
     pub within: Option<String>,
     /// Whether a feed without a cursor begins with the next change, and not with the present state.
     pub start_now: bool,
@@ -95,10 +95,7 @@ impl Feed {
             query.push(("type", object_type.clone()));
         }
         if let Some(within) = &self.options.within {
-            let ObjectName { object_type: "folder", id } = ObjectName::parse(within)? else {
-                return Err(Error::invalid_argument(format!("`{within}` is no folder: write `folder:id`")));
-            };
-            query.push(("folder", id.to_owned()));
+            query.push(("folder", ObjectName::parse(within)?.as_container()));
         }
         if let Some(cursor) = self.options.cursor.as_ref().filter(|cursor| !cursor.is_empty()) {
             query.push(("cursor", cursor.clone()));
@@ -108,7 +105,7 @@ impl Feed {
     }
 
     fn advance(&mut self, page: AccessFeedPage) -> FeedPage {
-        let AccessFeedPage { reset, changes, cursor, caught_up } = page;
+        let AccessFeedPage { reset, changes, cursor, caught_up, .. } = page;
         self.options.cursor = Some(cursor.clone());
         self.cursor_of_last_page = Some(cursor.clone());
         self.has_caught_up = caught_up;

@@ -23,6 +23,7 @@
 
 mod access_requests;
 mod arguments;
+mod catalog;
 mod changes;
 mod charter;
 mod customers;
@@ -32,6 +33,7 @@ mod grants;
 mod lists;
 mod pages;
 mod questions;
+mod sql;
 mod transport;
 mod users;
 
@@ -44,4 +46,5 @@ pub use error::{Error, ErrorKind};
 pub use feed::{Feed, FeedOptions, FeedPage};
 pub use grants::Grants;
 pub use lists::List;
-pub use questions::Filter;
+pub use questions::{Check, Filter};
+pub use sql::{Column, Condition, Dialect, Table};

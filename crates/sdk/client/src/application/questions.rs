@@ -6,10 +6,10 @@ use super::{
     error::Error,
 };
 use crate::request::Request;
-use charter_events::Timestamp;
+use charter_events::{Timestamp, names::FOLDER};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The most checks of one request.
 const BATCH_CHECKS_MAX: usize = 1_000;
@@ -24,6 +24,12 @@ pub struct Filter {
     pub top: bool,
     /// The folders whose direct children are selected, except those in `deny`.
     pub parents: BTreeSet<String>,
+    /// The same as `parents`, for each other container type. Only [`Charter::filter_by_parents`] gets these.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub container_parents: BTreeMap<String, BTreeSet<String>>,
+    /// The application's own folder, as `parents` would name it.
+    #[serde(default, skip_serializing)]
+    pub application_folder: Option<String>,
     /// The further rows that are selected.
     pub allow: BTreeSet<String>,
     /// The exceptions of `parents` and `top`.
@@ -34,13 +40,54 @@ pub struct Filter {
     pub policy_version: u64,
     /// The next start or end of a grant to the user or their groups. The filter must not be used from then on.
     pub valid_until: Option<Timestamp>,
+    /// The types of parent with which the filter was requested.
+    #[serde(skip)]
+    pub(super) parent_types: Option<Vec<String>>,
 }
 
 impl Filter {
     /// Whether it selects the row with this id, in this folder or in none.
     pub fn selects(&self, id: &str, folder: Option<&str>) -> bool {
         let folder_allows = folder.map_or(self.top, |folder| self.parents.contains(folder));
-        self.all || self.allow.contains(id) || (folder_allows && !self.deny.contains(id))
+        self.selects_if(folder_allows, id)
+    }
+
+    /// Whether it selects the row with this id, whose direct parent is a container such as `project:7`.
+    pub fn selects_in(&self, id: &str, parent: &str) -> bool {
+        let parent_allows = parent.split_once(':').is_some_and(|(parent_type, key)| {
+            self.parents_of_type(parent_type).is_some_and(|ids| ids.contains(key))
+        });
+        self.selects_if(parent_allows, id)
+    }
+
+    pub(super) fn parents_of_type(&self, parent_type: &str) -> Option<&BTreeSet<String>> {
+        if parent_type == FOLDER { Some(&self.parents) } else { self.container_parents.get(parent_type) }
+    }
+
+    fn selects_if(&self, parent_allows: bool, id: &str) -> bool {
+        self.all || self.allow.contains(id) || (parent_allows && !self.deny.contains(id))
+    }
+}
+
+/// One check of [`Charter::check_each`].
+#[derive(Debug, Clone, Copy, Serialize)]
+#[must_use]
+pub struct Check<'a> {
+    permission: &'a str,
+    object: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    parent: Option<&'a str>,
+}
+
+impl<'a> Check<'a> {
+    /// Creates the check of a permission on an object.
+    pub const fn new(permission: &'a str, object: &'a str) -> Self {
+        Self { permission, object, parent: None }
+    }
+
+    /// Names the object's parent, as [`Charter::can_in`] does.
+    pub const fn in_parent(self, parent: &'a str) -> Self {
+        Self { parent: Some(parent), ..self }
     }
 }
 
@@ -61,20 +108,60 @@ impl Charter {
         if self.can(user, permission, object).await? { Ok(()) } else { Err(Error::denied(permission)) }
     }
 
+    /// Like [`Self::can`], for a row that need not be registered. If Charter doesn't know the object, the answer is
+    /// that for an object without grants in the parent, such as `project:7`.
+    ///
+    /// Take both the object and the parent from the stored row. With ids from a URL, a user could name their own
+    /// project for another user's task.
+    pub async fn can_in(
+        &self,
+        user: &str,
+        permission: impl AsRef<str>,
+        object: &str,
+        parent: &str,
+    ) -> Result<bool, Error> {
+        Ok(self.check_each(user, &[Check::new(permission.as_ref(), object).in_parent(parent)]).await?
+            == [true])
+    }
+
+    /// Fails with the kind `Denied` unless the user [can](Self::can_in).
+    pub async fn require_in(
+        &self,
+        user: &str,
+        permission: impl AsRef<str>,
+        object: &str,
+        parent: &str,
+    ) -> Result<(), Error> {
+        let permission = permission.as_ref();
+        if self.can_in(user, permission, object, parent).await? {
+            Ok(())
+        } else {
+            Err(Error::denied(permission))
+        }
+    }
+
     /// Answers each pair of a permission and an object, in their order. Each 1,000 are answered at one version.
     pub async fn can_each(
         &self,
         user: &str,
         checks: &[(impl AsRef<str>, impl AsRef<str>)],
     ) -> Result<Vec<bool>, Error> {
-        require_user(user)?;
         let mut items = Vec::with_capacity(checks.len());
         for (permission, object) in checks {
-            ObjectName::parse(object.as_ref())?;
-            items.push(json!({"permission": permission.as_ref(), "object": object.as_ref()}));
+            items.push(Check::new(permission.as_ref(), object.as_ref()));
         }
-        let mut allowed = Vec::with_capacity(items.len());
-        for batch in items.chunks(BATCH_CHECKS_MAX) {
+        self.check_each(user, &items).await
+    }
+
+    /// Like [`Self::can_each`], for checks that may name a parent.
+    pub async fn check_each(&self, user: &str, checks: &[Check<'_>]) -> Result<Vec<bool>, Error> {
+        require_user(user)?;
+        for check in checks {
+            ObjectName::parse(check.object)?;
+            check.parent.map(ObjectName::parse).transpose()?;
+        }
+        let mut allowed = Vec::with_capacity(checks.len());
+        for batch in checks.chunks(BATCH_CHECKS_MAX) {
             let body = json!({"user": user, "checks": batch, "deny_unknown_objects": true});
             let fits = |answers: &Answers| answers.allowed.len() == batch.len();
             allowed.extend(
@@ -85,7 +172,8 @@ impl Charter {
     }
 
     /// Returns the condition that selects the objects of a type on which a user has a permission. With `within`, such
-    /// as `folder:acme`, it selects only what lies below that folder.
+    /// as `folder:acme`, it selects only what lies below that folder. It fails with `containers_not_understood` if the
+    /// answer depends on the application's own containers.
     pub async fn filter(
         &self,
         user: &str,
@@ -97,6 +185,26 @@ impl Charter {
         within.map(ObjectName::parse).transpose()?;
         let body = json!({"user": user, "permission": permission.as_ref(), "type": object_type.as_ref(), "within": within});
         self.transport.send(question("/filter", &body)?, None, |_| true).await
+    }
+
+    /// Like [`Self::filter`], for a table that has a column for each of these types of parent, or for none. Rows that
+    /// lie in other containers are selected only if they are registered.
+    pub async fn filter_by_parents(
+        &self,
+        user: &str,
+        permission: impl AsRef<str>,
+        object_type: impl AsRef<str>,
+        within: Option<&str>,
+        parent_types: &[&str],
+    ) -> Result<Filter, Error> {
+        require_user(user)?;
+        within.map(ObjectName::parse).transpose()?;
+        let body = json!({
+            "user": user, "permission": permission.as_ref(), "type": object_type.as_ref(), "within": within,
+            "parent_types": parent_types,
+        });
+        let filter: Filter = self.transport.send(question("/filter", &body)?, None, |_| true).await?;
+        Ok(Filter { parent_types: Some(parent_types.iter().map(ToString::to_string).collect()), ..filter })
     }
 }
 

@@ -58,7 +58,7 @@ fn token_is_never_printed_and_a_damaged_one_is_refused() {
     }
 }
 
-async fn create_integration(server: &Server) -> String {
+pub(crate) async fn create_integration(server: &Server) -> String {
     let permission =
         |action: &str, of: &str| json!({"key": format!("docs.doc.{action}"), "object_types": [of]});
     let catalog = json!({

@@ -3,6 +3,7 @@
 
 mod application;
 mod connections;
+mod containers;
 mod other_servers;
 mod requests;
 mod server;

@@ -24,3 +24,10 @@ fn builds_ids_and_keys() {
     is_id([CeilingId::UNKNOWN, CeilingId::new(CeilingId::from_u128(1).as_uuid())]);
     is_text::<PermissionKey>();
 }
+
+fn matches_every_error_of_a_filter(error: &FilterError) -> bool {
+    match error {
+        FilterError::UnknownPermission(_) | FilterError::UnknownObjectType | FilterError::NotAFolder => true,
+        FilterError::TooLarge | FilterError::Unavailable(_) => false,
+    }
+}

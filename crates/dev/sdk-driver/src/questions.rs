@@ -1,0 +1,89 @@
+//! The calls that check and filter.
+
+use charter_client::application::{self, Charter, Error, Filter};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+#[derive(Deserialize)]
+pub(crate) struct Check {
+    permission: String,
+    object: String,
+    parent: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(crate) struct SingleCheck {
+    user: String,
+    #[serde(flatten)]
+    check: Check,
+}
+
+impl SingleCheck {
+    pub(crate) async fn can(&self, client: &Charter) -> Result<bool, Error> {
+        let Check { permission, object, parent } = &self.check;
+        match parent {
+            Some(parent) => client.can_in(&self.user, permission, object, parent).await,
+            None => client.can(&self.user, permission, object).await,
+        }
+    }
+
+    pub(crate) async fn require(&self, client: &Charter) -> Result<(), Error> {
+        let Check { permission, object, parent } = &self.check;
+        match parent {
+            Some(parent) => client.require_in(&self.user, permission, object, parent).await,
+            None => client.require(&self.user, permission, object).await,
+        }
+    }
+}
+
+pub(crate) async fn can_each(client: &Charter, user: &str, checks: &[Check]) -> Result<Vec<bool>, Error> {
+    let mut items = Vec::new();
+    for Check { permission, object, parent } in checks {
+        let item = application::Check::new(permission, object);
+        items.push(parent.as_deref().map_or(item, |parent| item.in_parent(parent)));
+    }
+    client.check_each(user, &items).await
+}
+
+#[derive(Deserialize)]
+pub(crate) struct FilterCall {
+    user: String,
+    permission: String,
+    #[serde(rename = "type")]
+    object_type: String,
+    within: Option<String>,
+    parent_types: Option<Vec<String>>,
+    #[serde(default)]
+    rows: Vec<Row>,
+}
+
+#[derive(Deserialize)]
+struct Row {
+    id: String,
+    folder: Option<String>,
+    parent: Option<String>,
+}
+
+impl FilterCall {
+    pub(crate) async fn make(&self, client: &Charter) -> Result<Value, Error> {
+        let Self { user, permission, object_type, .. } = self;
+        let within = self.within.as_deref();
+        let filter = match &self.parent_types {
+            Some(types) => {
+                let types: Vec<&str> = types.iter().map(String::as_str).collect();
+                client.filter_by_parents(user, permission, object_type, within, &types).await?
+            }
+            None => client.filter(user, permission, object_type, within).await?,
+        };
+        let selects = |row: &Row| match &row.parent {
+            Some(parent) => filter.selects_in(&row.id, parent),
+            None => filter.selects(&row.id, row.folder.as_deref()),
+        };
+        let selected: Vec<bool> = self.rows.iter().map(selects).collect();
+        let Filter { all, top, parents, container_parents, allow, deny, complete, .. } = filter;
+        Ok(json!({
+            "all": all, "top": top, "parents": parents, "container_parents": container_parents, "allow": allow,
+            "deny": deny, "complete": complete, "selected": selected,
+        }))
+    }
+}

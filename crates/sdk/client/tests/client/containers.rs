@@ -1,0 +1,79 @@
+//! An application with its own containers, and rows that it does not register.
+
+use crate::{application::create_integration, server::Server};
+use charter_client::{
+    application::{Charter, Column, Dialect, Filter, NewCustomer, Table},
+    types::{CheckBatchRequest, CheckItem, CheckRequest, FilterRequest},
+};
+use charter_events::PermissionKey;
+use serde_json::json;
+
+const READ: &str = "docs.doc.read";
+const FILE: &str = "namespace: docs
+revision: 1
+permissions: [{key: docs.doc.read, object_types: [doc]}, {key: docs.team.use, object_types: [team]}]
+object_types: [{name: team, container: true, read: docs.team.use, create: docs.team.use, manage: docs.team.use}]
+roles: [{slug: member, permissions: [docs.doc.read]}]
+";
+
+#[tokio::test]
+async fn customer_of_a_container_type_reaches_its_unregistered_rows_until_it_is_removed() {
+    let server = Server::start().await;
+    let token = create_integration(&server).await;
+    let charter = Charter::builder(&server.url, token).build().unwrap().with_customer_type("team");
+    let planned = charter.dry_run_catalog(FILE).await.unwrap();
+    assert_eq!(charter.apply_catalog(FILE).await.unwrap().changes, planned.changes);
+    assert_eq!(charter.catalog("docs").await.unwrap().roles.len(), 1);
+    charter.apply(&[json!({"user": {"external_id": "alice"}})]).await.unwrap();
+    let customer = NewCustomer { parent: "folder:docs", administrator: "alice", role: "member", name: None };
+    charter.create_customer("7", customer).await.unwrap();
+
+    assert!(charter.can_in("alice", READ, "doc:1", "team:7").await.unwrap());
+    let filter = charter.filter_by_parents("alice", READ, "doc", None, &["team"]).await.unwrap();
+    assert!(filter.selects_in("1", "team:7") && !filter.selects_in("1", "folder:7"));
+    let in_teams = Table::new(Column::Integer("id")).parent("team", Column::Integer("team_id"));
+    assert!(filter.to_sql(&in_teams, Dialect::Sqlite, 1).is_ok());
+    let also_in_folders = in_teams.parent("folder", Column::Text("folder_id"));
+    let error = filter.to_sql(&also_in_folders, Dialect::Sqlite, 1).unwrap_err();
+    assert!(error.to_string().contains("leaves out parents of the type `folder`"), "{error}");
+    assert_eq!(
+        charter.filter("alice", READ, "doc", None).await.unwrap_err().code(),
+        "containers_not_understood"
+    );
+
+    charter.remove_customer("7").await.unwrap();
+    assert!(!charter.can_in("alice", READ, "doc:1", "team:7").await.unwrap());
+}
+
+#[test]
+fn filter_that_does_not_fit_the_table_is_refused() {
+    let table = Table::new(Column::Integer("id")).parent("team", Column::Integer("team_id"));
+    for (member, value, cause) in [
+        ("container_parents", json!({"project": ["1"]}), "`project`"),
+        ("parents", json!(["1"]), "`folder`"),
+        ("container_parents", json!({"team": ["team-1"]}), "`team_id`"),
+        ("allow", json!(["07"]), "`07`"),
+        ("deny", json!(["99999999999999999999"]), "`id`"),
+    ] {
+        let mut members = json!({
+            "all": false, "top": false, "parents": [], "allow": [], "deny": [], "complete": true, "policy_version": 1,
+        });
+        members[member] = value;
+        let filter: Filter = serde_json::from_value(members).unwrap();
+        let error = filter.to_sql(&table, Dialect::Postgres, 1).unwrap_err();
+        assert!(error.to_string().contains(cause), "{error}");
+    }
+}
+
+#[test]
+fn struct_literals_of_earlier_programs_compile_and_send_no_new_member() {
+    let key = || READ.parse::<PermissionKey>().unwrap();
+    let check = CheckRequest { user: None, permission: key(), object: None };
+    let checks = vec![CheckItem { permission: key(), object: None }];
+    let batch = CheckBatchRequest { user: None, checks, deny_unknown_objects: false };
+    let filter = FilterRequest { user: None, permission: key(), object_type: "doc".to_owned(), within: None };
+
+    assert_eq!(json!(check), json!({"permission": READ}));
+    assert_eq!(json!(batch), json!({"checks": [{"permission": READ}]}));
+    assert_eq!(json!(filter), json!({"permission": READ, "type": "doc"}));
+}
