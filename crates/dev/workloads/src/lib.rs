@@ -1,7 +1,8 @@
 //! The workloads for benchmarks. Each is a log that derives from a seed, with questions about it.
 //!
 //! `RBAC-W` is large and has few conflicts: most scopes have no applicable grants. `X` is small and has many conflicts,
-//! so it reveals wrong evaluations. Both generate events one by one and do not know how they are applied.
+//! so it reveals wrong evaluations. [`Aging`] continues `RBAC-W` with items that come and go. All generate events one
+//! by one, and do not know how the events are applied.
 //!
 //! `charter bench gen` writes these logs, so this crate is part of the program. Must not know the policy or the naive
 //! model.
@@ -11,6 +12,7 @@
     reason = "the data is generated here, so a mistake in it should stop the generator at once"
 )]
 
+mod aging;
 pub mod clock;
 mod conflict;
 pub mod ids;
@@ -19,6 +21,7 @@ mod rbac_w;
 pub mod rng;
 pub mod values;
 
+pub use aging::{Aging, Turnover};
 pub use conflict::Conflict;
 pub use questions::{Question, Questions};
 pub use rbac_w::{
