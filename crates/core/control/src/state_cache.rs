@@ -15,6 +15,9 @@ const IDLE_MAX: Duration = Duration::from_secs(10 * 60);
 /// exceed it. A million of them take hundreds of megabytes, and a replayed state shares no memory with the current one.
 pub(crate) const ENTRIES_MAX: usize = 400_000;
 
+/// Only the id of a deleted object is kept, so this many deleted objects take the memory of one entry.
+const DELETED_OBJECTS_PER_ENTRY: usize = 10;
+
 /// Historical states, the last used first.
 pub(crate) struct StateCache {
     states: VecDeque<(Replayed, Instant)>,
@@ -24,7 +27,9 @@ pub(crate) struct StateCache {
 
 fn entry_count(state: &State) -> usize {
     let policy = &state.policy;
-    policy.grant_count().saturating_add(policy.object_count()).saturating_add(policy.user_count())
+    let deleted_objects = policy.object_count() - policy.existing_object_count();
+    let existing = policy.existing_grant_count() + policy.existing_object_count() + policy.user_count();
+    existing + deleted_objects / DELETED_OBJECTS_PER_ENTRY
 }
 
 impl StateCache {

@@ -9,6 +9,7 @@ use crate::{
     containers::index::{ContentIx, KeyIx, ObjectIx, UserIx, UserOrGroup},
     questions::evaluator::{Evaluation, Evaluator, RequestedPermission, Target, subjects_of},
     state::ancestry::Ancestry,
+    summary::{PolicyAt, PolicyPair},
     work,
 };
 use charter_events::{Event, EventMeta, GrantId, Offset, PermissionKey, Scope, Timestamp, UserId};
@@ -133,7 +134,7 @@ impl AccessChange {
                     rows.extend(change.map(|change| AccessRow {
                         user: policy.user_id(user),
                         permission: permission.clone(),
-                        scope: policy.scope_of(comparison.scope),
+                        scope: self.pair().scope_of(comparison.scope),
                         change,
                         position,
                     }));
@@ -170,7 +171,14 @@ impl AccessChange {
         let timed = regions.iter().filter_map(|region| region.timed_grant());
         RowCauses {
             events: sorted(regions.iter().filter_map(event_of).collect()),
-            grants: sorted(timed.map(|grant| self.after.policy.grant_id(grant)).collect()),
+            grants: sorted(timed.map(|grant| self.pair().grant_id(grant)).collect()),
+        }
+    }
+
+    fn pair(&self) -> PolicyPair<'_> {
+        PolicyPair {
+            before: PolicyAt { policy: &self.before.policy, now: self.before.now },
+            after: PolicyAt { policy: &self.after.policy, now: self.after.now },
         }
     }
 

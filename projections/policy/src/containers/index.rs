@@ -1,5 +1,5 @@
 //! Dense indexes, by which a policy refers to its data inside. They are numbered in order of creation and never reused.
-//! Something deleted leaves a tombstone, so every position that was returned stays valid for the life of a log.
+//! A deleted item leaves a gap, so every position that was returned stays valid for the life of a log.
 
 macro_rules! dense {
     ($($(#[$doc:meta])* $name:ident),+ $(,)?) => {$(
@@ -71,6 +71,11 @@ pub(crate) enum UserOrGroup {
 impl UserIx {
     /// No user has it. As a subject it sorts after all users, and before all groups.
     pub(crate) const IMAGINARY: Self = Self(GROUP - 1);
+}
+
+impl ObjectIx {
+    /// Stands for a deleted object, whose own index is no longer known. No object has this index.
+    pub(crate) const DELETED: Self = Self(ITEMS_MAX as u32);
 }
 
 impl SubjectIx {

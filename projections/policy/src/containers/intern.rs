@@ -4,7 +4,7 @@
 //! growth at a million ids causes a pause. Ids are UUIDs that the server generates: no client can make them collide, so
 //! a fast fixed hash is enough. Names that users choose are kept in ordered maps instead.
 
-use super::{index::ITEMS_MAX, persistent_vec::PersistentVec};
+use super::{index::ITEMS_MAX, persistent_vec::PersistentVec, sparse_vec::SparseVec};
 use std::{
     hint::{black_box, select_unpredictable},
     sync::Arc,
@@ -13,12 +13,14 @@ use uuid::Uuid;
 
 /// The average number of entries a bucket may hold before another bucket is added.
 const IDS_PER_BUCKET_MAX: usize = 3;
+/// A table with more buckets than this for each id is built again, which frees its memory after many removals.
+const BUCKETS_PER_ID_MAX: usize = 4;
 const SLOTS: usize = 7;
 /// The hash in a free slot. No id has it.
 const FREE: u32 = 0;
 
 /// Ids in order of their indexes.
-pub(crate) type Ids = PersistentVec<Uuid, 255>;
+pub(crate) type Ids = SparseVec<Uuid, 255>;
 
 /// The ids of one kind.
 #[derive(Debug, Clone, Default)]
@@ -73,6 +75,13 @@ impl Bucket {
             None => Arc::make_mut(self.overflow.get_or_insert_default()).push((hash, index)),
         }
     }
+
+    fn remove(&mut self, removed: u32) {
+        let old = std::mem::take(self);
+        for (hash, index) in old.slots().filter(|(hash, index)| *hash != FREE && *index != removed) {
+            self.push(hash, index);
+        }
+    }
 }
 
 #[inline]
@@ -116,7 +125,8 @@ impl Lookup<'_> {
     #[inline(always)]
     pub(crate) fn finish(self) -> Option<u32> {
         let Self { interner, id, likely_index } = self;
-        if interner.ids.get(likely_index as usize) == Some(&id) {
+        // A removed id may read as the nil id, so only a search can find the nil id.
+        if interner.ids.get(likely_index as usize) == Some(&id) && !id.is_nil() {
             Some(likely_index)
         } else {
             interner.search(id)
@@ -127,16 +137,26 @@ impl Lookup<'_> {
 impl Interner {
     /// Returns how many ids were ever interned.
     pub(crate) const fn len(&self) -> usize {
-        self.ids.len()
+        self.ids.end()
     }
 
-    /// Returns the id at an index; the nil id if there is none.
+    /// Returns how many ids have not been removed.
+    pub(crate) const fn count(&self) -> usize {
+        self.ids.count()
+    }
+
+    /// Returns the indexes of the remaining ids from `first` on, in order.
+    pub(crate) fn indexes_from(&self, first: u32) -> impl Iterator<Item = u32> {
+        self.ids.indexes_from(first as usize).map(|index| index as u32)
+    }
+
+    /// Returns the id at an index; the nil id if there is none, or if the id was removed.
     #[inline]
     pub(crate) fn id(&self, index: u32) -> Uuid {
         self.ids.get(index as usize).copied().unwrap_or_default()
     }
 
-    /// Returns all ids, in the order of their indexes.
+    /// Returns the remaining ids, in the order of their indexes.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Uuid> {
         self.ids.iter()
     }
@@ -174,7 +194,7 @@ impl Interner {
         if self.len() >= ITEMS_MAX {
             return None;
         }
-        if self.len() >= self.buckets.len() * IDS_PER_BUCKET_MAX {
+        if self.count() >= self.buckets.len() * IDS_PER_BUCKET_MAX {
             self.add_bucket();
         }
         let hash = hash(id);
@@ -187,16 +207,30 @@ impl Interner {
         Some(index)
     }
 
+    /// Forgets the id at an index. The index is never used again.
+    pub(crate) fn remove(&mut self, index: u32) {
+        let hash = hash(self.id(index));
+        if let Some(bucket) = self.buckets.get_mut(self.layout.bucket_of(hash)) {
+            bucket.remove(index);
+        }
+        self.ids.remove(index as usize);
+        if self.buckets.len() > (self.count() + 1) * BUCKETS_PER_ID_MAX
+            && let Some(smaller) = Self::from_ids(self.ids.clone())
+        {
+            *self = smaller;
+        }
+    }
+
     /// Interns a list of ids at once. Returns `None` if an id occurs twice or there are too many.
     pub(crate) fn from_ids(ids: Ids) -> Option<Self> {
-        if ids.len() > ITEMS_MAX {
+        if ids.end() > ITEMS_MAX {
             return None;
         }
-        let count = ids.len().div_ceil(IDS_PER_BUCKET_MAX);
+        let count = ids.count().div_ceil(IDS_PER_BUCKET_MAX);
         let mut buckets: PersistentVec<Bucket, _> = (0..count).map(|_| Bucket::default()).collect();
         let layout = Layout::of(count);
         let mut unshared = buckets.unshare();
-        for (index, id) in (0..).zip(ids.iter()) {
+        for (index, id) in ids.entries() {
             let hash = hash(*id);
             let bucket = unshared.get_mut(layout.bucket_of(hash))?;
             if bucket.find(*id, &ids).is_some() {
@@ -226,6 +260,30 @@ impl Interner {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    impl FromIterator<Uuid> for Ids {
+        fn from_iter<I: IntoIterator<Item = Uuid>>(values: I) -> Self {
+            let mut ids = Self::default();
+            for id in values {
+                ids.push(id);
+            }
+            ids
+        }
+    }
+
+    #[test]
+    fn removed_ids_are_unknown_and_free_their_buckets() {
+        let id = |index: u32| Uuid::from_u128(u128::from(index) + 1);
+        let mut interner = Interner::from_ids((0..10_000).map(id).collect()).unwrap();
+        interner.remove(0);
+        assert_eq!(interner.get(Uuid::nil()), None);
+        (1..10_000).filter(|index| index % 100 != 7).for_each(|index| interner.remove(index));
+        for index in 0..10_000 {
+            assert_eq!(interner.get(id(index)), (index % 100 == 7).then_some(index));
+        }
+        assert!(interner.buckets.len() <= 101 * BUCKETS_PER_ID_MAX);
+        assert_eq!(interner.insert(id(10_000)), Some(10_000));
+    }
 
     #[test]
     fn ids_with_the_same_hash_are_told_apart() {

@@ -5,3 +5,4 @@ pub(crate) mod index;
 pub(crate) mod intern;
 pub(crate) mod persistent_set;
 pub(crate) mod persistent_vec;
+pub(crate) mod sparse_vec;

@@ -12,6 +12,8 @@ const INLINE: usize = 3;
 const LIST_MAX: usize = 64;
 const LEAF_MAX: usize = 256;
 const LEAVES_MAX: usize = 64;
+/// A leaf grows by this many values, because doubling would leave half of a large set's memory unused.
+const LEAF_GROWTH: usize = 16;
 
 type Leaf<T> = (T, Arc<Vec<T>>);
 type Branch<T> = (T, Arc<Vec<Leaf<T>>>);
@@ -46,7 +48,16 @@ fn part_index<T: Ord, P>(parts: &[(T, P)], value: &T) -> usize {
 
 /// Splits off the upper half of the values if there are more than the maximum.
 fn split<V>(values: &mut Vec<V>, max: usize) -> Option<Vec<V>> {
-    (values.len() > max).then(|| values.split_off(max / 2))
+    let upper = (values.len() > max).then(|| values.split_off(max / 2))?;
+    fit(values);
+    Some(upper)
+}
+
+/// Moves values into an allocation of their size. `shrink_to_fit` would let the allocator keep a half-empty block.
+fn fit<V>(values: &mut Vec<V>) {
+    let mut fitting = Vec::with_capacity(values.len());
+    fitting.append(values);
+    *values = fitting;
 }
 
 /// Returns where a value has to be inserted; `None` if it is there already.
@@ -254,6 +265,9 @@ impl<T: Copy + Ord> Tree<T> {
         let leaf = part_index(leaves, &value);
         let Some((_, values)) = leaves.get_mut(leaf) else { return false };
         let values = Arc::make_mut(values);
+        if values.len() == values.capacity() {
+            values.reserve_exact(LEAF_GROWTH);
+        }
         if !insert_sorted(values, value) {
             return false;
         }
@@ -292,6 +306,9 @@ impl<T: Copy + Ord> Tree<T> {
         let values = Arc::make_mut(values);
         if !remove_sorted(values, value) {
             return false;
+        }
+        if values.len() < values.capacity() / 2 {
+            fit(values);
         }
         if values.is_empty() {
             leaves.remove(leaf);

@@ -81,6 +81,7 @@ enum AdministratorOn {
 struct UserComparison<'p, 'b> {
     filter: ResolvedFilter,
     known: &'p Policy,
+    states: PolicyPair<'p>,
     user: UserIx,
     before: UserInState<'p>,
     after: UserInState<'p>,
@@ -139,6 +140,7 @@ impl<'p, 'b> UserComparison<'p, 'b> {
         Self {
             filter,
             known: states.later(),
+            states,
             user,
             before: UserInState::new(states.before, user),
             after: UserInState::new(states.after, user),
@@ -189,11 +191,14 @@ impl<'p, 'b> UserComparison<'p, 'b> {
         }
         let unmerged = self.keys_with(AdministratorOn::One).filter(|_| !self.filter.merges_administrators);
         let keys: Vec<KeyIx> = unmerged.chain(self.keys_with(AdministratorOn::Capped)).collect();
-        let scopes = self.known.objects.nodes.len() + 1;
+        if keys.is_empty() {
+            return Ok(());
+        }
+        let scopes = self.states.objects().count() + 1;
         self.budget.spend(keys.len().saturating_mul(scopes).saturating_mul(COST_PER_CANDIDATE))?;
         for key in keys {
             self.pairs.push((false, ObjectIx::NONE, key));
-            self.pairs.extend((1..scopes).map(|number| (true, ObjectIx(number as u32 - 1), key)));
+            self.pairs.extend(self.states.objects().map(|object| (true, object, key)));
         }
         Ok(())
     }
@@ -217,7 +222,7 @@ impl<'p, 'b> UserComparison<'p, 'b> {
         for of_scope in pairs.chunk_by(|one, two| one.1 == two.1) {
             let mut found = Vec::new();
             for (_, object, key) in of_scope {
-                let scope = DiffScope::At(self.known.scope_of(*object));
+                let scope = DiffScope::At(self.states.scope_of(*object));
                 found.extend(self.row(scope, *key, *object, None)?);
             }
             found.retain(rows.keep);

@@ -54,7 +54,7 @@ impl DigestWriter {
         exists: impl Fn(u32) -> bool,
         write: impl Fn(&mut Self, u32),
     ) {
-        let existing = (0..ids.len() as u32).filter(|ix| exists(*ix));
+        let existing = ids.indexes_from(0).filter(|ix| exists(*ix));
         let mut items: Vec<(Uuid, u32)> = existing.map(|ix| (ids.id(ix), ix)).collect();
         items.sort_unstable();
         self.text(kind);

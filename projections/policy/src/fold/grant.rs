@@ -129,9 +129,7 @@ impl Fold<'_> {
         let (ix, grant) = self.existing_grant(id)?;
         let policy = &mut *self.policy;
         policy.remove_from_indexes(ix, &grant);
-        if let Some(hot) = policy.grants.hot.get_mut(ix.as_usize()) {
-            hot.flags = hot.flags.removed();
-        }
+        policy.grants.remove(ix);
         if let Some(facts) = policy.objects.get_mut(grant.scope)
             && facts.owner_grant == ix
         {

@@ -30,7 +30,7 @@ impl Fold<'_> {
         let type_ix = u16::try_from(object_type.0).map_err(|_| FoldError::Full("object type"))?;
         self.external_id_is_free(object_type, None, e.external_id.as_ref(), e.object)?;
         let objects = &mut self.policy.objects;
-        let Some(ix) = objects.ids.insert(e.object.as_uuid()) else {
+        let Some(ix) = objects.intern(e.object) else {
             return Err(self.already_exists("object", &e.object));
         };
         let node = Node {

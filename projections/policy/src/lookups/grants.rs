@@ -43,6 +43,11 @@ impl Policy {
         self.grants.ids.len()
     }
 
+    /// Returns how many grants exist.
+    pub const fn existing_grant_count(&self) -> usize {
+        self.grants.ids.count()
+    }
+
     /// Returns all roles in order of creation.
     pub fn roles(&self) -> impl Iterator<Item = RoleView<'_>> {
         (0..self.roles.ids.len() as u32).filter_map(|ix| self.role_view(RoleIx(ix)))
@@ -87,7 +92,7 @@ impl Policy {
 
     /// Returns the existing grants after a position.
     pub fn grants_after(&self, after: Option<Position>) -> impl Iterator<Item = GrantView<'_>> {
-        (first_index_after(after)..self.grants.ids.len() as u32).filter_map(|ix| self.grant_view(GrantIx(ix)))
+        self.grants.ids.indexes_from(first_index_after(after)).filter_map(|ix| self.grant_view(GrantIx(ix)))
     }
 
     /// Returns the existing grants to a subject in the order in which they were issued.

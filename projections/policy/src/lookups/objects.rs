@@ -64,12 +64,17 @@ impl Policy {
 
     /// Whether an object has this id, or had it before it was deleted.
     pub fn ever_had_object(&self, id: ObjectId) -> bool {
-        self.objects.ids.get(id.as_uuid()).is_some()
+        self.objects.find(id).is_some() || self.objects.was_deleted(id)
     }
 
     /// Returns how many objects were ever created.
     pub fn object_count(&self) -> usize {
         self.objects.ids.len()
+    }
+
+    /// Returns how many objects exist.
+    pub const fn existing_object_count(&self) -> usize {
+        self.objects.ids.count()
     }
 
     /// Returns all objects in order of creation.
@@ -79,7 +84,9 @@ impl Policy {
 
     /// Returns the objects after a position.
     pub fn objects_after(&self, after: Option<Position>) -> impl Iterator<Item = ObjectView<'_>> {
-        (first_index_after(after)..self.objects.ids.len() as u32)
+        self.objects
+            .ids
+            .indexes_from(first_index_after(after))
             .filter_map(|ix| self.object_view(ObjectIx(ix)))
     }
 

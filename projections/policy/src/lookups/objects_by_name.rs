@@ -29,16 +29,33 @@ impl Policy {
     }
 
     fn name_candidates(&self, select: impl Fn(&Block) -> Places) -> impl Iterator<Item = ObjectView<'_>> {
-        (0..self.object_count().div_ceil(BLOCK_OBJECTS)).flat_map(move |number| {
+        let first_block_from =
+            move |number: usize| Some(self.objects_from_block(number).next()? / BLOCK_OBJECTS);
+        let blocks = std::iter::successors(first_block_from(0), move |number| first_block_from(number + 1));
+        blocks.flat_map(move |number| {
             let block = self.objects.names.block(number, || self.index_block(number));
-            let places = block.map_or(Places::ALL, &select);
+            let places = match block {
+                Some(block) => select(block).intersection(block.existing),
+                None => self.existing_places(number),
+            };
             places.in_order().filter_map(move |place| self.object_in_block(number, place))
         })
     }
 
+    /// Returns the indexes of the objects in a block and in all later blocks.
+    fn objects_from_block(&self, number: usize) -> impl Iterator<Item = usize> {
+        self.objects.nodes.indexes_from(number * BLOCK_OBJECTS)
+    }
+
+    fn existing_places(&self, number: usize) -> Places {
+        let in_block = self.objects_from_block(number).take_while(|index| index / BLOCK_OBJECTS == number);
+        Places::of(in_block.map(|index| index % BLOCK_OBJECTS))
+    }
+
     fn index_block(&self, number: usize) -> Block {
-        let mut block = Block::empty();
-        for place in 0..BLOCK_OBJECTS {
+        let existing = self.existing_places(number);
+        let mut block = Block::new(existing);
+        for place in existing.in_order() {
             let Some(view) = self.object_in_block(number, place) else { continue };
             block.add_text(place, view.name.as_str());
             if let Some(external_id) = view.external_id {

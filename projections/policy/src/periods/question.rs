@@ -127,7 +127,7 @@ pub enum PeriodError {
 impl Policy {
     /// Whether an object exists or has been deleted.
     pub fn has_had_object(&self, object: ObjectId) -> bool {
-        self.objects.ids.get(object.as_uuid()).is_some()
+        self.ever_had_object(object)
     }
 
     /// Whether a permission is in the catalog or has been removed from it.

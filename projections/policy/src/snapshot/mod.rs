@@ -4,12 +4,15 @@
 //! data is behind a format tag. A snapshot that can't be read is rebuilt from the log; it is never the only copy of
 //! anything. Only primary data is written, in order of dense indexes. Loading rebuilds every other index.
 //!
-//! After the tag come a block with everything but objects and grants, then four lists: the ids of the objects, those of
-//! the grants, the objects, and the grants. The lists are written and read block by block, so that they are never in
+//! After the tag comes a block with everything but objects and grants, and then the indexes of the existing objects and
+//! of the existing grants. Five lists follow: the ids of those objects, the ids of those grants, the ids of deleted
+//! objects, the objects, and the grants. The lists are written and read block by block, so that they are never in
 //! memory beside the policy. What comes first is indexed on other threads while the rest is read.
 
 mod blocks;
+mod escalation_record;
 mod escalations;
+mod gaps;
 mod grant_record;
 mod read;
 mod read_lists;
@@ -50,7 +53,7 @@ fn in_parallel<A: Send, B>(
 impl Policy {
     /// The format of the bytes below. It changes with every change to a record of this module; [`crate::CODE_VERSION`]
     /// covers the features. A snapshot of another format is not read; the log is folded instead.
-    pub const SNAPSHOT_FORMAT: u16 = 15;
+    pub const SNAPSHOT_FORMAT: u16 = 16;
 
     /// Returns the policy as bytes.
     ///
@@ -60,8 +63,9 @@ impl Policy {
         // Preallocate the estimated size, because growing the buffer would copy it and briefly double its memory.
         let mut bytes = Vec::with_capacity(
             self.users.ids.len() * USER_BYTES
-                + self.objects.ids.len() * OBJECT_BYTES
-                + self.grants.ids.len() * GRANT_BYTES,
+                + self.objects.ids.count() * OBJECT_BYTES
+                + self.objects.deleted_ids.len() * size_of::<u128>()
+                + self.grants.ids.count() * GRANT_BYTES,
         );
         self.write_snapshot(&mut bytes)?;
         Ok(bytes)
@@ -79,9 +83,12 @@ impl Policy {
         writer.write_all(&Self::SNAPSHOT_FORMAT.to_le_bytes()).map_err(codec_error)?;
         let mut blocks = BlockWriter::new(writer);
         blocks.block(&Head::of(self))?;
+        blocks.block(&gaps::Indexes::of(&self.objects.ids))?;
+        blocks.block(&gaps::Indexes::of(&self.grants.ids))?;
         for ids in [&self.objects.ids, &self.grants.ids] {
             blocks.list_with(write::ids(ids), |id, bytes| bytes.extend_from_slice(&id.to_le_bytes()))?;
         }
+        gaps::write_deleted_ids(&mut blocks, &self.objects.deleted_ids)?;
         blocks.list(write::objects(self))?;
         blocks.list_with(write::grants(self), GrantRecord::append_to)
     }

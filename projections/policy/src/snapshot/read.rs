@@ -39,6 +39,7 @@ impl Head {
         };
         keys(&mut policy, self.keys)?;
         types(&mut policy, self.types)?;
+        policy.catalog.container_types.registered = self.container_types.into_iter().collect();
         policy.catalog.revisions = self.revisions.into_iter().collect();
         for set in &self.sets {
             policy.catalog.key_set(set).ok_or(DUPLICATE_ID)?;

@@ -5,6 +5,7 @@ use super::{
     DUPLICATE_ID, UNKNOWN_REFERENCE,
     blocks::{BlockReader, take_bytes},
     codec_error,
+    gaps::{Indexes, read_deleted_ids},
     grant_record::GrantRecord,
     in_parallel,
     records::ObjectRecord,
@@ -27,10 +28,13 @@ use crate::{
 use charter_events::Timestamp;
 use uuid::Uuid;
 
+const WRONG_COUNT: SnapshotError = SnapshotError::Contradiction("there are not as many indexes as records");
+
 /// Objects and grants, indexed only by their ids.
 #[derive(Default)]
 pub(super) struct Lists {
     object_ids: Interner,
+    deleted_ids: PersistentSet<u128>,
     nodes: NodeList,
     object_facts: ObjectFactsList,
     grant_ids: Interner,
@@ -40,43 +44,58 @@ pub(super) struct Lists {
 
 impl Lists {
     pub(super) fn read(blocks: &mut BlockReader<'_>) -> Result<Self, SnapshotError> {
-        let objects = read_ids(blocks)?;
-        let grants = read_ids(blocks)?;
-        let intern = || Interner::from_ids(objects).zip(Interner::from_ids(grants)).ok_or(DUPLICATE_ID);
-        let ((object_ids, grant_ids), lists) = in_parallel(intern, || Self::read_records(blocks))?;
-        if object_ids.len() != lists.nodes.len() || grant_ids.len() != lists.grants.len() {
-            return Err(SnapshotError::Contradiction("there are not as many ids as records"));
+        let objects = Indexes::read(blocks)?;
+        let grants = Indexes::read(blocks)?;
+        let object_ids = read_ids(blocks, &objects)?;
+        let grant_ids = read_ids(blocks, &grants)?;
+        let intern = || Interner::from_ids(object_ids).zip(Interner::from_ids(grant_ids)).ok_or(DUPLICATE_ID);
+        let read_records = || Self::read_records(blocks, &objects, &grants);
+        let ((object_ids, grant_ids), lists) = in_parallel(intern, read_records)?;
+        if object_ids.len() != object_ids.count() + lists.deleted_ids.len() {
+            return Err(WRONG_COUNT);
         }
         Ok(Self { object_ids, grant_ids, ..lists })
     }
 
-    fn read_records(blocks: &mut BlockReader<'_>) -> Result<Self, SnapshotError> {
-        let mut lists = Self::default();
-        while let Some(records) = blocks.records::<Option<ObjectRecord<'_>>>()? {
-            let records = records.iter().map(Option::as_ref);
-            lists.nodes.extend(records.clone().map(|record| record.map_or_else(Node::default, node)));
-            lists.object_facts.extend(records.map_while(|record| match record {
-                Some(record) => object_facts(record).map(Some),
-                None => Some(None),
-            }));
-            if lists.object_facts.len() < lists.nodes.len() {
-                return Err(codec_error("an object's name or external id is invalid"));
+    fn read_records(
+        blocks: &mut BlockReader<'_>,
+        object_indexes: &Indexes,
+        grant_indexes: &Indexes,
+    ) -> Result<Self, SnapshotError> {
+        let deleted_ids = read_deleted_ids(blocks)?;
+        let mut nodes = object_indexes.builder();
+        let mut all_object_facts = object_indexes.builder();
+        while let Some(records) = blocks.records::<ObjectRecord<'_>>()? {
+            for record in &records {
+                let Some(facts) = object_facts(record) else {
+                    return Err(codec_error("an object's name or external id is invalid"));
+                };
+                nodes.push(node(record));
+                all_object_facts.push(Some(facts));
             }
         }
+        let mut grants = grant_indexes.builder();
+        let mut grant_facts = grant_indexes.builder();
         blocks.list_with(GrantRecord::take_from, |records| {
-            lists.grants.extend(records.iter().map(grant));
-            lists.grant_facts.extend(records.iter().map(|record| GrantFacts {
-                issued_at: record.issued_at,
-                changed_at: record.changed_at,
-                issued_by: record.issued_by,
-            }));
+            for record in records {
+                let GrantRecord { issued_at, changed_at, issued_by, .. } = *record;
+                grants.push(grant(record));
+                grant_facts.push(GrantFacts { issued_at, changed_at, issued_by });
+            }
         })?;
-        Ok(lists)
+        Ok(Self {
+            deleted_ids,
+            nodes: nodes.finish().ok_or(WRONG_COUNT)?,
+            object_facts: all_object_facts.finish().ok_or(WRONG_COUNT)?,
+            grants: grants.finish().ok_or(WRONG_COUNT)?,
+            grant_facts: grant_facts.finish().ok_or(WRONG_COUNT)?,
+            ..Self::default()
+        })
     }
 
     /// Completes a policy that has everything else.
     pub(super) fn add_to(self, policy: &mut Policy) -> Result<(), SnapshotError> {
-        let Self { object_ids, nodes, object_facts, grant_ids, grants, grant_facts } = self;
+        let Self { object_ids, deleted_ids, nodes, object_facts, grant_ids, grants, grant_facts } = self;
         let users = policy.users.ids.len();
         let groups = policy.groups.ids.len();
         let roles = policy.roles.ids.len();
@@ -87,7 +106,7 @@ impl Lists {
             Ok((sets(of_users), sets(of_groups), sets(of_roles)))
         };
         let others = || {
-            policy.objects = Objects::from_lists(object_ids, nodes, object_facts);
+            policy.objects = Objects::from_lists(object_ids, deleted_ids, nodes, object_facts);
             if !is_tree(&policy.objects) {
                 return Err(SnapshotError::Contradiction("the folders are not a tree"));
             }
@@ -102,11 +121,11 @@ impl Lists {
     }
 }
 
-fn read_ids(blocks: &mut BlockReader<'_>) -> Result<Ids, SnapshotError> {
-    let mut ids = Ids::default();
+fn read_ids(blocks: &mut BlockReader<'_>, indexes: &Indexes) -> Result<Ids, SnapshotError> {
+    let mut ids = indexes.builder();
     let take = |bytes: &mut &[u8]| take_bytes(bytes).map(u128::from_le_bytes).map(Uuid::from_u128);
-    blocks.list_with(take, |some| ids.extend(some.iter().copied()))?;
-    Ok(ids)
+    blocks.list_with(take, |some| some.iter().for_each(|id| ids.push(*id)))?;
+    ids.finish().ok_or(WRONG_COUNT)
 }
 
 fn node(record: &ObjectRecord<'_>) -> Node {
@@ -158,15 +177,15 @@ fn is_tree(objects: &Objects) -> bool {
             }
         }
     }
-    reached == objects.nodes.iter().filter(|node| node.exists()).count()
+    reached == objects.nodes.count()
 }
 
 /// Builds the lists of what each user owns. Returns `None` if an object's type or owner is wrong.
 fn index_objects(policy: &mut Policy) -> Option<()> {
     let mut owned = vec![Vec::new(); policy.users.ids.len()];
-    let objects = policy.objects.nodes.iter().zip(policy.objects.facts.iter());
-    for (ix, (node, facts)) in (0..).map(ObjectIx).zip(objects) {
-        let Some(facts) = facts else { continue };
+    for (index, node) in policy.objects.nodes.entries() {
+        let ix = ObjectIx(index);
+        let Some(facts) = policy.objects.get(ix) else { continue };
         let object_type = policy.catalog.type_facts(node.object_type())?;
         if policy.is_container_type(object_type.name.as_str()) != node.is_folder() {
             return None;
@@ -180,7 +199,7 @@ fn index_objects(policy: &mut Policy) -> Option<()> {
 }
 
 fn existing(grants: &GrantList) -> impl Iterator<Item = (GrantIx, &Grant)> {
-    (0..).map(GrantIx).zip(grants.iter()).filter(|(_, grant)| grant.flags.exists())
+    grants.entries().map(|(index, grant)| (GrantIx(index), grant)).filter(|(_, grant)| grant.flags.exists())
 }
 
 /// Returns the grants of each user, then those of each group; `None` if a grant's subject is unknown.

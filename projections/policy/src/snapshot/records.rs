@@ -21,6 +21,7 @@ pub(super) struct Head {
     pub(super) installation: Option<DisplayName>,
     pub(super) keys: Vec<KeyRecord>,
     pub(super) types: Vec<TypeRecord>,
+    pub(super) container_types: Vec<ObjectType>,
     pub(super) revisions: Vec<(Namespace, u32)>,
     pub(super) sets: Vec<Vec<KeyIx>>,
     pub(super) roles: Vec<(u128, Option<RoleRecord>)>,

@@ -39,6 +39,7 @@ impl Head {
             escalations: policy.escalations.clone(),
             keys: keys(policy),
             types: types(policy),
+            container_types: policy.catalog.container_types.registered.iter().cloned().collect(),
             revisions: policy
                 .catalog
                 .revisions
@@ -130,15 +131,15 @@ fn group(policy: &Policy, ix: GroupIx) -> Option<GroupRecord> {
     })
 }
 
-/// Returns every id that was ever interned.
+/// Returns the ids of the existing items.
 pub(super) fn ids(ids: &Interner) -> impl Iterator<Item = u128> {
     ids.iter().map(Uuid::as_u128)
 }
 
-/// Returns one record for each object that was ever created.
-pub(super) fn objects(policy: &Policy) -> impl Iterator<Item = Option<ObjectRecord<'_>>> {
+/// Returns one record for each existing object.
+pub(super) fn objects(policy: &Policy) -> impl Iterator<Item = ObjectRecord<'_>> {
     let both = policy.objects.nodes.iter().zip(policy.objects.facts.iter());
-    both.map(|(node, facts)| object(node, facts.as_ref()?))
+    both.filter_map(|(node, facts)| object(node, facts.as_ref()?))
 }
 
 fn object<'a>(node: &Node, facts: &'a ObjectFacts) -> Option<ObjectRecord<'a>> {
@@ -156,7 +157,7 @@ fn object<'a>(node: &Node, facts: &'a ObjectFacts) -> Option<ObjectRecord<'a>> {
     })
 }
 
-/// Returns one record for each grant that was ever issued.
+/// Returns one record for each existing grant.
 pub(super) fn grants(policy: &Policy) -> impl Iterator<Item = GrantRecord> {
     let both = policy.grants.hot.iter().zip(policy.grants.facts.iter());
     both.map(|(grant, facts)| GrantRecord {

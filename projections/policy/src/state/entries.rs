@@ -85,10 +85,6 @@ impl GrantFlags {
         self.0 & EXISTS != 0
     }
 
-    pub(crate) const fn removed(self) -> Self {
-        Self(self.0 & !EXISTS)
-    }
-
     /// Whether the grant is a deny to a group whose issuer was an administrator at the time.
     pub(crate) const fn is_administrators_deny(self) -> bool {
         self.0 & ADMINISTRATORS_DENY != 0
@@ -149,7 +145,7 @@ mod tests {
                     let reach = Reach { affects, child_types };
                     let flags = GrantFlags::new(effect, reach, timed);
                     assert_eq!((flags.effect(), flags.reach(), flags.is_timed()), (effect, reach, timed));
-                    assert!(flags.exists() && !flags.removed().exists());
+                    assert!(flags.exists() && !GrantFlags::default().exists());
                     for distance in 0..4 {
                         for is_folder in [true, false] {
                             assert_eq!(

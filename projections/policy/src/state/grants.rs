@@ -6,6 +6,7 @@ use crate::containers::{
     intern::Interner,
     persistent_set::PersistentSet,
     persistent_vec::PersistentVec,
+    sparse_vec::SparseVec,
 };
 use charter_events::{Actor, Offset, Timestamp};
 use imbl::{GenericHashMap, shared_ptr::DefaultSharedPtr};
@@ -78,8 +79,8 @@ impl Default for GrantFacts {
     }
 }
 
-pub(crate) type GrantList = PersistentVec<Grant, 255>;
-pub(crate) type GrantFactsList = PersistentVec<GrantFacts, 255>;
+pub(crate) type GrantList = SparseVec<Grant, 255>;
+pub(crate) type GrantFactsList = SparseVec<GrantFacts, 255>;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Grants {
@@ -101,6 +102,13 @@ impl Grants {
     #[inline]
     pub(crate) fn get(&self, ix: GrantIx) -> Option<&Grant> {
         self.hot.get(ix.as_usize()).filter(|grant| grant.flags.exists())
+    }
+
+    /// Frees a grant and its id. No index of grants may hold the grant any more.
+    pub(crate) fn remove(&mut self, ix: GrantIx) {
+        self.ids.remove(ix.0);
+        self.hot.remove(ix.as_usize());
+        self.facts.remove(ix.as_usize());
     }
 
     /// Returns the index of an actor, interning it if it is new.

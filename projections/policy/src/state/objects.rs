@@ -6,7 +6,7 @@ use crate::{
         index::{GrantIx, ObjectIx, TypeIx, UserIx},
         intern::Interner,
         persistent_set::PersistentSet,
-        persistent_vec::PersistentVec,
+        sparse_vec::SparseVec,
     },
     work,
 };
@@ -82,8 +82,8 @@ pub(crate) struct ObjectFacts {
     pub(crate) changed_at: Offset,
 }
 
-pub(crate) type NodeList = PersistentVec<Node, 62>;
-pub(crate) type ObjectFactsList = PersistentVec<Option<ObjectFacts>, 56>;
+pub(crate) type NodeList = SparseVec<Node, 62>;
+pub(crate) type ObjectFactsList = SparseVec<Option<ObjectFacts>, 56>;
 
 type Children =
     GenericHashMap<ObjectIx, PersistentSet<ObjectIx>, BuildHasherDefault<IndexHasher>, DefaultSharedPtr>;
@@ -91,6 +91,8 @@ type Children =
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Objects {
     pub(crate) ids: Interner,
+    /// All that remains of deleted objects. Their ids must never come to mean another object.
+    pub(crate) deleted_ids: PersistentSet<u128>,
     pub(crate) nodes: NodeList,
     pub(crate) facts: ObjectFactsList,
     pub(crate) names: NameIndex,
@@ -121,6 +123,15 @@ impl Objects {
         self.ids.get(id.as_uuid()).map(ObjectIx).filter(|ix| self.node(*ix).is_some())
     }
 
+    pub(crate) fn was_deleted(&self, id: ObjectId) -> bool {
+        self.deleted_ids.contains(&id.as_uuid().as_u128())
+    }
+
+    /// Interns the id of a new object. Returns `None` if an object has or had the id.
+    pub(crate) fn intern(&mut self, id: ObjectId) -> Option<u32> {
+        if self.was_deleted(id) { None } else { self.ids.insert(id.as_uuid()) }
+    }
+
     pub(crate) fn children(&self, folder: ObjectIx) -> Option<&PersistentSet<ObjectIx>> {
         self.children.get(&folder)
     }
@@ -130,15 +141,21 @@ impl Objects {
     }
 
     /// Builds the data of all objects from lists.
-    pub(crate) fn from_lists(ids: Interner, nodes: NodeList, facts: ObjectFactsList) -> Self {
+    pub(crate) fn from_lists(
+        ids: Interner,
+        deleted_ids: PersistentSet<u128>,
+        nodes: NodeList,
+        facts: ObjectFactsList,
+    ) -> Self {
         // Count the objects first to preallocate the collections, because growing them would fragment the heap.
         let counts = ObjectCounts::of(&nodes);
         let hasher = BuildHasherDefault::<IndexHasher>::default();
         let mut children = HashMap::<_, Vec<ObjectIx>, _>::with_capacity_and_hasher(counts.folders, hasher);
         let mut of_type: Vec<Vec<ObjectIx>> = counts.of_type.into_iter().map(Vec::with_capacity).collect();
         let mut external = OrdMap::<TypeIx, OrdMap<ExternalId, ObjectIx>>::new();
-        for (ix, (node, facts)) in (0..).map(ObjectIx).zip(nodes.iter().zip(facts.iter())) {
-            let Some(facts) = facts else { continue };
+        for (index, node) in nodes.entries() {
+            let ix = ObjectIx(index);
+            let Some(Some(facts)) = facts.get(ix.as_usize()) else { continue };
             let object_type = node.object_type();
             children.entry(node.parent).or_default().push(ix);
             if let Some(list) = of_type.get_mut(object_type.as_usize()) {
@@ -150,9 +167,10 @@ impl Objects {
         }
         let children = children.into_iter().map(|(folder, list)| (folder, PersistentSet::from_sorted(list)));
         let mut names = NameIndex::default();
-        names.grow_to(facts.len());
+        names.grow_to(facts.end());
         Self {
             ids,
+            deleted_ids,
             names,
             nodes,
             facts,
@@ -164,14 +182,14 @@ impl Objects {
 
     /// Adds an object whose id has just been interned.
     pub(crate) fn push(&mut self, node: Node, facts: Option<ObjectFacts>) {
-        let ix = ObjectIx(self.nodes.len() as u32);
+        let ix = ObjectIx(self.nodes.end() as u32);
         let exists = node.exists();
         let parent = node.parent;
         let object_type = node.object_type();
         self.nodes.push(node);
         let external = facts.as_ref().and_then(|facts| facts.external_id.clone());
         self.facts.push(facts);
-        self.names.grow_to(self.facts.len());
+        self.names.grow_to(self.facts.end());
         if exists {
             self.add_child(ix, parent);
             self.update_type_index(ix, object_type, true);
@@ -181,19 +199,19 @@ impl Objects {
         }
     }
 
-    /// Removes an object from every list. It must have no children and no grants.
+    /// Removes an object from every list, and frees all but its id. It must have no children and no grants.
     pub(crate) fn delete(&mut self, ix: ObjectIx) {
-        let Some(node) = self.nodes.get_mut(ix.as_usize()) else { return };
+        let Some(node) = self.node(ix) else { return };
         let parent = node.parent;
         let object_type = node.object_type();
-        *node = Node { type_ix: node.type_ix, ..Node::default() };
         self.remove_child(ix, parent);
         self.update_type_index(ix, object_type, false);
         self.set_external_id(ix, object_type, None);
         self.names.forget(ix);
-        if let Some(facts) = self.facts.get_mut(ix.as_usize()) {
-            *facts = None;
-        }
+        self.deleted_ids.insert(self.ids.id(ix.0).as_u128());
+        self.ids.remove(ix.0);
+        self.nodes.remove(ix.as_usize());
+        self.facts.remove(ix.as_usize());
     }
 
     pub(crate) fn move_to(&mut self, ix: ObjectIx, parent: ObjectIx) {
@@ -268,7 +286,7 @@ struct ObjectCounts {
 impl ObjectCounts {
     fn of(nodes: &NodeList) -> Self {
         let mut counts = Self::default();
-        for node in nodes.iter().filter(|node| node.exists()) {
+        for node in nodes.iter() {
             let object_type = node.object_type().as_usize();
             if counts.of_type.len() <= object_type {
                 counts.of_type.resize(object_type + 1, 0);

@@ -26,14 +26,14 @@ pub struct LineView<'s> {
 /// the objects that only the first state has there.
 #[derive(Debug, Clone, Copy)]
 pub struct PlaceView<'s> {
-    policy: &'s Policy,
+    pair: PolicyPair<'s>,
     place: &'s Place,
 }
 
 /// An object on which, and in which, a line does not hold for some of its users and permissions.
 #[derive(Debug, Clone, Copy)]
 pub struct ExceptionView<'s> {
-    policy: &'s Policy,
+    pair: PolicyPair<'s>,
     exception: &'s Exception,
 }
 
@@ -105,16 +105,16 @@ impl<'s> LineView<'s> {
 
     /// Returns the places.
     pub fn places(&self) -> impl ExactSizeIterator<Item = PlaceView<'s>> + use<'s> {
-        let policy = self.pair.later();
-        self.line.places.iter().map(move |place| PlaceView { policy, place })
+        let pair = self.pair;
+        self.line.places.iter().map(move |place| PlaceView { pair, place })
     }
 
     /// Returns the grants through which access changes.
     pub fn causes(&self) -> impl ExactSizeIterator<Item = Cause> + use<'s> {
-        let policy = self.pair.later();
+        let pair = self.pair;
         self.line.causes.iter().map(move |cause| Cause {
             kind: cause.kind,
-            grant: policy.grant_id(cause.grant),
+            grant: pair.grant_id(cause.grant),
             decides_after: cause.side == Side::After,
         })
     }
@@ -184,29 +184,29 @@ impl<'s> LineView<'s> {
 impl<'s> PlaceView<'s> {
     /// Returns the scope. The contents of the global scope are all objects.
     pub fn scope(&self) -> Scope {
-        self.policy.scope_of(self.place.scope)
+        self.pair.scope_of(self.place.scope)
     }
 
     /// Returns the exceptions, those with most users first.
     pub fn exceptions(&self) -> impl ExactSizeIterator<Item = ExceptionView<'s>> + use<'s> {
-        let policy = self.policy;
-        self.place.exceptions.iter().map(move |exception| ExceptionView { policy, exception })
+        let pair = self.pair;
+        self.place.exceptions.iter().map(move |exception| ExceptionView { pair, exception })
     }
 }
 
 impl<'s> ExceptionView<'s> {
     /// Returns the object.
     pub fn object(&self) -> ObjectId {
-        self.policy.object_id(self.exception.object)
+        self.pair.object_id(self.exception.object)
     }
 
     /// Returns the users.
     pub fn users(&self) -> impl ExactSizeIterator<Item = UserId> + use<'s> {
-        user_ids(self.policy, &self.exception.users)
+        user_ids(self.pair.later(), &self.exception.users)
     }
 
     /// Returns the permissions, in byte order.
     pub fn permissions(&self) -> Vec<&'s PermissionKey> {
-        key_texts(self.policy, &self.exception.keys)
+        key_texts(self.pair.later(), &self.exception.keys)
     }
 }

@@ -2,9 +2,9 @@
 
 use crate::{
     Policy,
-    containers::index::{KeyIx, ObjectIx, UserIx},
+    containers::index::{GrantIx, KeyIx, ObjectIx, UserIx},
 };
-use charter_events::{PermissionKey, Scope, Timestamp, UserId};
+use charter_events::{GrantId, ObjectId, PermissionKey, Scope, Timestamp, UserId};
 
 /// Which decisions are compared. A filter that is absent does not restrict them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -71,13 +71,42 @@ impl<'p> PolicyPair<'p> {
         }
     }
 
-    /// Returns the later state, which knows every id of the other.
+    /// Returns the later state, which knows every user, key and type of the other.
     pub(crate) fn later(self) -> &'p Policy {
         if self.before.policy.version() > self.after.policy.version() {
             self.before.policy
         } else {
             self.after.policy
         }
+    }
+
+    /// Returns the id of a grant that either state has.
+    pub(crate) fn grant_id(self, grant: GrantIx) -> GrantId {
+        let state = if self.after.policy.grants.get(grant).is_some() { self.after } else { self.before };
+        state.policy.grant_id(grant)
+    }
+
+    /// Returns the id of an object that either state has.
+    pub(crate) fn object_id(self, object: ObjectIx) -> ObjectId {
+        let state = if self.after.policy.objects.node(object).is_some() { self.after } else { self.before };
+        state.policy.object_id(object)
+    }
+
+    pub(crate) fn scope_of(self, object: ObjectIx) -> Scope {
+        object.to_option().map_or(Scope::Global, |object| Scope::Object(self.object_id(object)))
+    }
+
+    /// Returns each object that either state has once, in no particular order.
+    pub(crate) fn objects(self) -> impl Iterator<Item = ObjectIx> {
+        let before = &self.before.policy.objects;
+        let after = &self.after.policy.objects;
+        let only_before = before.ids.indexes_from(0).filter(move |ix| after.node(ObjectIx(*ix)).is_none());
+        after.ids.indexes_from(0).chain(only_before).map(ObjectIx)
+    }
+
+    fn object_ix(self, id: ObjectId) -> Option<ObjectIx> {
+        let existing = Self::BOTH.into_iter().find_map(|side| self.get(side).policy.objects.find(id));
+        existing.or_else(|| self.later().objects.was_deleted(id).then_some(ObjectIx::DELETED))
     }
 
     /// Resolves the ids of a filter. Returns `None` if one of them never existed: then nothing about it changed.
@@ -87,7 +116,7 @@ impl<'p> PolicyPair<'p> {
         let scope = match filter.scope {
             None => None,
             Some(Scope::Global) => Some(ObjectIx::NONE),
-            Some(Scope::Object(id)) => Some(known.objects.ids.get(id.as_uuid()).map(ObjectIx)?),
+            Some(Scope::Object(id)) => Some(self.object_ix(id)?),
         };
         let key =
             filter.key.as_ref().map(|key| known.catalog.key(key.as_str()).ok_or(())).transpose().ok()?;

@@ -154,8 +154,8 @@ impl Search<'_, '_> {
                 }
             }
             if !registrations.is_empty() {
-                for at in 0..policy.grants.hot.len() {
-                    self.add_grant(side, GrantIx(at as u32), Some(&registrations))?;
+                for ix in policy.grants.ids.indexes_from(0).map(GrantIx) {
+                    self.add_grant(side, ix, Some(&registrations))?;
                 }
             }
         }

@@ -1,5 +1,6 @@
 //! Tests of the policy: the fold, the evaluator, and a comparison of both with a simple model.
 
+mod aging;
 mod agreement;
 mod cost;
 mod held_permissions;

@@ -26,6 +26,7 @@ mod knowledge;
 mod next_steps;
 mod origins;
 mod report;
+mod restarts;
 mod turns;
 
 use crate::{
