@@ -48,3 +48,21 @@ async fn server_reports_its_version_and_readiness_after_a_start_without_events()
     assert!(metrics.contains("\ncharter_policy_version "), "{metrics}");
     assert!(metrics.contains("\ncharter_ready{code=\"ready\"} 1\n"), "{metrics}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn server_reports_when_it_has_verified_the_log() {
+    let before = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs_f64().floor();
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+    let server = Server::start(&installation).await.unwrap();
+    server.set_up().await.unwrap();
+    let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
+
+    let is_verified = async || {
+        let metrics = admin.get_text("/metrics").await.unwrap();
+        let value =
+            metrics.lines().find_map(|line| line.strip_prefix("charter_log_verified_timestamp_seconds "));
+        value.unwrap().parse::<f64>().unwrap() >= before
+    };
+
+    charter_tests::eventually("the log is verified", 60, is_verified).await.unwrap();
+}

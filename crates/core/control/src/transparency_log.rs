@@ -1,6 +1,6 @@
 //! The Merkle tree over the published log, and the checkpoints of it that this server signs. It is built in the
-//! background after a start, then updated about once a second. Must not know how clients request it. The arithmetic is
-//! in [`charter_transparency`].
+//! background after a start, then updated about once a second. That first pass is also the start's verification of the
+//! whole log. Must not know how clients request the tree. The arithmetic is in [`charter_transparency`].
 //!
 //! A signature vouches for everything before it. So a leaf enters the tree only with its event. All events are read
 //! from the start of the log, whole, their hashes are computed again and their links checked, and the last one must be
@@ -12,7 +12,9 @@ use crate::keys::Keys;
 use charter_engine::Engine;
 use charter_events::{Hash, Head, KeyPurpose, Offset, StoredEvent};
 use charter_store::{
-    Fault, FaultKind, Store, StoreError, causes,
+    Fault, FaultKind, Store, StoreError,
+    background::Priority,
+    causes,
     chain::{self, Verifier, write_record},
 };
 use charter_transparency::{
@@ -24,8 +26,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How many events are read and verified at once.
-const PAGE_EVENTS_MAX: usize = 1_000;
+/// How many events are read and verified at once. A smaller page would be hashed before paced work first rests.
+const PAGE_EVENTS_MAX: usize = 4_000;
 
 /// Why a checkpoint, a tile or a proof can't be given.
 #[derive(Debug, thiserror::Error)]
@@ -116,10 +118,15 @@ impl TransparencyLog {
 pub(crate) async fn run(log: Arc<TransparencyLog>, every: Duration) {
     let started_at = Instant::now();
     let task = async {
+        let mut is_first_pass = true;
         loop {
-            let first = log.load().signed.is_none();
-            match grow(&log).await {
-                Ok(size) if first && size > 0 => {
+            // Only the first pass yields to requests, because later passes must keep up with the writer.
+            let events = usize::try_from(log.engine.version().get()).unwrap_or(usize::MAX);
+            let priority = if is_first_pass { Priority::for_items(events).paced() } else { Priority::Normal };
+            match grow(&log, priority).await {
+                Ok(size) if is_first_pass => {
+                    is_first_pass = false;
+                    log.engine.report_intact(log.load().verifier.head().offset);
                     tracing::info!(events = size, took = ?started_at.elapsed(), "the tree of the log is built");
                 }
                 Ok(_) => {}
@@ -137,7 +144,7 @@ pub(crate) async fn run(log: Arc<TransparencyLog>, every: Duration) {
 }
 
 /// Adds what was published since the last call, and signs a checkpoint if there was anything. Returns the size.
-async fn grow(log: &TransparencyLog) -> Result<u64, StoreError> {
+async fn grow(log: &TransparencyLog, priority: Priority) -> Result<u64, StoreError> {
     let head = log.engine.state().head;
     let size = head.offset.get();
     loop {
@@ -152,7 +159,7 @@ async fn grow(log: &TransparencyLog) -> Result<u64, StoreError> {
             return Err(Fault::new(at.plus(1).unwrap_or(Offset::MAX), FaultKind::Missing).into());
         }
         // A page takes milliseconds, for which the requests on this thread would wait.
-        let verifying = tokio::task::spawn_blocking(move || {
+        let verifying = priority.spawn(move || {
             let leaves = page.iter().take(limit).map(|event| verifier.next(event).map(|head| head.hash));
             leaves.collect::<Result<Vec<Hash>, Fault>>().map(|leaves| (leaves, verifier))
         });

@@ -1,5 +1,8 @@
-//! Verifies the whole log in the background, because a start verifies only what it folds. After a fault the server is
-//! not ready and refuses commands, and reports the first damaged offset.
+//! Verifies the whole log again at an interval. After a fault the server is not ready and refuses commands, and reports
+//! the first damaged offset.
+//!
+//! The first verification after a start is not made here. The control plane makes it while it builds the Merkle tree,
+//! so that a start reads the log once.
 
 use crate::{engine::Engine, engine_state::EngineState, load::LoadError};
 use charter_events::{Head, Offset};
@@ -14,20 +17,27 @@ use std::{sync::Arc, time::Duration};
 /// How many events are read at once.
 const PAGE_EVENTS_MAX: u32 = 1_000;
 
-/// Verifies the log once after the start, then at an interval.
+/// Verifies the log at an interval.
 pub(crate) async fn run(inner: Arc<EngineState>) {
     let Some(every) = inner.config.verify_every else { return };
     let pace = inner.config.verify_events_per_second.max(1);
     let task = async {
         loop {
+            tokio::time::sleep(every).await;
             match verify_once(&inner, Some(pace)).await {
-                Ok(head) => tracing::info!(version = %head.offset, "the log is intact"),
+                Ok(head) => report_intact(&inner, head.offset),
                 Err(error) => report(&inner, &error),
             }
-            tokio::time::sleep(every).await;
         }
     };
     inner.stop.run_until_cancelled(task).await;
+}
+
+#[expect(clippy::cast_precision_loss, reason = "a gauge is a float; seconds stay far below 2^53")]
+fn report_intact(inner: &EngineState, version: Offset) {
+    tracing::info!(%version, "the log is intact");
+    let seconds = inner.time().as_micros() / 1_000_000;
+    metrics::gauge!("charter_log_verified_timestamp_seconds").set(seconds as f64);
 }
 
 fn report(inner: &EngineState, error: &LoadError) {
@@ -67,6 +77,11 @@ async fn verify_once(inner: &EngineState, events_per_second: Option<u32>) -> Res
 }
 
 impl Engine {
+    /// Reports that every event from the start of the log up to a version was verified.
+    pub fn report_intact(&self, version: Offset) {
+        report_intact(&self.inner, version);
+    }
+
     /// Verifies the whole log now, without throttling, and returns its head. After a fault the server is not ready and
     /// refuses commands.
     ///
@@ -74,8 +89,9 @@ impl Engine {
     /// [`LoadError::Damaged`] with the first damaged offset; [`LoadError::Store`].
     pub async fn verify_log(&self) -> Result<Head, LoadError> {
         let result = verify_once(&self.inner, None).await;
-        if let Err(error) = &result {
-            report(&self.inner, error);
+        match &result {
+            Ok(head) => self.report_intact(head.offset),
+            Err(error) => report(&self.inner, error),
         }
         result
     }

@@ -3,6 +3,7 @@
 use super::{
     faulty_store::FaultyStore,
     fixture::{Fixture, ManualClock, code, group, quiet_config, request, start},
+    fleet::{eventually, start_server},
 };
 use crate::{LoadError, NotReady, StartError};
 use charter_commands::{
@@ -245,6 +246,26 @@ async fn decisions_respect_expiry_before_it_is_recorded() {
 
 async fn start_on(store: Arc<dyn Store>) -> Result<crate::ControlPlane, StartError> {
     crate::ControlPlane::start(store, quiet_config(ManualClock::new())).await.map(|started| started.control)
+}
+
+#[tokio::test]
+async fn start_from_a_snapshot_reads_the_log_once_and_finds_its_damage() {
+    let fixture = Fixture::new().await;
+    append_history(&fixture).await;
+    fixture.control.clone().shutdown().await;
+    let config = quiet_config(ManualClock::new())
+        .with(|config| config.engine.verify_every = Some(Duration::from_secs(3_600)));
+
+    let store = FaultyStore::on(&fixture.store);
+    let intact = start_server(store.clone(), config.clone()).await;
+    eventually("a checkpoint is signed", || intact.transparency_log().checkpoint().is_ok()).await;
+    let passes = store.take_page_offsets().into_iter().filter(|after| *after == Offset::ZERO).count();
+    assert_eq!(passes, 1);
+
+    let damaged = start_server(FaultyStore::tampered(&fixture.store, 2), config).await;
+    let reason = NotReady::Damaged { offset: Offset::new(2).unwrap() };
+    eventually("the damage is found", || damaged.readiness().not_ready == Some(reason)).await;
+    assert!(damaged.transparency_log().checkpoint().is_err());
 }
 
 /// Appends an event that only a newer build knows.
