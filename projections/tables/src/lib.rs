@@ -1,4 +1,4 @@
-//! Projections: tables derived from events, for lists, searches and plain SQL.
+//! Projections: tables derived from events, for the history and plain SQL.
 //!
 //! Pure and synchronous. Owns the columns of the tables and the rows that each event makes. Must not know any
 //! database, nor which callers may see a row: the policy decides that.

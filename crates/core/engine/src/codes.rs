@@ -67,6 +67,6 @@ error_codes! {
     NOT_RUNNING 409 "not_running";
     /// The operation can't be resumed.
     NOT_RESUMABLE 409 "not_resumable";
-    /// The store does not support the [tables](../operate/projections.md) for lists.
+    /// The store does not support the [tables](../operate/projections.md) for the history.
     TABLES_NOT_KEPT 503 "tables_not_kept";
 }

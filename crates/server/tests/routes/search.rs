@@ -5,8 +5,8 @@ use charter_commands::EraseUser;
 use charter_control::{Clock, Config, Request, RequestMeta, SystemClock, TablesError};
 use charter_events::{Timestamp, Via};
 use charter_policy::Caller;
-use charter_store::{Query, SecretWrite};
-use charter_tables::DIRECTORY;
+use charter_store::{Filter, Query, SecretWrite};
+use charter_tables::{DIRECTORY, Row, Value as Cell};
 use serde_json::{Value, json};
 use std::{
     sync::{
@@ -267,21 +267,81 @@ async fn invalid_search_or_order_is_refused() {
 }
 
 #[tokio::test]
-async fn search_without_tables_is_503_and_plain_lists_still_work() {
+async fn only_the_history_is_refused_without_tables() {
     let config = Config::default().with(|config| {
         config.projector.projections = Vec::new();
         config.engine.version_wait = Duration::from_millis(20);
     });
-    let api = Api::with_config(config).await;
+    let api = Api::populated_with(config).await;
     create_groups(&api).await;
-    let reply = api.admin("GET", "/groups?q=a", Value::Null).await.refused(503, "tables_not_built");
+    let reply = api.admin("GET", "/audit", Value::Null).await.refused(503, "tables_not_built");
     assert!(!reply.header("retry-after").is_empty());
-    assert_eq!(api.admin("GET", "/groups", Value::Null).await.ok(200).texts("items", "slug").len(), 4);
-    assert_eq!(
-        read_all_pages(&api, &api.admin, "/users?q=ada", 10, "username").await,
-        ["ada"],
-        "a search for users needs no tables"
-    );
+    for (path, member, expected) in [
+        ("/users?q=ada", "username", &["ada"][..]),
+        ("/groups?q=ap", "slug", &["dev", "qa"]),
+        ("/roles?q=admin", "slug", &["administrator"]),
+        ("/objects?sort=-name", "name", &["Two", "One", "Europe"]),
+        ("/objects?q=S2&owner=ada", "name", &["Two"]),
+    ] {
+        assert_eq!(read_all_pages(&api, &api.admin, path, 1, member).await, expected, "{path}");
+    }
+}
+
+/// Returns the ids of the objects that contain a text, as the table for SQL sorts them by a column.
+async fn ids_in_table(api: &Api, text: &str, column: &str) -> Vec<String> {
+    let (table, columns) = DIRECTORY.table("objects").unwrap();
+    let filters = vec![Filter::Contains(vec!["search"], text.to_owned())];
+    let query = Query { spec: &DIRECTORY, table, filters, descending: false, after: None, limit: 100 };
+    let mut rows = api.control.projector().list_rows(&query, api.head()).await.unwrap().rows;
+    rows.sort_by_key(|row| row[columns.column(column).unwrap()].clone());
+    let id = |row: &Row| match row[0] {
+        Cell::Uuid(id) => id.to_string(),
+        ref other => panic!("{other:?}"),
+    };
+    rows.iter().map(id).collect()
+}
+
+#[tokio::test]
+async fn objects_are_found_and_sorted_as_in_their_table() {
+    let config = Config::default().with(|config| config.engine.version_wait = Duration::from_secs(60));
+    let api = Api::populated_with(config).await;
+    let names = ["Zebra", "äpfel", "APFEL", "Straße", "馬", "apfel 2", "Éclair"];
+    for (number, name) in names.iter().cycle().take(24).enumerate() {
+        let object_type = if number % 3 == 0 { "folder" } else { "server" };
+        let new = json!({"type": object_type, "name": name, "external_id": format!("X{number}")});
+        api.admin("POST", "/objects", new).await.ok(201);
+    }
+    api.admin("PATCH", "/objects/server/X4", json!({"name": "Bratapfel"})).await.ok(200);
+    api.admin("DELETE", "/objects/server/X8", Value::Null).await.ok(204);
+    // Bob reads all objects but one, so his candidates come from his grants.
+    let bob = api.user("bob").await;
+    api.grant("user:bob", &["minecraft.server.read", "core.folder.read"], "global").await;
+    let deny = json!({"subject": "user:bob", "permissions": ["minecraft.server.read"], "scope": "server:s2",
+                      "effect": "deny"});
+    api.admin("POST", "/grants", deny).await.ok(201);
+    let orders =
+        [("name", "name_key"), ("type", "object_type"), ("created", "position"), ("changed", "changed_at")];
+    for (secret, text) in [(&api.admin, "x"), (&bob, "x"), (&api.admin, "apf"), (&bob, "strasse")] {
+        for (sort, column) in orders {
+            let mut expected = ids_in_table(&api, text, column).await;
+            assert!(expected.len() > 2, "{text}");
+            for sign in ["", "-"] {
+                let path = format!("/objects?q={text}&sort={sign}{sort}");
+                assert_eq!(read_all_pages(&api, secret, &path, 4, "id").await, expected, "{path}");
+                expected.reverse();
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn cursor_continues_after_a_deleted_group() {
+    let api = Api::new().await;
+    create_groups(&api).await;
+    let page = api.admin("GET", "/groups?sort=slug&limit=2", Value::Null).await.ok(200);
+    api.admin("DELETE", "/groups/dev", Value::Null).await.ok(204);
+    let next = format!("/groups?sort=slug&limit=2&cursor={}", page.body["next"].as_str().unwrap());
+    assert_eq!(api.admin("GET", &next, Value::Null).await.ok(200).texts("items", "slug"), ["ops", "qa"]);
 }
 
 #[tokio::test]
@@ -292,15 +352,8 @@ async fn tables_behind_the_requested_version_return_no_rows() {
     .await;
     create_groups(&api).await;
     let (table, _) = DIRECTORY.table("groups").unwrap();
-    let query = Query {
-        spec: &DIRECTORY,
-        table,
-        filters: Vec::new(),
-        order_by: None,
-        descending: false,
-        after: None,
-        limit: 10,
-    };
+    let query =
+        Query { spec: &DIRECTORY, table, filters: Vec::new(), descending: false, after: None, limit: 10 };
     let head = api.head();
     let wanted = head.plus(1).unwrap();
     let mut waited = 0;

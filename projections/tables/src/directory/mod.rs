@@ -1,4 +1,4 @@
-//! `directory`: all users, groups, roles and objects, for lists, searches and sorting. The names of users are not
+//! `directory`: all users, groups, roles and objects, for reports and joins in SQL. The names of users are not
 //! included: they are encrypted, and only a holder of the user's key can read them.
 
 mod built_in_groups;

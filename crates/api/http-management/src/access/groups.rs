@@ -50,14 +50,14 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<GroupPage> 
             policy.groups_after(page.after()).filter(|group| own_resources::is_own_group(&request, group));
         page.take_page(own, |group| group.position)
     } else {
-        page_of_installation(&request, &page).await?
+        page_of_installation(&request, &page)?
     };
     let items = found.iter().map(|group| views::group(&request, group)).collect();
     let complete = home.is_some() || homes::reads_all_homes(&request, CorePermission::GroupRead);
     Ok(ApiResponse::ok(policy.version(), GroupPage { items, next, complete }))
 }
 
-async fn page_of_installation<'a>(
+fn page_of_installation<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
 ) -> Result<(Vec<GroupView<'a>>, Option<String>), Problem> {
@@ -67,11 +67,8 @@ async fn page_of_installation<'a>(
     if !search::is_requested(request, &[]) {
         return Ok(page.take_page(policy.groups_after(page.after()).filter(is_shown), |group| group.position));
     }
-    let leaves_out = !homes::reads_all_homes(request, CorePermission::GroupRead);
-    let among =
-        leaves_out.then(|| policy.groups().filter(is_shown).map(|group| group.id.as_uuid()).collect());
-    let (ids, next) = search::groups(request, page, among).await?;
-    Ok((ids.into_iter().filter_map(|id| policy.group(GroupId::new(id))).collect(), next))
+    let shows_all = homes::reads_all_homes(request, CorePermission::GroupRead);
+    search::groups(request, page, |group| shows_all || is_shown(group))
 }
 
 // The struct of this name in `charter_api_types` is public, so its `slug` can't change its type.

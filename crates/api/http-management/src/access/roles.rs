@@ -48,14 +48,14 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<RolePage> {
             policy.roles().filter(is_on_page).filter(|role| own_resources::is_own_role(&request, role.id));
         page.take_page(own, |role| role.position)
     } else {
-        page_of_installation(&request, &page).await?
+        page_of_installation(&request, &page)?
     };
     let items = found.iter().map(|role| views::role(&request, role)).collect();
     let complete = home.is_some() || homes::reads_all_homes(&request, CorePermission::RoleRead);
     Ok(ApiResponse::ok(policy.version(), RolePage { items, next, complete }))
 }
 
-async fn page_of_installation<'a>(
+fn page_of_installation<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
 ) -> Result<(Vec<RoleView<'a>>, Option<String>), Problem> {
@@ -71,10 +71,8 @@ async fn page_of_installation<'a>(
         let rest = policy.roles().filter(|role| page.after().is_none_or(|after| role.position > after));
         return Ok(page.take_page(rest.filter(is_shown), |role| role.position));
     }
-    let leaves_out = unwanted.is_some() || !homes::reads_all_homes(request, CorePermission::RoleRead);
-    let among = leaves_out.then(|| policy.roles().filter(is_shown).map(|role| role.id.as_uuid()).collect());
-    let (ids, next) = search::roles(request, page, among).await?;
-    Ok((ids.into_iter().filter_map(|id| policy.role(RoleId::new(id))).collect(), next))
+    let shows_all = unwanted.is_none() && homes::reads_all_homes(request, CorePermission::RoleRead);
+    search::roles(request, page, |role| shows_all || is_shown(role))
 }
 
 // The struct of this name in `charter_api_types` is public, so its `slug` can't change its type.

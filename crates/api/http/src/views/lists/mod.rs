@@ -4,3 +4,4 @@ pub mod filters;
 mod object_search;
 pub(crate) mod object_words;
 pub mod search;
+mod sorted_page;

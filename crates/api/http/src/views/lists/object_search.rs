@@ -1,5 +1,4 @@
-//! Finds objects by words of their names and paths, and sorts them with folders first. The tables know neither the
-//! names above an object nor the past, so this reads the policy.
+//! Finds objects by words of their names and paths, and sorts them with folders first.
 
 use charter_events::{
     ExternalId, ObjectId, ObjectType, Scope, UserId,

@@ -1,7 +1,9 @@
-//! Lists that are searched and sorted. The policy determines which rows the caller may see. The tables search, sort and
-//! page them. Users are searched in memory, because their names are in no table.
+//! Lists that are searched and sorted. They are answered from the policy, so they never wait for tables.
 
-use super::filters;
+use super::{
+    filters,
+    sorted_page::{Order, Search},
+};
 use charter_control::{UserOrder, UserQuery};
 use charter_events::{CorePermission, ObjectId, Scope, UserId, UserKind, unicode::search_key};
 use charter_http_core::{
@@ -11,17 +13,16 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
     views::readable_objects,
 };
-use charter_policy::{ObjectView, Page, Policy, UserStatus, UserView};
-use charter_store::{Filter, Query};
-use charter_tables::{DIRECTORY, Row, Value};
-use uuid::Uuid;
+use charter_policy::{
+    GroupView, INDEXED_TEXT_BYTES_MIN, ObjectView, Page, Policy, RoleView, UserStatus, UserView,
+};
 
 /// The longest search text, in characters.
 pub(crate) const SEARCH_CHARS_MAX: usize = 200;
 /// The most readable objects that a search is filtered by, if the caller may not read all objects.
 const OBJECTS_MAX: usize = 1_000_000;
-/// The most candidates for a text that the table looks up by id. With more, it reads its rows in order.
-const CANDIDATES_MAX: usize = 5_000;
+/// A search reads all children of a folder of at most this size. In a larger folder, it asks the index of names.
+const SCANNED_CHILDREN_MAX: usize = 5_000;
 
 pub const TEXT: Parameter =
     Parameter::text("q", "Only entries that contain this text, in any case, with or without accents");
@@ -56,15 +57,13 @@ pub const ROLE_SCOPE: Parameter = Parameter::one_of(
     "Only roles that can be granted platform-wide (`global`) or on objects (`object`)",
 );
 
-/// The sort orders of a list, each with its column.
-type Orders = &'static [(&'static str, &'static str)];
+/// The sort orders of a list, each with its name.
+type Orders = [(&'static str, Order); 4];
 
-/// The search text and the sort order of a request.
-struct Search {
-    text: Option<String>,
-    column: &'static str,
-    descending: bool,
-}
+const ORDERS_WITH_SLUG: Orders =
+    [("name", Order::Name), ("slug", Order::Label), ("created", Order::Created), ("changed", Order::Changed)];
+const ORDERS_OF_OBJECTS: Orders =
+    [("name", Order::Name), ("type", Order::Label), ("created", Order::Created), ("changed", Order::Changed)];
 
 /// Returns whether the request searches, sorts or uses one of the given filters. Other lists are in order of creation.
 pub fn is_requested(request: &AuthenticatedRequest, filters: &[Parameter]) -> bool {
@@ -102,7 +101,7 @@ const fn default_order(searches: bool) -> &'static str {
     if searches { "name" } else { "created" }
 }
 
-/// Refuses a search in a historical state: the tables and the names of users are those of today.
+/// Refuses a search in a historical state, in all lists alike: the names of users are known only for today.
 fn require_current(request: &AuthenticatedRequest) -> Result<(), Problem> {
     if request.as_of.is_some() {
         let detail = "can't be combined with a search, a filter or a sort order";
@@ -111,60 +110,31 @@ fn require_current(request: &AuthenticatedRequest) -> Result<(), Problem> {
     Ok(())
 }
 
-impl Search {
-    fn of(request: &AuthenticatedRequest, orders: Orders) -> Result<Self, Problem> {
-        require_current(request)?;
-        let names: Vec<&'static str> = orders.iter().map(|(name, _)| *name).collect();
-        let text = text(request)?;
-        let (name, descending) = sort(request, &names)?.unwrap_or((default_order(text.is_some()), false));
-        let found = orders.iter().find(|(known, _)| *known == name);
-        Ok(Self { text, column: found.map_or("position", |(_, column)| column), descending })
-    }
+fn requested_search(request: &AuthenticatedRequest, orders: Orders) -> Result<Search, Problem> {
+    require_current(request)?;
+    let names = orders.map(|(name, _)| name);
+    let text = text(request)?;
+    let (name, descending) = sort(request, &names)?.unwrap_or((default_order(text.is_some()), false));
+    let found = orders.into_iter().find(|(known, _)| *known == name);
+    Ok(Search { text, order: found.map_or(Order::Created, |(_, order)| order), descending })
 }
 
-/// A table of the `directory` projection that can be searched.
-struct SearchTable {
-    table: &'static str,
-    /// The name of the id column, which is the primary key.
-    id: &'static str,
-    orders: Orders,
-}
-
-const GROUPS: SearchTable = SearchTable {
-    table: "groups",
-    id: "group_id",
-    orders: &[("name", "name_key"), ("slug", "slug"), ("created", "position"), ("changed", "changed_at")],
-};
-const ROLES: SearchTable = SearchTable { table: "roles", id: "role_id", ..GROUPS };
-const OBJECTS: SearchTable = SearchTable {
-    table: "objects",
-    id: "object_id",
-    orders: &[
-        ("name", "name_key"),
-        ("type", "object_type"),
-        ("created", "position"),
-        ("changed", "changed_at"),
-    ],
-};
-
-/// Searches groups, among `ids` if given. Returns the ids of one page, and the cursor of the next.
-pub async fn groups(
-    request: &AuthenticatedRequest,
+/// Searches the groups that are shown to the caller. Returns one page, and the cursor of the next.
+pub fn groups<'a>(
+    request: &'a AuthenticatedRequest,
     page: &PageRequest,
-    ids: Option<Vec<Uuid>>,
-) -> Result<(Vec<Uuid>, Option<String>), Problem> {
-    let filters = ids.map(|ids| Filter::OneOf(GROUPS.id, ids)).into_iter().collect();
-    find(request, page, &GROUPS, filters).await
+    is_shown: impl Fn(&GroupView<'a>) -> bool,
+) -> Result<(Vec<GroupView<'a>>, Option<String>), Problem> {
+    requested_search(request, ORDERS_WITH_SLUG)?.page(page, request.policy.groups().filter(is_shown))
 }
 
-/// Searches roles, among `ids` if given. Returns the ids of one page, and the cursor of the next.
-pub async fn roles(
-    request: &AuthenticatedRequest,
+/// Searches the roles that are shown to the caller. Returns one page, and the cursor of the next.
+pub fn roles<'a>(
+    request: &'a AuthenticatedRequest,
     page: &PageRequest,
-    ids: Option<Vec<Uuid>>,
-) -> Result<(Vec<Uuid>, Option<String>), Problem> {
-    let filters = ids.map(|ids| Filter::OneOf(ROLES.id, ids)).into_iter().collect();
-    find(request, page, &ROLES, filters).await
+    is_shown: impl Fn(&RoleView<'a>) -> bool,
+) -> Result<(Vec<RoleView<'a>>, Option<String>), Problem> {
+    requested_search(request, ORDERS_WITH_SLUG)?.page(page, request.policy.roles().filter(is_shown))
 }
 
 /// Searches the objects the caller may read, optionally of a type, in a folder, or of an owner.
@@ -172,58 +142,80 @@ pub async fn roles(
 /// # Errors
 /// 404 for a folder that the caller may not know, and for an unknown owner if the caller may read users. 422 if the
 /// caller may read too many objects to search among, but not all.
-pub(crate) async fn objects<'a>(
+pub(crate) fn objects<'a>(
     request: &'a AuthenticatedRequest,
     page: &PageRequest,
 ) -> Result<(Vec<ObjectView<'a>>, Option<String>), Problem> {
     let object_type = filters::object_type(request, TYPE)?;
     let type_name = object_type.as_ref().map(|name| name.as_str());
-    let mut filters = Vec::new();
-    if let Some(type_name) = type_name {
-        filters.push(Filter::Is("object_type", Value::text(type_name)));
-    }
-    match request.params.text(PARENT) {
-        None => {}
-        Some("none") => filters.push(Filter::Is("parent_id", Value::Null)),
+    let parent = match request.params.text(PARENT) {
+        None => None,
+        Some("none") => Some(Scope::Global),
         Some(folder) => {
-            let folder = request.object_ref(folder, "parent", &RequiredPermission::None)?;
-            filters.push(Filter::Is("parent_id", Value::Uuid(folder.as_uuid())));
+            Some(Scope::Object(request.object_ref(folder, "parent", &RequiredPermission::None)?))
         }
-    }
+    };
+    let mut filter = ObjectFilter { type_name, parent, owner: None };
     if let Some(owner) = request.params.text(OWNER) {
         let Some(owner) = filters::user(request, "owner", owner)? else { return Ok((Vec::new(), None)) };
-        filters.push(Filter::Is("owner_id", Value::Uuid(owner.as_uuid())));
+        filter.owner = Some(owner);
     }
-    if let Some(ids) = candidates(request).await? {
-        filters.push(Filter::OneOf(OBJECTS.id, ids));
+    let search = requested_search(request, ORDERS_OF_OBJECTS)?;
+    let policy: &Policy = &request.policy;
+    let is_selected = |view: &ObjectView<'_>| filter.selects(view);
+    let Some(mut ids) = readable(request, type_name)? else {
+        return search.page(page, filter.candidates(policy, search.text.as_deref()).filter(is_selected));
+    };
+    if search.is_in_order_of_creation() {
+        ids.sort_by_cached_key(|id| policy.object(*id).map(|view| view.position));
     }
-    if let Some(ids) = readable(request, type_name)? {
-        filters.push(Filter::OneOf(OBJECTS.id, ids));
-    }
-    let (ids, next) = find(request, page, &OBJECTS, filters).await?;
-    let views = ids.into_iter().filter_map(|id| request.policy.object(ObjectId::new(id))).collect();
-    Ok((views, next))
+    search.page(page, ids.into_iter().filter_map(|id| policy.object(id)).filter(is_selected))
 }
 
-/// Returns the objects that may contain the search text, if they are few. The table alone would read every row.
-async fn candidates(request: &AuthenticatedRequest) -> Result<Option<Vec<Uuid>>, Problem> {
-    require_current(request)?;
-    // In the table, a line break joins the name and the external id.
-    let Some(key) = text(request)?.filter(|key| !key.contains('\n')) else { return Ok(None) };
-    let policy = request.policy.clone();
-    let work = move || {
-        let found = policy.candidates_with_all(vec![key]).map(|view| view.id.as_uuid());
-        found.take(CANDIDATES_MAX + 1).collect::<Vec<_>>()
-    };
-    let ids = tokio::task::spawn_blocking(work).await.map_err(|error| {
-        tracing::error!(%error, "the search for objects by name failed");
-        Problem::internal()
-    })?;
-    Ok((ids.len() <= CANDIDATES_MAX).then_some(ids))
+/// The parameters `type`, `parent` and `owner`.
+struct ObjectFilter<'f> {
+    type_name: Option<&'f str>,
+    /// `Global` is the top level.
+    parent: Option<Scope>,
+    owner: Option<UserId>,
+}
+
+impl<'f> ObjectFilter<'f> {
+    fn selects(&self, view: &ObjectView<'_>) -> bool {
+        self.type_name.is_none_or(|name| name == view.object_type.as_str())
+            && self.owner.is_none_or(|owner| view.owner == Some(owner))
+            && self.parent.is_none_or(|parent| parent == view.parent.map_or(Scope::Global, Scope::Object))
+    }
+
+    /// Returns all objects that are selected and contain the text, and others, in order of creation. They come from the
+    /// index that is likely to have the fewest.
+    fn candidates<'a: 'f>(
+        &self,
+        policy: &'a Policy,
+        text: Option<&str>,
+    ) -> Box<dyn Iterator<Item = ObjectView<'a>> + 'f> {
+        let folder = if let Some(Scope::Object(folder)) = self.parent { Some(folder) } else { None };
+        if folder.is_some_and(|folder| policy.child_count(folder) <= SCANNED_CHILDREN_MAX) {
+            Box::new(policy.children_after(folder, None))
+        } else if let Some(text) = text.filter(|text| text.len() >= INDEXED_TEXT_BYTES_MIN) {
+            Box::new(policy.candidates_with_all(vec![text.to_owned()]))
+        } else if let Some(owner) = self.owner {
+            Box::new(policy.owned_objects(owner).filter_map(|id| policy.object(id)))
+        } else if self.parent.is_some() {
+            Box::new(policy.children_after(folder, None))
+        } else if let Some(type_name) = self.type_name {
+            Box::new(policy.objects_of_type(type_name, None))
+        } else {
+            Box::new(policy.objects())
+        }
+    }
 }
 
 /// Returns the objects the caller may read, of one type or of all. `None` means that they may read all of them.
-fn readable(request: &AuthenticatedRequest, type_name: Option<&str>) -> Result<Option<Vec<Uuid>>, Problem> {
+fn readable(
+    request: &AuthenticatedRequest,
+    type_name: Option<&str>,
+) -> Result<Option<Vec<ObjectId>>, Problem> {
     let is_selected = |name: &str| type_name.is_none_or(|type_name| type_name == name);
     let reads = |limit| {
         let types = request.policy.object_types().filter(|of| is_selected(of.definition.name.as_str()));
@@ -233,78 +225,12 @@ fn readable(request: &AuthenticatedRequest, type_name: Option<&str>) -> Result<O
         return Ok(None);
     }
     let objects = reads(OBJECTS_MAX + 1).flat_map(|answer| answer.objects);
-    let ids: Vec<Uuid> = objects.map(|id| id.as_uuid()).take(OBJECTS_MAX + 1).collect();
+    let ids: Vec<ObjectId> = objects.take(OBJECTS_MAX + 1).collect();
     if ids.len() > OBJECTS_MAX {
         let detail = format!("you can read more than {OBJECTS_MAX} objects: choose a `type`");
         return Err(Problem::invalid_member(codes::TOO_MANY_OBJECTS_TO_SEARCH, "type", detail));
     }
     Ok(Some(ids))
-}
-
-/// Searches a table. Returns the ids of one page in the requested order, and the cursor of the next.
-async fn find(
-    request: &AuthenticatedRequest,
-    page: &PageRequest,
-    of: &SearchTable,
-    mut filters: Vec<Filter>,
-) -> Result<(Vec<Uuid>, Option<String>), Problem> {
-    let search = Search::of(request, of.orders)?;
-    let spec = &DIRECTORY;
-    let (table, columns) = spec.table(of.table).ok_or_else(Problem::internal)?;
-    let at = columns.column(search.column).ok_or_else(Problem::internal)?;
-    if let Some(text) = search.text {
-        filters.push(Filter::Contains(vec!["search"], text));
-    }
-    let query = Query {
-        spec,
-        table,
-        filters,
-        order_by: Some(search.column),
-        descending: search.descending,
-        after: cursor_row(page)?,
-        limit: page.limit.saturating_add(1),
-    };
-    let mut rows = request.app.control.projector().list_rows(&query, request.policy.version()).await?.rows;
-    let more = rows.len() > page.limit;
-    rows.truncate(page.limit);
-    let next = rows
-        .last()
-        .filter(|_| more)
-        .and_then(|row| cursor_key(row, at))
-        .map(|key| page.next_cursor_by_key(&key));
-    let id = |row: Row| match row.into_iter().next() {
-        Some(Value::Uuid(id)) => Some(id),
-        _ => None,
-    };
-    Ok((rows.into_iter().filter_map(id).collect(), next))
-}
-
-/// Returns the cursor key of a row: its id, and the value it is sorted by.
-fn cursor_key(row: &Row, at: usize) -> Option<String> {
-    let Some(Value::Uuid(id)) = row.first() else { return None };
-    Some(match row.get(at)? {
-        Value::Text(text) => format!("{id}t{text}"),
-        Value::Int(number) => format!("{id}i{number}"),
-        _ => format!("{id}n"),
-    })
-}
-
-fn cursor_row(page: &PageRequest) -> Result<Option<Row>, Problem> {
-    let key = page.start.key.as_str();
-    if key.is_empty() {
-        return Ok(None);
-    }
-    let read = || {
-        let (id, rest) = key.split_at_checked(36)?;
-        let (kind, text) = rest.split_at_checked(1)?;
-        let value = match kind {
-            "t" => Value::text(text),
-            "i" => Value::Int(text.parse().ok()?),
-            _ => Value::Null,
-        };
-        Some(vec![value, Value::Uuid(id.parse().ok()?)])
-    };
-    read().map(Some).ok_or_else(Problem::invalid_cursor)
 }
 
 const USER_ORDERS: [&str; 3] = ["name", "created", "changed"];
