@@ -58,15 +58,8 @@ async fn open_store(installation: &Installation) -> Arc<dyn Store> {
 async fn read_groups(store: &dyn Store) -> Option<RowPage> {
     let spec = directory_spec();
     let (table, _) = spec.table("groups").unwrap();
-    let query = Query {
-        spec,
-        table,
-        filters: Vec::new(),
-        order_by: None,
-        descending: false,
-        after: None,
-        limit: TABLE_ROWS_MAX,
-    };
+    let query =
+        Query { spec, table, filters: Vec::new(), descending: false, after: None, limit: TABLE_ROWS_MAX };
     // The database may be busy for a short time after a server was killed.
     store.list_rows(&query).await.ok().flatten()
 }

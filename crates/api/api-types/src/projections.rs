@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-/// A projection: tables derived from the events, for lists, searches and SQL.
+/// A projection: tables derived from the events, for the history and SQL.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Projection {
     /// The name of the projection.
@@ -105,6 +105,10 @@ pub struct Operation {
     pub done: u64,
     /// The total amount of work, or 0 if it is not known.
     pub total: u64,
+    /// For a running operation on a projection: about how many seconds it needs to reach `total`, at its recent speed.
+    /// Comparing and indexing the tables come afterwards. Absent if there is no estimate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seconds_left: Option<u64>,
     /// The id of the user who started the operation. Absent if the server started it by itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub asked_by: Option<Uuid>,

@@ -17,9 +17,10 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No server is scraped, so no other alert of Charter can fire"
-      # A server may take an hour to stop, if its operator has chosen so long a delay.
+      # A server may take an hour to stop, if its operator has chosen so long a delay. During an upgrade, a new
+      # server waits for its tables only while an older server runs.
       - alert: CharterNotReady
-        expr: charter_ready{code!="stopping"} == 0
+        expr: charter_ready{code!~"stopping|tables_not_built"} == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -143,14 +144,20 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "No backup was ever taken: set `backup_every`"
+          summary: "The place of the backups has no backup of this installation: set `backup_every`"
       - alert: CharterBackupOld
         expr: time() - max(charter_last_backup_timestamp_seconds != 0) > 2 * 86400
         labels: {severity: warning}
         annotations:
           summary: "No backup was taken for two days"
+      - alert: CharterBackupBehind
+        expr: charter_backup_lag_seconds > 600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has changes that no backup has had for ten minutes: its log says why"
       - alert: CharterBackupFailed
-        expr: increase(charter_backups_total{outcome="failed"}[1h]) > 0
+        expr: increase(charter_backups_total{outcome="failed"}[1h]) > 0 or increase(charter_backup_failures_total[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: "A backup has failed on {{ $labels.instance }}: its log says why"

@@ -22,11 +22,13 @@ pub type StartProgressFn = Arc<dyn Fn(StartProgress) + Send + Sync>;
 pub struct ServerInfo {
     /// The build, such as `0.1.0`; at most 64 bytes.
     pub build: String,
+    /// Further entries of the lease, by which the crates above the engine describe this server.
+    pub notes: Vec<String>,
 }
 
 impl Default for ServerInfo {
     fn default() -> Self {
-        Self { build: env!("CARGO_PKG_VERSION").to_owned() }
+        Self { build: env!("CARGO_PKG_VERSION").to_owned(), notes: Vec::new() }
     }
 }
 
@@ -67,9 +69,9 @@ pub struct EngineConfig {
     pub lease_duration: Duration,
     /// How often a server renews its lease.
     pub lease_renew_every: Duration,
-    /// The whole log is verified once after the start, and then this long after the last time. Never when absent.
+    /// The whole log is verified again this long after the start or the last verification. Never when absent.
     pub verify_every: Option<Duration>,
-    /// How many events a second the background verification reads.
+    /// How many events a second that repeated verification reads.
     pub verify_events_per_second: u32,
     /// Guards that a test disables, to see that it detects their absence.
     #[cfg(feature = "failpoints")]

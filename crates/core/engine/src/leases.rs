@@ -92,6 +92,7 @@ impl Servers {
         version: Offset,
     ) -> Result<(), StoreError> {
         let mut event_types = self.knows.clone();
+        event_types.extend_from_slice(&config.server.notes);
         if !config.answers_checks {
             event_types.push(Lease::ANSWERS_NO_CHECKS.to_owned());
         }

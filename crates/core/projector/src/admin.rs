@@ -119,7 +119,12 @@ pub enum OnBuilt {
 impl Projector {
     /// Returns what is wrong with the projections' tables, as texts for people. Decisions are not affected.
     pub fn degraded(&self) -> Vec<String> {
-        self.tables.problems(&self.config.projections, self.store.are_tables_damaged())
+        let mut problems = self.tables.problems(&self.config.projections, self.store.are_tables_damaged());
+        let specs = self.config.projections.iter().map(|projection| projection.spec());
+        for spec in specs.filter(|spec| self.lacks_tables(spec)) {
+            problems.push(format!("the tables of projection `{}` are not built yet", spec.name));
+        }
+        problems
     }
 
     /// Returns the state of every projection that this server knows.
@@ -306,7 +311,7 @@ impl Projector {
             Ok(_) => {
                 let all = self.store.generations().await?;
                 let operations = self.store.operations().await?;
-                targets::abandoned(&all, &operations, spec.name)
+                targets::abandoned(&all, &operations, spec)
             }
         };
         let unneeded = unneeded.into_iter().filter(|one| started.is_err() || *one != number);

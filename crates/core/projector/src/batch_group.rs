@@ -57,7 +57,7 @@ pub(crate) struct BatchGroup {
     /// The most commands in the next batch. After a row was refused, it is half of the last batch, until the faulty
     /// event is found.
     pub(crate) commands_max: usize,
-    /// Whether no member is active, so that the group may fall behind while the server is busy.
+    /// Whether no member is read, so that the group may fall behind while the server is busy.
     pub(crate) is_paced: bool,
     /// Whether other groups wait for the batches of this one.
     pub(crate) delays_others: bool,

@@ -4,6 +4,7 @@
 
 use crate::{
     batch_group::{GroupMember, RunnerError},
+    progress::{BuildProgress, Estimator},
     runner::ProjectionRunner,
     targets::{self, BUILD, REBUILD, REPAIR, ROLLBACK, active},
     work_in_progress::{Comparison, Digests, Phase},
@@ -24,6 +25,10 @@ const PROGRESS_INTERVAL_MIN: Duration = Duration::from_millis(250);
 /// attempt in which they were not.
 const COMPARE_PAUSE_MIN: Duration = Duration::from_millis(50);
 const COMPARE_PAUSE_MAX: Duration = Duration::from_secs(3);
+
+/// The step of a generation that is complete, and that only the servers of this release read.
+const WAITING_FOR_OLDER_SERVERS: &str =
+    "ready for traffic; it is activated when the last older server has stopped";
 
 /// An operation, and the generation it is about.
 pub(crate) struct BuildContext {
@@ -56,14 +61,16 @@ impl ProjectionRunner {
     /// Continues a running operation by at most one step.
     pub(crate) async fn advance(&mut self, operation: &Operation, goal: &State) -> Result<(), RunnerError> {
         let Some((name, number)) = targets::generation_of(operation) else { return Ok(()) };
-        // It is a projection of a newer build, which will lead soon.
+        // The servers of another release work on this projection.
         let Some(projection) = self.projection(name) else { return Ok(()) };
         let Some(generation) = self.generation(name, number).cloned() else {
             return self.fail(operation, "its tables no longer exist").await;
         };
         let context = BuildContext { operation: operation.clone(), projection, generation };
         let version = projection.spec().version;
-        if context.generation.version > version {
+        let is_of_older_server =
+            self.older_servers.versions_of(name).any(|older| older >= context.generation.version);
+        if context.generation.version > version || is_of_older_server {
             return Ok(());
         }
         if context.generation.version < version {
@@ -91,7 +98,8 @@ impl ProjectionRunner {
             Phase::Compared => self.index(&context),
             Phase::Indexing(task) if !task.is_finished() => {
                 build.phase = Phase::Indexing(task);
-                Ok(())
+                let at = context.generation.checkpoint.offset;
+                self.report_progress(&context, at, at, "creating its indexes").await
             }
             Phase::Indexing(task) => {
                 flatten(task.await)?;
@@ -108,10 +116,9 @@ impl ProjectionRunner {
 
     /// Reports how far the generation is. Starts the next step once it has caught up.
     async fn fill(&mut self, context: BuildContext, goal: &State) -> Result<(), RunnerError> {
-        let at = context.generation.checkpoint.offset;
-        self.report_progress(&context, at, goal.head.offset, "filling its tables").await?;
         if !self.has_caught_up(&context, goal) {
-            return Ok(());
+            let at = context.generation.checkpoint.offset;
+            return self.report_progress(&context, at, goal.head.offset, "filling its tables").await;
         }
         // A first build has nothing to be compared with, and its digest is not recorded.
         let is_first_build = context.operation.kind == REBUILD
@@ -236,6 +243,10 @@ impl ProjectionRunner {
             let at = context.generation.checkpoint.offset;
             return self.report_progress(&context, at, goal.head.offset, "catching up").await;
         }
+        if self.is_active_needed_by_older_server(&context).await? {
+            let at = context.generation.checkpoint.offset;
+            return self.report_progress(&context, at, at, WAITING_FOR_OLDER_SERVERS).await;
+        }
         let all = self.projector.store.operations().await?;
         let runs = |one: &Operation| one.id == context.operation.id && one.state == OperationState::Running;
         self.request_refresh();
@@ -262,6 +273,18 @@ impl ProjectionRunner {
                 Ok(())
             }
         }
+    }
+
+    /// Whether a switch would take the tables away from a running server of an older release.
+    async fn is_active_needed_by_older_server(&self, context: &BuildContext) -> Result<bool, StoreError> {
+        let spec = context.projection.spec();
+        if active(&self.generations, spec.name).is_none_or(|read| read.version >= spec.version) {
+            return Ok(false);
+        }
+        // The known servers include those that have not reconnected after an outage, and the leases include those that
+        // have just started.
+        Ok(self.projector.known_older_servers().read_earlier(spec)
+            || self.projector.read_older_servers().await?.read_earlier(spec))
     }
 
     /// Runs a slow task while the groups advance, and wakes the runner when it is done.
@@ -298,26 +321,30 @@ impl ProjectionRunner {
         Ok(())
     }
 
-    /// Stores how far an operation is, but not too often.
+    /// Stores how far an operation is, and how long its step will still take. Only a new step is stored at once.
     pub(crate) async fn report_progress(
         &mut self,
         context: &BuildContext,
         at: Offset,
         of: Offset,
-        detail: &str,
+        step: &str,
     ) -> Result<(), RunnerError> {
         let build = self.builds.entry(context.operation.id).or_default();
-        if build.reported_at.is_some_and(|at| at.elapsed() < PROGRESS_INTERVAL_MIN) {
+        if build.step != step {
+            step.clone_into(&mut build.step);
+            build.estimator = Estimator::default();
+        } else if build.reported_at.is_some_and(|at| at.elapsed() < PROGRESS_INTERVAL_MIN) {
             return Ok(());
         }
-        build.reported_at = Some(Instant::now());
-        let updated = Operation {
-            done: at.get(),
-            total: of.get(),
-            detail: detail.to_owned(),
-            updated_at: self.projector.engine.time(),
-            ..context.operation.clone()
-        };
+        let now = Instant::now();
+        build.reported_at = Some(now);
+        let seconds_left = build.estimator.seconds_left(now, of.get().saturating_sub(at.get()));
+        let detail = BuildProgress { step: step.to_owned(), seconds_left }.into_detail();
+        let mut updated = Operation { done: at.get(), total: of.get(), detail, ..context.operation.clone() };
+        if updated == context.operation {
+            return Ok(());
+        }
+        updated.updated_at = self.projector.engine.time();
         self.projector.store.put_operation(&updated).await?;
         self.operations.iter_mut().filter(|one| one.id == updated.id).for_each(|one| *one = updated.clone());
         Ok(())

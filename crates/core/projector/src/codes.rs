@@ -17,8 +17,8 @@ error_codes! {
     UNKNOWN_OFFSET 422 "unknown_offset";
     /// To skip an event, give a reason.
     REASON_REQUIRED 422 "reason_required";
-    /// The tables for lists are behind the log.
+    /// The tables for the history are behind the log.
     TABLES_BEHIND 503 "tables_behind";
-    /// The tables for lists are not built yet.
+    /// The tables of this release are not built yet.
     TABLES_NOT_BUILT 503 "tables_not_built";
 }

@@ -10,7 +10,8 @@
 //!   groups. [`history`]: the state at a generation's checkpoint, and whether that is of this log.
 //!   [`second_attempt`]: stopped generations are tried again at a start.
 //! - [`build`]: the steps of an operation. [`finish`]: its last steps. [`retry`]: what happens if it can't continue.
-//!   [`targets`]: which generation an operation is about.
+//!   [`targets`]: which generation an operation is about. [`progress`]: the time that is left.
+//! - [`releases`]: which servers have older tables during an upgrade. [`readiness`]: when a new server takes traffic.
 //! - [`admin`]: what administrators request. [`status`] and [`report`]: what is reported to them, to readiness and as
 //!   metrics.
 
@@ -22,8 +23,11 @@ mod config;
 mod events_to_rows;
 mod finish;
 mod history;
+mod progress;
 mod projector;
 mod queries;
+mod readiness;
+mod releases;
 mod report;
 mod retry;
 mod runner;
@@ -36,6 +40,7 @@ mod work_in_progress;
 
 pub use admin::{OnBuilt, ProjectionError};
 pub use config::ProjectorConfig;
+pub use progress::BuildProgress;
 pub use projector::Projector;
 pub use queries::TablesError;
 pub use status::{GenerationState, ProjectionState, ProjectionStatus};

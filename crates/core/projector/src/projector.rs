@@ -1,8 +1,8 @@
 //! [`Projector`]: what the task that updates the tables shares with their readers and administrators.
 
-use crate::{config::ProjectorConfig, status::Tables, targets::active};
-use charter_engine::{Engine, Operations};
-use charter_store::{Generation, Store};
+use crate::{config::ProjectorConfig, releases::OlderServers, status::Tables, targets::active};
+use charter_engine::{Engine, Operations, with_timeout};
+use charter_store::{Generation, Store, StoreError};
 use std::sync::Arc;
 
 /// Reads and administers the tables of projections.
@@ -20,7 +20,22 @@ impl Projector {
         Self { engine: engine.clone(), store: engine.store(), config, operations, tables: Tables::default() }
     }
 
-    /// Records how far the tables are. Commands are slowed only for those that are read, and can catch up.
+    /// Returns the older servers as of the last renewal of this server's lease. After an outage, this includes servers
+    /// that have not reconnected yet.
+    pub(crate) fn known_older_servers(&self) -> OlderServers {
+        OlderServers::among(&self.engine.servers(), self.engine.server_id(), &self.config)
+    }
+
+    /// Returns the older servers that hold a lease now.
+    pub(crate) async fn read_older_servers(&self) -> Result<OlderServers, StoreError> {
+        let leases = self.store.active_servers(self.engine.time());
+        let leases =
+            with_timeout(self.engine.config().store_wait, "reading the leases of the servers", leases)
+                .await?;
+        Ok(OlderServers::among(&leases, self.engine.server_id(), &self.config))
+    }
+
+    /// Records how far the tables are. Commands are slowed only for those that are active, and can catch up.
     pub(crate) fn record_generations(&self, all: &[Generation]) {
         let specs = self.config.projections.iter().map(|projection| projection.spec());
         let following = specs.filter_map(|spec| {

@@ -49,7 +49,7 @@ impl TablesError {
 }
 
 impl Projector {
-    /// Returns a page of rows from the active tables, once they have reached a version. Waits no longer than
+    /// Returns a page of rows from this release's tables, once they have reached a version. Waits no longer than
     /// the engine's `version_wait`. All rows are from one generation at one checkpoint.
     ///
     /// # Errors
@@ -90,8 +90,7 @@ impl Projector {
                 );
             }
             // While the tables are behind, only their checkpoint is read.
-            next_query =
-                Query { filters: Vec::new(), after: None, order_by: None, limit: 0, ..query.clone() };
+            next_query = Query { filters: Vec::new(), after: None, limit: 0, ..query.clone() };
             if timeout_at(retry_at, moved.changed()).await.is_ok_and(|result| result.is_err()) {
                 sleep_until(retry_at).await;
             }

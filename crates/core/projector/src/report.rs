@@ -3,14 +3,14 @@
 use crate::{
     projector::Projector,
     status::{GenerationState, ProjectionState, ProjectionStatus, fault_of},
-    targets::{active, generation_of, newest_operation, was_never_active},
+    targets::{active, generation_of, in_use, newest_operation, was_never_active},
 };
 use charter_events::Offset;
 use charter_store::{Generation, Operation, OperationState};
-use charter_tables::Projection;
+use charter_tables::{Projection, Spec};
 
-fn is_stopped(projector: &Projector, all: &[Generation], projection: &str) -> bool {
-    projector.store.are_tables_damaged() || fault_of(all, projection).is_some()
+fn is_stopped(projector: &Projector, all: &[Generation], spec: &Spec) -> bool {
+    projector.store.are_tables_damaged() || fault_of(all, spec).is_some()
 }
 
 /// Returns the state of a projection at the published version.
@@ -24,12 +24,12 @@ pub(crate) fn state_of(
     let spec = projection.spec();
     let read = active(all, spec.name);
     let status = match read {
-        _ if is_stopped(projector, all, spec.name) => ProjectionStatus::Stopped,
+        _ if is_stopped(projector, all, spec) => ProjectionStatus::Stopped,
         None => ProjectionStatus::NotBuilt,
         Some(read) if read.version != spec.version => ProjectionStatus::OtherVersion,
         Some(_) => ProjectionStatus::Following,
     };
-    let at = read.map_or(Offset::ZERO, |read| read.checkpoint.offset);
+    let at = in_use(all, spec).map_or(Offset::ZERO, |read| read.checkpoint.offset);
     let running = |operation: &&Operation| operation.state == OperationState::Running;
     let generations = all.iter().filter(|one| one.projection == spec.name).map(|one| GenerationState {
         number: one.number,
@@ -58,19 +58,19 @@ pub(crate) fn state_of(
 pub(crate) fn record_metrics(projector: &Projector, all: &[Generation], leads: bool) {
     let version = projector.engine.version();
     metrics::gauge!("charter_tables_leads").set(if leads { 1.0 } else { 0.0 });
-    for name in projector.config.projections.iter().map(|projection| projection.spec().name) {
-        let at = active(all, name).map_or(Offset::ZERO, |active| active.checkpoint.offset);
+    for spec in projector.config.projections.iter().map(|projection| projection.spec()) {
+        let at = in_use(all, spec).map_or(Offset::ZERO, |used| used.checkpoint.offset);
         let behind = version.get().saturating_sub(at.get());
-        metrics::gauge!("charter_projection_offset", "projection" => name).set(at.get() as f64);
-        metrics::gauge!("charter_projection_lag_events", "projection" => name).set(behind as f64);
+        metrics::gauge!("charter_projection_offset", "projection" => spec.name).set(at.get() as f64);
+        metrics::gauge!("charter_projection_lag_events", "projection" => spec.name).set(behind as f64);
     }
     record_stopped(projector, all);
 }
 
 /// Records which projections have stopped. This also holds while their state can't be read.
 pub(crate) fn record_stopped(projector: &Projector, all: &[Generation]) {
-    for name in projector.config.projections.iter().map(|projection| projection.spec().name) {
-        let stopped = if is_stopped(projector, all, name) { 1.0 } else { 0.0 };
-        metrics::gauge!("charter_projection_stopped", "projection" => name).set(stopped);
+    for spec in projector.config.projections.iter().map(|projection| projection.spec()) {
+        let stopped = if is_stopped(projector, all, spec) { 1.0 } else { 0.0 };
+        metrics::gauge!("charter_projection_stopped", "projection" => spec.name).set(stopped);
     }
 }

@@ -4,6 +4,7 @@
 use crate::{
     batch_group::{BatchGroup, GroupMember, RunnerError},
     projector::Projector,
+    releases::OlderServers,
     report::record_metrics,
     targets::{self, active, generation, newest_operation},
     work_in_progress::{Build, Phase, Replay, SecondAttempt, StateLookup},
@@ -37,6 +38,9 @@ pub(crate) enum Progress {
 pub(crate) struct ProjectionRunner {
     pub(crate) projector: Arc<Projector>,
     lead: Option<Box<dyn Leadership>>,
+    /// The task that this server leads, or tries to lead.
+    task: Task,
+    pub(crate) older_servers: OlderServers,
     pub(crate) refreshed_at: Option<Instant>,
     pub(crate) generations: Vec<Generation>,
     pub(crate) operations: Vec<Operation>,
@@ -57,6 +61,8 @@ impl ProjectionRunner {
         Self {
             projector,
             lead: None,
+            task: Task::Tables,
+            older_servers: OlderServers::default(),
             refreshed_at: None,
             generations: Vec::new(),
             operations: Vec::new(),
@@ -75,8 +81,18 @@ impl ProjectionRunner {
         self.refreshed_at = None;
     }
 
+    /// Returns a projection, unless this build lacks it or an older server updates it.
     pub(crate) fn projection(&self, name: &str) -> Option<&'static dyn Projection> {
-        self.projector.config.projections.iter().find(|projection| projection.spec().name == name).copied()
+        let found =
+            self.projector.config.projections.iter().find(|projection| projection.spec().name == name);
+        found.copied().filter(|projection| !self.older_servers.update(projection.spec()))
+    }
+
+    /// Whether the servers of this release read a generation that this runner updates.
+    pub(crate) fn is_read(&self, projection: &str, number: u32) -> bool {
+        self.projection(projection)
+            .and_then(|projection| Generation::readable(&self.generations, projection.spec()))
+            .is_some_and(|read| read.number == number)
     }
 
     /// Runs one round: advances every group by at most one batch, and every operation by at most one step.
@@ -125,6 +141,12 @@ impl ProjectionRunner {
             Err(StoreError::Refused(_)) => return Ok(false),
             generations => generations?,
         };
+        self.older_servers = projector.known_older_servers();
+        if !self.older_servers.is_empty() {
+            // Read the leases again, because no server updates the shared tables once the last older server has left.
+            self.older_servers = projector.read_older_servers().await?;
+        }
+        projector.review_readiness(&self.older_servers, &self.generations, &self.operations);
         let leads = self.ensure_leadership().await;
         projector.record_generations(&self.generations);
         record_metrics(&projector, &self.generations, leads);
@@ -144,11 +166,18 @@ impl ProjectionRunner {
             engine.readiness().not_ready,
             Some(NotReady::Damaged { .. } | NotReady::EventsLost { .. })
         );
-        if differs && engine.config().follow_every.is_some() {
+        let task = self.older_servers.task_for(&self.projector.config);
+        if std::mem::replace(&mut self.task, task) != task {
+            self.lead = None;
+            self.second_attempts = None;
+        }
+        // A command on the host would leave an unfinished build behind, which blocks the older servers' rebuilds.
+        let is_guest = task != Task::Tables && !engine.config().answers_checks;
+        if is_guest || (differs && engine.config().follow_every.is_some()) {
             self.lead = None;
             return false;
         }
-        engine.ensure_leadership(Task::Tables, &mut self.lead).await
+        engine.ensure_leadership(task, &mut self.lead).await
     }
 
     /// Handles what was found, and puts every generation that must advance into a group.
@@ -248,7 +277,9 @@ impl ProjectionRunner {
         let mut started = false;
         for projection in self.projector.config.projections.clone() {
             let spec = projection.spec();
-            if targets::is_due(&self.generations, &self.operations, spec.name, spec.version) {
+            let is_due = |version| targets::is_due(&self.generations, &self.operations, spec.name, version);
+            // Older servers build their tables first, because a projection has only one operation at a time.
+            if is_due(spec.version) && !self.older_servers.versions_of(spec.name).any(is_due) {
                 let begin = self.projector.begin_build(projection, targets::REBUILD, None).await;
                 started |= match begin {
                     Ok(_) => true,
@@ -265,7 +296,7 @@ impl ProjectionRunner {
         Ok(started)
     }
 
-    /// Returns the generations that must advance: the active ones, and those that an operation builds.
+    /// Returns the generations that must advance: those that are read, and those that an operation builds.
     fn members_to_advance(&mut self) -> Vec<(GroupMember, Checkpoint)> {
         let operations = &self.operations;
         let runs = |id: &Uuid| operations.iter().any(|o| o.id == *id && o.state == OperationState::Running);
@@ -281,17 +312,18 @@ impl ProjectionRunner {
                     && self.builds.get(&operation.id).is_some_and(|build| build.phase.follows_log())
             })
         };
+        let is_read = |one: &Generation| self.is_read(&one.projection, one.number);
         let moves = |one: &&Generation| {
-            (one.fault.is_none() || self.has_second_attempt(one)) && (one.active || worked_on(one))
+            (one.fault.is_none() || self.has_second_attempt(one)) && (is_read(one) || worked_on(one))
         };
         let to_advance = self.generations.iter().filter(moves).filter_map(|one| {
             let projection = self.projection(&one.projection)?;
             let member = GroupMember { projection, number: one.number };
-            (projection.spec().version == one.version).then_some((member, one.checkpoint, one.active))
+            (projection.spec().version == one.version).then_some((member, one.checkpoint, is_read(one)))
         });
-        // The active ones come first.
+        // The generations that are read come first.
         let mut to_advance: Vec<_> = to_advance.collect();
-        to_advance.sort_by_key(|(_, _, active)| !active);
+        to_advance.sort_by_key(|(_, _, is_read)| !is_read);
         to_advance.into_iter().map(|(member, checkpoint, _)| (member, checkpoint)).collect()
     }
 

@@ -6,7 +6,7 @@ use crate::{
     runner::ProjectionRunner,
 };
 use charter_engine::State;
-use charter_store::background;
+use charter_store::{Generation, background};
 use std::sync::Arc;
 
 /// How many states without a group are kept, in case a generation continues from there.
@@ -28,9 +28,10 @@ impl ProjectionRunner {
             if group.state.head.offset >= goal.head.offset || group.members.is_empty() {
                 continue;
             }
-            let mut active = self.generations.iter().filter(|one| one.active);
-            group.is_paced = !active
-                .any(|one| group.members.iter().any(|member| member.matches(&one.projection, one.number)));
+            group.is_paced = !group.members.iter().any(|member| {
+                Generation::readable(&self.generations, member.projection.spec())
+                    .is_some_and(|read| read.number == member.number)
+            });
             group.delays_others = count > 1;
             let before = Arc::clone(&group.state);
             let step = match group.step(&projector, goal).await {

@@ -1,4 +1,4 @@
-//! Tries once more to advance the active generations that have stopped, whenever a server begins to lead. The cause may
+//! Tries once more to advance the stopped generations that are read, whenever a server begins to lead. The cause may
 //! have passed: a database that had lost events, or a build with a bug. A generation counts as stopped until it is past
 //! its event, so one that stops again never seems to follow.
 
@@ -56,6 +56,10 @@ impl ProjectionRunner {
                 self.projection(&one.projection).filter(|it| it.spec().version == one.version)?;
             Some(SecondAttempt { member: GroupMember { projection, number: one.number }, has_begun: false })
         };
-        self.generations.iter().filter(|one| one.active && one.fault.is_some()).filter_map(attempt).collect()
+        self.generations
+            .iter()
+            .filter(|one| one.fault.is_some() && self.is_read(&one.projection, one.number))
+            .filter_map(attempt)
+            .collect()
     }
 }

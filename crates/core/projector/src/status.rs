@@ -1,10 +1,10 @@
 //! The state of each projection, and what a server last saw of the tables. Every server reports it, whichever of them
 //! updates the tables.
 
-use crate::targets::active;
+use crate::targets::in_use;
 use charter_events::{Offset, Timestamp};
 use charter_store::{Generation, TableFault};
-use charter_tables::Projection;
+use charter_tables::{Projection, Spec};
 use std::{
     collections::BTreeMap,
     sync::{
@@ -24,7 +24,7 @@ pub struct GenerationState {
     /// The number of the generation, from 1.
     pub number: u32,
     pub version: u32,
-    /// Whether this is the active generation, which queries read.
+    /// Whether this is the active generation, which the views for SQL show.
     pub active: bool,
     /// Whether it was never active: it is being built, waits for a switch, or was abandoned.
     pub is_new: bool,
@@ -43,7 +43,7 @@ pub enum ProjectionStatus {
     Stopped,
     /// It has no active tables yet.
     NotBuilt,
-    /// Its active tables have another version than those of this build, until these are built.
+    /// Its active tables have another version than those of this build, until these are built and no older server runs.
     OtherVersion,
 }
 
@@ -67,12 +67,15 @@ pub struct ProjectionState {
 /// What this server last saw of the tables.
 #[derive(Debug)]
 pub(crate) struct Tables {
-    seen: Mutex<Vec<Generation>>,
+    /// `None` until the generations were read for the first time.
+    seen: Mutex<Option<Vec<Generation>>>,
     /// What can't continue for now, and why.
     problems: Mutex<Vec<String>>,
     /// By projection, the generation that is known to be of this log. That never changes again.
     of_this_log: Mutex<BTreeMap<&'static str, u32>>,
     runner_ended: AtomicBool,
+    /// Whether this server has stopped waiting for its tables before it takes traffic.
+    pub(crate) was_ready: AtomicBool,
     /// Notified whenever this server advanced a checkpoint, or saw that one has advanced.
     pub(crate) moved: watch::Sender<()>,
     /// Notified when a reader on this server waits for the tables.
@@ -86,6 +89,7 @@ impl Default for Tables {
             problems: Mutex::default(),
             of_this_log: Mutex::default(),
             runner_ended: AtomicBool::new(false),
+            was_ready: AtomicBool::new(false),
             moved: watch::Sender::new(()),
             awaited: Notify::new(),
         }
@@ -99,8 +103,13 @@ impl Tables {
     }
 
     pub(crate) fn record_generations(&self, generations: &[Generation]) {
-        *lock(&self.seen) = generations.to_vec();
+        *lock(&self.seen) = Some(generations.to_vec());
         self.moved.send_replace(());
+    }
+
+    /// Whether no generation of this definition could be read when the generations were last seen.
+    pub(crate) fn is_known_to_lack(&self, spec: &Spec) -> bool {
+        lock(&self.seen).as_ref().is_some_and(|seen| Generation::readable(seen, spec).is_none())
     }
 
     pub(crate) fn record_problems(&self, problems: &BTreeMap<String, String>) {
@@ -127,9 +136,9 @@ impl Tables {
         if self.runner_ended.load(Ordering::Relaxed) {
             problems.push("the tables are not updated".to_owned());
         }
-        for name in projections.iter().map(|projection| projection.spec().name) {
-            if let Some(fault) = fault_of(&seen, name) {
-                problems.push(format!("projection `{name}` stopped at offset {}", fault.offset));
+        for spec in projections.iter().map(|projection| projection.spec()) {
+            if let Some(fault) = seen.as_ref().and_then(|seen| fault_of(seen, spec)) {
+                problems.push(format!("projection `{}` stopped at offset {}", spec.name, fault.offset));
             }
         }
         problems.extend(lock(&self.problems).iter().cloned());
@@ -141,11 +150,11 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Returns the event that a projection stopped at: in its active generation, or if it has none, in the first one that
+/// Returns the event that a projection stopped at: in the generation in use, or if it has none, in the first one that
 /// stopped.
-pub(crate) fn fault_of<'a>(all: &'a [Generation], projection: &str) -> Option<&'a TableFault> {
-    match active(all, projection) {
-        Some(active) => active.fault.as_ref(),
-        None => all.iter().filter(|one| one.projection == projection).find_map(|one| one.fault.as_ref()),
+pub(crate) fn fault_of<'a>(all: &'a [Generation], spec: &Spec) -> Option<&'a TableFault> {
+    match in_use(all, spec) {
+        Some(used) => used.fault.as_ref(),
+        None => all.iter().filter(|one| one.projection == spec.name).find_map(|one| one.fault.as_ref()),
     }
 }

@@ -4,6 +4,7 @@
 //! another generation for it.
 
 use charter_store::{Generation, Operation, OperationState};
+use charter_tables::Spec;
 
 /// Builds a generation, compares it, and activates it.
 pub(crate) const REBUILD: &str = "projection.rebuild";
@@ -39,6 +40,11 @@ pub(crate) fn active<'a>(all: &'a [Generation], projection: &str) -> Option<&'a 
     all.iter().find(|one| one.projection == projection && one.active)
 }
 
+/// Returns the generation that this release reads, or else the active generation of another release.
+pub(crate) fn in_use<'a>(all: &'a [Generation], spec: &Spec) -> Option<&'a Generation> {
+    Generation::readable(all, spec).or_else(|| active(all, spec.name))
+}
+
 /// Whether a generation was never active: it was abandoned, is being built, or waits for a switch.
 pub(crate) fn was_never_active(operations: &[Operation], one: &Generation) -> bool {
     let about =
@@ -61,9 +67,10 @@ pub(crate) fn previously_active<'a>(
 }
 
 /// Returns the generations of a projection that are no longer needed when a new one is created: those that were
-/// abandoned, or built and never active.
-pub(crate) fn abandoned(all: &[Generation], operations: &[Operation], projection: &str) -> Vec<u32> {
-    let of_it = all.iter().filter(|one| one.projection == projection);
+/// abandoned, or built and never active. A generation that this release reads is still needed.
+pub(crate) fn abandoned(all: &[Generation], operations: &[Operation], spec: &Spec) -> Vec<u32> {
+    let read = Generation::readable(all, spec).map(|read| read.number);
+    let of_it = all.iter().filter(|one| one.projection == spec.name && Some(one.number) != read);
     of_it.filter(|one| was_never_active(operations, one)).map(|one| one.number).collect()
 }
 

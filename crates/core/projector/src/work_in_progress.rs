@@ -1,6 +1,6 @@
 //! What the runner remembers between its rounds: the step of each build, and the replays that are running.
 
-use crate::batch_group::GroupMember;
+use crate::{batch_group::GroupMember, progress::Estimator};
 use charter_engine::{CommandError, LoadError, State};
 use charter_events::{Hash, Offset};
 use charter_store::{Checkpoint, StoreError};
@@ -22,7 +22,7 @@ pub(crate) enum Phase {
     Compared,
     /// Its remaining indexes are being created. It is paused meanwhile.
     Indexing(AbortOnDropHandle<Result<(), StoreError>>),
-    /// It is activated as soon as it has caught up.
+    /// It is activated as soon as it has caught up, and no older server reads the active generation.
     ReadyToSwitch,
     /// It is active, and that is being recorded.
     Recording(AbortOnDropHandle<Result<(), CommandError>>),
@@ -51,6 +51,9 @@ pub(crate) struct Build {
     pub(crate) comparison: Option<Comparison>,
     pub(crate) attempts: u32,
     pub(crate) reported_at: Option<Instant>,
+    /// The step that was last reported.
+    pub(crate) step: String,
+    pub(crate) estimator: Estimator,
     /// How often the operation could not continue.
     pub(crate) failures: u32,
     /// The operation does not continue before this time.

@@ -21,6 +21,8 @@ pub(crate) const LOCK_CLASS: i32 = 0x4348_5254;
 pub(crate) const MIGRATION_KEY: i32 = 0;
 /// The lock for creating the bookkeeping of the tables.
 pub(crate) const TABLES_SCHEMA_KEY: i32 = 64;
+/// The 65,536 keys from this key on belong to [`Task::NewerTables`].
+const FIRST_NEWER_TABLES_KEY: i32 = 1 << 16;
 
 const RESPONSE_MAX: Duration = Duration::from_secs(CONNECT_SECONDS_MAX);
 /// After this silence the database releases the lock. Others try to take it every few seconds, so they have it before
@@ -41,6 +43,7 @@ pub(crate) const fn task_key(task: Task) -> i32 {
         Task::Housekeeping => 2,
         Task::Tables => 3,
         Task::Webhook => 4,
+        Task::NewerTables(release) => FIRST_NEWER_TABLES_KEY + release as i32,
     }
 }
 

@@ -29,7 +29,7 @@ pub struct Lease {
     /// The policy version that the server currently evaluates.
     pub version: Offset,
     /// The event types that the server can read, each as `grant.issued.v1`. Other types are not written while the
-    /// server is running.
+    /// server is running. The list also has notes about the server, because earlier builds ignore unknown entries.
     pub event_types: Vec<String>,
     /// The server counts as running until just before this time.
     pub expires_at: Timestamp,
@@ -75,6 +75,9 @@ pub enum Task {
     Housekeeping,
     /// Keeps the projection tables of the database up to date.
     Tables,
+    /// Keeps the tables up to date that the running servers of an older release don't have. The number tells releases
+    /// apart.
+    NewerTables(u16),
     /// Sending events to the webhook.
     Webhook,
 }

@@ -72,11 +72,8 @@ impl Query {
     pub fn check(&self) -> Result<&'static TableSpec, StoreError> {
         let table = table_at(self.spec, self.table)?;
         self.filters.iter().try_for_each(|filter| check_filter(table, filter))?;
-        if let Some(column) = self.order_by {
-            kind_of(table, column)?;
-        }
-        if let Some(after) = &self.after {
-            self.check_after(table, after)?;
+        if let Some(why) = self.after.as_ref().and_then(|key| table.key_misfit(key)) {
+            return Err(refused(format!("a key that is none of `{}`: {why}", table.name)));
         }
         Ok(table)
     }
@@ -84,20 +81,6 @@ impl Query {
     /// The most rows that the query returns.
     pub fn page_rows(&self) -> usize {
         self.limit.min(TABLE_ROWS_MAX)
-    }
-
-    fn check_after(&self, table: &TableSpec, after: &[Value]) -> Result<(), StoreError> {
-        let key = match (self.order_by, after.split_first()) {
-            (None, _) => after,
-            (Some(column), Some((value, key))) if fits(table, column, value)? => key,
-            (Some(_), _) => {
-                return Err(refused(format!("a row after which there is none in `{}`", table.name)));
-            }
-        };
-        match table.key_misfit(key) {
-            Some(why) => Err(refused(format!("a key that is none of `{}`: {why}", table.name))),
-            None => Ok(()),
-        }
     }
 }
 

@@ -39,7 +39,7 @@ pub struct Generation {
     pub version: u32,
     /// The last event that the generation includes.
     pub checkpoint: Checkpoint,
-    /// Whether queries read this generation.
+    /// Whether the views for SQL show this generation. [`Generation::readable`] says which generation queries read.
     pub active: bool,
     /// Whether the secondary indexes exist.
     pub indexed: bool,
@@ -47,6 +47,21 @@ pub struct Generation {
     pub fault: Option<TableFault>,
     /// When the generation was created.
     pub created_at: Timestamp,
+}
+
+impl Generation {
+    /// Returns the generation that queries with this definition read. That is the active generation if it has the same
+    /// version. While an earlier version is active, it is the indexed generation that is furthest in the log, so that
+    /// two releases can each read their own tables.
+    pub fn readable<'a>(all: impl IntoIterator<Item = &'a Self>, spec: &Spec) -> Option<&'a Self> {
+        let of_projection: Vec<&Self> = all.into_iter().filter(|one| one.projection == spec.name).collect();
+        let active_version = of_projection.iter().find(|one| one.active)?.version;
+        of_projection
+            .into_iter()
+            .filter(|one| one.version == spec.version)
+            .filter(|one| one.active || (one.indexed && one.version > active_version))
+            .max_by_key(|one| (one.checkpoint.offset, one.number))
+    }
 }
 
 /// The event at which a generation stopped, with the reason.
@@ -82,7 +97,7 @@ pub enum Filter {
     OneOf(&'static str, Vec<Uuid>),
 }
 
-/// A query for a page of rows of the active generation.
+/// A query for a page of rows, in the order of their keys.
 #[derive(Debug, Clone)]
 pub struct Query {
     /// The definition of the projection's tables.
@@ -91,12 +106,9 @@ pub struct Query {
     pub table: usize,
     /// The conditions that each row must meet.
     pub filters: Vec<Filter>,
-    /// The column to sort by, then by the key in the same direction; only by the key if `None`. Nulls come first in
-    /// ascending and last in descending order.
-    pub order_by: Option<&'static str>,
     /// Whether the order is descending.
     pub descending: bool,
-    /// Continues after this position: the value of the sort column, if there is one, then the key.
+    /// Continues after this key.
     pub after: Option<Row>,
     /// The most rows, at most [`TABLE_ROWS_MAX`].
     pub limit: usize,
@@ -289,7 +301,7 @@ pub trait TableStore: Send + Sync {
         Err(unsupported())
     }
 
-    /// Returns a page of rows of the active generation; `None` if there is none, or it has another version.
+    /// Returns a page of rows of the [readable](Generation::readable) generation; `None` if there is none.
     ///
     /// # Errors
     /// [`StoreError::Refused`] for a column that does not exist; [`StoreError::Unavailable`].

@@ -97,12 +97,17 @@ function ProjectionActions({ projection }: { projection: Projection }) {
   );
 }
 
-function Progress({ operation: { state, done, total, detail, started_at, updated_at } }: { operation: Operation }) {
+/** The server estimates the work on projections, because that work can be stopped and resumed. */
+function secondsLeft({ kind, done, total, started_at, updated_at, seconds_left }: Operation) {
+  if (kind.startsWith("projection.")) return seconds_left;
   const seconds = (Date.parse(updated_at) - Date.parse(started_at)) / 1_000;
-  const left =
-    done > 0 && total > done
-      ? t("about {duration} left", { duration: duration((seconds / done) * (total - done)) })
-      : "";
+  return done > 0 && total > done ? (seconds / done) * (total - done) : undefined;
+}
+
+function Progress({ operation }: { operation: Operation }) {
+  const { state, done, total, detail } = operation;
+  const seconds = secondsLeft(operation);
+  const left = seconds ? t("about {duration} left", { duration: duration(seconds) }) : "";
   return (
     <>
       {OPERATION_STATES[state] ?? state}
@@ -110,7 +115,7 @@ function Progress({ operation: { state, done, total, detail, started_at, updated
         total > 0 &&
         `, ${[t("{done} of {total}", { done, total }), left].filter(Boolean).join(", ")}`}
       {state === "running" && (
-        <progress aria-label={detail} max={total || undefined} value={total ? done : undefined} />
+        <progress aria-label={detail} max={total || undefined} value={done < total ? done : undefined} />
       )}
       <small>{detail}</small>
     </>

@@ -1,7 +1,7 @@
 //! Projections and operations in responses.
 
 use charter_api_types as dto;
-use charter_control::{GenerationState, ProjectionState, ProjectionStatus, operation_state};
+use charter_control::{BuildProgress, GenerationState, ProjectionState, ProjectionStatus, operation_state};
 
 /// Converts the result of a backup.
 pub(crate) fn backup_result(made: charter_control::BackupResult) -> dto::BackupResult {
@@ -44,15 +44,19 @@ pub(crate) fn generation(state: GenerationState) -> dto::ProjectionGeneration {
 /// Converts an operation, with its result if it is a backup.
 pub(crate) fn operation(operation: charter_store::Operation) -> dto::Operation {
     let made = charter_control::BackupResult::from_operation(&operation);
+    let progress = BuildProgress::from_operation(&operation);
+    let seconds_left = progress.as_ref().and_then(|progress| progress.seconds_left);
+    let detail = progress.map_or(operation.detail, |progress| progress.step);
     dto::Operation {
         id: operation.id,
         kind: operation.kind,
         target: operation.target,
         state: operation_state(operation.state).to_owned(),
-        detail: made.as_ref().map_or(operation.detail, ToString::to_string),
+        detail: made.as_ref().map_or(detail, ToString::to_string),
         result: made.map(backup_result),
         done: operation.done,
         total: operation.total,
+        seconds_left,
         asked_by: operation.requested_by,
         started_at: operation.started_at,
         updated_at: operation.updated_at,

@@ -9,7 +9,7 @@ use charter_api_types as dto;
 use charter_control::Readiness;
 use charter_events::{CorePermission, Scope};
 use charter_http_core::{
-    describe, feature,
+    codes, describe, feature,
     problem::Problem,
     request_context::{AuthenticatedRequest, PublicRequest, accepts},
     response::{ApiResponse, ApiResult},
@@ -25,12 +25,18 @@ pub(crate) async fn healthz(request: PublicRequest) -> ApiResponse<dto::Health> 
 /// Returns whether the server can answer requests.
 ///
 /// Its log must be complete, and it must reach its store. `degraded` lists the faults that leave checks correct.
+/// While servers of an older release run, a new server is ready only when its own tables are built.
 #[describe(operation_id = "readiness", tag = "operations",
     responses((status = 200, description = "The server is ready", body = dto::Health)))]
 pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
     let readiness = request.app.control.readiness();
     if let Some(reason) = readiness.not_ready.filter(|_| !readiness.is_in_service) {
         return Err(Problem::new(reason.error_code(), reason.to_string()));
+    }
+    if request.app.control.projector().leaves_traffic_to_older_servers() {
+        let detail = "the tables of this release are still being built, so keep the older servers running: \
+                      `charter system projections operations` shows the progress";
+        return Err(Problem::new(codes::TABLES_NOT_BUILT, detail));
     }
     let mut degraded =
         Vec::from_iter(readiness.not_ready.map(|reason| format!("{}: {reason}", reason.code())));
@@ -50,10 +56,10 @@ pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, P
     let readiness = request.app.control.readiness();
     // The writer sets this gauge only at an event, and a server may run for days without one.
     metrics::gauge!("charter_policy_version").set(readiness.version.get() as f64);
-    let last_backup_micros = request.policy.last_backup_at().map_or(0, |time| time.as_micros());
-    metrics::gauge!("charter_last_backup_timestamp_seconds").set((last_backup_micros / 1_000_000) as f64);
     let recorded = request.app.config.metrics.as_ref().map(|metrics| metrics.render());
-    let mut text = recorded.map(|text| text + &readiness_metric(readiness)).unwrap_or_default();
+    let awaits_tables = request.app.control.projector().leaves_traffic_to_older_servers();
+    let mut text =
+        recorded.map(|text| text + &readiness_metric(readiness, awaits_tables)).unwrap_or_default();
     for render in feature::installed(&request.app).iter().filter_map(|feature| feature.metrics) {
         text += &render(&request).await?;
     }
@@ -66,9 +72,10 @@ pub(crate) async fn metrics(request: AuthenticatedRequest) -> Result<Response, P
 }
 
 /// The recorder would keep the series of a reason that has passed, so this metric is written at each scrape.
-fn readiness_metric(readiness: Readiness) -> String {
-    let code = readiness.not_ready.map_or("ready", |reason| reason.code());
-    let value = u8::from(readiness.is_in_service);
+fn readiness_metric(readiness: Readiness, awaits_tables: bool) -> String {
+    let without_fault = if awaits_tables { codes::TABLES_NOT_BUILT.name() } else { "ready" };
+    let code = readiness.not_ready.map_or(without_fault, |reason| reason.code());
+    let value = u8::from(readiness.is_in_service && !awaits_tables);
     format!(
         "# HELP charter_ready 1 if this server is in service. The code names its fault, or is ready\n\
          # TYPE charter_ready gauge\n\

@@ -6,9 +6,10 @@ use crate::{
     cmd::shared::args::ConfirmArgs,
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{Progress, TableLayout, as_sent, column},
+    output::{Progress, TableLayout, column},
 };
 use charter_api_types::{Operation, Projection, RebuildRequest, SkipRequest};
+use indicatif::HumanDuration;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::{borrow::Cow, time::Duration};
@@ -45,8 +46,18 @@ const OPERATION: TableLayout = TableLayout {
         column("DETAIL", "/detail"),
     ],
     name: "/id",
-    view: as_sent,
+    view: with_time_left,
 };
+
+/// Adds the server's estimate to the step of an operation.
+fn with_time_left(row: &Value) -> Cow<'_, Value> {
+    let Some(seconds) = row.get("seconds_left").and_then(Value::as_u64) else { return Cow::Borrowed(row) };
+    let mut shown = row.clone();
+    if let Some(Value::String(detail)) = shown.get_mut("detail") {
+        *detail = format!("{detail}, about {} left", HumanDuration(Duration::from_secs(seconds)));
+    }
+    Cow::Owned(shown)
+}
 
 /// Summarizes the generations for a table: the active one, those that are kept, the progress of new ones, and why one
 /// stopped.
@@ -232,6 +243,7 @@ async fn wait_until_ended(app: &App, client: &Client, started: Operation, wait: 
     }
     let at = route(&["operations", &id])?;
     let mut bar: Option<Progress> = None;
+    let mut step = String::new();
     let mut unanswered = 0;
     let ended = loop {
         let operation: Operation = tokio::select! {
@@ -247,11 +259,16 @@ async fn wait_until_ended(app: &App, client: &Client, started: Operation, wait: 
         if operation.state != "running" {
             break operation;
         }
-        if operation.total > 0 {
-            let what = format!("{}: {}", operation.target, operation.kind);
-            bar.get_or_insert_with(|| app.out.progress(&what, Some(operation.total)))
-                .set_position(operation.done);
+        if operation.detail != step {
+            if let Some(of_last_step) = bar.take() {
+                of_last_step.finish();
+            }
+            step = operation.detail;
         }
+        // A step without events to apply has no known length, and gets a spinner in place of a full bar.
+        let total = Some(operation.total).filter(|total| operation.done < *total);
+        let what = format!("{}: {step}", operation.target);
+        bar.get_or_insert_with(|| app.out.progress(&what, total)).set_position(operation.done);
     };
     if let Some(bar) = bar {
         bar.finish();
@@ -293,6 +310,12 @@ async fn poll_operation(client: &Client, at: &str, unanswered: &mut u32) -> Outc
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn operation_shows_its_time_left() {
+        let row = json!({"detail": "filling its tables", "seconds_left": 600});
+        assert_eq!(OPERATION.cells(&row).last().unwrap(), "filling its tables, about 10 minutes left");
+    }
 
     #[test]
     fn projection_table_summarizes_generations() {

@@ -142,6 +142,34 @@ pub(super) async fn another_version(store: Arc<dyn Store>) {
     assert_eq!(store.list_rows(&everything(&SAMPLE, NOTES)).await.unwrap(), None);
 }
 
+/// Returns the number of the generation that a query reads.
+async fn number_read(store: &dyn Store, spec: &'static charter_tables::Spec) -> Option<u32> {
+    let number = store.list_rows(&everything(spec, NOTES)).await.unwrap().map(|page| page.generation);
+    let all = store.generations().await.unwrap();
+    assert_eq!(number, charter_store::Generation::readable(&all, spec).map(|one| one.number));
+    number
+}
+
+pub(super) async fn later_version(store: Arc<dyn Store>) {
+    let old = fresh(&*store, &SAMPLE).await;
+    store.index_generation(old).await.unwrap();
+    assert_eq!(number_read(&*store, &SAMPLE).await, None, "no generation is active");
+    store.activate_generation(old, None).await.unwrap();
+    let new = fresh(&*store, &SAMPLE_NEXT).await;
+    change(&*store, new, &putting(NOTES, &[note("new", 1)])).await;
+    assert_eq!(number_read(&*store, &SAMPLE_NEXT).await, None, "it is still being filled");
+
+    store.index_generation(new).await.unwrap();
+    let behind = fresh(&*store, &SAMPLE_NEXT).await;
+    store.index_generation(behind).await.unwrap();
+    assert_eq!(number_read(&*store, &SAMPLE_NEXT).await, Some(new.number));
+    assert_eq!(number_read(&*store, &SAMPLE).await, Some(old.number));
+
+    store.activate_generation(new, Some(old.number)).await.unwrap();
+    assert_eq!(number_read(&*store, &SAMPLE_NEXT).await, Some(new.number));
+    assert_eq!(number_read(&*store, &SAMPLE).await, None, "an earlier version is no longer updated");
+}
+
 pub(super) async fn indexed(store: Arc<dyn Store>) {
     let target = fresh(&*store, &SAMPLE).await;
     change(&*store, target, &putting(THINGS, &[thing(1, 1, "one")])).await;

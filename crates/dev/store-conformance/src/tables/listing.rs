@@ -4,7 +4,7 @@ use super::samples::{NOTES, SAMPLE, THINGS, change, everything, fresh, note, put
 use crate::model::Dice;
 use charter_store::{Filter, Query, Store, StoreError, TABLE_ROWS_MAX};
 use charter_tables::{Row, Value};
-use std::{cmp::Ordering, sync::Arc};
+use std::sync::Arc;
 use uuid::Uuid;
 
 async fn with_rows(store: &dyn Store, table: usize, rows: &[Row]) {
@@ -92,14 +92,8 @@ pub(super) async fn refuses_unknown_columns(store: Arc<dyn Store>) {
     let all = everything(&SAMPLE, THINGS);
     let mut queries: Vec<_> = filters.map(|filter| filtered(THINGS, vec![filter])).into();
     queries.push(Query { table: 2, ..all.clone() });
-    queries.push(Query { order_by: Some("nothing"), ..all.clone() });
     queries.push(Query { after: Some(vec![Value::Int(1)]), ..all.clone() });
-    queries.push(Query {
-        after: Some(thing(1, 1, "a")[..2].to_vec()),
-        order_by: Some("label"),
-        ..all.clone()
-    });
-    queries.push(Query { after: Some(Vec::new()), order_by: Some("label"), ..all });
+    queries.push(Query { after: Some(Vec::new()), ..all });
     for query in queries {
         let error = store.list_rows(&query).await.unwrap_err();
         assert!(matches!(error, StoreError::Refused(_)), "{query:?}: {error}");
@@ -180,29 +174,19 @@ pub(super) async fn agrees_with_a_list(store: Arc<dyn Store>) {
     with_rows(&*store, THINGS, &rows).await;
     for round in 0..250 {
         let filters: Vec<_> = (0..dice.roll(3)).map(|_| filter(&mut dice)).collect();
-        let order_by = (dice.roll(4) != 0).then(|| COLUMNS[dice.size(8)]);
         let descending = dice.roll(2) == 0;
-        let sort_position = |row: &Row| -> Row {
-            let first = order_by.map(|column| row[column_index(column)].clone());
-            first.into_iter().chain(row[..2].iter().cloned()).collect()
-        };
         let mut expected: Vec<_> =
             rows.iter().filter(|row| filters.iter().all(|filter| holds(filter, row))).cloned().collect();
-        expected.sort_by(|one, other| match sort_position(one).cmp(&sort_position(other)) {
-            order if descending => order.reverse(),
-            order => order,
-        });
-        assert!(
-            expected
-                .is_sorted_by(|one, other| sort_position(one).cmp(&sort_position(other)) != Ordering::Equal)
-        );
+        if descending {
+            expected.reverse();
+        }
         let limit = [7, 20, 200][dice.size(3)];
-        let mut query = Query { filters, order_by, descending, limit, ..everything(&SAMPLE, THINGS) };
+        let mut query = Query { filters, descending, limit, ..everything(&SAMPLE, THINGS) };
         let mut found = Vec::new();
         loop {
             let page = list(&*store, &query).await;
             let last = page.len() < limit;
-            query.after = page.last().map(sort_position);
+            query.after = page.last().map(|row| row[..2].to_vec());
             found.extend(page);
             if last {
                 break;

@@ -25,6 +25,7 @@ cases! {
     "one generation is active, and readers never go back" => generations::activated,
     "an active generation is retired, and then none is active" => generations::retired,
     "tables of another version are not read" => generations::another_version,
+    "a later version is read beside the active one, once it is indexed" => generations::later_version,
     "secondary indexes are created once" => generations::indexed,
     "a fault is recorded and cleared" => generations::faults,
     "digests depend on the rows, not on their order" => generations::digests,

@@ -123,5 +123,5 @@ pub(super) fn putting(table: usize, rows: &[Row]) -> Changes {
 
 /// A query for all rows of a table.
 pub(super) fn everything(spec: &'static Spec, table: usize) -> Query {
-    Query { spec, table, filters: Vec::new(), order_by: None, descending: false, after: None, limit: 1_000 }
+    Query { spec, table, filters: Vec::new(), descending: false, after: None, limit: 1_000 }
 }

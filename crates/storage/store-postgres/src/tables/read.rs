@@ -1,4 +1,4 @@
-//! Reads rows: a page of the active generation with its checkpoint in one statement, pages of any generation, and
+//! Reads rows: a page of the readable generation with its checkpoint in one statement, pages of any generation, and
 //! digests of several generations in one snapshot.
 
 use super::{LONG_STEP, STEP, Tables, checkpoint_moved, commit, failed, is_missing_table, values};
@@ -16,12 +16,12 @@ use charter_store::{
 use charter_tables::{Row, RowsDigest, TableSpec};
 use futures_util::StreamExt;
 use sqlx::{AssertSqlSafe, Row as _, postgres::PgRow};
+use std::sync::LazyLock;
 
 const LISTING: &str = "reading a page of a table";
 const COMPARING: &str = "reading tables to compare them";
 
-const ACTIVE: &str = "SELECT g.number FROM tables.projections AS p JOIN tables.generations AS g \
-     ON g.projection = p.projection AND g.number = p.active WHERE p.projection = $1 AND g.version = $2";
+static READABLE: LazyLock<String> = LazyLock::new(|| tables_sql::readable_generation(Dialect::Postgres));
 
 /// How often a list is tried again if another generation is activated meanwhile.
 const TRIES_MAX: usize = 5;
@@ -39,7 +39,7 @@ const CHECKPOINTS: &str = "SELECT log_id, at_offset, hash, asked.place FROM \
 pub(super) async fn list(tables: &Tables, query: &Query) -> Result<Option<RowPage>, StoreError> {
     let table = query.check()?;
     for _ in 0..TRIES_MAX {
-        let Some(number) = active(tables, query).await? else { return Ok(None) };
+        let Some(number) = readable(tables, query).await? else { return Ok(None) };
         let statement = values::once(tables_sql::list_rows(Dialect::Postgres, query, number)?)?;
         let rows = match tables.searches.try_rows(statement, READ_MAX).await {
             // The generation was removed after its number was read.
@@ -69,8 +69,9 @@ fn is_null(row: &PgRow, table: &TableSpec) -> bool {
     table.key == 0 || row.try_get_raw(3).is_ok_and(|value| value.is_null())
 }
 
-async fn active(tables: &Tables, query: &Query) -> Result<Option<u32>, StoreError> {
-    let statement = Statement::new(ACTIVE).with(query.spec.name)?.with(i64::from(query.spec.version))?;
+async fn readable(tables: &Tables, query: &Query) -> Result<Option<u32>, StoreError> {
+    let statement =
+        Statement::new(READABLE.as_str()).with(query.spec.name)?.with(i64::from(query.spec.version))?;
     let rows = match tables.searches.try_rows(statement, READ_MAX).await {
         Err(error) if is_missing_table(&error) => return Ok(None),
         rows => rows.map_err(|e| failed(LISTING, e))?,

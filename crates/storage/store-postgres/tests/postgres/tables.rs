@@ -32,7 +32,7 @@ static NEXT: Spec = Spec {
 };
 
 fn query(spec: &'static Spec) -> Query {
-    Query { spec, table: 0, filters: vec![], order_by: None, descending: false, after: None, limit: 10 }
+    Query { spec, table: 0, filters: vec![], descending: false, after: None, limit: 10 }
 }
 
 async fn checkpoint_at(store: &PostgresStore, offset: u64) -> Checkpoint {

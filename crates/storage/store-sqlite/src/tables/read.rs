@@ -1,4 +1,4 @@
-//! Reads rows: a page of the active generation with its checkpoint, pages of any generation, and digests of several
+//! Reads rows: a page of the readable generation with its checkpoint, pages of any generation, and digests of several
 //! generations. Each is read in one transaction, which sees the state of its first statement until it ends.
 
 use super::{Failure, Tables, checkpoint_moved, values};
@@ -15,8 +15,6 @@ use std::time::Duration;
 const LISTING: &str = "reading a page of a table";
 const COMPARING: &str = "reading tables to compare them";
 
-const ACTIVE: &str = "SELECT g.number FROM projections AS p JOIN generations AS g \
-     ON g.projection = p.projection AND g.number = p.active WHERE p.projection = ? AND g.version = ?";
 const CHECKPOINT: &str =
     "SELECT log_id, at_offset, hash FROM generations WHERE projection = ? AND number = ?";
 
@@ -29,9 +27,9 @@ pub(super) async fn list(tables: &Tables, query: &Query) -> Result<Option<RowPag
     let table = query.check()?;
     let query = query.clone();
     let work = move |connection: &Connection| {
-        let mut lookup = connection.prepare_cached(ACTIVE)?;
-        let active = lookup.query_row(params![query.spec.name, query.spec.version], |row| row.get(0));
-        let Some(generation) = active.optional()? else { return Ok(None) };
+        let mut lookup = connection.prepare_cached(&tables_sql::readable_generation(Dialect::Sqlite))?;
+        let readable = lookup.query_row(params![query.spec.name, query.spec.version], |row| row.get(0));
+        let Some(generation) = readable.optional()? else { return Ok(None) };
         let sql = tables_sql::list_rows(Dialect::Sqlite, &query, generation)?;
         let mut statement = values::prepare(connection, &sql)?;
         let mut found = statement.raw_query();

@@ -24,15 +24,7 @@ static THINGS: Spec = Spec {
 };
 
 fn query() -> Query {
-    Query {
-        spec: &THINGS,
-        table: 0,
-        filters: vec![],
-        order_by: None,
-        descending: false,
-        after: None,
-        limit: 10,
-    }
+    Query { spec: &THINGS, table: 0, filters: vec![], descending: false, after: None, limit: 10 }
 }
 
 /// Creates an active generation with one row.

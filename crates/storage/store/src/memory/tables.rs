@@ -229,10 +229,11 @@ impl TableStore for MemoryStore {
     async fn list_rows(&self, query: &Query) -> Result<Option<RowPage>, StoreError> {
         let table = query.check()?;
         let contents = self.tables()?;
-        let of_version = |stored: &&StoredGeneration| stored.generation.version == query.spec.version;
-        let Some(stored) = contents.active(query.spec.name).filter(of_version) else { return Ok(None) };
-        let checkpoint = stored.generation.checkpoint;
-        let generation = stored.generation.number;
+        let all = contents.generations.values().map(|stored| &stored.generation);
+        let Some(readable) = Generation::readable(all, query.spec) else { return Ok(None) };
+        let checkpoint = readable.checkpoint;
+        let generation = readable.number;
+        let stored = contents.stored(GenerationRef { spec: query.spec, number: generation })?;
         let rows = page(table, stored.table(query.spec, query.table)?, query);
         Ok(Some(RowPage { rows, checkpoint, generation }))
     }
@@ -279,15 +280,10 @@ impl TableStore for MemoryStore {
 }
 
 fn page(table: &TableSpec, rows: &BTreeMap<Row, Row>, query: &Query) -> Vec<Row> {
-    let position = |row: &Row| -> Row {
-        let first = query.order_by.and_then(|column| table.column(column)).and_then(|at| row.get(at));
-        first.into_iter().chain(row.iter().take(table.key)).cloned().collect()
-    };
     let order = |one: &Row, other: &Row| if query.descending { other.cmp(one) } else { one.cmp(other) };
-    let mut found: Vec<(Row, &Row)> = rows
-        .values()
-        .filter(|row| query.filters.iter().all(|filter| holds(table, filter, row)))
-        .map(|row| (position(row), row))
+    let mut found: Vec<(&Row, &Row)> = rows
+        .iter()
+        .filter(|(_, row)| query.filters.iter().all(|filter| holds(table, filter, row)))
         .filter(|(at, _)| query.after.as_ref().is_none_or(|after| order(at, after) == Ordering::Greater))
         .collect();
     found.sort_by(|(one, _), (other, _)| order(one, other));

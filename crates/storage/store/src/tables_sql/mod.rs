@@ -7,7 +7,7 @@
 mod select;
 mod write;
 
-pub use select::{all_rows, list_rows, scan_rows};
+pub use select::{all_rows, list_rows, readable_generation, scan_rows};
 pub use write::{copy_rows, delete_rows, put_rows};
 
 use charter_tables::{Column, Kind, Spec, TableSpec, Value};

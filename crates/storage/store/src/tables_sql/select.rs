@@ -1,4 +1,4 @@
-//! Statements that read rows: a page of the active generation, a page of any generation, and all rows.
+//! Statements that read rows: a page of the readable generation, a page of any generation, and all rows.
 
 use super::{Dialect, Param, Sql, column_list, generation_table, quoted};
 use crate::{
@@ -8,9 +8,38 @@ use crate::{
 use charter_tables::{Column, Row, TableSpec, Value};
 use std::fmt::Write as _;
 
+/// Reads the number of the [readable](crate::Generation::readable) generation. The parameters are the projection's name
+/// and the version of its tables.
+pub fn readable_generation(dialect: Dialect) -> String {
+    let schema = dialect.schema();
+    let mark = parameter_mark(dialect);
+    format!(
+        "SELECT g.number FROM {schema}generations AS g WHERE g.projection = {mark}1 AND g.version = {mark}2 AND {} \
+         ORDER BY g.at_offset DESC, g.number DESC LIMIT 1",
+        may_be_read(dialect)
+    )
+}
+
+/// The condition that the generation `g` is active, or is indexed and has a later version than the active generation.
+fn may_be_read(dialect: Dialect) -> String {
+    let schema = dialect.schema();
+    format!(
+        "EXISTS (SELECT 1 FROM {schema}projections AS p JOIN {schema}generations AS a \
+         ON a.projection = p.projection AND a.number = p.active WHERE p.projection = g.projection \
+         AND (a.number = g.number OR (g.\"indexed\" AND g.version > a.version)))"
+    )
+}
+
+const fn parameter_mark(dialect: Dialect) -> char {
+    match dialect {
+        Dialect::Sqlite => '?',
+        Dialect::Postgres => '$',
+    }
+}
+
 /// Reads a page of a generation's rows and the generation itself in one statement, so that both are from one state. It
 /// returns the generation's `log_id`, `at_offset` and `hash`, then the table's columns. No row means that the
-/// generation is not active. One row with a null key means that no table row matches.
+/// generation is not readable. One row with a null key means that no table row matches.
 ///
 /// # Errors
 /// [`StoreError::Refused`] for a table or column that does not exist, or a value of another kind.
@@ -30,20 +59,15 @@ pub fn list_rows(dialect: Dialect, query: &Query, number: u32) -> Result<Sql, St
         select.filter(filter)?;
         select.text.push_str(" AND ");
     }
-    let by = query.order_by.map(|name| select.column(name)).transpose()?;
     match &query.after {
         None => select.text.push_str("TRUE"),
-        Some(after) => select.after(by, query.descending, after),
+        Some(after) => select.after(query.descending, after),
     }
-    let order = order(table, by, query.descending);
+    let order = order(table, query.descending);
     let limit = query.page_rows();
     let _ = write!(select.text, " ORDER BY {order} LIMIT {limit}) AS t ON TRUE WHERE g.projection = ");
     select.value(Value::text(query.spec.name));
-    let _ = write!(
-        select.text,
-        " AND g.number = {number} AND EXISTS (SELECT 1 FROM {schema}projections AS p \
-         WHERE p.projection = g.projection AND p.active = g.number) ORDER BY {order}"
-    );
+    let _ = write!(select.text, " AND g.number = {number} AND {} ORDER BY {order}", may_be_read(dialect));
     Ok(select.finish())
 }
 
@@ -65,7 +89,7 @@ pub fn scan_rows(
             return Err(StoreError::Refused(format!("a key that is none of `{}`: {why}", table.name)));
         }
         select.text.push_str(" WHERE ");
-        select.after(None, false, after);
+        select.after(false, after);
     }
     let key = column_list(table.key_columns());
     let limit = limit.min(TABLE_ROWS_MAX);
@@ -83,13 +107,11 @@ pub fn all_rows(dialect: Dialect, table: &TableSpec, number: u32) -> String {
     )
 }
 
-/// Sorts by a column, then by the key in the same direction. Nulls are the least.
-fn order(table: &TableSpec, by: Option<&Column>, descending: bool) -> String {
+/// Sorts by the key.
+fn order(table: &TableSpec, descending: bool) -> String {
     let direction = if descending { "DESC NULLS LAST" } else { "ASC NULLS FIRST" };
     let of = |column: &Column| format!("{} {direction}", quoted(column.name));
-    let is_not_sort_column = |column: &&Column| by.is_none_or(|by| by.name != column.name);
-    let columns = by.into_iter().chain(table.key_columns().iter().filter(is_not_sort_column));
-    columns.map(of).collect::<Vec<_>>().join(", ")
+    table.key_columns().iter().map(of).collect::<Vec<_>>().join(", ")
 }
 
 /// A statement under construction.
@@ -116,10 +138,7 @@ impl Select {
 
     fn push_param(&mut self, param: Param) {
         self.values.push(param);
-        let mark = match self.dialect {
-            Dialect::Sqlite => '?',
-            Dialect::Postgres => '$',
-        };
+        let mark = parameter_mark(self.dialect);
         let _ = write!(self.text, "{mark}{}", self.values.len());
     }
 
@@ -181,48 +200,11 @@ impl Select {
         Ok(())
     }
 
-    /// Adds the condition that a row comes after a position: the value of the sort column, if there is one, then the
-    /// key.
-    fn after(&mut self, by: Option<&Column>, descending: bool, after: &[Value]) {
+    /// Adds the condition that a row comes after a key.
+    fn after(&mut self, descending: bool, key: &[Value]) {
         let than = if descending { "<" } else { ">" };
-        match (by, after.split_first()) {
-            (Some(by), Some((value, key))) => self.after_both(by, value, than, key),
-            _ => self.beyond(None, than, after),
-        }
-    }
-
-    fn after_both(&mut self, by: &Column, value: &Value, than: &str, after_key: &[Value]) {
-        let name = quoted(by.name);
-        let descending = than == "<";
-        match (value, descending) {
-            // Nulls are the least: all other values are still to come (ascending), or were returned before
-            // (descending).
-            (Value::Null, false) => {
-                let _ = write!(self.text, "({name} IS NOT NULL OR ");
-                self.beyond(None, than, after_key);
-                self.text.push(')');
-            }
-            (Value::Null, true) => {
-                let _ = write!(self.text, "({name} IS NULL AND ");
-                self.beyond(None, than, after_key);
-                self.text.push(')');
-            }
-            (value, true) if by.optional => {
-                self.text.push('(');
-                self.beyond(Some((by, value)), than, after_key);
-                let _ = write!(self.text, " OR {name} IS NULL)");
-            }
-            (value, _) => self.beyond(Some((by, value)), than, after_key),
-        }
-    }
-
-    /// Compares the tuple of columns with the tuple of values.
-    fn beyond(&mut self, first: Option<(&Column, &Value)>, than: &str, after_key: &[Value]) {
-        let columns = first.iter().map(|(column, _)| *column).chain(self.table.key_columns());
-        let names = columns.map(|column| quoted(column.name)).collect::<Vec<_>>().join(", ");
-        let _ = write!(self.text, "({names}) {than} (");
-        let values = first.iter().map(|(_, value)| *value).chain(after_key);
-        for (at, value) in values.enumerate() {
+        let _ = write!(self.text, "({}) {than} (", column_list(self.table.key_columns()));
+        for (at, value) in key.iter().enumerate() {
             if at > 0 {
                 self.text.push_str(", ");
             }

@@ -38,7 +38,7 @@ const SPEC: Spec = Spec { name: "samples", about: "for tests", version: 1, table
 static SAMPLES: Spec = SPEC;
 
 fn query(filters: Vec<Filter>) -> Query {
-    Query { spec: &SAMPLES, table: 0, filters, order_by: None, descending: false, after: None, limit: 50 }
+    Query { spec: &SAMPLES, table: 0, filters, descending: false, after: None, limit: 50 }
 }
 
 #[test]
@@ -149,9 +149,6 @@ fn query_with_unknown_column_or_wrong_kind_is_refused() {
     refused(query(vec![Filter::Contains(vec!["at"], "1".into())]));
     refused(query(vec![Filter::OneOf("name", vec![])]));
     refused(Query { table: 9, ..query(vec![]) });
-    refused(Query { order_by: Some("nothing"), ..query(vec![]) });
-    let position = Some(vec![Value::Uuid(Uuid::nil())]);
-    refused(Query { order_by: Some("name"), after: position, ..query(vec![]) });
     refused(Query { after: Some(vec![Value::Null]), ..query(vec![]) });
 }
 

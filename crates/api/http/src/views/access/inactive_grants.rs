@@ -99,6 +99,9 @@ fn in_policy(
 
 /// Returns the newest rows first. `None` if the history can't be read: the decision is explained all the same.
 async fn expired_rows(request: &AuthenticatedRequest, subjects: Filter) -> Option<Vec<Row>> {
+    if request.app.control.projector().lacks_tables(&AUDIT_HISTORY) {
+        return None;
+    }
     let version = request.policy.version();
     let filters = vec![
         subjects,
@@ -106,15 +109,8 @@ async fn expired_rows(request: &AuthenticatedRequest, subjects: Filter) -> Optio
         Filter::AtLeast("recorded_at", Value::Int(request.now.as_micros().saturating_sub(EXPIRED_MICROS))),
         Filter::Below("event_offset", Value::Int(i64::try_from(version.get()).ok()?.saturating_add(1))),
     ];
-    let query = Query {
-        spec: &AUDIT_HISTORY,
-        table: 0,
-        filters,
-        order_by: None,
-        descending: true,
-        after: None,
-        limit: EXPIRED_MAX,
-    };
+    let query =
+        Query { spec: &AUDIT_HISTORY, table: 0, filters, descending: true, after: None, limit: EXPIRED_MAX };
     let listed = request.app.control.projector().list_rows(&query, version).await;
     listed
         .inspect_err(|error| tracing::debug!(%error, "expired grants can't be read"))

@@ -47,7 +47,7 @@ async fn create_foreign_tables(
 
 fn query(of: &'static dyn Projection) -> Query {
     let spec = of.spec();
-    Query { spec, table: 0, filters: vec![], order_by: None, descending: false, after: None, limit: 100 }
+    Query { spec, table: 0, filters: vec![], descending: false, after: None, limit: 100 }
 }
 
 #[tokio::test]

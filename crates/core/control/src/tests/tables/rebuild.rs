@@ -225,8 +225,8 @@ async fn old_version_is_read_until_new_version_is_built() {
     assert_eq!(projection_state(&control, new).await.status, ProjectionStatus::OtherVersion);
     let page = first_page(as_store(&store).as_ref(), old).await.unwrap();
     assert_eq!((page.generation, page.rows.len()), (1, 50));
+    wait_until("the switch is recorded", || async { recorded(&store).await.len() == 1 }).await;
     assert_eq!((slugs(&control, new).await.len(), active_generation(&control, new).await), (50, Some(2)));
-    wait_until("that is recorded", || async { recorded(&store).await.len() == 1 }).await;
     create_group(&control, &admin, "later").await;
     assert_eq!(slugs(&control, new).await.len(), 51);
     control.shutdown().await;

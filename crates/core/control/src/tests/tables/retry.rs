@@ -107,28 +107,26 @@ async fn refused_store_call_does_not_stop_the_runner() {
 }
 
 #[tokio::test]
-async fn older_leading_build_ignores_rebuilds_of_newer_one() {
-    let (store, admin) = with_groups(5).await;
+async fn newer_build_fills_its_tables_beside_an_older_leader_and_switches_after_it() {
+    let (store, _) = with_groups(5).await;
     let old = test_projection("groups", 1, Quirk::None);
     let new = test_projection("groups", 2, Quirk::None);
     let added = test_projection("added", 1, Quirk::None);
     let older = server(&store, &[old]).await;
     slugs(&older, old).await;
+    wait_until_idle(&older).await;
+
     let newer = server(&store, &[new, added]).await;
-    let requested = [("groups", new), ("added", added)];
-    let mut started = Vec::new();
-    for (name, _) in requested {
-        started.push(newer.projector().rebuild(name, OnBuilt::Switch, &admin).await.unwrap().id);
-    }
-    tokio::time::sleep(Duration::from_millis(100)).await;
-    for id in &started {
-        assert_eq!(newer.operations().get(*id).await.unwrap().state, OperationState::Running);
-    }
+    assert_eq!(slugs(&newer, added).await.len(), 5);
+    assert_eq!(slugs(&newer, new).await.len(), 5);
+    let is_only_waiting = |all: Vec<Operation>| matches!(&all[..], [one] if one.target == "groups/2" && one.detail.starts_with("ready for traffic"));
+    wait_until("only the switch is left", || async { is_only_waiting(running(&store).await) }).await;
+    assert_eq!(active_generation(&older, old).await, Some(1));
+    assert_eq!(slugs(&older, old).await.len(), 5);
+
     older.shutdown().await;
-    for ((_, projection), id) in requested.into_iter().zip(started) {
-        wait_until_done(&newer, id).await;
-        assert_eq!(slugs(&newer, projection).await.len(), 5);
-    }
+    wait_until_idle(&newer).await;
+    assert_eq!(active_generation(&newer, new).await, Some(2));
 }
 
 async fn running(store: &MemoryStore) -> Vec<Operation> {

@@ -143,18 +143,19 @@ pub(super) async fn wait_until_idle(control: &ControlPlane) {
     .await;
 }
 
-/// Returns the first page of a projection's only table.
+/// Returns the first page of a projection's only table, sorted by slug.
 pub(super) async fn first_page(store: &dyn Store, projection: &'static dyn Projection) -> Option<RowPage> {
     let query = Query {
         spec: projection.spec(),
         table: 0,
         filters: Vec::new(),
-        order_by: Some("slug"),
         descending: false,
         after: None,
         limit: 10_000,
     };
-    store.list_rows(&query).await.unwrap()
+    let mut page = store.list_rows(&query).await.unwrap()?;
+    page.rows.sort_by_key(|row| row.get(1).cloned());
+    Some(page)
 }
 
 /// Returns the slugs in the active tables, once these have reached the head.
