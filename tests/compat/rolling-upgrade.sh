@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Upgrades two servers of release 0.3.0 under load, one at a time, and then restores a backup of that release.
-# No check may be answered wrongly, and no acknowledged command may be lost.
+# Upgrades two servers of release 0.4.0 under load, one at a time, and then restores a backup of that release.
+# No check may be answered wrongly, no acknowledged command may be lost, and no ready server may refuse a list.
 # It needs `psql`, and a Python with httpx: `python-with-clients` from `make setup`, or CHARTER_TEST_PYTHON.
 # Usage: charter-services run -- tests/compat/rolling-upgrade.sh OLD_PROGRAM NEW_PROGRAM
 set -euo pipefail
@@ -12,7 +12,7 @@ old=$(realpath "$1")
 new=$(realpath "$2")
 cd "$(dirname "$0")/../.."
 export PATH=$PWD/target/tools/bin:$PATH
-release=5e98c12
+release=c6ca00b
 
 git cat-file -e "$release^{commit}" || { echo "This clone lacks $release: run 'git fetch --unshallow'" >&2; exit 1; }
 scratch=$(mktemp -d)

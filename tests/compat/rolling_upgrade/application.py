@@ -21,6 +21,14 @@ def create_users_and_documents(client: Charter) -> dict[str, str]:
     return dict(zip(USERS + DOCUMENTS, [result.id for result in client.apply(changes) if result.id], strict=True))
 
 
+def lengthen_history(client: Charter) -> None:
+    """Creates and deletes documents, so that new tables take a while to build."""
+    for batch in range(10):
+        keys = [f"draft-{batch}-{number}" for number in range(500)]
+        client.apply([{"object": {"type": "doc", "external_id": key, "parent": "folder:docs"}} for key in keys])
+        client.apply([{"object": {"type": "doc", "external_id": key}, "remove": True} for key in keys])
+
+
 def send(client: Charter, share: Share, gives: bool, key: str) -> str:
     """Sends what the SDK's `share` or `unshare` sends, but with a key that can be repeated at another server."""
     change: Change = {"grant": {"subject": f"user:{share.user}", "scope": share.document, "permissions": [PERMISSION]}}

@@ -14,6 +14,7 @@ import application
 import store
 from expectations import expect, wait_until
 from follower import Follower
+from lists import Lists
 from load import Load
 from model import SHARES, WATCHED, Command, shares_at
 from processes import Server, create_database
@@ -40,12 +41,15 @@ class Installation:
         token = first.record(old, "integration", "create", "docs", "--folder", "docs", "--catalog", catalog)["secret"]
         with application.connect(first, token) as client:
             self.ids = application.create_users_and_documents(client)
+            application.lengthen_history(client)
             self.version_before_load = client.version
+        store.wait_for_tables(first, old, self.version_before_load)
         second.start(old)
         second.sign_in(old)
         user = self.ids[WATCHED.user]
         self.followers = [Follower(stack, old, first, user, "nats"), Follower(stack, old, second, user, "http")]
         self.load = Load(stack, self.servers, token)
+        self.lists = Lists(stack, self.servers, first.record(old, "account", "token", "create", "lists")["secret"])
 
     def phase(self, name: str) -> None:
         """Waits until each server in service, and its follower, has made progress from now on."""
@@ -53,27 +57,30 @@ class Installation:
         servers = [server for server in self.servers if server.in_service]
         followers = [follower for follower in self.followers if follower.server.in_service]
         acknowledged, checks = load.acknowledged.copy(), load.checks.copy()
+        listed = self.lists.answered.copy()
         version = load.commands[-1].version if load.commands else self.version_before_load
 
-        def counts(server: Server) -> tuple[int, int]:
-            return load.acknowledged[server] - acknowledged[server], load.checks[server] - checks[server]
+        def counts(server: Server) -> dict[str, int]:
+            return {
+                "commands": load.acknowledged[server] - acknowledged[server],
+                "checks": load.checks[server] - checks[server],
+                "lists": self.lists.answered[server] - listed[server],
+            }
 
         def has_progressed() -> bool:
             load.expect_running()
-            have_served = all(min(counts(server)) >= COMMANDS_PER_PHASE for server in servers)
+            self.lists.expect_running()
+            have_served = all(min(counts(server).values()) >= COMMANDS_PER_PHASE for server in servers)
             return have_served and all(follower.has_allowed_and_denied_after(version) for follower in followers)
 
         wait_until(f"the load and the followers make progress in the phase `{name}`", has_progressed)
         for server in servers:
-            self.ask_about_company(server, with_lists=False)
-            commands, answers = counts(server)
-            print(f"{name}: The {server.name} server took {commands} commands, and answered {answers} checks rightly.")
+            self.ask_about_company(server)
+            print(f"{name}: The {server.name} server answered {counts(server)}.")
 
-    def ask_about_company(self, server: Server, *, with_lists: bool) -> None:
-        """Lists need the tables, which a new server can only build once the old leader has stopped."""
-        questions = [it for it in self.questions if with_lists or shlex.split(it["command"])[1] in {"check", "why"}]
-        expect(bool(questions), "The demo named no questions.")
-        for question in questions:
+    def ask_about_company(self, server: Server) -> None:
+        expect(bool(self.questions), "The demo named no questions.")
+        for question in self.questions:
             server.run(self.old, *shlex.split(question["command"])[1:], exits=[question["exit_code"]])
 
     def back_up(self) -> dict[str, Any]:
@@ -86,9 +93,13 @@ class Installation:
         first.stop()
         self.phase("down+old")
         first.start(self.new)
+        print(f"Before the new server was ready, `/readyz` refused with {sorted(first.not_ready)}.")
         self.phase("new+old")
+        self.lists.compare(second, first)
+        store.expect_two_versions(first, self.new)
         second.stop()
         self.phase("new+down")
+        store.wait_for_tables(first, self.new, self.load.commands[-1].version)
         second.start(self.new)
         self.phase("new+new")
 
@@ -96,6 +107,8 @@ class Installation:
         """Ends the load, examines what it left, and stops the servers. Returns the commands by their offsets."""
         load, first = self.load, self.servers[0]
         load.stop()
+        self.lists.stop()
+        print(f"{self.lists.answered.total()} requests for lists and the history were answered, and none was refused.")
         print(f"In all, {len(load.commands)} commands were acknowledged, and {load.checks.total()} checks were right.")
         print(f"{load.unanswered.total()} requests got no answer: {dict(load.unanswered)}.")
         print(f"{load.settled.total()} commands with an unknown outcome were settled: {dict(load.settled)}.")
@@ -111,7 +124,7 @@ class Installation:
             follower.finish(commands, head)
         for server in self.servers:
             store.wait_for_tables(server, self.new, head)
-            self.ask_about_company(server, with_lists=True)
+            self.ask_about_company(server)
         first.run(self.new, "system", "doctor")
         for server in self.servers:
             server.stop()
@@ -128,7 +141,7 @@ class Installation:
         with application.connect(server, token) as client:
             application.expect_answers(client, shares_at(commands, version))
         store.wait_for_tables(server, self.new, server.record(self.new, "system", "verify")["head"])
-        self.ask_about_company(server, with_lists=True)
+        self.ask_about_company(server)
         server.stop()
         print(f"The restored server answered {len(SHARES)} checks as the model did at version {version}.")
 

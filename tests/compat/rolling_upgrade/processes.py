@@ -5,6 +5,7 @@ import os
 import re
 import socket
 import subprocess
+import threading
 import uuid
 from collections.abc import Container
 from contextlib import ExitStack
@@ -66,6 +67,10 @@ class Server:
         self.name = folder.name
         self.url = f"http://{self._address}"
         self.in_service = False
+        # A stop waits for the requests that hold this lock, as it would wait for a load balancer to drain.
+        self.traffic = threading.Lock()
+        # These are the codes with which `/readyz` has refused.
+        self.not_ready: set[str] = set()
         self.variables = {
             "HOME": str(folder),
             "TMPDIR": str(folder),
@@ -83,14 +88,18 @@ class Server:
 
     def stop(self) -> None:
         self.in_service = False
-        self._process.stop()
+        with self.traffic:
+            self._process.stop()
 
     def _is_ready(self) -> bool:
         self._process.expect_running()
         try:
-            return httpx.get(f"{self.url}/readyz", timeout=PATIENCE_SECONDS, trust_env=False).status_code == 200
+            response = httpx.get(f"{self.url}/readyz", timeout=PATIENCE_SECONDS, trust_env=False)
         except httpx.ConnectError:
             return False
+        if response.status_code != 200:
+            self.not_ready.add(response.json()["code"])
+        return response.status_code == 200
 
     def set_up(self, program: str) -> None:
         # A server tells its setup code only in its banner.

@@ -31,6 +31,15 @@ def find_commands(events: list[dict[str, Any]], commands: list[Command], ids: di
     return found
 
 
+def expect_two_versions(server: Server, program: str) -> None:
+    """The new release must have its own tables of the history, while the old release's tables stay active."""
+    history = next(it for it in server.rows(program, "system", "projections", "ls") if it["name"] == "audit_history")
+    active = [it["version"] for it in history["generations"] if it["active"]]
+    new = [it["version"] for it in history["generations"] if it["new"]]
+    expect(new == [history["version"]] and bool(active) and active < new, f"No later version waits in {history}.")
+    print(f"Version {active[0]} of the history is active, and the {server.name} server reads version {new[0]}.")
+
+
 def wait_for_tables(server: Server, program: str, head: int) -> None:
     def is_current(projection: dict[str, Any]) -> bool:
         expect(projection["status"] != "stopped", f"A projection has stopped: {projection}")
