@@ -12,6 +12,7 @@
 #![cfg_attr(not(feature = "peers"), allow(dead_code, reason = "the measurements beside the peers use it"))]
 
 mod appends;
+mod backups;
 mod baseline;
 mod charter;
 mod child;
@@ -24,6 +25,7 @@ mod measure;
 mod peers;
 mod periods;
 mod questions;
+mod remains;
 mod replay;
 mod report;
 mod served;
@@ -97,6 +99,12 @@ enum Part {
     Tables,
     /// The start of a server
     Start,
+    /// The same live state after a short and a long history; at the first size only
+    Aging,
+    /// The bytes that remain of each kind of dead item; at the first size only
+    Remains,
+    /// Segments of the log after a short and a long history; at the first size only
+    Backups,
     /// Who gains and loses by a change, at each size and in the company of the demo
     Summaries,
     /// The map of access, at each size and in the company of the demo
@@ -126,6 +134,9 @@ impl Part {
                 | Self::Customers
                 | Self::Hostile
                 | Self::Pages
+                | Self::Aging
+                | Self::Backups
+                | Self::Remains
         )
     }
 }
@@ -139,6 +150,9 @@ enum Child {
     /// Load a snapshot and ask the questions of a file so many times over
     #[command(hide = true)]
     Checks { snapshot: PathBuf, questions: PathBuf, rounds: usize },
+    /// Let items of one kind come and go, and print the bytes that remain of each
+    #[command(hide = true)]
+    Remains { kind: usize },
     /// Send the requests of a file, and print their rate and latency
     #[command(hide = true)]
     Load(served::load::Plan),
@@ -176,6 +190,7 @@ fn main() -> anyhow::Result<()> {
         Some(Child::Checks { snapshot, questions, rounds }) => {
             println!("{}", child::checks(snapshot, questions, *rounds)?);
         }
+        Some(Child::Remains { kind }) => println!("{}", serde_json::to_string(&remains::measure(*kind)?)?),
         Some(Child::Load(plan)) => println!("{}", serde_json::to_string(&served::load::send(plan)?)?),
         Some(Child::Bare { port, snapshot }) => served::bare_decisions::serve(*port, snapshot)?,
         Some(Child::BareCommands { port, file }) => served::bare_commands::serve(*port, file)?,
@@ -228,7 +243,10 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Replay => replay::run(&mut report, world)?,
                 Part::Tables => tables::run(&mut report, world)?,
                 Part::Start => served::start::run(&mut report, world)?,
+                Part::Aging => served::aging::run(&mut report, world)?,
+                Part::Remains => remains::run(&mut report)?,
                 Part::Summaries => served::summaries::run(&mut report, world)?,
+                Part::Backups => backups::run(&mut report, world)?,
                 Part::Map => served::map::run(&mut report, world)?,
                 Part::Lists => served::lists::run(&mut report, world)?,
                 Part::Appends => appends::run(&mut report, world)?,

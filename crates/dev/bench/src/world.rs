@@ -30,6 +30,12 @@ pub(crate) struct Options {
     /// The folder with `charter` and `charter-bench` of 7371cec. Without it, that build is not measured
     #[arg(long, value_name = "FOLDER")]
     pub(crate) earlier: Option<PathBuf>,
+    /// The events of the young installation in the part `aging`. The old installation has ten times as many
+    #[arg(long, value_name = "COUNT", default_value_t = 300_000)]
+    pub(crate) aging_events: u64,
+    /// The program that the part `aging` measures, in place of the `charter` beside this program
+    #[arg(long, value_name = "FILE")]
+    pub(crate) aging_program: Option<PathBuf>,
     /// Keep the generated logs, and use those that an earlier run with the same seed kept
     #[arg(long)]
     pub(crate) keep: bool,

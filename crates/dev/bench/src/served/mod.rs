@@ -1,5 +1,6 @@
 //! Measurements of the real program `charter`, over HTTP on loopback. The load comes from a process of its own.
 
+pub(crate) mod aging;
 pub(crate) mod bare_commands;
 pub(crate) mod bare_decisions;
 pub(crate) mod cerbos;

@@ -42,7 +42,7 @@ impl Process {
         Ok(process)
     }
 
-    /// Waits for the end of what a server does after its start: it reads its whole log twice.
+    /// Waits for the end of what a server does after its start: it verifies its whole log.
     pub(super) fn wait_until_idle(&self) -> anyhow::Result<()> {
         let started = Instant::now();
         loop {
@@ -53,6 +53,16 @@ impl Process {
             }
             ensure!(started.elapsed() < READY_TIMEOUT, "a server did not become idle");
         }
+    }
+
+    /// Returns the processor time that it has used, in nanoseconds. A tick is a hundredth of a second.
+    pub(super) fn processor_nanos(&self) -> anyhow::Result<f64> {
+        Ok(self.processor_ticks()? as f64 * 1e7)
+    }
+
+    /// Returns the memory that it occupies now without its mapped files, in bytes.
+    pub(super) fn anonymous_bytes(&self) -> anyhow::Result<f64> {
+        Ok(crate::child::memory_bytes(self.child.id(), "RssAnon:")? as f64)
     }
 
     fn processor_ticks(&self) -> anyhow::Result<u64> {

@@ -18,7 +18,7 @@ use std::{
 };
 use tempfile::TempDir;
 
-const TABLES_TIMEOUT: Duration = Duration::from_secs(600);
+const TABLES_TIMEOUT: Duration = Duration::from_secs(3_600);
 const TABLES_POLL: Duration = Duration::from_millis(50);
 /// The files of an installation's folder that hold the two tokens.
 pub(super) const ADMINISTRATOR_TOKEN: &str = "administrator.token";
@@ -139,16 +139,26 @@ pub(super) fn object_name(rbac: &RbacW, number: usize) -> String {
 
 /// Starts a server on a data folder, with its defaults except for the given options.
 pub(super) fn serve(data: &Path, options: &[&str]) -> anyhow::Result<Process> {
+    serve_with(&built_program()?, data, options)
+}
+
+/// Does the same as [`serve`], with any build of `charter`.
+pub(super) fn serve_with(program: &Path, data: &Path, options: &[&str]) -> anyhow::Result<Process> {
     let port = charter_test_services::free_port()?;
-    let mut command = charter(data)?;
+    let mut command = command_of(program, data)?;
     command.arg("serve").args(options).arg("--listen");
     Process::start(command.arg(format!("127.0.0.1:{port}")), port, &request("/readyz", "", None))
 }
 
-/// Returns the program `charter` beside this one, without the settings and sign-ins of the user who measures.
-fn charter(data: &Path) -> anyhow::Result<Command> {
+/// Returns the program `charter` beside this one.
+pub(super) fn built_program() -> anyhow::Result<PathBuf> {
     let program: PathBuf = std::env::current_exe()?.with_file_name("charter");
     ensure!(program.is_file(), "{} is missing: `make bench` builds it", program.display());
+    Ok(program)
+}
+
+/// Returns a command without the settings and sign-ins of the user who measures.
+fn command_of(program: &Path, data: &Path) -> anyhow::Result<Command> {
     let data = std::path::absolute(data)?;
     let mut command = Command::new(program);
     command.env_clear().env("HOME", data.join("home")).env("CHARTER_DATA", data);
@@ -163,32 +173,56 @@ fn install(folder: &Path, commands: &[&str]) -> anyhow::Result<()> {
 
 /// Does the same as [`install`], on the store that these options name.
 pub(super) fn install_on(folder: &Path, store: &[&str], commands: &[&str]) -> anyhow::Result<()> {
-    let password = uuid::Uuid::new_v4().to_string();
-    let run = |port: u16, arguments: &str| {
-        let mut command = charter(folder)?;
-        command.env("CHARTER_PASSWORD", &password).env("CHARTER_SERVER", format!("http://127.0.0.1:{port}"));
-        let output = command.current_dir(folder).args(arguments.split(' ')).output()?;
+    let program = built_program()?;
+    let operator = Operator::recover(&program, folder, store)?;
+    let process = serve(folder, store)?;
+    let port = process.port;
+    operator.sign_in(port)?;
+    for command in commands {
+        operator.run(port, command)?;
+    }
+    std::fs::write(folder.join(SERVICE_TOKEN), operator.create_token(port, " --for application")?)?;
+    let token = operator.create_token(port, "")?;
+    std::fs::write(folder.join(ADMINISTRATOR_TOKEN), &token)?;
+    wait_for_tables(port, &token)?;
+    process.stop()
+}
+
+/// The administrator `bench` at the command line.
+pub(super) struct Operator<'a> {
+    program: &'a Path,
+    folder: &'a Path,
+    password: String,
+}
+
+impl<'a> Operator<'a> {
+    /// Creates the account while no server runs.
+    pub(super) fn recover(program: &'a Path, folder: &'a Path, store: &[&str]) -> anyhow::Result<Self> {
+        let operator = Self { program, folder, password: uuid::Uuid::new_v4().to_string() };
+        operator.run(0, &[&["recover-admin --username bench"], store].concat().join(" "))?;
+        Ok(operator)
+    }
+
+    pub(super) fn sign_in(&self, port: u16) -> anyhow::Result<()> {
+        self.run(port, "login bench").map(drop)
+    }
+
+    pub(super) fn create_token(&self, port: u16, options: &str) -> anyhow::Result<String> {
+        let created: Value =
+            serde_json::from_slice(&self.run(port, &format!("token create load -o json{options}"))?)?;
+        Ok(created["secret"].as_str().context("a new token has a secret")?.to_owned())
+    }
+
+    fn run(&self, port: u16, arguments: &str) -> anyhow::Result<Vec<u8>> {
+        let mut command = command_of(self.program, self.folder)?;
+        command
+            .env("CHARTER_PASSWORD", &self.password)
+            .env("CHARTER_SERVER", format!("http://127.0.0.1:{port}"));
+        let output = command.current_dir(self.folder).args(arguments.split(' ')).output()?;
         let errors = String::from_utf8_lossy(&output.stderr);
         ensure!(output.status.success(), "`charter {arguments}` failed: {errors}");
         Ok(output.stdout)
-    };
-    run(0, &[&["recover-admin --username bench"], store].concat().join(" "))?;
-    let process = serve(folder, store)?;
-    let port = process.port;
-    run(port, "login bench")?;
-    for command in commands {
-        run(port, command)?;
     }
-    let create_token = |file: &str, user: &str| {
-        let created: Value =
-            serde_json::from_slice(&run(port, &format!("token create load -o json{user}"))?)?;
-        let secret = created["secret"].as_str().context("a new token has a secret")?;
-        std::fs::write(folder.join(file), secret)?;
-        anyhow::Ok(secret.to_owned())
-    };
-    create_token(SERVICE_TOKEN, " --for application")?;
-    wait_for_tables(port, &create_token(ADMINISTRATOR_TOKEN, "")?)?;
-    process.stop()
 }
 
 fn projections(port: u16, token: &str) -> anyhow::Result<Vec<Value>> {
