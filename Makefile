@@ -329,10 +329,11 @@ charts: programs ## install the charts and run the images; TESTS="-k sqlite" sel
 compat: $(if $(CHARTER_TEST_RECORDS),,setup) build ## run the programs of earlier releases against this server
 	tests/compat/run.sh $(COMMITS)
 
-# It needs the program of release 0.3.0, which `make compat` builds.
+# It needs the program of release 0.4.0, which `make compat` builds.
+OLD_PROGRAM ?= target/earlier/c6ca00b/charter
 rolling-upgrade: programs
 	$(BUILT)/debug/charter-services run -- \
-	  tests/compat/rolling-upgrade.sh target/earlier/5e98c12/charter $(BUILT)/debug/charter
+	  tests/compat/rolling-upgrade.sh $(OLD_PROGRAM) $(BUILT)/debug/charter
 
 generated-clients: programs ## generate clients in Go and TypeScript from the API's document, and try them; needs Java
 	tests/generated-clients/run.sh $(BUILT)/debug/charter
