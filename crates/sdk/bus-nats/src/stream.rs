@@ -36,6 +36,7 @@ pub(crate) struct LogStream {
     log_id: LogId,
     duplicate_window: Duration,
     bytes_max: Option<NonZeroU64>,
+    allows_trimming: bool,
 }
 
 #[derive(Deserialize)]
@@ -45,11 +46,22 @@ struct MessageResponse {
 
 impl LogStream {
     pub(crate) fn new(bus: Bus, log_id: LogId, duplicate_window: Duration) -> Self {
-        Self { bus, name: stream_name(log_id), log_id, duplicate_window, bytes_max: None }
+        Self {
+            bus,
+            name: stream_name(log_id),
+            log_id,
+            duplicate_window,
+            bytes_max: None,
+            allows_trimming: false,
+        }
     }
 
     pub(crate) fn with_bytes_max(self, bytes_max: Option<NonZeroU64>) -> Self {
         Self { bytes_max, ..self }
+    }
+
+    pub(crate) fn with_trimming(self, allows_trimming: bool) -> Self {
+        Self { allows_trimming, ..self }
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -96,27 +108,33 @@ impl LogStream {
         Ok(())
     }
 
-    /// Deletes the messages up to a sequence, except the last message. No message may be in flight.
+    /// Deletes the messages up to a sequence, except the last message.
     ///
-    /// The stream forbids purges, and NATS never lifts that. So the number of its messages is limited for a moment. If
-    /// this is interrupted, [`Self::ensure`] removes the limit.
+    /// A purge up to a sequence means the same whenever a replica applies it. A limit on the number of messages does
+    /// not: a replica that returns later would delete newer messages. So a stream that forbids purges is not trimmed.
     pub(crate) async fn trim(&self, info: &Info, up_to: u64) -> Result<(), BusError> {
         let up_to = up_to.min(info.state.last_sequence.saturating_sub(1));
         if up_to <= trimmed_messages(info) {
             return Ok(());
         }
-        let mut unlimited =
-            Config { num_replicas: info.config.num_replicas.max(self.bus.replicas()), ..info.config.clone() };
-        unlimited.metadata.insert(TRIMMED_ENTRY.to_owned(), up_to.to_string());
-        let max_messages = i64::try_from(info.state.last_sequence - up_to).unwrap_or(i64::MAX);
-        // With `New`, current releases of NATS keep the messages that are above a lowered limit.
-        let limited = Config { max_messages, discard: DiscardPolicy::Old, ..unlimited.clone() };
-        for config in [limited, unlimited] {
-            let answer =
-                self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{}", self.name), &config).await?;
-            if let Response::Err { error } = answer {
-                return Err(self.refused("to trim", &error));
-            }
+        if info.config.deny_purge {
+            return Err(self.stream_error(
+                "it forbids purges, which NATS never lifts, so nothing is trimmed: take a backup and delete the stream, \
+                 and it is created again".to_owned(),
+            ));
+        }
+        let purge = serde_json::json!({ "seq": up_to + 1 });
+        let answer =
+            self.bus.api_request::<IgnoredAny>(&format!("STREAM.PURGE.{}", self.name), &purge).await?;
+        if let Response::Err { error } = answer {
+            return Err(self.refused("to trim", &error));
+        }
+        // The replicas may have been raised since `info` was read.
+        let Some(Info { mut config, .. }) = self.info().await? else { return Ok(()) };
+        config.metadata.insert(TRIMMED_ENTRY.to_owned(), up_to.to_string());
+        let answer = self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{}", self.name), &config).await?;
+        if let Response::Err { error } = answer {
+            return Err(self.refused("to record the trimming of", &error));
         }
         tracing::info!(stream = self.name, up_to, "the stream was trimmed");
         Ok(())
@@ -223,6 +241,8 @@ impl LogStream {
             Some(limit) => Some(i64::try_from(limit.get().max(stored_bytes)).unwrap_or(i64::MAX)),
             None => (found.max_bytes > 0 && found.discard == DiscardPolicy::New).then_some(found.max_bytes),
         };
+        // Forbidding purges can't be undone, so one server without the setting must not do that to a trimmed stream.
+        let needs_purges = self.allows_trimming || found.metadata.contains_key(TRIMMED_ENTRY);
         Config {
             subjects: vec![subjects(self.log_id)],
             max_bytes: bytes_max.unwrap_or(-1),
@@ -237,7 +257,7 @@ impl LogStream {
             duplicate_window: self.duplicate_window,
             allow_rollup: false,
             deny_delete: true,
-            deny_purge: true,
+            deny_purge: found.deny_purge || !needs_purges,
             subject_transform: None,
             sources: None,
             ..found.clone()

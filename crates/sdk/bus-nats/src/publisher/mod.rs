@@ -91,6 +91,9 @@ impl Publisher {
     }
 
     /// Deletes the messages up to an offset from the stream, whenever the offset rises. The last message always stays.
+    ///
+    /// This needs the right `$JS.API.STREAM.PURGE.S`, and a stream that a publisher with trimming has created. Other
+    /// streams forbid purges, and cause only a warning.
     #[must_use]
     pub fn with_trimming(self, up_to: watch::Receiver<Offset>) -> Self {
         Self { trimmed_up_to: Some(up_to), ..self }

@@ -34,6 +34,8 @@ const READ_INTERVAL_MIN: Duration = Duration::from_millis(8);
 const COMPARED_MESSAGES: u64 = 2 * super::IN_FLIGHT_MESSAGES_MAX as u64;
 /// How many messages are requested at the same time.
 const REQUESTS_AT_ONCE: usize = 32;
+/// A refused purge delays publishing and logs a warning, so it is rarely repeated.
+const TRIM_RETRY_PAUSE: Duration = Duration::from_secs(15 * 60);
 /// A sequence no stream reaches.
 const NO_SEQUENCE: u64 = 1 << 53;
 
@@ -74,6 +76,8 @@ pub(super) struct Session<'a> {
     options: PublisherOptions,
     stream: LogStream,
     trimmed_up_to: Option<watch::Receiver<Offset>>,
+    /// When trimming may be tried again after a failure.
+    next_trim_at: Instant,
     /// The last event known to be stored in the stream; `None` before the first check.
     position: &'a watch::Sender<Option<Offset>>,
     /// Verifies the events that are sent.
@@ -95,13 +99,15 @@ impl<'a> Session<'a> {
         let options = publisher.options.clone();
         Self {
             stream: LogStream::new(bus.clone(), log_id, options.duplicate_window)
-                .with_bytes_max(publisher.stream_bytes_max),
+                .with_bytes_max(publisher.stream_bytes_max)
+                .with_trimming(publisher.trimmed_up_to.is_some()),
             bus,
             store: &*publisher.store,
             log_id,
             versions: publisher.versions.clone(),
             options,
             trimmed_up_to: publisher.trimmed_up_to.clone(),
+            next_trim_at: Instant::now(),
             position,
             verifier: Verifier::from_start(log_id),
             checked: false,
@@ -143,11 +149,11 @@ impl<'a> Session<'a> {
         self.lacking = lacking;
         self.unconfirmed = false;
         if let Some(up_to) = self.trimmed_up_to.as_ref().map(|offset| offset.borrow().get())
+            && Instant::now() >= self.next_trim_at
             && let Err(error) = self.stream.trim(&info, up_to).await
         {
             tracing::warn!(%error, "the stream can't be trimmed");
-            // With the limit still in place, each new message would push an old message out.
-            self.stream.ensure().await?;
+            self.next_trim_at = Instant::now() + TRIM_RETRY_PAUSE;
         }
         self.move_to(last).await
     }
