@@ -1,7 +1,7 @@
 //! Copies objects that don't fit into memory between a bucket and a file. These calls block on the file.
 
-use super::{Bucket, failure_of, parse_key, unavailable};
-use crate::error::Result;
+use super::{Bucket, denied, failure_of, parse_key, unavailable};
+use crate::error::{Error, Result};
 use object_store::{MultipartUpload, ObjectStoreExt};
 use std::io::{Read, Write};
 
@@ -9,16 +9,45 @@ use std::io::{Read, Write};
 const PART_BYTES: u64 = 32 << 20;
 
 impl Bucket {
-    /// Writes an object in parts. It appears only when it is complete.
+    /// Writes an object, in parts if it is large. It appears only when it is complete.
     ///
     /// # Errors
     /// Fails in an outage, and if the source can't be read.
     pub async fn upload(&self, key: &str, source: &mut (dyn Read + Send)) -> Result<()> {
-        let mut upload = self.store.put_multipart(&parse_key(key)?).await.map_err(failure_of)?;
-        let Err(failure) = upload_parts(upload.as_mut(), source).await else { return Ok(()) };
+        let key = parse_key(key)?;
+        let first_part = read_part(source)?;
+        if (first_part.len() as u64) < PART_BYTES {
+            return self.store.put(&key, first_part.into()).await.map(drop).map_err(upload_failure);
+        }
+        let mut upload = self.store.put_multipart(&key).await.map_err(upload_failure)?;
+        let Err(failure) = upload_parts(upload.as_mut(), first_part, source).await else { return Ok(()) };
         match upload.abort().await {
             Ok(()) => Err(failure),
             Err(_) => Err(unavailable(format!("the parts of an unfinished upload remain, after: {failure}"))),
+        }
+    }
+
+    /// Reads an object up to its end or up to `bytes_max`, if it exists. One request reads it, so that an object that
+    /// is being replaced is either the old or the new object.
+    ///
+    /// # Errors
+    /// Fails in an outage.
+    pub async fn get_start(&self, key: &str, bytes_max: u64) -> Result<Option<Vec<u8>>> {
+        let key = parse_key(key)?;
+        let error = match self.store.get_range(&key, 0..bytes_max).await {
+            Ok(bytes) => return Ok(Some(bytes.into())),
+            Err(object_store::Error::NotFound { .. }) => return self.require_folder().map(|()| None),
+            Err(error @ object_store::Error::PermissionDenied { .. }) => {
+                return Err(denied("s3:GetObject and s3:ListBucket", &error));
+            }
+            Err(error) => error,
+        };
+        // S3 refuses every range of an empty object, and some services mishandle a range beyond an object's end.
+        match self.store.get(&key).await {
+            Ok(found) if found.meta.size <= bytes_max => {
+                Ok(Some(found.bytes().await.map_err(failure_of)?.into()))
+            }
+            _ => Err(failure_of(error)),
         }
     }
 
@@ -40,13 +69,29 @@ impl Bucket {
     }
 }
 
-async fn upload_parts(upload: &mut dyn MultipartUpload, source: &mut (dyn Read + Send)) -> Result<()> {
-    loop {
-        let mut part = Vec::new();
-        let read = (&mut *source).take(PART_BYTES).read_to_end(&mut part);
-        if read.map_err(|error| unavailable(format!("the local copy failed: {error}")))? == 0 {
-            return upload.complete().await.map(drop).map_err(failure_of);
-        }
-        upload.put_part(part.into()).await.map_err(failure_of)?;
+async fn upload_parts(
+    upload: &mut dyn MultipartUpload,
+    first_part: Vec<u8>,
+    source: &mut (dyn Read + Send),
+) -> Result<()> {
+    let mut part = first_part;
+    while !part.is_empty() {
+        upload.put_part(part.into()).await.map_err(upload_failure)?;
+        part = read_part(source)?;
+    }
+    upload.complete().await.map(drop).map_err(upload_failure)
+}
+
+fn read_part(source: &mut (dyn Read + Send)) -> Result<Vec<u8>> {
+    let mut part = Vec::new();
+    let read = source.take(PART_BYTES).read_to_end(&mut part);
+    read.map_err(|error| unavailable(format!("the local copy failed: {error}")))?;
+    Ok(part)
+}
+
+fn upload_failure(error: object_store::Error) -> Error {
+    match error {
+        object_store::Error::PermissionDenied { .. } => denied("s3:PutObject", &error),
+        error => failure_of(error),
     }
 }

@@ -25,6 +25,7 @@ use std::{
 use transport::{Refused, WasAttempted};
 
 const CREATE_TRIES_MAX: usize = 3;
+const MESSAGE_CHARS_MAX: usize = 300;
 /// A listing that begins with this many entries in order is taken to be sorted. They fit in its first page.
 const SORTED_ENTRIES_MIN: usize = 500;
 
@@ -82,14 +83,7 @@ impl Bucket {
     /// Fails on another kind of address, on a folder that can't be created, and without credentials.
     pub fn open(address: &str, credentials: Option<&Values>) -> Result<Self> {
         let path = match address.split_once("://") {
-            Some(("s3", rest)) => {
-                return Ok(Self {
-                    store: s3::open(rest, credentials)?,
-                    address: address.into(),
-                    folder: None,
-                    may_list_in_order: !s3::is_directory_bucket(rest),
-                });
-            }
+            Some(("s3", rest)) => return Self::open_s3(rest, credentials, s3::Purpose::Deploys),
             Some(("file", path)) => path,
             None if !address.is_empty() => address,
             _ => return invalid("a bucket is a folder, or s3://NAME[/PREFIX][?endpoint=URL&region=REGION]"),
@@ -105,6 +99,27 @@ impl Bucket {
             address: folder.display().to_string(),
             folder: Some(folder),
             may_list_in_order: false,
+        })
+    }
+
+    /// Opens an `s3://` address like [`Self::open`]. Uploads have checksums, and a failed request is repeated for up to
+    /// three minutes.
+    ///
+    /// # Errors
+    /// Fails on another kind of address, and without credentials.
+    pub fn open_for_backups(address: &str) -> Result<Self> {
+        match address.strip_prefix("s3://") {
+            Some(rest) => Self::open_s3(rest, None, s3::Purpose::Backups),
+            None => invalid("backups are kept in a folder, or at an address that begins with `s3://`"),
+        }
+    }
+
+    fn open_s3(location: &str, credentials: Option<&Values>, purpose: s3::Purpose) -> Result<Self> {
+        Ok(Self {
+            store: s3::open(location, credentials, purpose)?,
+            address: format!("s3://{location}"),
+            folder: None,
+            may_list_in_order: !s3::is_directory_bucket(location),
         })
     }
 
@@ -232,6 +247,9 @@ impl Bucket {
     pub async fn delete(&self, key: &str) -> Result<()> {
         match self.store.delete(&parse_key(key)?).await {
             Err(object_store::Error::NotFound { .. }) => self.require_folder(),
+            Err(error @ object_store::Error::PermissionDenied { .. }) => {
+                Err(denied("s3:DeleteObject", &error))
+            }
             deleted => deleted.map_err(failure_of),
         }
     }
@@ -293,11 +311,13 @@ fn failure_of(error: object_store::Error) -> Error {
     match Refused::behind(&error) {
         Some(Refused::NoSuchBucket) => Error::NoSuchBucket,
         Some(Refused::TooManyRequests { after_other_failure: false }) => Error::Throttled,
-        _ if matches!(error, object_store::Error::PermissionDenied { .. }) => unavailable(format!(
-            "check the credentials, and their policy, which needs s3:ListBucket too: {error}"
-        )),
+        _ if matches!(error, object_store::Error::PermissionDenied { .. }) => denied("s3:ListBucket", &error),
         _ => unavailable(error),
     }
+}
+
+fn denied(action: &str, error: &object_store::Error) -> Error {
+    unavailable(format!("check the credentials, and their policy, which needs {action} too: {error}"))
 }
 
 fn unavailable(error: impl fmt::Display) -> Error {
@@ -305,7 +325,17 @@ fn unavailable(error: impl fmt::Display) -> Error {
     let text = error.to_string();
     let (before_body, body) = text.split_once('<').unwrap_or((&text, ""));
     let code = transport::error_code(body).unwrap_or_default();
-    Error::Unavailable(format!("{before_body}{code}"))
+    // These codes say nothing without their message, which names the header or the feature and no credential.
+    let needs_message = matches!(code, "InvalidRequest" | "NotImplemented");
+    let message = body.split_once("<Message>").and_then(|(_, rest)| rest.split('<').next());
+    match message.filter(|_| needs_message) {
+        Some(message) => {
+            let start: String =
+                message.chars().filter(|it| !it.is_control()).take(MESSAGE_CHARS_MAX).collect();
+            Error::Unavailable(format!("{before_body}{code}: {start}"))
+        }
+        None => Error::Unavailable(format!("{before_body}{code}")),
+    }
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use crate::{
 };
 use object_store::{
     ClientConfigKey, ObjectStore, RetryConfig,
-    aws::{AmazonS3Builder, AmazonS3ConfigKey as Setting, S3ConditionalPut},
+    aws::{AmazonS3Builder, AmazonS3ConfigKey as Setting, Checksum, S3ConditionalPut},
     prefix::PrefixStore,
 };
 use std::sync::Arc;
@@ -16,8 +16,20 @@ const RETRIES_MAX: usize = 3;
 /// Long enough for the largest component.
 const REQUEST_TIME_MAX: &str = "120s";
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    /// Small objects under short leases, whose requests must end soon.
+    Deploys,
+    /// Large objects, whose requests are slow and worth repeating.
+    Backups,
+}
+
 /// Opens `NAME[/PREFIX][?OPTIONS]`.
-pub(super) fn open(address: &str, credentials: Option<&Values>) -> Result<Arc<dyn ObjectStore>> {
+pub(super) fn open(
+    address: &str,
+    credentials: Option<&Values>,
+    purpose: Purpose,
+) -> Result<Arc<dyn ObjectStore>> {
     // It fails only if the program has installed one already.
     drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
     if address.contains('@') {
@@ -51,17 +63,23 @@ pub(super) fn open(address: &str, credentials: Option<&Values>) -> Result<Arc<dy
     if !may_use_instance {
         require_credentials(&builder)?;
     }
+    // A bucket with Amazon's Object Lock refuses an upload without a checksum.
+    if purpose == Purpose::Backups && builder.get_config_value(&Setting::Checksum).is_none() {
+        builder = builder.with_checksum_algorithm(Checksum::SHA256);
+    }
+    let retries = match purpose {
+        Purpose::Deploys => {
+            RetryConfig { max_retries: RETRIES_MAX, retry_timeout: RETRY_TIME_MAX, ..RetryConfig::default() }
+        }
+        Purpose::Backups => RetryConfig::default(),
+    };
     let store = builder
         .with_bucket_name(name)
         .with_conditional_put(S3ConditionalPut::ETagMatch)
         .with_config(Setting::Client(ClientConfigKey::Timeout), REQUEST_TIME_MAX)
         .with_http_connector(Connector)
         .with_disable_bulk_delete(true)
-        .with_retry(RetryConfig {
-            max_retries: RETRIES_MAX,
-            retry_timeout: RETRY_TIME_MAX,
-            ..RetryConfig::default()
-        })
+        .with_retry(retries)
         .build()
         .map_err(|error| Error::Invalid(error.to_string()))?;
     Ok(Arc::new(PrefixStore::new(store, prefix)))
