@@ -30,6 +30,8 @@ pub(crate) struct Rows {
     pub(crate) has_more: bool,
     /// Whether the server may have left out rows that the caller may not see. An earlier server does not always say.
     pub(crate) may_hide_rows: Option<bool>,
+    /// For the history: the times whose changes may be lost.
+    pub(crate) unknown: Vec<charter_api_types::UnknownSpan>,
 }
 
 #[derive(serde::Deserialize)]
@@ -37,6 +39,8 @@ struct Page {
     items: Vec<Value>,
     next: Option<String>,
     complete: Option<bool>,
+    #[serde(default)]
+    unknown: Vec<charter_api_types::UnknownSpan>,
 }
 
 /// Sends requests to one server.
@@ -211,6 +215,7 @@ impl Client {
             let page: Page = self.outcome_of(self.api.get(path, &query).await).await?;
             found.rows.extend(page.items);
             found.may_hide_rows = found.may_hide_rows.max(page.complete.map(|complete| !complete));
+            found.unknown = page.unknown;
             cursor = page.next;
             if cursor.is_none() || found.rows.len() >= rows_max {
                 found.rows.truncate(rows_max);

@@ -8,7 +8,7 @@ use charter_policy::{
 use charter_store::{
     AsOf, LogStore,
     as_of::{
-        LostTime, ResolveVersionError, ResolvedVersion, event_at, last_complete_command, resolve_version,
+        LostTime, ResolveVersionError, ResolvedVersion, last_complete_command, lost_before, resolve_version,
     },
     chain,
 };
@@ -149,22 +149,17 @@ impl KnownLog<'_> {
         Ok(head.unwrap_or_else(|| chain::empty(self.head.log_id)))
     }
 
-    /// Returns the times from a backup's last event to its restore that overlap a span.
+    /// Returns the times that restores have left unknown, and that overlap a span.
     async fn lost_between(&self, first: Point, last: Point) -> Result<Vec<UnknownSpan>, ResolveVersionError> {
         let mut lost = Vec::new();
         for &restore in self.policy.restores() {
             if restore <= first.version || restore > self.head.offset {
                 continue;
             }
-            let backup = self.head_before(restore).await?;
-            if last > (Point { version: backup.offset, at: backup.recorded_at }) {
-                let to = event_at(self.store, restore).await?.recorded_at;
-                lost.push(UnknownSpan {
-                    from: backup.recorded_at,
-                    to,
-                    restore: Some(restore),
-                    file_ends: false,
-                });
+            if let Some(LostTime { version, from, to }) = lost_before(self.store, restore).await?
+                && last > (Point { version, at: from })
+            {
+                lost.push(UnknownSpan { from, to, restore: Some(restore), file_ends: false });
             }
         }
         Ok(lost)

@@ -11,7 +11,11 @@ use crate::{
 use charter_engine::ClientKey;
 use charter_events::{Head, Timestamp};
 use charter_policy::Policy;
-use charter_store::as_of::{self, AsOf, LostTime, ResolvedVersion};
+use charter_store::{
+    StoreError,
+    as_of::{self, AsOf, LostTime, ResolveVersionError, ResolvedVersion},
+    lost_times,
+};
 use std::sync::Arc;
 
 /// A policy at one version, and the time to evaluate it at.
@@ -34,8 +38,16 @@ impl std::fmt::Debug for HistoricalPolicy {
 }
 
 impl ControlPlane {
-    /// Returns the losses that an operator accepted for this server without a restore.
-    pub fn lost_times(&self) -> &[LostTime] {
+    /// Returns the losses that operators have accepted without a restore, on any server.
+    ///
+    /// # Errors
+    /// If the store can't be read.
+    pub async fn lost_times(&self) -> Result<Vec<LostTime>, StoreError> {
+        lost_times::read(self.inner.store.as_ref()).await
+    }
+
+    /// Returns the losses that were accepted when this server started, for requests that can't afford to read them.
+    pub fn lost_times_at_start(&self) -> &[LostTime] {
         &self.inner.config.lost_times
     }
 
@@ -54,8 +66,11 @@ impl ControlPlane {
     /// # Errors
     /// [`AsOfError`].
     pub async fn as_of_for(&self, client: ClientKey, requested: AsOf) -> Result<HistoricalPolicy, AsOfError> {
-        if let Some(lost) = self.lost_times().iter().find(|lost| lost.covers(requested)) {
-            return Err(AsOfError::Lost(*lost));
+        if matches!(requested, AsOf::Time(_)) {
+            let accepted = self.lost_times().await.map_err(ResolveVersionError::from)?;
+            if let Some(lost) = accepted.into_iter().find(|lost| lost.covers(requested)) {
+                return Err(AsOfError::Lost(lost));
+            }
         }
         let inner = &self.inner;
         let beyond = |head: &Head| match requested {

@@ -13,8 +13,9 @@ use charter_control::{Clock, SystemClock};
 use charter_events::{LogId, Offset, Timestamp};
 use charter_replace_file::{Access, replace_file};
 use charter_store::{
-    LogStore,
+    SecretWrite, Store,
     as_of::{LostTime, last_complete_command},
+    lost_times,
     snapshot_files::make_dir,
 };
 use serde::{Deserialize, Serialize};
@@ -110,9 +111,9 @@ impl Records {
 
     /// Returns the times whose events a log has lost without a restore. Each lasts from the last surviving command
     /// until the loss was accepted, or until another server continued the log.
-    pub async fn lost_times(&self, log: &dyn LogStore, unread: &mut Vec<String>) -> Result<Vec<LostTime>> {
+    pub async fn lost_times(&self, log: &dyn Store, unread: &mut Vec<String>) -> Result<Vec<LostTime>> {
         let head = log.head().await.map_err(|error| store_failure(&error))?;
-        let mut times = Vec::new();
+        let mut times = lost_times::read(log).await.map_err(|error| store_failure(&error))?;
         for Agreement { log_id, first, accepted_at, by_restore, .. } in self.agreements(unread) {
             let surviving = Offset::new(first.get().saturating_sub(1)).unwrap_or_default();
             if by_restore || log_id != head.log_id || surviving > head.offset {
@@ -122,7 +123,23 @@ impl Records {
             let Some(before) = before.map_err(|error| store_failure(&error))? else { continue };
             let next = log.read(before.offset, 1).await.map_err(|error| store_failure(&error))?;
             let to = next.first().map_or(accepted_at, |event| event.recorded_at.min(accepted_at));
-            times.push(LostTime { version: before.offset, from: before.recorded_at, to });
+            let from = before.recorded_at;
+            match times.iter_mut().find(|known| known.version == before.offset && known.from == from) {
+                Some(known) => known.to = known.to.max(to),
+                None if from < to => times.push(LostTime { version: before.offset, from, to }),
+                None => {}
+            }
+        }
+        Ok(times)
+    }
+
+    /// Like [`Self::lost_times`], and copies this folder's losses into the store, for other servers and for backups.
+    pub(crate) async fn share_lost_times(&self, store: &dyn Store) -> Result<Vec<LostTime>> {
+        // The search for lost events has already reported the records that can't be read.
+        let times = self.lost_times(store, &mut Vec::new()).await?;
+        for lost in &times {
+            let write = SecretWrite::PutRecord(lost_times::to_record(lost));
+            store.write_secrets(&[write]).await.map_err(|error| store_failure(&error))?;
         }
         Ok(times)
     }

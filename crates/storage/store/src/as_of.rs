@@ -7,7 +7,7 @@ use crate::{
     limits::READ_EVENTS_MAX,
     log::LogStore,
 };
-use charter_events::{ClockCorrected, Event, Head, Offset, StoredEvent, Timestamp};
+use charter_events::{ClockCorrected, Event, Head, Offset, StoredEvent, Timestamp, Via};
 use std::{fmt, str::FromStr};
 
 /// The offset or time that a historical question refers to.
@@ -136,6 +136,28 @@ pub async fn resolve_version(
     Ok(ResolvedVersion { head, now: time.unwrap_or(head.recorded_at) })
 }
 
+/// The `via` of a restore that has taken over the old store's whole log. The mark is in the envelope, because followers
+/// of earlier releases stop at an unknown member of a payload.
+pub const COMPLETE_RESTORE: Via = Via::Import;
+
+/// Whether an event records a restore that may have lost events.
+pub fn follows_lost_time(event: &StoredEvent) -> bool {
+    event.command.via != COMPLETE_RESTORE && matches!(event.decode(), Ok(Event::BackupRestored(_)))
+}
+
+/// Returns the time that the restore at an offset has left unknown; `None` if the restore was complete.
+///
+/// # Errors
+/// If the log can't be read.
+pub async fn lost_before(log: &dyn LogStore, restore: Offset) -> Result<Option<LostTime>, StoreError> {
+    let record = event_at(log, restore).await?;
+    let version = offset(restore.get().saturating_sub(1));
+    if !follows_lost_time(&record) || version == Offset::ZERO {
+        return Ok(None);
+    }
+    Ok(Some(LostTime { version, from: event_at(log, version).await?.recorded_at, to: record.recorded_at }))
+}
+
 /// Refuses a version whose time the log does not cover. Any answer about that time could be wrong.
 ///
 /// # Errors
@@ -144,7 +166,7 @@ pub async fn require_known(log: &dyn LogStore, version: &ResolvedVersion) -> Res
     let head = version.head;
     if version.now > head.recorded_at
         && let Some(next) = log.read(head.offset, 1).await?.first()
-        && matches!(next.decode(), Ok(Event::BackupRestored(_)))
+        && follows_lost_time(next)
     {
         return Err(LostTime { version: head.offset, from: head.recorded_at, to: next.recorded_at }.into());
     }

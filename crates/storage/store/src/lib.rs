@@ -14,6 +14,7 @@ mod error;
 pub mod event_columns;
 mod limits;
 mod log;
+pub mod lost_times;
 pub mod memory;
 mod prefetch;
 mod records;

@@ -27,11 +27,13 @@ pub enum RecordKind {
     DecisionPeriod,
     /// The last refused request of a directory about one user or group.
     DirectoryRefusal,
+    /// A time whose events were lost, and which an operator has accepted without a restore.
+    LostTime,
 }
 
 impl RecordKind {
     /// All kinds.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Factor,
         Self::Challenge,
         Self::Spent,
@@ -41,6 +43,7 @@ impl RecordKind {
         Self::Decisions,
         Self::DecisionPeriod,
         Self::DirectoryRefusal,
+        Self::LostTime,
     ];
 
     /// The text that stores save.
@@ -55,6 +58,7 @@ impl RecordKind {
             Self::Decisions => "decisions",
             Self::DecisionPeriod => "decision_period",
             Self::DirectoryRefusal => "directory_refusal",
+            Self::LostTime => "lost_time",
         }
     }
 

@@ -102,9 +102,15 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         }
     }
     let found = client.list("/audit", &query, limit).await?;
+    heading = heading.omissions(found.unknown.iter().map(unknown_changes).collect());
     heading.cut(found.has_more, limit).print(app, args.heading)?;
     app.out.rows(&AUDIT, &found.rows)?;
     Ok(Exit::Done)
+}
+
+pub(super) fn unknown_changes(span: &charter_api_types::UnknownSpan) -> String {
+    let why = if span.restore.is_some() { "a backup was restored" } else { "events were lost" };
+    format!("Changes from {} to {} are unknown, because {why}.", span.from, span.to)
 }
 
 fn print_commands(app: &App, mut heading: Heading, args: HeadingArgs, found: Rows) -> Outcome {
@@ -113,7 +119,7 @@ fn print_commands(app: &App, mut heading: Heading, args: HeadingArgs, found: Row
     if commands.iter().any(|command| !command.complete) {
         heading = heading.omission("You see only what each command did to this object.");
     }
-    heading.print(app, args)?;
+    heading.omissions(found.unknown.iter().map(unknown_changes).collect()).print(app, args)?;
     app.out.rows(&COMMAND, &commands.iter().flat_map(rows_of).collect::<Vec<_>>())?;
     Ok(Exit::Done)
 }

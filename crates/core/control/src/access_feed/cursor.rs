@@ -20,7 +20,7 @@ pub struct FeedCursor {
     /// that come with the folder's deletion.
     pub folder: Option<ObjectId>,
     /// The last event that any delivered row depends on.
-    pub(super) offset: Offset,
+    pub offset: Offset,
     pub(super) hash: Hash,
     /// The evaluated time. Within a command that corrects the clock, this is the time before the correction.
     pub(super) time: Timestamp,

@@ -2,7 +2,7 @@
 
 mod message;
 
-use super::follow::nats_config;
+use super::{audit::unknown_changes, follow::nats_config};
 use crate::{
     app::App,
     client::Client,
@@ -218,6 +218,7 @@ impl Relay<'_> {
 
     /// Returns false if the subject has refused a message, because its last message is no longer the expected message.
     async fn deliver_page(&mut self, page: AccessFeedPage) -> Result<bool, Interruption> {
+        page.unknown.iter().for_each(|span| self.app.out.warn(&unknown_changes(span)));
         let opening = if page.reset {
             (!self.follows_reset).then_some(Message::Reset)
         } else {

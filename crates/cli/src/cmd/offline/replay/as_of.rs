@@ -152,6 +152,7 @@ pub(super) fn scope_ref(states: &[&Policy], scope: Scope) -> ScopeRef {
     let object = ObjectRef {
         id: view.id,
         object_type: view.object_type.clone(),
+        container: view.has_container_type(),
         external_id: view.external_id.map_or_else(|| view.id.to_string(), ToString::to_string),
         name: view.name.to_string(),
         path,

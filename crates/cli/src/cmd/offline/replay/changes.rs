@@ -299,6 +299,7 @@ fn access_changes(before: &Policy, after: &Policy, diff: &Diff) -> Vec<AccessCha
         at: made.at,
         does_not_apply: false,
         ceilings: Vec::new(),
+        unregistered: false,
     };
     let rows = diff.rows.iter().filter_map(|row| {
         let scope = match row.scope {

@@ -55,6 +55,7 @@ pub(crate) struct FileLog {
     ends_at: Timestamp,
     tag_key: Option<Key32>,
     user_keys: Option<UserKeys>,
+    lost_times: Vec<LostTime>,
 }
 
 impl LogSourceArgs {
@@ -104,7 +105,13 @@ async fn from_file(app: &App, path: &Path) -> Outcome<FileLog> {
         let loaded =
             backup::load(input.as_mut(), &mut |_| true).await.map_err(|error| backup_failure(&error))?;
         let ends_at = loaded.contents.made_at.max(loaded.contents.head.recorded_at);
-        return Ok(FileLog { events: loaded.log, ends_at, tag_key: loaded.tag_key, user_keys: None });
+        return Ok(FileLog {
+            events: loaded.log,
+            ends_at,
+            tag_key: loaded.tag_key,
+            user_keys: None,
+            lost_times: loaded.lost_times,
+        });
     }
     let mut bar = None;
     let read = import::load(input.as_mut(), |Progress { at, end }| {
@@ -116,7 +123,7 @@ async fn from_file(app: &App, path: &Path) -> Outcome<FileLog> {
     }
     let events = read.map_err(|error| tool_failure(&error))?;
     let ends_at = events.head().await.map_err(|error| store_failure(&error))?.recorded_at;
-    Ok(FileLog { events, ends_at, tag_key: None, user_keys: None })
+    Ok(FileLog { events, ends_at, tag_key: None, user_keys: None, lost_times: Vec::new() })
 }
 
 pub(super) fn backup_failure(error: &BackupError) -> Failure {
@@ -154,11 +161,11 @@ impl Log {
         }
     }
 
-    /// Returns the losses that were accepted in the data folder. A file has no record of them.
+    /// Returns the losses that operators have accepted. An export has no record of them.
     pub(crate) fn lost_times(&self) -> &[LostTime] {
         match self {
             Self::InStore { lost_times, .. } => lost_times.as_slice(),
-            Self::InFile(_) => &[],
+            Self::InFile(file) => &file.lost_times,
         }
     }
 
