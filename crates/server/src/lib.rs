@@ -29,6 +29,7 @@ pub mod settings;
 mod shutdown;
 mod signals;
 pub mod store;
+mod signed_heads;
 mod stream;
 mod telemetry;
 pub mod wrapping;

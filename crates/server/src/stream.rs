@@ -5,6 +5,7 @@ use crate::{
     error::{Result, ServerError, error_chain},
     loss::{RETRY_PAUSE, examine_stream},
     nats::{connect_now_or_later, is_configuration_error},
+    signed_heads::publish_heads,
 };
 use charter_bus_nats::{Bus, BusError, NatsConfig, Publisher};
 use charter_control::{ControlPlane, StreamFault};
@@ -66,13 +67,15 @@ impl BusConnection {
         self,
         control: &ControlPlane,
         bytes_max: Option<NonZeroU64>,
-        trimmable: watch::Receiver<Offset>,
+        trimmable: Option<watch::Receiver<Offset>>,
     ) -> Result<RunningPublisher> {
         let bus = self.bus;
         let log_id = control.log_id();
-        let publisher = Publisher::new(bus.clone(), control.store(), log_id, control.versions())
-            .with_stream_bytes_max(bytes_max)
-            .with_trimming(trimmable);
+        let mut publisher = Publisher::new(bus.clone(), control.store(), log_id, control.versions())
+            .with_stream_bytes_max(bytes_max);
+        if let Some(trimmable) = trimmable {
+            publisher = publisher.with_trimming(trimmable);
+        }
         let error = match self.error {
             Some(error) => Some(error),
             None => publisher.prepare().await.err(),
@@ -88,13 +91,17 @@ impl BusConnection {
         let alarmed = control.clone();
         let examined_bus = bus.clone();
         let data_folder = self.data_folder;
-        let task = tokio::spawn(publisher.run(stopped, move |fork| {
+        let heads = publish_heads(control.clone(), bus.clone(), stop.clone());
+        let events = publisher.run(stopped, move |fork| {
             if fork.is_some() {
                 let examining = examine_fork(alarmed.clone(), examined_bus.clone(), data_folder.clone());
                 alarmed.spawn(alarmed.stop_signal().clone().run_until_cancelled_owned(examining));
             }
             alarmed.report_stream_fault(fork.map(|fork| StreamFault { offset: fork.offset }));
-        }));
+        });
+        let task = tokio::spawn(async move {
+            tokio::join!(events, heads);
+        });
         let why = error.map(|error| match error {
             BusError::Away { why, .. } => format!("away: {why}"),
             other => error_chain(&other),

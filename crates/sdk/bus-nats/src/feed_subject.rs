@@ -47,7 +47,7 @@ impl FromStr for FeedSubjectName {
             return Err(InvalidFeedSubject::Malformed);
         }
         match tokens.as_slice() {
-            ["charter" | "charter-decisions", log, ..] if log.parse::<LogId>().is_ok() => {
+            ["charter" | "charter-decisions" | "charter-heads", log, ..] if log.parse::<LogId>().is_ok() => {
                 Err(InvalidFeedSubject::Reserved)
             }
             _ => Ok(Self(text.to_owned())),

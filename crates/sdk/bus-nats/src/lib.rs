@@ -40,6 +40,7 @@ mod decision_stream;
 mod error;
 mod evidence;
 mod feed_subject;
+mod head_stream;
 mod message;
 mod publisher;
 mod state;

@@ -10,6 +10,7 @@ mod inclusion_proof;
 mod note;
 mod proof;
 pub mod read;
+mod signed_head;
 mod tile;
 mod tree;
 
@@ -17,5 +18,6 @@ pub use checkpoint::{Checkpoint, origin};
 pub use inclusion_proof::{InclusionProof, InclusionProofError, PROOF_BYTES_MAX};
 pub use note::{NOTE_BYTES_MAX, NoteError, Signature, SignedNote, Signer, VerifierKey};
 pub use proof::{ProofError, check_consistency, check_inclusion};
+pub use signed_head::SignedHead;
 pub use tile::{InvalidTile, TILE_WIDTH, TileId};
 pub use tree::{EMPTY_ROOT, MissingLeaves, Nodes, Tree, node};

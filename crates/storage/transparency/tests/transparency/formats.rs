@@ -1,11 +1,11 @@
 //! Formats: malformed notes, checkpoints and keys are refused, and a self-contained proof can be verified.
 
 use super::{leaves, tree};
-use charter_events::{LogId, StoredEvent};
+use charter_events::{LogId, Offset, StoredEvent};
 use charter_store::{Key32, chain::write_record};
 use charter_store_conformance::EventWriter;
 use charter_transparency::{
-    Checkpoint, InclusionProof, InclusionProofError, Nodes, NoteError, ProofError, SignedNote, Signer, Tree,
+    Checkpoint, InclusionProof, InclusionProofError, Nodes, NoteError, ProofError, SignedHead, SignedNote, Signer, Tree,
     VerifierKey, origin,
 };
 
@@ -17,6 +17,27 @@ fn signer() -> Signer {
 
 fn checkpoint() -> Checkpoint {
     Checkpoint { origin: origin(LOG), size: 42, root: tree(&leaves(42)).root() }
+}
+
+#[test]
+fn signed_head_is_read_only_unchanged_and_with_its_key() {
+    let head = SignedHead { log_id: LOG, offset: Offset::new(42).unwrap(), hash: checkpoint().root };
+    let note = head.sign(&signer()).to_string();
+    let key = signer().verifier_key();
+    let other_key = Signer::new(&origin(LOG), &Key32::new([6; 32])).verifier_key();
+
+    assert_eq!(SignedHead::verified(&note, &key), Ok(head));
+    assert_eq!(SignedHead::verified(&note, &other_key), Err(NoteError::NotSigned));
+    assert_eq!(SignedHead::verified(&note.replace("\n42\n", "\n43\n"), &key), Err(NoteError::BadSignature));
+}
+
+#[test]
+fn head_and_checkpoint_do_not_pass_as_each_other() {
+    let head = SignedHead { log_id: LOG, offset: Offset::new(42).unwrap(), hash: checkpoint().root };
+    let signed_checkpoint = checkpoint().sign(&signer()).to_string();
+
+    assert!(Checkpoint::from_note(&head.sign(&signer())).is_err());
+    assert!(SignedHead::verified(&signed_checkpoint, &signer().verifier_key()).is_err());
 }
 
 #[test]
