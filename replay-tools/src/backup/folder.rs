@@ -2,17 +2,17 @@
 //! back and verified.
 
 use super::{
-    BackupError, ProgressCallback, check,
-    format::{BACKUP, Header, LineReader},
-    kept::{HASH_DIGITS, KeptBackup},
-    keys::{KeysWritten, read_first, read_keys, write_keys},
+    BackupError, Place, ProgressCallback, check,
+    files::open_lock,
+    kept::HASH_DIGITS,
+    keys::KeysWritten,
     write::{Written, write_with},
 };
-use charter_events::{Hash, Head, LogId, Offset, Timestamp, UserId};
+use charter_events::{Hash, Head, LogId, Timestamp, UserId};
 use charter_replace_file::{Access, Replacement};
-use charter_store::{EXPORT_ROWS_MAX, RecordKind, Store, snapshot_files::make_dir};
+use charter_store::{RecordKind, Store, snapshot_files::make_dir};
 use std::{
-    fs::{self, File, OpenOptions, TryLockError},
+    fs::{self, File, TryLockError},
     io::{self, BufReader, BufWriter, Write},
     path::{Path, PathBuf},
 };
@@ -65,26 +65,13 @@ impl BackupFolder {
         Self { further_records, ..self }
     }
 
-    /// Lists the backups of all logs, in no order. Blocks on the file system.
-    ///
-    /// # Errors
-    /// If the folder or a backup in it can't be opened.
-    pub fn list(&self) -> Result<Vec<KeptBackup>, BackupError> {
-        let entries = match fs::read_dir(&self.dir) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-            entries => entries?,
-        };
-        let mut backups = Vec::new();
-        for entry in entries {
-            let entry = entry?;
-            let name = entry.file_name();
-            let Some(backup) = KeptBackup::named(&name.to_string_lossy(), None) else { continue };
-            let Some(mut input) = open_if_exists(&entry.path())? else { continue };
-            // The time of the file itself changes when it is copied.
-            let made_at = LineReader::new(&mut input).first(BACKUP).ok().map(|header| header.made_at);
-            backups.push(KeptBackup { made_at, ..backup });
+    /// Returns the folder and its key file as a place.
+    pub fn place(&self) -> Place {
+        let place = Place::in_folder(&self.dir);
+        match &self.keys {
+            Some(path) => place.with_key_file(path),
+            None => place,
         }
-        Ok(backups)
     }
 
     /// Returns the folder.
@@ -117,7 +104,7 @@ impl BackupFolder {
     ) -> Result<TakenBackup, BackupError> {
         let WrittenBackup { file, written } = self.take_without_keys(store, now, progress).await?;
         let Written { head, digest, bytes } = written;
-        let KeysWritten { keys, .. } = self.replace_keys(store, head.log_id, now).await?;
+        let KeysWritten { keys, .. } = self.place().replace_keys(store, now).await?;
         Ok(TakenBackup { head, digest, bytes, file, keys_file: self.keys_file(head.log_id), keys })
     }
 
@@ -154,12 +141,8 @@ impl BackupFolder {
         store: &dyn Store,
         now: Timestamp,
     ) -> Result<Option<KeysWritten>, BackupError> {
-        let log_id = store.head().await?.log_id;
-        self.remove_unfinished(log_id)?;
-        if !self.keys_file(log_id).is_file() {
-            return Ok(None);
-        }
-        self.replace_keys(store, log_id, now).await.map(Some)
+        self.remove_unfinished(store.head().await?.log_id)?;
+        self.place().refresh_keys(store, now).await
     }
 
     /// Returns the users whose key is in the key file but not in the store; none if there is no key file. Blocks on the
@@ -169,41 +152,23 @@ impl BackupFolder {
     /// [`BackupError::Keys`] if the file is damaged, [`BackupError::ForeignKeys`] if it belongs to another log or
     /// history. Such a file is not replaced, because it may contain the only copy of a key.
     pub async fn keys_missing(&self, store: &dyn Store) -> Result<Vec<UserId>, BackupError> {
-        let path = self.keys_file(store.head().await?.log_id);
-        let Some(mut input) = open_if_exists(&path)? else { return Ok(Vec::new()) };
-        let mut key_file = read_keys(&mut input).map_err(|error| keys_at(&path, error))?;
-        require_ours(&path, key_file.log_id, key_file.head, key_file.head_hash, store).await?;
-        let mut after = None;
-        loop {
-            let page = store.user_keys_after(after, EXPORT_ROWS_MAX).await?;
-            let Some((last, _)) = page.last() else { return Ok(key_file.keys.into_keys().collect()) };
-            after = Some(*last);
-            for (user, _) in page {
-                key_file.keys.remove(&user);
-            }
-        }
+        self.place().keys_missing(store).await
     }
 
-    /// Removes the unfinished files of killed processes, because they may contain keys. Files that are being written
-    /// are locked.
-    fn remove_unfinished(&self, log_id: LogId) -> Result<(), BackupError> {
-        let keys = self.keys_file(log_id);
+    /// Removes the unfinished backup of a killed process. A backup that is being written is locked, and stays.
+    ///
+    /// # Errors
+    /// [`BackupError::Folder`].
+    pub fn remove_unfinished(&self, log_id: LogId) -> Result<(), BackupError> {
         let unfinished = self.dir.join(format!("charter-{log_id}.backup.new"));
-        for (left, lock) in [
-            (with_suffix(&keys, ".new"), with_suffix(&keys, ".lock")),
-            (unfinished, self.dir.join(format!("charter-{log_id}.lock"))),
-        ] {
-            if !left.try_exists().map_err(|source| at(&left, source))? {
-                continue;
-            }
-            let file = open_lock(&lock).map_err(|source| at(&lock, source))?;
-            match file.try_lock() {
-                Ok(()) => remove_if_exists(&left)?,
-                Err(TryLockError::WouldBlock) => {}
-                Err(TryLockError::Error(source)) => return Err(at(&lock, source)),
-            }
+        if !unfinished.try_exists().map_err(|source| at(&unfinished, source))? {
+            return Ok(());
         }
-        Ok(())
+        match self.lock(log_id) {
+            Ok(_lock) => remove_if_exists(&unfinished),
+            Err(BackupError::Busy(_)) => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 
     /// Returns an unused name. The caller holds the lock. Names can collide, because two histories of one log can end
@@ -224,33 +189,6 @@ impl BackupFolder {
             &path,
             io::Error::new(io::ErrorKind::AlreadyExists, "there are too many backups of this version"),
         ))
-    }
-
-    /// Writes the key file. Blocks on the file system.
-    ///
-    /// # Errors
-    /// As [`Self::refresh_keys`].
-    pub async fn replace_keys(
-        &self,
-        store: &dyn Store,
-        log_id: LogId,
-        now: Timestamp,
-    ) -> Result<KeysWritten, BackupError> {
-        let path = self.keys_file(log_id);
-        let lock = with_suffix(&path, ".lock");
-        // Waits for a running write, which may contain older keys.
-        let lock_file = open_lock(&lock).and_then(|file| file.lock().map(|()| file));
-        let _held = lock_file.map_err(|source| at(&lock, source))?;
-        // Checked again under the lock, because the file may have been replaced by one of another history.
-        if let Some(mut input) = open_if_exists(&path)? {
-            let Header { log_id, head, head_hash, .. } =
-                read_first(&mut input).map_err(|error| keys_at(&path, error))?;
-            require_ours(&path, log_id, head, head_hash, store).await?;
-        }
-        let mut out = begin_file(&with_suffix(&path, ".new"))?;
-        let written = write_keys(store, now, &mut out).await?;
-        finish_file(out, &path)?;
-        Ok(written)
     }
 
     /// Allows one backup of a log at a time in a folder, across processes.
@@ -286,68 +224,8 @@ fn require_intact(path: &Path, written: &Written, progress: ProgressCallback<'_>
     if is_same { Ok(()) } else { Err(BackupError::Changed) }
 }
 
-/// Opens a file, if it exists.
-fn open_if_exists(path: &Path) -> Result<Option<BufReader<File>>, BackupError> {
-    match File::open(path) {
-        Ok(file) => Ok(Some(BufReader::new(file))),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(source) => Err(at(path, source)),
-    }
-}
-
-fn keys_at(path: &Path, error: BackupError) -> BackupError {
-    match error {
-        BackupError::Line { line, why } => BackupError::Keys { path: path.to_owned(), line, why },
-        error => error,
-    }
-}
-
-/// Checks that a key file belongs to the store's history: to its log, and to an event in it. A restored copy has the
-/// same log id as the original installation, and their histories differ after the backup.
-async fn require_ours(
-    path: &Path,
-    log_id: LogId,
-    head: Offset,
-    hash: Hash,
-    store: &dyn Store,
-) -> Result<(), BackupError> {
-    // Read after the file, so a file of this history is never ahead.
-    let ours = store.head().await?;
-    let foreign = |why: String| Err(BackupError::ForeignKeys { path: path.to_owned(), why });
-    if log_id != ours.log_id {
-        return foreign(format!("it is of log {log_id}, and this is log {}", ours.log_id));
-    }
-    if head > ours.offset {
-        let end = ours.offset;
-        return foreign(format!("it was written at offset {head}, and the log ends at {end}"));
-    }
-    let found = match head.get().checked_sub(1).and_then(Offset::new) {
-        None => Some(Hash::ZERO),
-        Some(before) => store.hashes(before, 1).await?.into_iter().next(),
-    };
-    if found == Some(hash) {
-        return Ok(());
-    }
-    foreign(format!("it was written at offset {head} of another history of the same log"))
-}
-
-fn with_suffix(path: &Path, ending: &str) -> PathBuf {
-    let mut name = path.as_os_str().to_owned();
-    name.push(ending);
-    PathBuf::from(name)
-}
-
 fn at(path: &Path, source: io::Error) -> BackupError {
     BackupError::Folder { path: path.to_owned(), source }
-}
-
-/// Opens or creates a file to lock, which only its owner can access.
-fn open_lock(path: &Path) -> io::Result<File> {
-    let mut options = OpenOptions::new();
-    options.write(true).create(true).truncate(false);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    options.open(path)
 }
 
 fn remove_if_exists(path: &Path) -> Result<(), BackupError> {

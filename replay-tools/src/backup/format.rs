@@ -1,4 +1,4 @@
-//! Writes and reads the lines of backups and key files. Lines are JSON. The last one contains the SHA-256 of all bytes
+//! Writes and reads the lines of all files of a place. Lines are JSON. The last line has the SHA-256 of all bytes
 //! before it, so that a truncated or changed file is detected in one pass.
 
 use super::BackupError;
@@ -19,7 +19,7 @@ pub(super) const KEYS: &str = "charter-user-keys.v1";
 /// The longest line, in bytes.
 pub(super) const LINE_BYTES_MAX: usize = EVENT_JSON_BYTES_MAX;
 
-/// The first line of both kinds of files.
+/// The first line of a backup and of a key file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Header {
@@ -49,6 +49,14 @@ pub(super) enum Row {
     UserKey { user: UserId, key: Hex },
     /// The last line, with the number of lines before it and their digest.
     End { rows: u64, sha256: Hash },
+}
+
+/// Returns the SHA-256 of a file without its first and last line, which differ each time that it is written.
+pub(super) fn digest_of_rows(file: &[u8]) -> Hash {
+    let mut lines = file.split_inclusive(|byte| *byte == b'\n');
+    lines.next();
+    lines.next_back();
+    Hash::new(lines.fold(Sha256::new(), |digest, line| digest.chain_update(line)).finalize().into())
 }
 
 /// Writes lines, and counts and digests them.
@@ -116,8 +124,16 @@ impl<'a> LineReader<'a> {
 
     /// Reads the first line of a file of this format.
     pub(super) fn first(&mut self, format: &str) -> Result<Header, BackupError> {
-        let known = |first: &Header| first.format == format;
-        let first = self.next::<Header>().ok().filter(known);
+        self.header(format, |header: &Header| &header.format)
+    }
+
+    /// Like [`Self::first`], for a format whose first line has other members.
+    pub(super) fn header<T: DeserializeOwned>(
+        &mut self,
+        format: &str,
+        format_of: fn(&T) -> &String,
+    ) -> Result<T, BackupError> {
+        let first = self.next::<T>().ok().filter(|header| format_of(header) == format);
         first.ok_or_else(|| self.wrong(format!("it is not the first line of a `{format}` file")))
     }
 
@@ -133,6 +149,14 @@ impl<'a> LineReader<'a> {
         self.read()?;
         let event: Result<EventJson<'_>, _> = serde_json::from_slice(&self.text);
         event.map(EventJson::into_event).map_err(|error| self.wrong(format!("it is not an event: {error}")))
+    }
+
+    /// Reads the next line, which must be the last line, and checks it.
+    pub(super) fn read_end(&mut self) -> Result<FileDigest, BackupError> {
+        match self.row()? {
+            Row::End { rows, sha256 } => self.end(rows, sha256),
+            _ => Err(self.wrong("it does not belong there")),
+        }
     }
 
     /// Checks the last line, which was just read, and that nothing follows it.

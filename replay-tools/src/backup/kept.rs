@@ -26,13 +26,11 @@ pub struct KeptBackup {
 impl KeptBackup {
     /// Returns `None` for a name that Charter does not give to backups.
     pub fn named(name: &str, made_at: Option<Timestamp>) -> Option<Self> {
-        let stem = name.strip_prefix("charter-")?.strip_suffix(".backup")?;
-        let (log_id, rest) = stem.split_at_checked(LOG_ID_CHARS)?;
-        let mut parts = rest.strip_prefix('-')?.split('-');
+        let (log_id, rest) = split_name(name, ".backup")?;
+        let mut parts = rest.split('-');
         let offset = Offset::new(parts.next()?.parse().ok()?)?;
         let hash_digits = parts.next().filter(|digits| digits.len() == HASH_DIGITS)?.to_owned();
         let is_renamed = parts.any(|number| number.parse::<u32>().is_err());
-        let log_id = log_id.parse().ok()?;
         (!is_renamed).then(|| Self { name: name.to_owned(), log_id, offset, made_at, hash_digits })
     }
 
@@ -40,6 +38,13 @@ impl KeptBackup {
     pub fn ends_with(&self, hash: Hash) -> bool {
         hash.to_string().starts_with(&self.hash_digits)
     }
+}
+
+/// Splits `charter-<log id>-<rest><ending>` into the log id and the rest.
+pub(super) fn split_name<'a>(name: &'a str, ending: &str) -> Option<(LogId, &'a str)> {
+    let stem = name.strip_prefix("charter-")?.strip_suffix(ending)?;
+    let (log_id, rest) = stem.split_at_checked(LOG_ID_CHARS)?;
+    Some((log_id.parse().ok()?, rest.strip_prefix('-')?))
 }
 
 /// Returns the backups of one history that may be deleted. These stay: the three newest, the first of each day for a

@@ -5,7 +5,7 @@ use super::{
     format::BACKUP,
     read::{BackupReader, Entry},
 };
-use charter_store::{Batch, Key32, LogStore, MemoryStore};
+use charter_store::{Batch, Key32, LogStore, MemoryStore, as_of::LostTime, lost_times};
 use std::io::{self, BufRead};
 
 pub struct LoadedBackup {
@@ -13,6 +13,8 @@ pub struct LoadedBackup {
     pub contents: Contents,
     /// The key by which a user is found from their name.
     pub tag_key: Option<Key32>,
+    /// The losses that operators had accepted.
+    pub lost_times: Vec<LostTime>,
 }
 
 /// Whether the input begins as a backup does. Nothing is consumed.
@@ -34,6 +36,7 @@ pub async fn load(
     let mut file = BackupReader::begin(input)?;
     let mut events = Vec::new();
     let mut tag_key = None;
+    let mut lost = Vec::new();
     let log = MemoryStore::default();
     log.adopt_log_id(file.empty().log_id).await?;
     let mut append = log.append().await?;
@@ -42,12 +45,13 @@ pub async fn load(
         match entry {
             Entry::Event(event) => events.push(event),
             Entry::Installation { tag_key: key, .. } => tag_key = Some(Key32::new(key.bytes())),
-            Entry::Password { .. } | Entry::Record(_) => {}
+            Entry::Record(record) => lost.extend(lost_times::from_record(&record)),
+            Entry::Password { .. } => {}
         }
         if !events.is_empty() && file.between_commands() {
             append.write(&Batch { events: std::mem::take(&mut events), ..Batch::default() }).await?;
         }
     }
     append.commit().await?;
-    Ok(LoadedBackup { log, contents: file.contents()?, tag_key })
+    Ok(LoadedBackup { log, contents: file.contents()?, tag_key, lost_times: lost })
 }

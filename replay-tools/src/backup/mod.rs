@@ -3,25 +3,47 @@
 //!
 //! **A backup contains no user keys.** A user's key decrypts every name that the user ever had in the log, so an erased
 //! user would reappear with each old backup. The keys are in one file beside the backups, which every backup replaces.
-//! Sessions, tokens, setup codes, challenges and idempotency records are in neither file, so they are not restored.
+//! Sessions, tokens, setup codes, challenges and idempotency records are in neither file.
+//!
+//! A [`Place`] may also have the log as compressed segments, which a [`SegmentWriter`] adds as the log grows. Segments
+//! hold only events. The other secrets, with the hashes of tokens, are then in a second file that is replaced.
 //!
 //! Must not know when backups are taken, nor how results are shown.
 
+mod coverage;
+mod files;
 mod folder;
 mod format;
 mod kept;
+mod key_file;
 mod keys;
 mod load;
+mod place;
+mod place_file;
 mod read;
 mod restore;
+mod secrets_file;
+mod segment;
+mod segment_plan;
+mod segment_writer;
+mod timeline;
 mod write;
 
+pub use coverage::Coverage;
+pub use files::{Files, FolderFiles, ListedFile};
 pub use folder::{BackupFolder, TakenBackup, WrittenBackup};
 pub use kept::{KeptBackup, outdated_backups};
 pub use keys::{KeysWritten, UserKeys, read_keys, write_keys};
 pub use load::{LoadedBackup, is_backup, load};
+pub use place::{Installation, Place, SegmentPart};
+pub(crate) use read::read_events;
 pub use read::{Contents, Verified, check, verify};
-pub use restore::{Options, Restored, require_empty, restore};
+pub use restore::require_empty;
+pub(crate) use restore::{Additions, restore_file};
+pub use secrets_file::{Secrets, read_secrets};
+pub use segment::{KeptSegment, Segment, SegmentFile, read_segment, write_segment};
+pub use segment_writer::{Round, SegmentWriter};
+pub use timeline::{FIRST_TIMELINE, Timeline, Timelines};
 pub use write::{Written, write};
 
 use charter_events::{LogId, Offset};
@@ -48,6 +70,42 @@ pub enum BackupError {
         #[source]
         source: std::io::Error,
     },
+    /// The folder or the bucket has refused an operation, or does not answer.
+    #[error("`{address}` can't be {action}")]
+    Place {
+        address: String,
+        /// `read`, `written`, `listed` or `deleted`.
+        action: &'static str,
+        #[source]
+        source: charter_store::BoxError,
+    },
+    /// A file that was listed is gone, as after a merge of segments.
+    #[error("`{0}` does not exist")]
+    Missing(String),
+    /// A segment, a timeline or the secrets file is not as it was written.
+    #[error("`{address}` is damaged: {why}")]
+    Damaged { address: String, why: String },
+    /// The store's log is not on the newest timeline of the place.
+    #[error(
+        "a restore has replaced this installation, according to `{0}`: stop this server, or give it another place \
+         with `--backups`"
+    )]
+    Replaced(String),
+    /// A segment of the current timeline has events that the store lacks.
+    #[error(
+        "`{0}` has events that this log does not have: restore those events, or give this installation another \
+         place with `--backups`"
+    )]
+    Diverged(String),
+    /// The key file has the only copy of the keys of this many users.
+    #[error(
+        "the key file has keys of {0} users that this installation does not have: move the file to a safe place \
+         first, or restore with it"
+    )]
+    KeysWouldBeLost(usize),
+    /// Users were erased during each attempt to write the key file.
+    #[error("users were erased while the key file was written, so it has to be written again")]
+    KeysOutdated,
     /// Another backup of this log is being written there.
     #[error("another backup is being written to `{0}`")]
     Busy(PathBuf),
@@ -117,6 +175,9 @@ impl BackupError {
         match self {
             Self::Store(error) => error.code(),
             Self::File(_) | Self::Folder { .. } => "backup_unwritable",
+            Self::Place { .. } | Self::KeysOutdated => "backup_unwritable",
+            Self::Missing(_) | Self::Damaged { .. } => "backup_altered",
+            Self::Replaced(_) | Self::Diverged(_) | Self::KeysWouldBeLost(_) => "other_log",
             Self::Busy(_) => "backup_running",
             Self::Cancelled => "cancelled",
             Self::Line { .. } | Self::Keys { .. } | Self::Chain { .. } | Self::Changed => "backup_altered",

@@ -4,16 +4,21 @@
 use super::{
     BackupError, ProgressCallback,
     format::{BACKUP, Header, LineReader, Row},
+    write::RECORDS_BACKED_UP,
 };
 use crate::{
     Progress,
     replay::{self, NotApplied},
     secrets::Hex,
 };
-use charter_events::{Hash, Head, StoredEvent, Timestamp, UserId};
+use charter_events::{Event, Hash, Head, StoredEvent, Timestamp, UserId};
 use charter_policy::Policy;
-use charter_store::{PasswordHash, Record, RecordKind, chain, chain::Verifier};
-use std::{collections::BTreeSet, io::BufRead};
+use charter_store::{Key32, PasswordHash, Record, RecordKind, chain, chain::Verifier};
+use charter_transparency::{Signer, origin};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io::{self, BufRead},
+};
 
 /// The contents of a backup.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,8 +41,11 @@ pub struct Verified {
     pub contents: Contents,
     /// The policy that results from its events.
     pub policy: Policy,
-    /// The records of the keys that have replaced the installation's first ones.
-    pub key_records: Vec<Record>,
+    pub(crate) passwords: BTreeMap<UserId, PasswordHash>,
+    /// The records that every backup has, such as second factors and replaced keys.
+    pub(crate) records: Vec<Record>,
+    /// The public key that verifies signatures after the backup's last event.
+    pub(crate) verifier_key: Option<String>,
     /// The kinds of which it has at least one record.
     pub record_kinds: BTreeSet<RecordKind>,
 }
@@ -68,21 +76,53 @@ pub fn verify(
 ) -> Result<Verified, BackupError> {
     let mut file = BackupReader::begin(input)?;
     let mut policy = Policy::new();
-    let mut key_records = Vec::new();
+    let mut passwords = BTreeMap::new();
+    let mut records = Vec::new();
     let mut record_kinds = BTreeSet::new();
+    let mut verifier_key = None;
     while let Some(entry) = file.next()? {
-        if let Entry::Event(stored) = &entry {
-            replay::apply(&mut policy, stored)
-                .map_err(|NotApplied { offset, why }| BackupError::Replay { offset, why })?;
-        }
         file.report_progress(&entry, progress)?;
-        let Entry::Record(record) = entry else { continue };
-        record_kinds.insert(record.kind);
-        if record.kind == RecordKind::Key {
-            key_records.push(record);
+        match entry {
+            Entry::Event(stored) => {
+                let new_key =
+                    replay::inspect_and_apply(&mut policy, &stored, |_, event| Ok(new_verifier_key(event)))
+                        .map_err(|NotApplied { offset, why }| BackupError::Replay { offset, why })?;
+                verifier_key = new_key.or(verifier_key);
+            }
+            Entry::Installation { signing_key, .. } => {
+                let signer = signing_key
+                    .map(|key| Signer::new(&origin(file.empty().log_id), &Key32::new(key.bytes())));
+                verifier_key = verifier_key.or_else(|| Some(signer?.verifier_key().to_string()));
+            }
+            Entry::Password { user, hash } => {
+                passwords.insert(user, hash);
+            }
+            Entry::Record(record) => {
+                record_kinds.insert(record.kind);
+                records.extend(Some(record).filter(|record| RECORDS_BACKED_UP.contains(&record.kind)));
+            }
         }
     }
-    Ok(Verified { contents: file.contents()?, policy, key_records, record_kinds })
+    Ok(Verified { contents: file.contents()?, policy, passwords, records, verifier_key, record_kinds })
+}
+
+fn new_verifier_key(event: &Event) -> Option<String> {
+    let Event::KeyRotated(rotation) = event else { return None };
+    rotation.verifier_key.clone()
+}
+
+/// Like [`check`], and passes each event on. The events are only known to be intact if the result is `Ok`.
+pub(crate) fn read_events(
+    input: &mut (dyn BufRead + Send),
+    mut take: impl FnMut(StoredEvent) -> io::Result<()>,
+) -> Result<Contents, BackupError> {
+    let mut file = BackupReader::begin(input)?;
+    while let Some(entry) = file.next()? {
+        if let Entry::Event(event) = entry {
+            take(event)?;
+        }
+    }
+    file.contents()
 }
 
 /// How many events are read between two reports of the progress.

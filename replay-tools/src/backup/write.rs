@@ -12,10 +12,11 @@ use charter_store::{
 };
 use std::io::Write;
 
-const WARNING: &str = "keys of the installation and password hashes: keep secret";
+pub(super) const WARNING: &str = "keys of the installation and password hashes: keep secret";
 /// Challenges last only minutes. Sign-ins and decisions are left out unless the operator asks for them, because a
 /// backup keeps them beyond their stated time.
-const RECORDS_BACKED_UP: [RecordKind; 3] = [RecordKind::Factor, RecordKind::Spent, RecordKind::Key];
+pub(super) const RECORDS_BACKED_UP: [RecordKind; 4] =
+    [RecordKind::Factor, RecordKind::Spent, RecordKind::Key, RecordKind::LostTime];
 
 /// A backup that was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -100,7 +101,7 @@ async fn events(
     Ok(())
 }
 
-fn damaged(offset: Offset, what: FaultKind) -> BackupError {
+pub(super) fn damaged(offset: Offset, what: FaultKind) -> BackupError {
     BackupError::Store(Fault::new(offset, what).into())
 }
 

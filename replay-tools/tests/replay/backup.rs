@@ -2,11 +2,12 @@
 #![expect(clippy::unwrap_used, reason = "a test")]
 
 use charter_events::{
-    CredentialPasswordChanged, Event, GroupCreated, LogId, Offset, StoredEvent, Timestamp, UserErased, UserId,
+    CredentialPasswordChanged, Event, FactorAdded, FactorId, FactorKind, Head, LogId, Offset, StoredEvent,
+    Timestamp, UserErased, UserId,
 };
-use charter_replay_tools::backup::{
-    BackupError, BackupFolder, Options, Restored, TakenBackup, UserKeys, check, read_keys, restore, verify,
-    write,
+use charter_replay_tools::{
+    backup::{BackupError, Contents, ProgressCallback, UserKeys, check, read_keys, verify, write},
+    roll_forward::{ChosenSecrets, Goal, Kept, MissingSecret, Sources},
 };
 use charter_store::{
     Batch, CredentialKind, CredentialRow, IdempotencyKey, IdempotencyRecord, Key32, LogStore, MemoryStore,
@@ -15,28 +16,28 @@ use charter_store::{
 };
 use charter_store_conformance::{EventWriter, batch_of, meta, sample_time};
 use charter_testkit::{History, ids};
-use std::{io::Cursor, path::Path};
+use std::io::Cursor;
 use uuid::Uuid;
 
 /// The time of all backups and restores.
-fn now() -> Timestamp {
+pub(crate) fn now() -> Timestamp {
     sample_time(5_000)
 }
 
-fn ann() -> UserId {
+pub(crate) fn ann() -> UserId {
     ids::user("ann")
 }
 
-fn bob() -> UserId {
+pub(crate) fn bob() -> UserId {
     ids::user("bob")
 }
 
-fn password(user: UserId) -> Event {
+pub(crate) fn password(user: UserId) -> Event {
     CredentialPasswordChanged { user, has_password: true }.into()
 }
 
 /// Appends events, each in a separate command, and writes secrets.
-async fn append(store: &MemoryStore, events: Vec<Event>, secrets: Vec<SecretWrite>) {
+pub(crate) async fn append(store: &MemoryStore, events: Vec<Event>, secrets: Vec<SecretWrite>) {
     let mut append = store.append().await.unwrap();
     let mut writing = EventWriter::new(append.head());
     for event in events {
@@ -63,7 +64,7 @@ fn credential(number: u8, kind: CredentialKind) -> SecretWrite {
 }
 
 /// Creates an installation with two users, their keys and passwords, and everything that must not be restored.
-async fn installation() -> MemoryStore {
+pub(crate) async fn installation() -> MemoryStore {
     let store = MemoryStore::default();
     let history = History::new().user("ann").event(password(ann())).user("bob").event(password(bob()));
     let events: Vec<Event> =
@@ -104,22 +105,69 @@ async fn backup(store: &MemoryStore) -> Vec<u8> {
     out
 }
 
-async fn keys_of(store: &MemoryStore) -> Option<UserKeys> {
+async fn keys_of(store: &MemoryStore) -> Option<Vec<u8>> {
     let mut out = Vec::new();
     charter_replay_tools::backup::write_keys(store, now(), &mut out).await.unwrap();
-    Some(read_keys(&mut &out[..]).unwrap())
+    Some(out)
 }
 
-fn empty() -> MemoryStore {
+pub(crate) fn empty() -> MemoryStore {
     MemoryStore::new(LogId::from_u128(77))
 }
 
-async fn restored(store: &MemoryStore, file: &[u8], options: &Options) -> Result<Restored, BackupError> {
-    let verified = verify(&mut &file[..], &mut |_| true)?;
-    restore(store, &mut Cursor::new(file), verified, options, now(), &mut |_| true).await
+#[derive(Default)]
+pub(crate) struct Options {
+    /// The content of the key file.
+    pub(crate) keys: Option<Vec<u8>>,
+    pub(crate) kept: Kept,
+    pub(crate) reason: Option<&'static str>,
 }
 
-async fn events(store: &MemoryStore) -> Vec<StoredEvent> {
+#[derive(Debug)]
+pub(crate) struct Restored {
+    contents: Contents,
+    head: Head,
+    secrets: ChosenSecrets,
+}
+
+impl Restored {
+    fn users_without_key(&self) -> Vec<UserId> {
+        let user_of = |missing: &MissingSecret| {
+            if let MissingSecret::Key { user } = missing { Some(*user) } else { None }
+        };
+        self.secrets.missing.iter().filter_map(user_of).collect()
+    }
+}
+
+pub(crate) async fn restored(
+    store: &MemoryStore,
+    file: &[u8],
+    options: &Options,
+) -> Result<Restored, BackupError> {
+    restored_from(store, file, file, options, &mut |_| true).await
+}
+
+/// Verifies one file, and restores from another file.
+async fn restored_from(
+    store: &MemoryStore,
+    verified: &[u8],
+    file: &[u8],
+    options: &Options,
+    progress: ProgressCallback<'_>,
+) -> Result<Restored, BackupError> {
+    let mut sources = Sources::new(verify(&mut &verified[..], &mut |_| true)?, &std::env::temp_dir())?;
+    if let Some(keys) = &options.keys {
+        let keys: UserKeys = read_keys(&mut keys.as_slice())?;
+        sources.add_key_file(keys)?;
+    }
+    let recovery = sources.recover(&mut Cursor::new(verified), &Goal::default(), now()).unwrap();
+    let secrets = recovery.choose_secrets(options.kept)?;
+    let record = recovery.record(&secrets, options.reason, now())?;
+    let head = recovery.restore(store, &mut Cursor::new(file), &secrets, &record, progress).await?;
+    Ok(Restored { contents: recovery.backup().contents, head, secrets })
+}
+
+pub(crate) async fn events(store: &MemoryStore) -> Vec<StoredEvent> {
     store.read(Offset::ZERO, 10_000).await.unwrap()
 }
 
@@ -130,7 +178,7 @@ async fn is_empty(store: &MemoryStore) -> bool {
         && store.installation_secrets().await.unwrap().tag_key.expose() != &[7; 32]
 }
 
-fn contains(haystack: &[u8], needle: &[u8]) -> bool {
+pub(crate) fn contains(haystack: &[u8], needle: &[u8]) -> bool {
     haystack.windows(needle.len()).any(|window| window == needle)
 }
 
@@ -139,7 +187,7 @@ async fn restored_log_equals_the_backup_and_records_the_restore() {
     let store = installation().await;
     let file = backup(&store).await;
     let copy = empty();
-    let options = Options { reason: Some("a fire".to_owned()), ..Options::default() };
+    let options = Options { reason: Some("a fire"), ..Options::default() };
 
     let done = restored(&copy, &file, &options).await.unwrap();
 
@@ -166,8 +214,7 @@ async fn sessions_tokens_and_setup_codes_are_never_restored() {
 
     let done = restored(&copy, &file, &Options::default()).await.unwrap();
 
-    assert_eq!((done.keys, done.passwords, done.names_encrypted), (0, 0, 2));
-    assert_eq!(done.encrypted_users.len(), 2);
+    assert_eq!(done.users_without_key(), [ann(), bob()]);
     assert!(copy.credentials_after(None, 10).await.unwrap().is_empty());
     assert!(copy.idempotency_records_after(None, 10).await.unwrap().is_empty());
     assert!(copy.user_keys_after(None, 10).await.unwrap().is_empty());
@@ -180,7 +227,7 @@ async fn sessions_tokens_and_setup_codes_are_never_restored() {
 
     let named = empty();
     let done = restored(&named, &file, &Options { keys: keys_of(&store).await, ..Options::default() }).await;
-    assert_eq!(done.map(|done| (done.keys, done.passwords, done.names_encrypted)).unwrap(), (2, 0, 0));
+    assert_eq!(done.unwrap().users_without_key(), []);
     assert_eq!(named.user_key(ann()).await.unwrap().unwrap().expose(), &[0xa1; 32]);
     assert!(named.passwords_after(None, 10).await.unwrap().is_empty());
 }
@@ -197,15 +244,11 @@ async fn user_erased_after_the_backup_is_not_restored() {
     append(&store, vec![UserErased { user: bob() }.into()], erased).await;
     let copy = empty();
 
-    let options = Options { keys: keys_of(&store).await, keep_passwords: true, ..Options::default() };
+    let options = Options { keys: keys_of(&store).await, kept: Kept::Passwords, ..Options::default() };
     let done = restored(&copy, &file, &options).await.unwrap();
 
-    assert_eq!(
-        (done.keys, done.passwords, done.names_encrypted),
-        (1, 1, 1),
-        "cyd is not in the restored log"
-    );
-    assert_eq!(done.encrypted_users, [bob()]);
+    assert_eq!(done.secrets.users_with_key, [ann()].into(), "cyd is not in the restored log");
+    assert_eq!(done.users_without_key(), [bob()]);
     assert!(copy.user_key(bob()).await.unwrap().is_none());
     assert!(copy.password(bob()).await.unwrap().is_none());
     assert_eq!(copy.password(ann()).await.unwrap().unwrap().expose(), "$argon2id$ann");
@@ -214,6 +257,15 @@ async fn user_erased_after_the_backup_is_not_restored() {
 #[tokio::test]
 async fn factors_spent_proofs_and_keys_are_restored_unless_their_user_was_erased() {
     let store = installation().await;
+    for (number, user) in [(2, ann()), (1, bob())] {
+        let added = FactorAdded {
+            factor: FactorId::from_u128(number),
+            user,
+            kind: FactorKind::Code,
+            creators: Vec::new(),
+        };
+        append(&store, vec![added.into()], vec![]).await;
+    }
     let records_of = |kind| {
         let record = |id, user| Record {
             kind,
@@ -234,8 +286,11 @@ async fn factors_spent_proofs_and_keys_are_restored_unless_their_user_was_erased
     restored(&copy, &file, &Options { keys: keys_of(&store).await, ..Options::default() }).await.unwrap();
 
     for kind in RecordKind::ALL {
-        let is_backed_up = matches!(kind, RecordKind::Factor | RecordKind::Spent | RecordKind::Key);
-        let expected = &records_of(kind)[..if is_backed_up { 2 } else { 0 }];
+        let is_backed_up =
+            matches!(kind, RecordKind::Factor | RecordKind::Spent | RecordKind::Key | RecordKind::LostTime);
+        // No factor of the log has the record without a user.
+        let first = usize::from(kind == RecordKind::Factor);
+        let expected = &records_of(kind)[first..if is_backed_up { 2 } else { 0 }];
         assert_eq!(copy.records(RecordQuery::of_kind(kind)).await.unwrap(), expected, "{kind:?}");
     }
 }
@@ -320,15 +375,12 @@ async fn restore_needs_an_empty_store_and_matching_keys() {
     let keys = restored(&copy, &file, &other).await.unwrap_err();
     assert!(matches!(keys, BackupError::OtherKeys { .. }), "{keys}");
     assert!(is_empty(&copy).await);
-    let verified = || verify(&mut &file[..], &mut |_| true).unwrap();
     let options = Options::default();
-    let mut input = Cursor::new(&file);
-    let stopped = restore(&copy, &mut input, verified(), &options, now(), &mut |_| false).await;
+    let stopped = restored_from(&copy, &file, &file, &options, &mut |_| false).await;
     assert!(matches!(stopped.unwrap_err(), BackupError::Cancelled));
     assert!(is_empty(&copy).await);
     append(&store, vec![password(bob())], vec![]).await;
-    let mut later = Cursor::new(backup(&store).await);
-    let swapped = restore(&copy, &mut later, verified(), &options, now(), &mut |_| true).await;
+    let swapped = restored_from(&copy, &file, &backup(&store).await, &options, &mut |_| true).await;
     assert!(matches!(swapped.unwrap_err(), BackupError::Changed));
     assert!(is_empty(&copy).await);
     restored(&copy, &file, &Options::default()).await.unwrap();
@@ -342,205 +394,16 @@ async fn cancelled_restore_leaves_an_empty_store() {
     }
     let file = backup(&store).await;
     let copy = empty();
-    let verified = || verify(&mut &file[..], &mut |_| true).unwrap();
     let options = Options::default();
-    let mut input = Cursor::new(&file);
     let mut reports = 0;
     let mut second = |_| {
         reports += 1;
         reports < 2
     };
-    let stopped = restore(&copy, &mut input, verified(), &options, now(), &mut second).await;
+    let stopped = restored_from(&copy, &file, &file, &options, &mut second).await;
     assert!(matches!(stopped.unwrap_err(), BackupError::Cancelled));
     assert_eq!(reports, 2, "the first thousands of events were written");
     assert!(is_empty(&copy).await);
     restored(&copy, &file, &options).await.unwrap();
     assert_eq!(events(&copy).await.len(), events(&store).await.len() + 1);
-}
-
-async fn take_backup(folder: &BackupFolder, store: &MemoryStore) -> Result<TakenBackup, BackupError> {
-    folder.take(store, now(), &mut |_| true).await
-}
-
-fn names(folder: &Path) -> Vec<String> {
-    let entries = std::fs::read_dir(folder).unwrap();
-    let mut names: Vec<_> = entries.map(|e| e.unwrap().file_name().into_string().unwrap()).collect();
-    names.retain(|name| !name.ends_with(".lock"));
-    names.sort();
-    names
-}
-
-#[tokio::test]
-async fn each_backup_has_its_own_file_and_replaces_the_key_file() {
-    let root = tempfile::tempdir().unwrap();
-    let dir = root.path().join("backups");
-    let folder = BackupFolder::new(dir.clone(), None);
-    let store = installation().await;
-    let log = store.head().await.unwrap().log_id;
-
-    let first = take_backup(&folder, &store).await.unwrap();
-    assert_eq!((first.keys, first.bytes), (2, std::fs::metadata(&first.file).unwrap().len()));
-    let gone = vec![SecretWrite::DestroyUserKey { user: bob() }];
-    append(&store, vec![UserErased { user: bob() }.into()], gone).await;
-    assert_eq!(folder.keys_missing(&store).await.unwrap(), [bob()]);
-    let second = take_backup(&folder, &store).await.unwrap();
-
-    let numbered = |take_backup: &TakenBackup| {
-        let hash = take_backup.head.hash.to_string();
-        format!("charter-{log}-{:020}-{}.backup", take_backup.head.offset.get(), hash.get(..12).unwrap())
-    };
-    assert_eq!(names(&dir), [numbered(&first), numbered(&second), format!("charter-{log}.keys")]);
-    assert!(folder.keys_missing(&store).await.unwrap().is_empty());
-    let keys = std::fs::read(&second.keys_file).unwrap();
-    assert!(!contains(&keys, "b0".repeat(32).as_bytes()) && contains(&keys, "a1".repeat(32).as_bytes()));
-    #[cfg(unix)]
-    for name in names(&dir) {
-        use std::os::unix::fs::PermissionsExt;
-        assert_eq!(std::fs::metadata(dir.join(&name)).unwrap().permissions().mode() & 0o777, 0o600, "{name}");
-    }
-}
-
-#[tokio::test]
-async fn refresh_removes_destroyed_keys_without_a_backup() {
-    let root = tempfile::tempdir().unwrap();
-    let elsewhere = root.path().join("safe.keys");
-    let folder = BackupFolder::new(root.path().join("backups"), Some(elsewhere.clone()));
-    let store = installation().await;
-    assert_eq!(folder.refresh_keys(&store, now()).await.unwrap(), None);
-    assert!(!elsewhere.exists());
-    take_backup(&folder, &store).await.unwrap();
-    store.write_secrets(&[SecretWrite::DestroyUserKey { user: bob() }]).await.unwrap();
-    assert_eq!(folder.refresh_keys(&store, now()).await.unwrap().unwrap().keys, 1);
-    assert!(!contains(&std::fs::read(&elsewhere).unwrap(), "b0".repeat(32).as_bytes()));
-    let log = store.head().await.unwrap().log_id;
-    assert_eq!(folder.unused_keys_file(log), None);
-    let usual = BackupFolder::new(root.path().join("backups"), None);
-    take_backup(&usual, &store).await.unwrap();
-    assert_eq!(usual.unused_keys_file(log), None);
-    assert_eq!(folder.unused_keys_file(log), Some(usual.keys_file(log)), "it was named later");
-    std::fs::write(&elsewhere, "{}").unwrap();
-    let damaged = folder.keys_missing(&store).await.unwrap_err();
-    assert!(damaged.to_string().contains("safe.keys` is damaged at line 1"), "{damaged}");
-}
-
-#[tokio::test]
-async fn unfinished_files_of_killed_processes_are_removed() {
-    let root = tempfile::tempdir().unwrap();
-    let folder = BackupFolder::new(root.path().to_owned(), None);
-    let store = installation().await;
-    let log = store.head().await.unwrap().log_id;
-    let left = [format!("charter-{log}.keys"), format!("charter-{log}.backup")]
-        .map(|name| root.path().join(name + ".new"));
-    let leave = || left.iter().for_each(|path| std::fs::write(path, "b0".repeat(32)).unwrap());
-    leave();
-    assert_eq!(folder.refresh_keys(&store, now()).await.unwrap(), None);
-    assert!(names(root.path()).is_empty());
-
-    take_backup(&folder, &store).await.unwrap();
-    leave();
-    let writes = std::fs::File::create(root.path().join(format!("charter-{log}.lock"))).unwrap();
-    writes.lock().unwrap();
-    folder.refresh_keys(&store, now()).await.unwrap();
-    assert_eq!(left.each_ref().map(|path| path.exists()), [false, true]);
-    drop(writes);
-    folder.refresh_keys(&store, now()).await.unwrap();
-    assert_eq!(left.each_ref().map(|path| path.exists()), [false, false]);
-}
-
-/// Restores a backup with its keys into another store, as in a recovery test.
-async fn drill(file: &[u8], keys: &Path) -> MemoryStore {
-    let keys = read_keys(&mut std::fs::read(keys).unwrap().as_slice()).unwrap();
-    let copy = empty();
-    restored(&copy, file, &Options { keys: Some(keys), ..Options::default() }).await.unwrap();
-    copy
-}
-
-async fn is_foreign(folder: &BackupFolder, store: &MemoryStore) -> bool {
-    let before = std::fs::read(folder.keys_file(store.head().await.unwrap().log_id)).unwrap();
-    let missing = folder.keys_missing(store).await;
-    let refreshed = folder.refresh_keys(store, now()).await;
-    let after = std::fs::read(folder.keys_file(store.head().await.unwrap().log_id)).unwrap();
-    let foreign = |error: BackupError| matches!(error, BackupError::ForeignKeys { .. });
-    before == after && missing.is_err_and(foreign) && refreshed.is_err_and(foreign)
-}
-
-#[tokio::test]
-async fn restored_copy_does_not_replace_the_key_file() {
-    let root = tempfile::tempdir().unwrap();
-    let folder = BackupFolder::new(root.path().to_owned(), None);
-    let store = installation().await;
-    let first = take_backup(&folder, &store).await.unwrap();
-    let file = std::fs::read(&first.file).unwrap();
-    let copy = drill(&file, &first.keys_file).await;
-    // Meanwhile one user was added and one was erased.
-    let later = vec![
-        SecretWrite::PutUserKey { user: ids::user("cyd"), key: UserKey::new([0xcd; 32]) },
-        SecretWrite::DestroyUserKey { user: bob() },
-    ];
-    append(&store, vec![UserErased { user: bob() }.into()], later).await;
-    append(&store, vec![password(ann())], vec![]).await;
-    folder.refresh_keys(&store, now()).await.unwrap();
-
-    assert!(is_foreign(&folder, &copy).await, "the copy ends before the file");
-    append(&copy, vec![password(ann()), password(ann()), password(ann())], vec![]).await;
-    assert!(copy.head().await.unwrap().offset > store.head().await.unwrap().offset);
-    assert!(is_foreign(&folder, &copy).await, "the copy has another history");
-    assert!(!is_foreign(&folder, &store).await);
-    // A file that the copy has written belongs to the copy, so the original does not replace it.
-    std::fs::remove_file(&first.keys_file).unwrap();
-    take_backup(&folder, &copy).await.unwrap();
-    assert!(is_foreign(&folder, &store).await);
-}
-
-#[tokio::test]
-async fn backups_of_different_histories_have_different_names() {
-    let root = tempfile::tempdir().unwrap();
-    let ours = root.path().join("users.keys");
-    let drills = root.path().join("drill.keys");
-    let folder = BackupFolder::new(root.path().to_owned(), Some(ours));
-    let store = installation().await;
-    let first = take_backup(&folder, &store).await.unwrap();
-    let copy = drill(&std::fs::read(&first.file).unwrap(), &first.keys_file).await;
-    append(&store, vec![password(ann())], vec![]).await;
-    let second = take_backup(&folder, &store).await.unwrap();
-    let before = std::fs::read(&second.file).unwrap();
-
-    let other = BackupFolder::new(root.path().to_owned(), Some(drills));
-    let third = take_backup(&other, &copy).await.unwrap();
-    assert_eq!(third.head.offset, second.head.offset);
-    assert_ne!(third.file, second.file);
-    assert_eq!(std::fs::read(&second.file).unwrap(), before);
-    // A second backup of the same history is another file too.
-    let again = take_backup(&other, &copy).await.unwrap();
-    assert_ne!(again.file, third.file);
-    let backups = names(root.path()).into_iter().filter(|name| name.ends_with(".backup"));
-    assert_eq!(backups.count(), 4);
-}
-
-#[tokio::test]
-async fn cancelled_backup_keeps_the_key_file_unchanged() {
-    let root = tempfile::tempdir().unwrap();
-    let folder = BackupFolder::new(root.path().to_owned(), None);
-    let store = installation().await;
-    let stopped = folder.take(&store, now(), &mut |_| false).await.unwrap_err();
-    assert!(matches!(stopped, BackupError::Cancelled), "{stopped}");
-    assert!(names(root.path()).is_empty());
-    let log = store.head().await.unwrap().log_id;
-    let other = std::fs::File::create(root.path().join(format!("charter-{log}.lock"))).unwrap();
-    other.lock().unwrap();
-    let busy = take_backup(&folder, &store).await.unwrap_err();
-    assert!(matches!(busy, BackupError::Busy(_)), "{busy}");
-    drop(other);
-    take_backup(&folder, &store).await.unwrap();
-    let before = std::fs::read(folder.keys_file(log)).unwrap();
-    append(
-        &store,
-        vec![
-            GroupCreated { group: ids::group("x"), slug: "x".parse().unwrap(), name: ids::shown("x") }.into(),
-        ],
-        vec![],
-    )
-    .await;
-    folder.take(&store, now(), &mut |_| false).await.unwrap_err();
-    assert_eq!(std::fs::read(folder.keys_file(log)).unwrap(), before);
 }

@@ -2,14 +2,18 @@
 
 mod as_of;
 mod backup;
+#[cfg(test)]
+mod backup_folder;
 mod derived_data;
 mod export_import;
 #[cfg(test)]
 mod kept_backups;
 #[cfg(test)]
-mod later_events;
+mod left_out;
 #[cfg(test)]
 mod periods;
+#[cfg(test)]
+mod roll_forward;
 mod secrets;
 mod simulation;
 mod tamper;

@@ -26,6 +26,8 @@ pub struct RecordBackup {
 pub struct RecordRestore {
     /// The event to record.
     pub restored: BackupRestored,
+    /// Whether agents keep their credentials. Otherwise all agents are suspended until an administrator admits them.
+    pub keeps_agents: bool,
 }
 
 impl Decide for RecordRebuild {
@@ -46,7 +48,9 @@ impl Decide for RecordRestore {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_system(ctx)?;
         let mut events = vec![self.restored.clone().into()];
-        events.extend(policy.agents().next().map(|_| AgentFleetSuspended {}.into()));
+        if !self.keeps_agents && policy.agents().next().is_some() {
+            events.push(AgentFleetSuspended {}.into());
+        }
         Ok(CommandEvents::new(events))
     }
 }

@@ -1,4 +1,5 @@
-//! Exported logs, backups and key files: their readers agree. Each input is read as it is, and with its hashes mended.
+//! Exported logs and the files of a backups' place: their readers agree.
+//! Each input is read as it is, and with its hashes mended.
 
 use crate::{
     fixture_log,
@@ -7,8 +8,13 @@ use crate::{
 use charter_events::{EventJson, Hash, Head, LogId};
 use charter_replay_tools::{backup, import, ndjson, verify_file::verify_file};
 use charter_store::chain;
+use flate2::{
+    Compression,
+    bufread::{GzDecoder, GzEncoder},
+};
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
+use std::io::Read;
 
 pub(crate) fn run(input: &[u8]) -> bool {
     check(input) | mended(input).is_some_and(|file| check(file.as_bytes()))
@@ -28,10 +34,25 @@ fn check(file: &[u8]) -> bool {
         assert_eq!(contents.digest, digest(file), "a part of the file is not covered");
     }
     let has_keys = backup::read_keys(&mut &*file).is_ok();
-    let formats = [imported.is_some(), contents.is_some(), has_keys].into_iter().filter(|is_read| *is_read);
-    let formats = formats.count();
+    let has_secrets = backup::read_secrets(&mut &*file).is_ok();
+    let is_timeline = backup::Timeline::read(file).is_ok();
+    let formats =
+        [imported.is_some(), contents.is_some(), has_keys, has_secrets, is_timeline, is_segment(file)];
+    let formats = formats.into_iter().filter(|is_read| *is_read).count();
     assert!(formats <= 1, "one file has two formats");
     formats == 1
+}
+
+/// Reads a file as a segment, as it is and compressed. A segment that is read must survive being written again.
+fn is_segment(file: &[u8]) -> bool {
+    let mut compressed = Vec::new();
+    assert!(GzEncoder::new(file, Compression::none()).read_to_end(&mut compressed).is_ok());
+    let Ok(segment) = backup::read_segment(file).or_else(|_| backup::read_segment(&compressed)) else {
+        return false;
+    };
+    let written = backup::write_segment(segment.timeline, segment.previous, &segment.events);
+    assert_eq!(written.and_then(|file| backup::read_segment(&file.bytes)).ok(), Some(segment));
+    true
 }
 
 fn digest(bytes: &[u8]) -> Hash {
@@ -84,5 +105,10 @@ pub(crate) fn seeds() -> Seeds {
         texts.push(format!("{export_header}\n{line}{line}"));
         texts.push(format!("{backup_header}{line}{after_events}"));
     }
+    let header: Value = serde_json::from_str(backup_header)?;
+    let start = chain::empty(serde_json::from_value(header.get("log_id").cloned().unwrap_or_default())?);
+    let first_command = events.chunk_by(|_, next| next.command_index > 0).next().unwrap_or_default();
+    let segment = backup::write_segment(backup::FIRST_TIMELINE, start, first_command)?;
+    texts.push(std::io::read_to_string(GzDecoder::new(segment.bytes.as_slice()))?);
     Ok(seeds::as_bytes(texts))
 }

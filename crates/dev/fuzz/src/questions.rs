@@ -18,7 +18,7 @@ fn answers(policy: &Policy) -> impl PartialEq + std::fmt::Debug {
     let now = policy.recorded_at();
     let user = policy.users().last().map(|user| user.id);
     let key = policy.permissions().last().map(|permission| permission.key);
-    let older_objects = policy.object_count().saturating_sub(ASKED_OBJECTS_MAX);
+    let older_objects = policy.existing_object_count().saturating_sub(ASKED_OBJECTS_MAX);
     let newest = policy.objects().skip(older_objects);
     let scopes = newest.map(|object| Scope::Object(object.id)).chain([Scope::Global]);
     let decisions: Vec<_> = scopes

@@ -57,13 +57,13 @@ payload! {
 }
 
 payload! {
-    /// A backup was restored into an empty store. All events before this one come from it.
+    /// A backup was restored into an empty store, with the later events that a hash has proved.
     BackupRestored {
-        /// The last event in the backup.
+        /// The last event that was restored.
         head: Offset,
         /// That event's hash.
         hash: Hash,
-        /// SHA-256 of the file.
+        /// SHA-256 of the backup file.
         digest: Hash,
     }
 }
@@ -85,7 +85,7 @@ impl ClockCorrected {
 }
 
 /// What a key of the installation is for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum KeyPurpose {

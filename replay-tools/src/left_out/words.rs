@@ -1,8 +1,8 @@
 //! Says what a later event did. The names are those of the backup, or of the later event that created a thing.
 
 use charter_events::{
-    Content, Effect, Event, ExternalId, GrantId, GroupId, ObjectId, Pattern, RoleId, Scope, SealedProfile,
-    SlugInHome, StoredEvent, Subject, UserId, names::FOLDER,
+    Content, Effect, Event, GrantId, GroupId, ObjectId, Pattern, RoleId, Scope, SealedProfile, SlugInHome,
+    StoredEvent, Subject, UserId,
 };
 use charter_policy::{ContentView, Policy};
 use std::collections::HashMap;
@@ -11,31 +11,42 @@ use uuid::Uuid;
 /// Decrypts a username, if the user's key is at hand.
 pub type Usernames<'a> = &'a dyn Fn(UserId, &SealedProfile) -> Option<String>;
 
-pub(super) struct Words<'a> {
+pub struct Words<'a> {
     backup: &'a Policy,
     usernames: Usernames<'a>,
     /// The names of what was created after the backup. A forged event can't rename what the backup has.
     created: HashMap<Uuid, String>,
-    /// The external ids of the folders that were created after the backup.
-    folder_keys: HashMap<ObjectId, ExternalId>,
+    /// How a slug would name each object that was created after the backup, if the object became a home.
+    home_names: HashMap<ObjectId, String>,
 }
 
 impl<'a> Words<'a> {
-    pub(super) fn new(backup: &'a Policy, usernames: Usernames<'a>) -> Self {
-        Self { backup, usernames, created: HashMap::new(), folder_keys: HashMap::new() }
+    pub fn new(backup: &'a Policy, usernames: Usernames<'a>) -> Self {
+        Self { backup, usernames, created: HashMap::new(), home_names: HashMap::new() }
     }
 
-    pub(super) fn describe(&mut self, stored: &StoredEvent) -> String {
-        let sentence = stored.decode().ok().and_then(|event| {
-            if let Event::ObjectCreated(it) = &event
-                && it.object_type.as_str() == FOLDER
-            {
-                self.folder_keys.extend(it.external_id.clone().map(|key| (it.object, key)));
-            }
-            self.created.extend(self.name_given_by(&event));
-            self.of_access(&event).or_else(|| self.of_account(&event))
-        });
-        sentence.unwrap_or_else(|| stored.type_name.replace('.', ": ").replace('_', " "))
+    /// Describes the events in their order, so that later events can name what earlier events have created.
+    pub fn describe(&mut self, stored: &StoredEvent) -> String {
+        match stored.decode() {
+            Ok(event) => self.describe_decoded(&event),
+            Err(_) => type_in_words(&stored.type_name),
+        }
+    }
+
+    pub fn describe_decoded(&mut self, event: &Event) -> String {
+        if let Event::ObjectCreated(it) = event
+            && let Some(key) = &it.external_id
+        {
+            let name = if it.object_type.is_folder() {
+                key.to_string()
+            } else {
+                format!("{}:{key}", it.object_type)
+            };
+            self.home_names.insert(it.object, name);
+        }
+        self.created.extend(self.name_given_by(event));
+        let sentence = self.of_access(event).or_else(|| self.of_account(event));
+        sentence.unwrap_or_else(|| type_in_words(event.type_name()))
     }
 
     fn name_given_by(&self, event: &Event) -> Option<(Uuid, String)> {
@@ -121,9 +132,6 @@ impl<'a> Words<'a> {
         let (action, user) = match event {
             Event::UserInvited(it) => ("Invited", it.user),
             Event::UserRegistered(it) => ("Registered", it.user),
-            Event::UserProfileChanged(it) if it.sets_address_and_identity() => {
-                ("Handed over the account, or set both the address and the identity, of", it.user)
-            }
             Event::UserProfileChanged(it) => ("Changed the profile of", it.user),
             Event::UserSuspended(it) => ("Suspended", it.user),
             Event::UserReactivated(it) => ("Reactivated", it.user),
@@ -152,9 +160,10 @@ impl<'a> Words<'a> {
     /// Returns a slug as users write it. Unlike [`Policy::slug_for`], it knows homes from after the backup.
     fn slug(&self, stored: &str) -> String {
         let Some(SlugInHome { home, local }) = SlugInHome::parse(stored) else { return stored.to_owned() };
-        let key =
-            self.backup.object(home).map_or_else(|| self.folder_keys.get(&home), |folder| folder.external_id);
-        key.map_or_else(|| format!("{home}/{local}"), |key| format!("{key}/{local}"))
+        match self.home_names.get(&home).filter(|_| self.backup.object(home).is_none()) {
+            Some(name) => format!("{name}/{local}"),
+            None => format!("{}/{local}", self.backup.container_name(&charter_policy::Caller::System, home)),
+        }
     }
 
     fn user(&self, id: UserId) -> String {
@@ -215,4 +224,8 @@ fn listed(patterns: &[Pattern]) -> String {
         [] => "nothing".to_owned(),
         _ => patterns.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "),
     }
+}
+
+fn type_in_words(type_name: &str) -> String {
+    type_name.replace('.', ": ").replace('_', " ")
 }

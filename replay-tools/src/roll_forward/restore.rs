@@ -1,0 +1,117 @@
+//! Writes a recovery into an empty store: the backup, the proven events, the secrets, and the event that records the
+//! restore.
+
+use super::{ChosenSecrets, Recovery, timelines::start_of};
+use crate::backup::{Additions, BackupError, FIRST_TIMELINE, Place, ProgressCallback, restore_file};
+use charter_commands::{Command, Context, Limits, RecordRestore, RevokeAgent, decide};
+use charter_events::{BackupRestored, CommandId, CommandMeta, Hash, Head, StoredEvent, Timestamp, Via};
+use charter_policy::{Caller, Policy};
+use charter_store::{Chain, Store, as_of::COMPLETE_RESTORE};
+use std::io::{Read, Seek};
+use uuid::Uuid;
+
+/// The events that a restore adds to the restored log. They exist before the store is written, so that a timeline can
+/// name the first of them.
+#[derive(Debug, Clone)]
+pub struct RestoreRecord {
+    events: Vec<StoredEvent>,
+    pub first_hash: Hash,
+    /// The policy after these events.
+    pub policy: Policy,
+}
+
+impl Recovery {
+    /// # Errors
+    /// [`BackupError::Record`].
+    pub fn record(
+        &self,
+        secrets: &ChosenSecrets,
+        reason: Option<&str>,
+        now: Timestamp,
+    ) -> Result<RestoreRecord, BackupError> {
+        let restored = BackupRestored {
+            head: self.head.offset,
+            hash: self.head.hash,
+            digest: self.backup().contents.digest,
+        };
+        let mut commands =
+            vec![Command::from(RecordRestore { restored, keeps_agents: secrets.keeps_agents })];
+        commands
+            .extend(secrets.ended_agents.iter().map(|&agent| RevokeAgent { agent, remove: false }.into()));
+
+        let now = now.max(self.head.recorded_at);
+        let limits = Limits::default();
+        let mut ids = Uuid::now_v7;
+        let mut policy = self.policy.clone();
+        let mut chain = Chain::new(self.head);
+        let mut events = Vec::new();
+        for command in commands {
+            let mut context = Context::new(&Caller::System, now, &mut ids, &limits);
+            let decided = decide(&policy, &command, &mut context)
+                .map_err(|refusal| BackupError::Record(refusal.detail))?;
+            if decided.events.is_empty() {
+                continue;
+            }
+            let meta = CommandMeta {
+                command_id: CommandId::new(Uuid::now_v7()),
+                actor: Caller::System.attribution(&policy),
+                via: if self.is_complete { COMPLETE_RESTORE } else { Via::Cli },
+                request_id: None,
+                reason: reason.map(str::to_owned),
+            };
+            let stored = chain.extend(&meta, &decided.events, now, &mut Uuid::now_v7);
+            for event in stored.map_err(|error| BackupError::Record(error.to_string()))? {
+                crate::replay::apply(&mut policy, &event)
+                    .map_err(|failure| BackupError::Record(failure.why))?;
+                events.push(event);
+            }
+        }
+        let first = events.first().ok_or_else(|| BackupError::Record("it has no event".to_owned()))?;
+        Ok(RestoreRecord { first_hash: first.hash, events, policy })
+    }
+
+    /// Writes everything in one transaction, and returns the store's new head. `backup_file` is read again.
+    ///
+    /// # Errors
+    /// [`BackupError::NotEmpty`], [`BackupError::Changed`], and the errors of the store. Nothing is written then.
+    pub async fn restore(
+        &self,
+        store: &dyn Store,
+        backup_file: &mut (impl Read + Seek + Send),
+        secrets: &ChosenSecrets,
+        record: &RestoreRecord,
+        progress: ProgressCallback<'_>,
+    ) -> Result<Head, BackupError> {
+        let mut events = self.events().chain(record.events.iter().cloned().map(Ok));
+        let additions = Additions {
+            events: &mut events,
+            secrets: &secrets.writes,
+            users_with_key: &secrets.users_with_key,
+            cursor_key: secrets.cursor_key.clone(),
+        };
+        restore_file(store, backup_file, self.backup().contents, additions, progress).await
+    }
+}
+
+/// Records that the history continues with the event `first_hash`, unless the place says so already.
+///
+/// # Errors
+/// If the place can't be read or written.
+pub async fn record_timeline(
+    place: &Place,
+    recovery: &Recovery,
+    first_hash: Hash,
+    now: Timestamp,
+) -> Result<(), BackupError> {
+    let timelines = place.installation(recovery.head.log_id).await?.timelines;
+    let mut parent = FIRST_TIMELINE;
+    for timeline in timelines.all() {
+        if timeline.first_hash == first_hash {
+            return Ok(());
+        }
+        if recovery.has(start_of(timeline))? {
+            parent = parent.max(timeline.number);
+        }
+    }
+    place.record_timeline(parent, recovery.head, first_hash, recovery.is_deliberate, now).await.map(drop)
+}
