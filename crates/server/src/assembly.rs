@@ -2,6 +2,7 @@
 
 use crate::{
     accounts,
+    backup::RunningBackups,
     banner::Banner,
     error::{Result, ResultExt, ServerError, error_chain},
     features::{Features, Listeners},
@@ -33,11 +34,17 @@ pub(crate) struct Assembly {
 struct Parts {
     control: ControlPlane,
     features: Features,
-    publisher: Option<RunningPublisher>,
+    copies: Copies,
     metrics: Metrics,
     listeners: Listeners,
     http_config: HttpConfig,
     stop_request: StopRequest,
+}
+
+/// What copies the log's events to other places.
+struct Copies {
+    publisher: Option<RunningPublisher>,
+    backups: RunningBackups,
 }
 
 impl Assembly {
@@ -79,8 +86,8 @@ impl Assembly {
 
     /// Shuts the server down without having answered a request.
     pub(crate) async fn abandon(self) {
-        let Parts { control, features, publisher, .. } = self.parts;
-        stop(control, features, publisher).await;
+        let Parts { control, features, copies, .. } = self.parts;
+        stop(control, features, copies).await;
         self.store.close().await;
     }
 }
@@ -107,9 +114,8 @@ impl Parts {
         let others = opened.store.active_servers(SystemClock.now()).await;
         let others = others.map_err(|error| store_failure(&error))?;
         let mut config = control_config(&setup, reporter)?;
-        // The search for lost events has already reported the records that can't be read.
         let records = Records::new(location.data_folder());
-        config.lost_times = records.lost_times(opened.store.as_ref(), &mut Vec::new()).await?;
+        config.lost_times = records.share_lost_times(opened.store.as_ref()).await?;
         wrapping::require_unwrapped(opened.store.as_ref(), &config.wrapping_keys).await?;
         let started = ControlPlane::start(opened.store.clone(), config).await;
         let Started { control, setup_code, .. } = started.map_err(|error| not_started(&error))?;
@@ -119,7 +125,7 @@ impl Parts {
         if let Some(place) = &setup.backups {
             place.warn_about_old_key_file(control.log_id());
         }
-        let (publisher, features) = match start_publisher_and_features(&setup, &control, bus).await {
+        let (copies, features) = match start_copies_and_features(&setup, &control, bus).await {
             Ok(started) => started,
             Err(error) => {
                 control.shutdown().await;
@@ -137,7 +143,7 @@ impl Parts {
             shutdown.after_delay(control.clone(), Duration::from_secs(options.shutdown_delay))?;
         let banner = Banner {
             location: location.clone(),
-            stream: publisher.as_ref().map(|publisher| publisher.banner_entry.clone()),
+            stream: copies.publisher.as_ref().map(|publisher| publisher.banner_entry.clone()),
             server: location.is_shared().then(|| control.server_id()),
             others,
             setup_code,
@@ -149,40 +155,48 @@ impl Parts {
         let listeners =
             Listeners { api, gateway, options: options.listening.server_options(setup.tls.clone()) };
         let http_config = http_config(setup, &metrics)?;
-        Ok((Self { control, features, publisher, metrics, listeners, http_config, stop_request }, banner))
+        Ok((Self { control, features, copies, metrics, listeners, http_config, stop_request }, banner))
     }
 
     async fn serve(self) -> Result<()> {
-        let Self { control, features, publisher, metrics, listeners, http_config, stop_request } = self;
+        let Self { control, features, copies, metrics, listeners, http_config, stop_request } = self;
         let served = features.serve(&control, http_config, listeners, stop_request).await;
-        stop(control, features, publisher).await;
+        stop(control, features, copies).await;
         drop(metrics);
         served.context("serve")
     }
 }
 
-async fn start_publisher_and_features(
+async fn start_copies_and_features(
     setup: &Setup,
     control: &ControlPlane,
     bus: Option<BusConnection>,
-) -> Result<(Option<RunningPublisher>, Features)> {
+) -> Result<(Copies, Features)> {
     setup.options.decision_log.start(control, bus.as_ref().map(BusConnection::bus)).await;
-    let trimmable = setup.options.schedule.start(control, setup.backups.clone());
+    let backups = setup.options.schedule.start(control, setup.backups.as_ref(), setup.location.is_shared());
     let publisher = match bus {
-        Some(bus) => Some(bus.publish(control, setup.options.nats_max_bytes, trimmable).await?),
+        Some(bus) => {
+            Some(bus.publish(control, setup.options.nats_max_bytes, backups.trimmable.clone()).await?)
+        }
         None => None,
     };
-    Ok((publisher, Features::start(&setup.options.features, control, &setup.location).await?))
+    Ok((
+        Copies { publisher, backups },
+        Features::start(&setup.options.features, control, &setup.location).await?,
+    ))
 }
 
-/// The publisher ends last, so that the stream gets the events of the commands that still ran.
-async fn stop(control: ControlPlane, features: Features, publisher: Option<RunningPublisher>) {
+/// The copies end last, so that the stream and the segments get the events of the commands that still ran.
+async fn stop(control: ControlPlane, features: Features, Copies { publisher, backups }: Copies) {
     tracing::info!("completing running commands and writing a snapshot");
     features.stop().await;
     control.clone().shutdown().await;
-    if let Some(publisher) = publisher {
-        publisher.end(control.policy().version()).await;
-    }
+    let publishing = async {
+        if let Some(publisher) = publisher {
+            publisher.end(control.policy().version()).await;
+        }
+    };
+    tokio::join!(publishing, backups.finish());
 }
 
 fn control_config(

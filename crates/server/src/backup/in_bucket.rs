@@ -1,37 +1,31 @@
-//! Backups in a bucket. Each file is written and verified in a local folder, and then copied. These calls block.
+//! Backups in a bucket, which has to offer only put, get, list and delete. These calls block.
 
-use charter_deploy_bucket::{Bucket, Revision};
-use charter_events::{LogId, Timestamp};
-use charter_replay_tools::backup::{
-    BackupError, BackupFolder, KeptBackup, ProgressCallback, WrittenBackup, check,
-};
-use charter_store::{BoxError, RecordKind, Store, snapshot_files::make_dir};
+use async_trait::async_trait;
+use charter_deploy_bucket::Bucket;
+use charter_replay_tools::backup::{BackupError, Files, ListedFile, WrittenBackup, check};
+use charter_store::{BoxError, snapshot_files::make_dir};
 use std::{
+    fmt,
     fs::{self, File},
     io::{self, BufReader, Seek},
     path::{Path, PathBuf},
 };
 
-/// Enough for seven million users.
-const KEY_FILE_BYTES_MAX: usize = 1 << 30;
-
 #[derive(Debug, Clone)]
-pub struct BucketBackups {
+pub(super) struct BucketFiles {
     pub(super) bucket: Bucket,
+    /// Where a whole backup is written and verified before it is uploaded.
     pub(super) work_folder: PathBuf,
-    /// The key file, if it is not kept in the bucket.
-    pub(super) local_keys: Option<PathBuf>,
-    pub(super) further_records: Vec<RecordKind>,
 }
 
 /// An empty folder for one process at a time. It is removed afterwards, because its files are secret.
-struct Scratch {
-    path: PathBuf,
+pub(super) struct Scratch {
+    pub(super) path: PathBuf,
     _lock: File,
 }
 
 impl Scratch {
-    fn take(parent: &Path, name: &str) -> io::Result<Self> {
+    pub(super) fn take(parent: &Path, name: &str) -> io::Result<Self> {
         make_dir(parent)?;
         let lock = File::create(parent.join(format!("{name}.lock")))?;
         lock.lock()?;
@@ -53,47 +47,47 @@ impl Drop for Scratch {
     }
 }
 
-/// A local copy of the bucket's key file.
-pub(super) struct KeyFileCopy {
-    pub(super) folder: BackupFolder,
-    revision: Option<Revision>,
-    _scratch: Scratch,
+impl BucketFiles {
+    /// Moves a local backup into the bucket, and verifies the bucket's copy. Returns the address of that copy.
+    pub(super) async fn upload(&self, backup: &WrittenBackup) -> Result<String, BoxError> {
+        let name = backup.file.file_name().unwrap_or_default().to_string_lossy();
+        self.bucket.upload(&name, &mut File::open(&backup.file)?).await?;
+        fs::remove_file(&backup.file)?;
+
+        let read_back = check(&mut BufReader::new(self.open(&name).await?), &mut |_| true);
+        if !read_back.is_ok_and(|contents| contents.digest == backup.written.digest) {
+            self.bucket.delete(&name).await?;
+            return Err(BackupError::Changed.into());
+        }
+        Ok(self.address(&name))
+    }
 }
 
-pub(super) fn key_file_name(log_id: LogId) -> String {
-    format!("charter-{log_id}.keys")
+impl fmt::Display for BucketFiles {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.bucket)
+    }
 }
 
-impl BucketBackups {
-    pub(super) fn address_of(&self, name: &str) -> String {
+#[async_trait]
+impl Files for BucketFiles {
+    fn address(&self, name: &str) -> String {
         let address = self.bucket.to_string();
         let without_options = address.split('?').next().unwrap_or_default();
         format!("{}/{name}", without_options.trim_end_matches('/'))
     }
 
-    pub(super) async fn take(
-        &self,
-        store: &dyn Store,
-        now: Timestamp,
-        progress: ProgressCallback<'_>,
-    ) -> Result<WrittenBackup, BoxError> {
-        let scratch = Scratch::take(&self.work_folder, "backup")?;
-        let folder = BackupFolder::new(scratch.path.clone(), None).with_records(self.further_records.clone());
-        let WrittenBackup { file, written } = folder.take_without_keys(store, now, progress).await?;
-        let name = file.file_name().unwrap_or_default().to_string_lossy();
-        self.bucket.upload(&name, &mut File::open(&file)?).await?;
-        fs::remove_file(&file)?;
+    async fn list(&self) -> Result<Vec<ListedFile>, BoxError> {
+        let entries = self.bucket.list("").await?;
+        Ok(entries.into_iter().map(|entry| ListedFile { name: entry.name, bytes: entry.bytes }).collect())
+    }
 
-        let read_back = check(&mut BufReader::new(self.download(&name).await?), &mut |_| true);
-        if !read_back.is_ok_and(|contents| contents.digest == written.digest) {
-            self.bucket.delete(&name).await?;
-            return Err(BackupError::Changed.into());
-        }
-        Ok(WrittenBackup { file: self.address_of(&name).into(), written })
+    async fn read(&self, name: &str, bytes_max: u64) -> Result<Option<Vec<u8>>, BoxError> {
+        Ok(self.bucket.get_start(name, bytes_max).await?)
     }
 
     /// Returns a copy that has no name, and so disappears with the process.
-    pub(super) async fn download(&self, name: &str) -> Result<File, BoxError> {
+    async fn open(&self, name: &str) -> Result<File, BoxError> {
         // A preview of a restore must not create the data folder.
         let folder = if self.work_folder.is_dir() { self.work_folder.clone() } else { std::env::temp_dir() };
         let mut file = tempfile::tempfile_in(folder)?;
@@ -102,28 +96,11 @@ impl BucketBackups {
         Ok(file)
     }
 
-    pub(super) async fn list(&self) -> Result<Vec<KeptBackup>, BoxError> {
-        let entries = self.bucket.list("").await?;
-        let backups = entries.iter().filter_map(|entry| {
-            KeptBackup::named(&entry.name, Timestamp::from_micros(entry.written_at.timestamp_micros()))
-        });
-        Ok(backups.collect())
+    async fn put(&self, name: &str, bytes: &[u8]) -> Result<(), BoxError> {
+        Ok(self.bucket.upload(name, &mut io::Cursor::new(bytes)).await?)
     }
 
-    pub(super) async fn copy_key_file(&self, log_id: LogId) -> Result<KeyFileCopy, BoxError> {
-        let scratch = Scratch::take(&self.work_folder, "keys")?;
-        let folder = BackupFolder::new(scratch.path.clone(), None);
-        let object = self.bucket.get(&key_file_name(log_id), KEY_FILE_BYTES_MAX).await?;
-        if let Some(object) = &object {
-            fs::write(folder.keys_file(log_id), &object.bytes)?;
-        }
-        Ok(KeyFileCopy { folder, revision: object.map(|object| object.revision), _scratch: scratch })
-    }
-
-    /// Fails if another server has replaced the key file meanwhile: the copy may have a key that was erased since.
-    pub(super) async fn store_key_file(&self, log_id: LogId, copy: &KeyFileCopy) -> Result<(), BoxError> {
-        let bytes = fs::read(copy.folder.keys_file(log_id))?;
-        self.bucket.replace(&key_file_name(log_id), copy.revision.as_ref(), bytes.into()).await?;
-        Ok(())
+    async fn delete(&self, name: &str) -> Result<(), BoxError> {
+        Ok(self.bucket.delete(name).await?)
     }
 }

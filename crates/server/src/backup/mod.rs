@@ -4,9 +4,10 @@ mod in_bucket;
 mod options;
 mod place;
 mod schedule;
+mod segments;
 #[cfg(test)]
 mod tests;
 
 pub use options::PlaceArgs;
 pub use place::BackupPlace;
-pub(crate) use schedule::ScheduleArgs;
+pub(crate) use schedule::{RunningBackups, ScheduleArgs};

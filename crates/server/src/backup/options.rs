@@ -1,15 +1,21 @@
 //! The options that say where backups are kept, and what they include.
 
-use super::{in_bucket::BucketBackups, place::BackupPlace};
+use super::{
+    in_bucket::BucketFiles,
+    place::{BackupPlace, Target},
+};
 use crate::{
     error::{Result, ServerError},
     input::path_or_empty,
     store::StoreLocation,
 };
 use charter_deploy_bucket::Bucket;
-use charter_replay_tools::backup::BackupFolder;
+use charter_replay_tools::backup::Place;
 use charter_store::RecordKind;
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
 #[derive(Debug, Clone, clap::Args)]
 pub struct PlaceArgs {
@@ -17,8 +23,8 @@ pub struct PlaceArgs {
     /// `backups` in the data folder, and none with a database. `none` turns backups off
     #[arg(long, env = "CHARTER_BACKUPS", value_name = "FOLDER", value_parser = path_or_empty())]
     pub(super) backups: Option<PathBuf>,
-    /// File for the users' keys, which each backup replaces; by default beside the backups. Keep no older copy:
-    /// it decrypts the names of users who were erased since
+    /// File or S3 address for the users' keys, which each backup replaces; by default beside the backups. Keep no older
+    /// copy: it decrypts the names of users who were erased since
     #[arg(long, env = "CHARTER_BACKUP_KEYS", value_name = "FILE", value_parser = path_or_empty())]
     pub(super) backup_keys: Option<PathBuf>,
     /// What new backups include besides the log. A backup keeps these records beyond their own time limits
@@ -52,21 +58,19 @@ impl PlaceArgs {
             (None, StoreLocation::Folder(data)) => data.join("backups"),
             (None, StoreLocation::Database { .. }) => return Ok(None),
         };
-        let local_keys = self.backup_keys.clone().filter(|path| !path.as_os_str().is_empty());
-        let further_records = self.backup_include.iter().flat_map(|it| it.record_kinds()).collect();
-        let Some(url) = address.to_str().filter(|text| text.contains("://")) else {
-            return Ok(Some(BackupPlace::Folder(
-                BackupFolder::new(address, local_keys).with_records(further_records),
-            )));
+        let target = target_at(address, location)?;
+        let beside_backups = match &target {
+            Target::Local(dir) => Place::in_folder(dir),
+            Target::Bucket(bucket) => Place::new(Arc::new(bucket.clone())),
         };
-        if !url.starts_with("s3://") {
-            return Err(ServerError::usage(
-                "backups are kept in a folder, or at an address that begins with `s3://`",
-            ));
-        }
-        let bucket = Bucket::open(url, None).map_err(|error| ServerError::usage(error.to_string()))?;
-        let work_folder = location.data_folder().join("backup-work");
-        Ok(Some(BackupPlace::Bucket(BucketBackups { bucket, work_folder, local_keys, further_records })))
+        let keys = self.backup_keys.clone().filter(|path| !path.as_os_str().is_empty());
+        let place = match keys.map(|address| target_at(address, location)).transpose()? {
+            None => beside_backups,
+            Some(Target::Local(path)) => beside_backups.with_key_file(&path),
+            Some(Target::Bucket(bucket)) => beside_backups.with_secrets_in(Arc::new(bucket)),
+        };
+        let further_records = self.backup_include.iter().flat_map(|it| it.record_kinds()).collect();
+        Ok(Some(BackupPlace { place, target, further_records }))
     }
 
     /// Returns where backups are kept; it is an error if there is no such place.
@@ -74,4 +78,12 @@ impl PlaceArgs {
         self.place(location)?
             .ok_or_else(|| ServerError::usage("no folder for backups is set").hint("use `--backups FOLDER`"))
     }
+}
+
+fn target_at(address: PathBuf, location: &StoreLocation) -> Result<Target> {
+    let Some(url) = address.to_str().filter(|text| text.contains("://")) else {
+        return Ok(Target::Local(address));
+    };
+    let bucket = Bucket::open_for_backups(url).map_err(|error| ServerError::usage(error.to_string()))?;
+    Ok(Target::Bucket(BucketFiles { bucket, work_folder: location.data_folder().join("backup-work") }))
 }

@@ -1,135 +1,103 @@
-//! The place of the backups and their key file, whether it is a folder or a bucket.
+//! Takes whole backups into the configured place, whether it is a folder or a bucket.
 
-use super::in_bucket::{BucketBackups, key_file_name};
+use super::in_bucket::{BucketFiles, Scratch};
 use async_trait::async_trait;
 use charter_control::{BackupResult, BackupWatch, Backups, CompletedBackup, KeyFileStatus};
 use charter_events::{LogId, Offset, Timestamp};
 use charter_replay_tools::{
     Progress,
-    backup::{BackupError, BackupFolder, KeptBackup, WrittenBackup},
+    backup::{BackupError, BackupFolder, Place, ProgressCallback},
 };
-use charter_store::{BoxError, Store};
-use std::{
-    fmt,
-    fs::{self, File},
-    sync::Arc,
-};
+use charter_store::{BoxError, RecordKind, Store};
+use std::{fmt, fs, path::PathBuf, sync::Arc};
 use tokio::runtime::Handle;
+use tokio_util::sync::CancellationToken;
 
 /// Its own methods block on the disk. As [`Backups`] it moves that work off the threads that serve requests.
 #[derive(Debug, Clone)]
-pub enum BackupPlace {
-    Folder(BackupFolder),
-    Bucket(BucketBackups),
+pub struct BackupPlace {
+    pub(super) place: Place,
+    pub(super) target: Target,
+    pub(super) further_records: Vec<RecordKind>,
 }
 
-enum KeyPlace<'a> {
-    Folder(BackupFolder),
-    Bucket(&'a BucketBackups),
+/// What an address in the settings names.
+#[derive(Debug, Clone)]
+pub(super) enum Target {
+    Local(PathBuf),
+    Bucket(BucketFiles),
 }
 
 impl fmt::Display for BackupPlace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Folder(folder) => folder.dir().display().fmt(f),
-            Self::Bucket(remote) => remote.bucket.fmt(f),
-        }
+        self.place.fmt(f)
     }
 }
 
 impl BackupPlace {
-    /// Lists the backups of all logs, in no order.
-    pub async fn list(&self) -> Result<Vec<KeptBackup>, BoxError> {
-        match self {
-            Self::Folder(folder) => Ok(folder.list()?),
-            Self::Bucket(remote) => remote.list().await,
-        }
+    /// Returns the place for reading its files.
+    pub fn place(&self) -> Place {
+        self.place.clone()
     }
 
-    pub async fn open(&self, backup: &KeptBackup) -> Result<File, BoxError> {
-        match self {
-            Self::Folder(folder) => Ok(File::open(folder.dir().join(&backup.name))?),
-            Self::Bucket(remote) => remote.download(&backup.name).await,
-        }
-    }
-
-    pub(super) async fn delete(&self, backup: &KeptBackup) -> Result<(), BoxError> {
-        match self {
-            Self::Folder(folder) => match fs::remove_file(folder.dir().join(&backup.name)) {
-                // Another server was faster.
-                Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(()),
-                removed => Ok(removed?),
-            },
-            Self::Bucket(remote) => Ok(remote.bucket.delete(&backup.name).await?),
-        }
-    }
-
-    fn key_place(&self) -> KeyPlace<'_> {
-        match self {
-            Self::Folder(folder) => KeyPlace::Folder(folder.clone()),
-            Self::Bucket(remote) if remote.local_keys.is_none() => KeyPlace::Bucket(remote),
-            Self::Bucket(remote) => {
-                KeyPlace::Folder(BackupFolder::new(remote.work_folder.clone(), remote.local_keys.clone()))
-            }
-        }
-    }
-
-    pub fn key_file_address(&self, log_id: LogId) -> String {
-        match self.key_place() {
-            KeyPlace::Folder(folder) => folder.keys_file(log_id).display().to_string(),
-            KeyPlace::Bucket(remote) => remote.address_of(&key_file_name(log_id)),
-        }
-    }
-
-    pub async fn open_key_file(&self, log_id: LogId) -> Result<File, BoxError> {
-        match self.key_place() {
-            KeyPlace::Folder(folder) => Ok(File::open(folder.keys_file(log_id))?),
-            KeyPlace::Bucket(remote) => remote.download(&key_file_name(log_id)).await,
-        }
+    /// Whether the place is a folder that the first backup has yet to create.
+    pub fn is_missing_folder(&self) -> bool {
+        matches!(&self.target, Target::Local(dir) if !dir.exists())
     }
 
     /// Gives the key file another name, and writes a new key file from the store. Returns the old file's address.
     pub async fn set_key_file_aside(&self, store: &dyn Store, now: Timestamp) -> Result<String, BoxError> {
-        let log_id = store.head().await?.log_id;
-        let ending = format!(".before-restore-{}", now.as_micros() / 1_000_000);
-        let address = self.key_file_address(log_id) + &ending;
-        match self.key_place() {
-            KeyPlace::Folder(folder) => fs::rename(folder.keys_file(log_id), &address)?,
-            KeyPlace::Bucket(remote) => {
-                let name = key_file_name(log_id);
-                remote.bucket.copy(&name, &format!("{name}{ending}")).await?;
-                remote.bucket.delete(&name).await?;
-            }
-        }
-        self.write_key_file(store, log_id, now).await?;
-        Ok(address)
-    }
-
-    /// Returns the number of keys.
-    async fn write_key_file(
-        &self,
-        store: &dyn Store,
-        log_id: LogId,
-        now: Timestamp,
-    ) -> Result<u64, BoxError> {
-        match self.key_place() {
-            KeyPlace::Folder(folder) => Ok(folder.replace_keys(store, log_id, now).await?.keys),
-            KeyPlace::Bucket(remote) => {
-                let copy = remote.copy_key_file(log_id).await?;
-                let written = copy.folder.replace_keys(store, log_id, now).await?;
-                remote.store_key_file(log_id, &copy).await?;
-                Ok(written.keys)
-            }
-        }
+        Ok(self.place.set_key_file_aside(store, now).await?)
     }
 
     /// Warns of a key file that is not updated any more, and so may hold keys of erased users.
     pub(crate) fn warn_about_old_key_file(&self, log_id: LogId) {
-        if let Self::Folder(folder) = self
-            && let Some(path) = folder.unused_keys_file(log_id)
-        {
+        let Target::Local(dir) = &self.target else { return };
+        let folder = BackupFolder::new(dir.clone(), Some(self.place.key_file_address(log_id).into()));
+        if let Some(path) = folder.unused_keys_file(log_id) {
             tracing::warn!(path = %path.display(), "an old key file may have keys of deleted users: delete it");
         }
+    }
+
+    /// The key file is written before the upload, and a backup without its keys is removed. Otherwise each retry would
+    /// add a backup that can't be used.
+    async fn write_backup(
+        &self,
+        store: &dyn Store,
+        now: Timestamp,
+        progress: ProgressCallback<'_>,
+    ) -> Result<CompletedBackup, BoxError> {
+        let scratch;
+        let dir = match &self.target {
+            Target::Local(dir) => dir.clone(),
+            Target::Bucket(bucket) => {
+                scratch = Scratch::take(&bucket.work_folder, "backup")?;
+                scratch.path.clone()
+            }
+        };
+        let folder = BackupFolder::new(dir, None).with_records(self.further_records.clone());
+        let backup = folder.take_without_keys(store, now, progress).await?;
+        let keys = match self.place.replace_keys(store, now).await {
+            Ok(written) => written.keys,
+            Err(error) => {
+                fs::remove_file(&backup.file)?;
+                return Err(error.into());
+            }
+        };
+        let file = match &self.target {
+            Target::Local(_) => backup.file.display().to_string(),
+            Target::Bucket(bucket) => bucket.upload(&backup).await?,
+        };
+        let head = backup.written.head;
+        let result = BackupResult {
+            file,
+            offset: head.offset,
+            bytes: backup.written.bytes,
+            sha256: backup.written.digest,
+            keys_file: self.place.key_file_address(head.log_id),
+            keys,
+        };
+        Ok(CompletedBackup { head, result })
     }
 }
 
@@ -145,35 +113,16 @@ impl Backups for BackupPlace {
         run_blocking(async move {
             let mut progress = BackupProgress::default();
             let mut report = |at| progress.report(at, &watch);
-            let WrittenBackup { file, written } = match &place {
-                Self::Folder(folder) => folder.take_without_keys(store.as_ref(), now, &mut report).await?,
-                Self::Bucket(remote) => remote.take(store.as_ref(), now, &mut report).await?,
-            };
-            let head = written.head;
-            let result = BackupResult {
-                file: file.display().to_string(),
-                offset: head.offset,
-                bytes: written.bytes,
-                sha256: written.digest,
-                keys_file: place.key_file_address(head.log_id),
-                keys: place.write_key_file(store.as_ref(), head.log_id, now).await?,
-            };
-            Ok(CompletedBackup { head, result })
+            place.write_backup(store.as_ref(), now, &mut report).await
         })
         .await
     }
 
     async fn key_file_status(&self, store: Arc<dyn Store>) -> Result<KeyFileStatus, BoxError> {
-        let place = self.clone();
+        let place = self.place();
         run_blocking(async move {
-            let missing = match place.key_place() {
-                KeyPlace::Folder(folder) => folder.keys_missing(store.as_ref()).await,
-                KeyPlace::Bucket(remote) => {
-                    let copy = remote.copy_key_file(store.head().await?.log_id).await?;
-                    copy.folder.keys_missing(store.as_ref()).await
-                }
-            };
-            match missing {
+            place.require_current(store.as_ref()).await?;
+            match place.keys_missing(store.as_ref()).await {
                 Ok(missing) => Ok(KeyFileStatus::ThisInstallation { missing }),
                 Err(error @ BackupError::ForeignKeys { .. }) => {
                     Ok(KeyFileStatus::OtherInstallation { why: error.to_string() })
@@ -185,31 +134,29 @@ impl Backups for BackupPlace {
     }
 
     async fn refresh_keys(&self, store: Arc<dyn Store>, now: Timestamp) -> Result<(), BoxError> {
-        let place = self.clone();
+        let Self { place, target, .. } = self.clone();
         run_blocking(async move {
-            let remote = match place.key_place() {
-                KeyPlace::Folder(folder) => {
-                    return Ok(folder.refresh_keys(store.as_ref(), now).await.map(drop)?);
-                }
-                KeyPlace::Bucket(remote) => remote,
-            };
-            let log_id = store.head().await?.log_id;
-            let copy = remote.copy_key_file(log_id).await?;
-            if copy.folder.refresh_keys(store.as_ref(), now).await?.is_some() {
-                remote.store_key_file(log_id, &copy).await?;
+            if let Target::Local(dir) = target {
+                BackupFolder::new(dir, None).remove_unfinished(store.head().await?.log_id)?;
             }
+            place.refresh_keys(store.as_ref(), now).await?;
             Ok(())
         })
         .await
     }
 }
 
-/// Runs the work on a thread that may block on a disk.
+/// Runs the work on a thread that may block on a disk. If the caller stops waiting, the work ends where it next waits,
+/// so that a bucket that does not answer can't delay the end of the process.
 pub(super) async fn run_blocking<T: Send + 'static>(
     work: impl Future<Output = Result<T, BoxError>> + Send + 'static,
 ) -> Result<T, BoxError> {
     let runtime = Handle::current();
-    tokio::task::spawn_blocking(move || runtime.block_on(work)).await?
+    let abandoned = CancellationToken::new();
+    let _guard = abandoned.clone().drop_guard();
+    let result =
+        tokio::task::spawn_blocking(move || runtime.block_on(abandoned.run_until_cancelled(work))).await?;
+    result.ok_or(BackupError::Cancelled)?
 }
 
 /// A backup is written and then read back, so every event counts twice.
@@ -226,4 +173,10 @@ impl BackupProgress {
         let before = if self.reads_back { end.get() } else { 0 };
         watch.report(before.saturating_add(at.get()), end.get().saturating_mul(2))
     }
+}
+
+/// Counts and logs a failure of the background work in the place. `step` is the label of the metric.
+pub(super) fn report_failure(step: &'static str, message: &str, error: &BoxError) {
+    metrics::counter!("charter_backup_failures_total", "step" => step).increment(1);
+    tracing::error!(error = crate::error::error_chain(error.as_ref()), "{message}");
 }

@@ -1,24 +1,33 @@
 //! Takes backups on a schedule, deletes old backups, and says how far the stream may be trimmed.
 //!
-//! The log says when the last backup was taken, so the schedule outlasts restarts, and all servers share it.
+//! The place says when the last backup was taken. So the schedule outlasts restarts, all servers share it, and a place
+//! that is new or was emptied gets a backup at once.
 
-use super::place::{BackupPlace, run_blocking};
+use super::{
+    place::{BackupPlace, report_failure, run_blocking},
+    segments::{Segments, takes_backups},
+};
 use crate::{
     error::{Result, ServerError, error_chain},
     input::parse_seconds,
 };
 use charter_control::{BackupError, ControlPlane, OperationError, PeriodicWork, RequestMeta};
 use charter_events::{Offset, Timestamp, Via};
-use charter_replay_tools::backup::{KeptBackup, outdated_backups};
-use charter_store::{BoxError, Store};
-use std::time::Duration;
+use charter_replay_tools::backup::{Coverage, KeptBackup, Place, check, outdated_backups};
+use charter_store::BoxError;
+use std::{io::BufReader, time::Duration};
 use tokio::{sync::watch, time::Instant};
 
+/// The place is read at least this often.
+const READ_SECONDS_MAX: u32 = 60;
 /// A backup that has failed is tried again after this time, or at its next turn if that is sooner.
 const RETRY_SECONDS_MAX: u32 = 15 * 60;
 
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct ScheduleArgs {
+    /// Back up new events and changed secrets this often, such as `30s`. A restore needs no other backup then
+    #[arg(long, env = "CHARTER_BACKUP_CHANGES_EVERY", value_name = "LENGTH", value_parser = parse_seconds)]
+    backup_changes_every: Option<u32>,
     /// Take a backup whenever the last backup is this old, such as `1d` or `6h`, and delete old backups
     #[arg(long, env = "CHARTER_BACKUP_EVERY", value_name = "LENGTH", value_parser = parse_seconds)]
     backup_every: Option<u32>,
@@ -38,6 +47,10 @@ impl ScheduleArgs {
                 ServerError::usage("`--backup-every` needs a place for the backups").hint("set `--backups`")
             );
         }
+        if self.backup_changes_every.is_some() && place.is_none() {
+            return Err(ServerError::usage("`--backup-changes-every` needs a place for the backups")
+                .hint("set `--backups`"));
+        }
         if self.nats_trim && self.backup_every.is_none() {
             return Err(ServerError::usage("`--nats-trim` follows the scheduled backups")
                 .hint("set `--backup-every`"));
@@ -45,67 +58,152 @@ impl ScheduleArgs {
         Ok(())
     }
 
-    /// Starts the schedule, if there is one. Returns the offset up to which the stream may be trimmed.
+    /// Starts the backups that are configured. The metrics follow the place even without a schedule.
     pub(crate) fn start(
         &self,
         control: &ControlPlane,
-        place: Option<BackupPlace>,
-    ) -> watch::Receiver<Offset> {
-        let (sender, trimmable) = watch::channel(Offset::ZERO);
-        if let Some((every_seconds, place)) = self.backup_every.zip(place) {
-            let schedule = Schedule {
-                control: control.clone(),
-                place,
-                every_seconds,
-                days: self.backup_days,
-                trimmable: self.nats_trim.then_some(sender),
-                next_attempt: Instant::now(),
-                tidied_after: None,
-            };
-            control.spawn(schedule.repeat_until(control.stop_signal().clone()));
+        place: Option<&BackupPlace>,
+        is_store_shared: bool,
+    ) -> RunningBackups {
+        let place = place.map(BackupPlace::place);
+        let segments = place.clone().zip(self.backup_changes_every);
+        let segments =
+            segments.map(|(place, seconds)| Segments::new(control, place, seconds, is_store_shared));
+        if let Some(segments) = segments.clone() {
+            control.spawn(segments.repeat_until(control.stop_signal().clone()));
         }
-        trimmable
+        let (sender, trimmable) = watch::channel(Offset::ZERO);
+        let schedule = Schedule {
+            args: self.clone(),
+            control: control.clone(),
+            place,
+            is_store_shared,
+            started_at: control.now(),
+            coverage: None,
+            read_after: None,
+            next_read: Instant::now(),
+            next_attempt: Instant::now(),
+            trimmable: sender,
+            next_trim_check: Instant::now(),
+        };
+        schedule.record_metrics();
+        control.spawn(schedule.repeat_until(control.stop_signal().clone()));
+        RunningBackups { trimmable: self.nats_trim.then_some(trimmable), segments }
+    }
+}
+
+pub(crate) struct RunningBackups {
+    /// The offset up to which the stream may be trimmed, if trimming is on.
+    pub(crate) trimmable: Option<watch::Receiver<Offset>>,
+    segments: Option<Segments>,
+}
+
+impl RunningBackups {
+    /// Backs up the last events, after the server has completed its commands.
+    pub(crate) async fn finish(self) {
+        if let Some(segments) = self.segments {
+            segments.finish().await;
+        }
     }
 }
 
 struct Schedule {
+    args: ScheduleArgs,
     control: ControlPlane,
-    place: BackupPlace,
-    every_seconds: u32,
-    days: u32,
-    trimmable: Option<watch::Sender<Offset>>,
+    place: Option<Place>,
+    is_store_shared: bool,
+    started_at: Timestamp,
+    /// What the place had when it could last be read.
+    coverage: Option<Coverage>,
+    /// The log's last backup when the place was read. A later backup is only a reason to read the place again.
+    read_after: Option<Timestamp>,
+    next_read: Instant,
     next_attempt: Instant,
-    /// The backup after which old backups were last deleted.
-    tidied_after: Option<Timestamp>,
+    trimmable: watch::Sender<Offset>,
+    next_trim_check: Instant,
 }
 
 impl PeriodicWork for Schedule {
     const PAUSE: Duration = Duration::from_secs(1);
 
     async fn round(&mut self) {
-        // A damaged log may need its oldest backup.
-        if !self.control.accepts_commands() {
-            return;
+        let Some(place) = self.place.clone() else { return self.record_metrics() };
+        let recorded_backup = self.control.policy().last_backup_at();
+        if Instant::now() >= self.next_read || self.read_after != recorded_backup {
+            self.read_after = recorded_backup;
+            let intervals = [self.args.backup_every, self.args.backup_changes_every];
+            self.next_read = in_seconds(intervals.into_iter().flatten().fold(READ_SECONDS_MAX, u32::min));
+            let read = self.read(place.clone()).await;
+            self.record_metrics();
+            match read {
+                Ok(backups) => self.tidy(&place, &backups).await,
+                Err(error) => {
+                    self.trimmable.send_replace(Offset::ZERO);
+                    report_failure("listing", "the place of the backups can't be used", &error);
+                }
+            }
         }
-        let last_backup_at = self.control.policy().last_backup_at();
-        if self.tidied_after != last_backup_at {
-            self.tidied_after = last_backup_at;
-            self.tidy().await;
-        }
-        // A backup lies in the future after a correction of the clock.
-        let now = self.control.now();
-        let is_recent =
-            last_backup_at.is_some_and(|at| (at..at.plus_seconds(self.every_seconds)).contains(&now));
-        if !is_recent && Instant::now() >= self.next_attempt && self.control.leads_housekeeping().await {
+        if let Some(every_seconds) = self.args.backup_every
+            && self.is_due(every_seconds)
+            && self.control.accepts_commands()
+            && takes_backups(&self.control, self.is_store_shared).await
+        {
+            self.next_attempt = in_seconds(every_seconds.min(RETRY_SECONDS_MAX));
             self.start_backup().await;
         }
     }
 }
 
 impl Schedule {
-    async fn start_backup(&mut self) {
-        self.next_attempt =
-            Instant::now() + Duration::from_secs(self.every_seconds.min(RETRY_SECONDS_MAX).into());
+    /// Reads the place, and returns the whole backups of this history. A backup of a history that a restore has
+    /// replaced is evidence, and is left alone.
+    async fn read(&mut self, place: Place) -> Result<Vec<KeptBackup>, BoxError> {
+        let store = self.control.store();
+        let now = self.control.now();
+        let coverage = run_blocking(async move { Ok(place.coverage(store.as_ref(), now).await?) }).await?;
+        if self.coverage.is_none() {
+            for log_id in &coverage.other_logs {
+                tracing::warn!(
+                    %log_id,
+                    "the place has backups of another installation, which `charter system backup ls` shows: if this \
+                     server has lost its data, stop it and restore them"
+                );
+            }
+        }
+        // A new backup shows that the last attempt has succeeded, so no retry has to be waited for.
+        if coverage.last_whole_backup_at() > self.last_whole_backup_at() {
+            self.next_attempt = Instant::now();
+        }
+        Ok(self.coverage.insert(coverage).backups.clone())
+    }
+
+    fn last_whole_backup_at(&self) -> Option<Timestamp> {
+        self.coverage.as_ref()?.last_whole_backup_at()
+    }
+
+    fn is_due(&self, every_seconds: u32) -> bool {
+        // A backup lies in the future after a correction of the clock.
+        let now = self.control.now();
+        let is_recent =
+            self.last_whole_backup_at().is_some_and(|at| (at..at.plus_seconds(every_seconds)).contains(&now));
+        !is_recent && Instant::now() >= self.next_attempt
+    }
+
+    fn record_metrics(&self) {
+        let seconds = |time: Timestamp| (time.as_micros() / 1_000_000) as f64;
+        let restorable_until = match self.place {
+            Some(_) => self.coverage.as_ref().and_then(Coverage::restorable_until),
+            // A server without a place knows only from the log that `backup --offline` has run.
+            None => self.control.policy().last_backup_at(),
+        };
+        metrics::gauge!("charter_last_backup_timestamp_seconds").set(restorable_until.map_or(0.0, seconds));
+        if self.args.backup_changes_every.is_some() {
+            let lag = seconds(self.control.now()) - seconds(restorable_until.unwrap_or(self.started_at));
+            metrics::gauge!("charter_backup_lag_seconds").set(lag.max(0.0));
+        }
+    }
+
+    async fn start_backup(&self) {
         match self.control.start_backup(None, RequestMeta::new(Via::System)).await {
             Ok(_) | Err(BackupError::Operation(OperationError::Running { .. })) => {}
             Err(error) => {
@@ -115,43 +213,59 @@ impl Schedule {
         }
     }
 
-    async fn tidy(&self) {
-        let place = self.place.clone();
-        let store = self.control.store();
-        let days = self.days;
-        match run_blocking(async move { delete_outdated(&place, store.as_ref(), days).await }).await {
-            Ok(oldest_kept) => {
-                if let Some(trimmable) = &self.trimmable {
-                    trimmable.send_replace(oldest_kept);
-                }
+    async fn tidy(&mut self, place: &Place, backups: &[KeptBackup]) {
+        // A damaged log may need its oldest backup.
+        if self.args.backup_every.is_none() || !self.control.accepts_commands() {
+            return;
+        }
+        let outdated = outdated_backups(backups, self.args.backup_days);
+        let mut oldest_kept = None;
+        for backup in backups {
+            if !outdated.contains(&backup) || !delete(place.clone(), backup.clone()).await {
+                oldest_kept = oldest_kept.or(Some(backup));
+            }
+        }
+        if self.args.nats_trim {
+            self.allow_trimming(place.clone(), oldest_kept.cloned()).await;
+        }
+    }
+
+    /// Lets the stream be trimmed up to the end of a backup, once that whole backup was read and found intact.
+    async fn allow_trimming(&mut self, place: Place, backup: Option<KeptBackup>) {
+        if backup.as_ref().is_some_and(|backup| backup.offset == *self.trimmable.borrow()) {
+            return;
+        }
+        self.trimmable.send_replace(Offset::ZERO);
+        let Some(backup) = backup.filter(|_| Instant::now() >= self.next_trim_check) else { return };
+        let message = format!("the stream is not trimmed, because `{}` can't be verified", backup.name);
+        let stop = self.control.stop_signal().clone();
+        let checked = run_blocking(async move {
+            let mut file = BufReader::new(place.open_backup(&backup).await?);
+            Ok(check(&mut file, &mut |_| !stop.is_cancelled())?)
+        });
+        match checked.await {
+            Ok(contents) => {
+                self.trimmable.send_replace(contents.head.offset);
             }
             Err(error) => {
-                tracing::error!(error = error_chain(error.as_ref()), "old backups can't be deleted")
+                self.next_trim_check = in_seconds(RETRY_SECONDS_MAX);
+                report_failure("check", &message, &error);
             }
         }
     }
 }
 
-/// Returns the last event of the oldest backup that stays. A backup of a history that a restore has replaced is
-/// evidence, and is left alone.
-async fn delete_outdated(place: &BackupPlace, store: &dyn Store, days: u32) -> Result<Offset, BoxError> {
-    let mut backups = Vec::new();
-    for backup in place.list().await? {
-        if is_of_history(&backup, store).await? {
-            backups.push(backup);
-        }
+/// Returns whether the backup is gone.
+async fn delete(place: Place, backup: KeptBackup) -> bool {
+    let name = backup.name.clone();
+    let deleted = run_blocking(async move { Ok(place.delete_backup(&backup).await?) }).await;
+    match &deleted {
+        Ok(()) => tracing::info!(name, "an old backup was deleted"),
+        Err(error) => report_failure("deletion", "old backups can't be deleted", error),
     }
-    let outdated = outdated_backups(&backups, days);
-    for backup in &outdated {
-        place.delete(backup).await?;
-        tracing::info!(name = backup.name, "an old backup was deleted");
-    }
-    let kept = backups.iter().filter(|backup| !outdated.contains(backup));
-    Ok(kept.map(|backup| backup.offset).min().unwrap_or(Offset::ZERO))
+    deleted.is_ok()
 }
 
-/// The hash of an event covers the id of its log, and all events before it.
-async fn is_of_history(backup: &KeptBackup, store: &dyn Store) -> Result<bool, BoxError> {
-    let Some(before) = backup.offset.get().checked_sub(1).and_then(Offset::new) else { return Ok(false) };
-    Ok(store.hashes(before, 1).await?.first().is_some_and(|hash| backup.ends_with(*hash)))
+fn in_seconds(seconds: u32) -> Instant {
+    Instant::now() + Duration::from_secs(seconds.into())
 }

@@ -10,7 +10,8 @@ use charter_control::{BackupWatch, Config, ControlPlane, RecoveryTarget, Request
 use charter_events::{Offset, Profile, Timestamp, Via};
 use charter_replay_tools::{
     Progress,
-    backup::{BackupFolder, Options, read_keys, restore, verify},
+    backup::{BackupFolder, read_keys, verify},
+    roll_forward::{Goal, Kept, Sources},
 };
 use charter_store::{LogStore, MemoryStore};
 use std::{
@@ -21,13 +22,15 @@ use std::{
     time::Duration,
 };
 
+fn place_in(dir: &Path) -> BackupPlace {
+    let args = PlaceArgs { backup_keys: Some(dir.join("users.keys")), ..args(dir.to_str()) };
+    args.required_place(&StoreLocation::Folder(dir.to_owned())).unwrap()
+}
+
 /// Starts a control plane that uses this file of keys. Housekeeping only runs when a test calls it.
 async fn server(store: &MemoryStore, dir: &Path) -> ControlPlane {
     let config = Config::default().with(|config| {
-        config.backups = Some(Arc::new(BackupPlace::Folder(BackupFolder::new(
-            dir.to_owned(),
-            Some(dir.join("users.keys")),
-        ))));
+        config.backups = Some(Arc::new(place_in(dir)));
         config.housekeeping_every = Duration::from_secs(1_000_000);
         config.engine.verify_every = None;
         config.projector.projections = Vec::new();
@@ -77,7 +80,7 @@ fn backup_in(dir: &Path) -> Vec<u8> {
 async fn backup_error(store: &MemoryStore, dir: &Path) -> String {
     let control = server(store, dir).await;
     control.housekeeping(true).await;
-    let backups = BackupPlace::Folder(BackupFolder::new(dir.to_owned(), Some(dir.join("users.keys"))));
+    let backups = place_in(dir);
     let result = control.take_backup(&backups, None, RequestMeta::new(Via::Cli), Arc::default()).await;
     control.shutdown().await;
     result.unwrap_err().to_string()
@@ -110,9 +113,13 @@ async fn keys_file_is_not_replaced_by_restore_without_keys() {
     let file = backup_in(dir.path());
     let copy = MemoryStore::default();
     let verified = verify(&mut file.as_slice(), &mut |_| true).unwrap();
-    let options = Options::default();
     let now = Timestamp::from_micros(2_000_000_000_000_000).unwrap();
-    restore(&copy, &mut Cursor::new(file), verified, &options, now, &mut |_| true).await.unwrap();
+    let mut file = Cursor::new(file);
+    let recovery =
+        Sources::new(verified, dir.path()).unwrap().recover(&mut file, &Goal::default(), now).unwrap();
+    let secrets = recovery.choose_secrets(Kept::Nothing).unwrap();
+    let record = recovery.record(&secrets, None, now).unwrap();
+    recovery.restore(&copy, &mut file, &secrets, &record, &mut |_| true).await.unwrap();
     let why = backup_error(&copy, dir.path()).await;
     assert!(why.contains("keys of 1 users that this installation does not have"), "{why}");
     assert_eq!(fs::read(dir.path().join("users.keys")).unwrap(), keys);

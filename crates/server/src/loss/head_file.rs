@@ -33,6 +33,15 @@ pub(super) fn read_head_file(folder: &Path) -> io::Result<Option<SeenHead>> {
     Ok(bytes.filter(|bytes| !bytes.is_empty()).map(|bytes| serde_json::from_slice(&bytes)).transpose()?)
 }
 
+/// Returns the newest event that the server of a data folder has seen.
+///
+/// # Errors
+/// If `head.json` exists, but can't be read.
+pub fn head_in_folder(folder: &Path) -> io::Result<Option<Head>> {
+    let seen = read_head_file(folder)?;
+    Ok(seen.map(|SeenHead { log_id, offset, hash, recorded_at }| Head { log_id, offset, hash, recorded_at }))
+}
+
 /// Writes the published head whenever it changes, and once more when the server stops.
 pub(crate) async fn keep_head_file(control: ControlPlane, folder: PathBuf) {
     let mut versions = control.versions();

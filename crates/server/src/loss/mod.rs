@@ -8,6 +8,7 @@ mod log_view;
 mod records;
 mod stream;
 
+pub use head_file::head_in_folder;
 pub(crate) use head_file::keep_head_file;
 pub use records::Records;
 

@@ -44,6 +44,8 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_agents_connected", Gauge, "Agents that are connected to any server"),
     ("charter_agents_enrolled", Gauge, "Agents that have a certificate"),
     ("charter_append_seconds", Seconds, "Duration of a transaction, from the lock to the commit"),
+    ("charter_backup_failures_total", Counter, "Failures in the place of the backups"),
+    ("charter_backup_lag_seconds", Gauge, "Age of the oldest event that no backup has"),
     ("charter_backups_total", Counter, "Backups that succeeded or failed"),
     ("charter_clock_behind_log_seconds", Gauge, "Seconds that this machine's clock is behind the log"),
     ("charter_clock_fault", Gauge, "Whether the time of decisions does not follow the clock"),
@@ -80,7 +82,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
     (
         "charter_last_backup_timestamp_seconds",
         Gauge,
-        "Time of the last backup in the log, or 0 if it has none",
+        "Latest time that the backups can restore, or 0",
     ),
     ("charter_lease_age_seconds", Gauge, "Seconds since this server last renewed its lease"),
     ("charter_letters_total", Counter, "E-mails by outcome: sent, tried or given_up"),
@@ -90,6 +92,11 @@ const METRICS: &[(&str, Kind, &str)] = &[
         "charter_log_lines_dropped_total",
         Counter,
         "Lines that were not logged, because stderr was read too slowly",
+    ),
+    (
+        "charter_log_verified_timestamp_seconds",
+        Gauge,
+        "Time when this server last finished verifying the whole log, or 0",
     ),
     ("charter_module_requests_total", Counter, "Requests to a module by outcome: answered or failed"),
     ("charter_module_running", Gauge, "1 if the module runs on this server"),
@@ -148,8 +155,9 @@ const UNKNOWN_AT_START: [&str; 12] = [
     "charter_clock_skew_seconds",
     "charter_clock_behind_log_seconds",
 ];
-const ZERO_AT_START: [&str; 4] = [
+const ZERO_AT_START: [&str; 5] = [
     "charter_housekeeping_leads",
+    "charter_log_verified_timestamp_seconds",
     "charter_past_policies",
     "charter_tables_leads",
     "charter_writer_queue_depth",
@@ -226,6 +234,9 @@ fn set_initial_values() {
     }
     for outcome in ["done", "failed"] {
         metrics::counter!("charter_backups_total", "outcome" => outcome).increment(0);
+    }
+    for step in ["listing", "segment", "merge", "check", "deletion"] {
+        metrics::counter!("charter_backup_failures_total", "step" => step).increment(0);
     }
     metrics::counter!("charter_decision_log_cuts_total").increment(0);
     metrics::counter!("charter_decision_log_failures_total").increment(0);

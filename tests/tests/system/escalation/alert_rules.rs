@@ -100,6 +100,8 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
         ("CharterFollowerStopped", "charter_follower_stopped", "0x70", "1x70"),
         ("CharterBackupOld", "charter_last_backup_timestamp_seconds", "1x70", "-200000+0x70"),
         ("CharterBackupMissing", r#"charter_last_backup_timestamp_seconds{instance="b"}"#, "0x70", "0x70"),
+        ("CharterBackupBehind", "charter_backup_lag_seconds", "30x70", "30x60 700x10"),
+        ("CharterBackupFailed", r#"charter_backup_failures_total{step="deletion"}"#, "1x70", "0x60 1x10"),
         ("CharterBackupFailed", r#"charter_backups_total{outcome="failed"}"#, "1x70", "0x60 1x10"),
         ("CharterDegraded", r#"charter_ready{code="store_unwritable"}"#, "_x70 1", "1x70"),
         ("CharterStopHangs", r#"charter_ready{code="stopping"}"#, "_x10 0x60", "0x70"),
