@@ -163,16 +163,16 @@ pub(crate) enum Verb {
     Servers,
     /// Show the server's clock, or confirm that it is right
     Clock(cmd::host::clock::Args),
-    /// Show or rebuild the tables behind lists and searches
+    /// Show or rebuild the tables for the history and SQL
     #[command(subcommand)]
     Projections(cmd::host::projections::Verb),
     /// List or replace the keys of the installation
     #[command(subcommand)]
     Keys(cmd::host::keys::Verb),
-    /// Take or verify a backup
+    /// Take, verify or list backups
     Backup(cmd::host::backup::Args),
 
-    /// Restore a backup into an empty store
+    /// Restore a backup and its later events into an empty store
     Restore(Box<cmd::offline::restore::Args>),
     /// Show lost events, or agree to continue without them
     AcceptLoss(cmd::offline::accept_loss::Args),

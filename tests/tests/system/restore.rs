@@ -77,7 +77,9 @@ async fn restored_log_is_reported_as_fork_of_the_stream(first: Installation) {
 
     let second = installation_with_backups(kind, backups.path(), &nats.url());
     let keys = find_key_file(backups.path());
-    second.run_ok(&["restore", text(&file), "--keys", text(&keys), "--reason", "drill"]).unwrap();
+    second
+        .run_ok(&["restore", text(&file), "--keys", text(&keys), "--reason", "drill", "--trust-head", "none"])
+        .unwrap();
     second.verify().unwrap();
     second.run_ok(&["recover-admin", "--username", ADMIN]).unwrap();
     let again = second.run(&["restore", text(&file)]).unwrap();
@@ -243,7 +245,7 @@ async fn tables_kept_beside_restored_log_show_no_lost_rows(installation: Install
     let found = async |text: &str| admin.get(&format!("/api/v1/groups?q={text}")).await.unwrap();
     // This holds from the start. Until the tables are rebuilt, the server returns an error.
     eventually("the tables are rebuilt", WAIT_SECONDS_MAX, async || {
-        let response = found("lost").await;
+        let response = admin.get("/api/v1/audit?q=lost").await.unwrap();
         let is_rebuilding = response.status == 503 && response.code() == "tables_not_built";
         let is_empty = response.status == 200 && response.body["items"] == json!([]);
         assert!(is_rebuilding || is_empty, "{response:?}");

@@ -1,13 +1,14 @@
 //! Access is taken away after a backup, the database is lost, and the backup is restored.
 
 use super::site::*;
+use charter_bus_nats::{NatsConfig, connect};
 use charter_control::{Clock, SystemClock};
 use charter_test_services::{Database, Nats};
 use charter_tests::{
     ADMIN, Caller, DatabaseKind, Installation, Log, PASSWORD, Server, Stream, on_both_databases,
 };
 use serde_json::{Value, json};
-use std::path::Path;
+use std::{path::Path, process::Output};
 
 const LOSERS: [&str; 4] = ["revoked", "suspended", "member", "denied"];
 const TAKE_OVER: &str = "restore --take-over --admin ada";
@@ -56,31 +57,46 @@ async fn back_up_and_take_access_away(installation: &Installation, admin: &Calle
     allow("user:late").await;
 }
 
+fn needing_operator(output: &Output) -> Value {
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
 fn with_outcome<'a>(report: &'a Value, outcome: &str) -> Vec<&'a str> {
     let events = report["later_events"].as_array().unwrap().iter();
     events.filter(|event| event["outcome"] == outcome).map(|event| event["text"].as_str().unwrap()).collect()
 }
 
 async fn assert_no_access_is_back(admin: &Caller) {
-    for user in LOSERS.into_iter().chain(["late"]) {
+    for user in LOSERS {
         assert!(!may_read(admin, user).await, "{user}");
     }
     assert!(may_read(admin, "keeps").await);
 }
 
-async fn stream_keeps_revoked_access_from_coming_back(lost: Installation) {
-    let nats = Nats::start().unwrap();
-    let backups = tempfile::tempdir().unwrap();
-    let new = configured(empty(lost.kind()), backups.path(), &nats.url());
-    let lost = configured(lost, backups.path(), &nats.url());
-    let server = Server::start(&lost).await.unwrap();
+/// Makes changes after a backup, and kills the server once the stream has them.
+async fn lose_after_changes(lost: &Installation, nats: &Nats) -> (Log, Stream) {
+    let server = Server::start(lost).await.unwrap();
     let admin = server.set_up().await.unwrap();
-    back_up_and_take_access_away(&lost, &admin).await;
+    back_up_and_take_access_away(lost, &admin).await;
     let log = Log::read(&admin, 0).await.unwrap();
     let stream = Stream::connect(&nats.url(), log.id).await.unwrap();
     stream.wait_for_sequence(log.head(), 60).await.unwrap();
+    let bus = connect(&NatsConfig::new(nats.url().parse().unwrap(), "drill")).await.unwrap();
+    let hash = log.events.last().unwrap().0.hash.to_string();
+    until("the head is signed", async || {
+        bus.unverified_heads(log.id).await.unwrap().concat().contains(&hash)
+    })
+    .await;
     server.kill().unwrap();
-    drop(lost);
+    (log, stream)
+}
+
+async fn events_without_consent_only_take_access_away(lost: Installation) {
+    let nats = Nats::start().unwrap();
+    let backups = tempfile::tempdir().unwrap();
+    let new = configured(empty(lost.kind()), backups.path(), &nats.url());
+    let (_, stream) = lose_after_changes(&configured(lost, backups.path(), &nats.url()), &nats).await;
     stream.publish_foreign("grant.issued", "{}").await.unwrap();
 
     nats.stop().unwrap();
@@ -89,9 +105,9 @@ async fn stream_keeps_revoked_access_from_coming_back(lost: Installation) {
     );
     nats.restart().unwrap();
 
-    let preview = printed(&on_host(&new, "restore --preview"));
+    let preview = printed(&on_host(&new, "restore --preview --trust-head none"));
     assert!(!new.data_folder(0).join("lost").exists());
-    let report = printed(&on_host(&new, TAKE_OVER));
+    let report = needing_operator(&on_host(&new, TAKE_OVER));
     let server = Server::start(&new).await.unwrap();
 
     let repeated = [
@@ -103,9 +119,13 @@ async fn stream_keeps_revoked_access_from_coming_back(lost: Installation) {
     ];
     assert_eq!(with_outcome(&preview, "to_repeat"), repeated);
     assert_eq!(with_outcome(&report, "repeated"), repeated);
-    assert_eq!(report["missing_events"], 1);
+    // The foreign message may have been an event.
+    assert!(report["missing_events"] == 1 && report["unproven"]["gap_at"].is_number(), "{report}");
+    assert_eq!(report["unproven"]["remaining"]["items"], json!([]));
+    assert!(report["signed_head"]["gains"].to_string().contains("late can use core.folder.read"), "{report}");
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     assert_no_access_is_back(&admin).await;
+    assert!(!may_read(&admin, "late").await);
     let restored = Log::read(&admin, 0).await.unwrap();
     stream.wait_for_sequence(restored.head(), 60).await.unwrap();
     stream.check_equals(&restored).await.unwrap();
@@ -113,21 +133,81 @@ async fn stream_keeps_revoked_access_from_coming_back(lost: Installation) {
 
     // A further run has only the evidence, repeats nothing twice, and leaves the new stream alone.
     let again = printed(&on_host(&new, "restore --take-over"));
-    assert!(repeated.iter().all(|text| with_outcome(&again, "in_place").contains(text)), "{again}");
+    assert_eq!(again["unproven"]["commands"], json!([]), "{again}");
     stream.check_equals(&restored).await.unwrap();
 }
 
-async fn old_store_serves_too_and_credentials_are_replaced_in_bulk(old: Installation) {
+async fn proven_events_are_restored_and_the_stream_goes_on(lost: Installation) {
+    let nats = Nats::start().unwrap();
+    let backups = tempfile::tempdir().unwrap();
+    let [agreed, on_same_machine] =
+        [(); 2].map(|()| configured(empty(lost.kind()), backups.path(), &nats.url()));
+    let lost = configured(lost, backups.path(), &nats.url());
+    let (log, stream) = lose_after_changes(&lost, &nats).await;
+    let head = &log.events.last().unwrap().0;
+
+    let seen =
+        json!({"log_id": log.id, "offset": head.offset, "hash": head.hash, "recorded_at": head.recorded_at});
+    std::fs::create_dir_all(on_same_machine.data_folder(0)).unwrap();
+    std::fs::write(on_same_machine.data_folder(0).join("head.json"), seen.to_string()).unwrap();
+    let preview = printed(&on_host(&on_same_machine, "restore --preview"));
+    assert!(preview["restored"] == log.head() && preview["signed_head"].is_null(), "{preview}");
+
+    assert_eq!(printed(&on_host(&agreed, "restore --preview"))["signed_head"]["needs_consent"], true);
+    let restore = on_host(&agreed, &format!("{TAKE_OVER} --trust-head {}", head.hash));
+    assert_eq!(printed(&restore)["restored"], log.head());
+    assert!(!stderr(&restore).contains("stream is deleted") && !agreed.data_folder(0).join("lost").exists());
+
+    let server = Server::start(&agreed).await.unwrap();
+    let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
+    assert_no_access_is_back(&admin).await;
+    assert!(may_read(&admin, "late").await);
+    let restored = Log::read(&admin, 0).await.unwrap();
+    assert!(restored.events.starts_with(&log.events));
+    stream.wait_for_sequence(restored.head(), 60).await.unwrap();
+    stream.check_equals(&restored).await.unwrap();
+}
+
+fn address_of(store: &Installation) -> String {
+    store.database().map_or(store.data_folder(0).display().to_string(), |it| it.server_url.clone())
+}
+
+async fn old_store_makes_a_restore_complete(old: Installation) {
     let backups = tempfile::tempdir().unwrap();
     let new = configured(empty(old.kind()), backups.path(), "none");
     let old = configured(old, backups.path(), "none");
     let server = Server::start(&old).await.unwrap();
     let admin = server.set_up().await.unwrap();
     back_up_and_take_access_away(&old, &admin).await;
-    let name = std::fs::read_dir(backups.path())
-        .unwrap()
-        .map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    let name = name.filter(|name| name.ends_with(".backup")).max().unwrap();
+    let token = charter(&old, &admin, "token create later --user robot");
+    let cursor = get(&admin, "users?limit=1").await["next"].clone();
+    let idle_at = SystemClock.now();
+    server.stop().unwrap();
+
+    let arguments = format!("restore --take-over --keep-credentials --old-store {}", address_of(&old));
+    let preview = printed(&on_host(&new, &format!("{arguments} --preview")));
+    let report = printed(&on_host(&new, &arguments));
+
+    assert!(preview["old_store"]["gains"].to_string().contains("late can use core.folder.read"), "{preview}");
+    assert!(report["complete"] == true && report["missing_secrets"] == json!([]), "{report}");
+    let server = Server::start(&new).await.unwrap();
+    let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
+    assert_no_access_is_back(&admin).await;
+    let robot = Caller::new(&server.url, token["secret"].as_str().map(str::to_owned));
+    assert_eq!(get(&robot, "user/me").await["user"]["username"], "robot");
+    get(&admin, &format!("users?limit=1&cursor={}", cursor.as_str().unwrap())).await;
+    let past = json!({"user": "late", "permission": PERMISSION});
+    assert_eq!(post(&admin, &format!("check?as_of={idle_at}"), past).await["allowed"], true);
+}
+
+async fn interrupted_restore_goes_on_and_credentials_are_replaced_in_bulk(old: Installation) {
+    let backups = tempfile::tempdir().unwrap();
+    let new = configured(empty(old.kind()), backups.path(), "none");
+    let old = configured(old, backups.path(), "none");
+    let server = Server::start(&old).await.unwrap();
+    let admin = server.set_up().await.unwrap();
+    back_up_and_take_access_away(&old, &admin).await;
+    let name = printed(&on_host(&old, "backup ls"))[0]["name"].as_str().unwrap().to_owned();
     // The key file is now ahead of the backup that gets restored.
     charter(&old, &admin, "backup");
     server.stop().unwrap();
@@ -136,16 +216,15 @@ async fn old_store_serves_too_and_credentials_are_replaced_in_bulk(old: Installa
     let first = on_host(&new, &format!("restore {name}"));
     let unknown =
         format!("The time from {} until now is unknown", printed(&first)["unknown_after"].as_str().unwrap());
-    assert!(
-        stderr(&first).contains(&unknown) && stderr(&first).contains("has no recorded decisions"),
-        "{first:?}"
-    );
-    let address = old.database().map_or(old.data_folder(0).display().to_string(), |it| it.server_url.clone());
-    printed(&on_host(&new, &format!("{TAKE_OVER} {name} --old-store {address}")));
+    for warning in [unknown.as_str(), "has no recorded decisions", "The newer backup"] {
+        assert!(stderr(&first).contains(warning), "{first:?}");
+    }
+    printed(&on_host(&new, &format!("{TAKE_OVER} {name} --old-store {}", address_of(&old))));
 
     let server = Server::start(&new).await.unwrap();
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     assert_no_access_is_back(&admin).await;
+    assert!(!may_read(&admin, "late").await);
     charter(&new, &admin, "backup");
 
     assert_eq!(charter(&new, &admin, "token ls --everyone")[0]["token"]["secret_lost"], true);
@@ -159,11 +238,59 @@ async fn old_store_serves_too_and_credentials_are_replaced_in_bulk(old: Installa
     assert_eq!(links.as_array().unwrap().iter().filter(|row| row["link"].is_string()).count(), 5, "{links}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn restore_stops_before_a_faulty_script_and_no_later_restore_brings_the_script_back() {
+    let backups = tempfile::tempdir().unwrap();
+    let [old, first, second] = [(); 3].map(|()| {
+        configured(empty(DatabaseKind::Sqlite), backups.path(), "none")
+            .with_env("CHARTER_BACKUP_CHANGES_EVERY", "1s")
+    });
+    let server = Server::start(&old).await.unwrap();
+    let admin = server.set_up().await.unwrap();
+    post(&admin, "users", json!({"username": "leaver"})).await;
+    for name in ["one", "two"] {
+        charter(&old, &admin, &format!("folder create {name}"));
+        charter(&old, &admin, &format!("grant allow leaver -p {PERMISSION} --on folder:{name}"));
+    }
+    charter(&old, &admin, "user suspend leaver");
+    let last_good = Log::read(&admin, 0).await.unwrap().head();
+    charter(&old, &admin, "object rm folder:one");
+    charter(&old, &admin, "object rm folder:two");
+    charter(&old, &admin, "system keys rotate --all");
+    server.stop().unwrap();
+
+    // The offset lies within the first deletion.
+    let report = needing_operator(&on_host(
+        &first,
+        &format!("restore --take-over --keep-credentials --until {}", last_good + 1),
+    ));
+    assert_eq!(report["restored"], last_good);
+    assert!(report["abandoned"]["additional"].to_string().contains("folder:one"), "{report}");
+    assert_eq!(needing_operator(&on_host(&first, "restore --take-over"))["unproven"]["commands"], json!([]));
+    let server = Server::start(&first).await.unwrap();
+    let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
+    let log = Log::read(&admin, last_good).await.unwrap();
+    assert_eq!(log.events.iter().filter(|(event, _)| event.type_name == "operations.key_rotated").count(), 4);
+    post(&admin, "groups", json!({"slug": "afterwards"})).await;
+    server.stop().unwrap();
+
+    printed(&on_host(&second, "restore --take-over --keep-credentials"));
+    let server = Server::start(&second).await.unwrap();
+    let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
+    charter(&second, &admin, "object show folder:one");
+    get(&admin, "groups/afterwards").await;
+    assert_eq!(get(&admin, "users/leaver").await["status"], "suspended");
+}
+
 on_both_databases!(
     ignore = "needs NATS: make test SUITE=databases",
-    stream_keeps_revoked_access_from_coming_back,
+    events_without_consent_only_take_access_away,
+    proven_events_are_restored_and_the_stream_goes_on,
 );
-on_both_databases!(old_store_serves_too_and_credentials_are_replaced_in_bulk);
+on_both_databases!(
+    old_store_makes_a_restore_complete,
+    interrupted_restore_goes_on_and_credentials_are_replaced_in_bulk
+);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reopened_review_is_named_and_its_evidence_shows_the_restore() {
@@ -194,7 +321,7 @@ async fn reopened_review_is_named_and_its_evidence_shows_the_restore() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn password_that_was_changed_after_the_backup_is_not_kept() {
+async fn later_run_removes_a_password_that_was_changed_after_the_backup() {
     let backups = tempfile::tempdir().unwrap();
     let [old, new] = [(); 2].map(|()| configured(empty(DatabaseKind::Sqlite), backups.path(), "none"));
     let server = Server::start(&old).await.unwrap();
@@ -204,10 +331,8 @@ async fn password_that_was_changed_after_the_backup_is_not_kept() {
     post(&admin, "users/bob/credential-reset", json!({"password": "another long password"})).await;
     server.stop().unwrap();
 
-    printed(&on_host(
-        &new,
-        &format!("restore --keep-passwords --old-store {}", old.data_folder(0).display()),
-    ));
+    printed(&on_host(&new, "restore --keep-passwords"));
+    printed(&on_host(&new, &format!("restore --take-over --old-store {}", address_of(&old))));
 
     let server = Server::start(&new).await.unwrap();
     server.sign_in(ADMIN, PASSWORD).await.unwrap();

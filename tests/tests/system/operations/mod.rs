@@ -1,6 +1,9 @@
 //! What an operator does with real servers: scheduled backups, restores, and the example for production.
 
 mod drill;
+mod lost_database;
+mod picky_bucket;
+mod place;
 mod production_example;
 mod schedule;
 mod site;

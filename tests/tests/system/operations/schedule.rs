@@ -2,7 +2,7 @@
 
 use super::site::*;
 use charter_test_services::{Nats, S3};
-use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, Log, Metrics, PASSWORD, Server};
+use charter_tests::{ADMIN, Caller, DatabaseKind, Installation, Log, Metrics, PASSWORD, Server, Stream};
 use serde_json::json;
 
 async fn metric(admin: &Caller, name: &str) -> f64 {
@@ -90,11 +90,33 @@ async fn stream_is_trimmed_up_to_the_oldest_backup() {
     let jetstream = async_nats::jetstream::new(async_nats::connect(nats.url()).await.unwrap());
     let stream = jetstream.get_stream(format!("CHARTER_{}", log.id.as_uuid().simple())).await.unwrap();
     let state = &stream.cached_info().state;
+    // A replica that returns later would apply a limit on the number of messages to newer events.
+    assert_eq!(stream.cached_info().config.max_messages, -1);
     assert_eq!(state.first_sequence..=state.last_sequence, oldest + 1..=log.head());
     until("no event counts as missing", async || {
         metric(&admin, "charter_stream_missing_events").await == 0.0
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs NATS: make test SUITE=databases"]
+async fn stream_that_forbids_purges_is_not_trimmed() {
+    let nats = Nats::start().unwrap();
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap().with_nats(nats.url());
+    let server = Server::start(&installation).await.unwrap();
+    let admin = server.set_up().await.unwrap();
+    server.stop().unwrap();
+
+    let installation =
+        installation.with_env("CHARTER_BACKUP_EVERY", "1d").with_env("CHARTER_NATS_TRIM", "true");
+    let server = Server::start(&installation).await.unwrap();
+    until("the server warns", async || server.output().contains("it forbids purges")).await;
+
+    let log = Log::read(&admin.with_url(&server.url), 0).await.unwrap();
+    let stream = Stream::connect(&nats.url(), log.id).await.unwrap();
+    stream.wait_for_sequence(log.head(), 60).await.unwrap();
+    stream.check_equals(&log).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -121,5 +143,7 @@ async fn offline_backup_leaves_no_gap_in_the_decision_log_on_postgres() {
     })
     .await;
     assert_eq!(get(&admin, "decisions").await["coverage"]["gaps"], json!([]));
-    assert!(printed(&on_host(&installation, "doctor")).to_string().contains("the last backup was taken at"));
+    let examined =
+        printed(&on_host(&installation, &format!("doctor --backups {}", backups.path().display())));
+    assert!(examined.to_string().contains("can restore the installation as of"), "{examined}");
 }

@@ -1,4 +1,7 @@
-//! `charter backup`: requests a backup from the server, takes one on the host, or verifies a backup file.
+//! `charter backup`: requests a backup from the server, takes one on the host, verifies a backup file, or lists
+//! the backups.
+
+mod list;
 
 use crate::{
     app::App,
@@ -29,7 +32,7 @@ use std::{
 /// How often the progress of a backup is read.
 const POLL_EVERY: Duration = Duration::from_millis(250);
 
-/// Take a backup, or verify one.
+/// Take, verify or list backups.
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct Args {
@@ -44,6 +47,9 @@ pub(crate) struct Args {
 enum Verb {
     /// Check that a backup is complete and unchanged, and that this build can restore it
     Verify(Verify),
+    /// List the backups, segments and timelines in the place of the backups. No server has to run
+    #[command(alias = "list")]
+    Ls(list::Args),
 }
 
 #[derive(Debug, clap::Args)]
@@ -73,6 +79,7 @@ struct Verify {
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     match args.verb {
         Some(Verb::Verify(args)) => verify_file(app, &args),
+        Some(Verb::Ls(args)) => list::run(app, &args).await,
         None if args.take.offline => take_offline(app, &args.take).await,
         None => take_at_server(app, args.take.no_wait).await,
     }
@@ -242,10 +249,6 @@ pub(crate) fn verify_open(app: &App, file: &mut File, path: &Path) -> Outcome<Ve
 /// Reads a file of user keys.
 pub(crate) fn read_keys_file(path: &Path) -> Outcome<UserKeys> {
     let file = File::open(path).context(format_args!("read `{}`", path.display()))?;
-    read_open_keys(file, path)
-}
-
-pub(crate) fn read_open_keys(file: File, path: &Path) -> Outcome<UserKeys> {
     read_keys(&mut BufReader::new(file)).map_err(|error| {
         Failure::error(format!(
             "`{}` is not an unchanged file of user keys: {}",

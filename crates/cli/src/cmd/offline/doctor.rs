@@ -12,6 +12,7 @@ use charter_control::{StartProgress, fold_log};
 use charter_events::{EVENT_TYPES, Head};
 use charter_policy::Policy;
 use charter_server::{
+    backup::PlaceArgs,
     loss::{Examination, examine, examine_closed},
     nats::NatsArgs,
     schema::{SchemaVersions, schema_versions},
@@ -22,6 +23,7 @@ use protection::{Protection, ProtectionArgs};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
+mod backups;
 mod clock;
 mod keepers;
 mod protection;
@@ -37,6 +39,8 @@ pub(crate) struct Args {
     store: StoreArgs,
     #[command(flatten)]
     nats: NatsArgs,
+    #[command(flatten)]
+    place: PlaceArgs,
     #[command(flatten)]
     protection: ProtectionArgs,
     #[command(flatten)]
@@ -103,8 +107,13 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     if let Some(nats) = nats {
         findings.push("stream", stream::examine(&nats, opened.store.as_ref(), &head).await);
     }
+    match backups::examine(args.place.place(&location)?.as_ref(), opened.store.as_ref(), policy.as_ref())
+        .await
+    {
+        Ok(found) => found.into_iter().for_each(|protection| findings.push_protection("backups", protection)),
+        Err(cause) => findings.push("backups", Err(cause)),
+    }
     if let Some(policy) = &policy {
-        findings.push_protection("backups", protection::examine_backups(policy));
         findings.push_protection("second factors", args.protection.examine_factors(policy));
         for protection in keepers::examine(policy) {
             findings.push_protection("keepers", protection);

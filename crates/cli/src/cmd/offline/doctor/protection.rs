@@ -1,4 +1,4 @@
-//! Recommends backups, second factors and step-up. They are the operator's choice, so none fails the examination.
+//! Recommends second factors and step-up. They are the operator's choice, so neither fails the examination.
 
 use crate::cmd::shared::{times::now, values::counted};
 use charter_policy::Policy;
@@ -18,19 +18,6 @@ pub(super) struct ProtectionArgs {
 pub(super) enum Protection {
     InPlace(String),
     Recommended(String),
-}
-
-pub(super) fn examine_backups(policy: &Policy) -> Protection {
-    const AGE_SECONDS_MAX: u32 = 2 * 86_400;
-    match policy.last_backup_at() {
-        Some(time) if time.plus_seconds(AGE_SECONDS_MAX) > now() => {
-            Protection::InPlace(format!("the last backup was taken at {time}"))
-        }
-        Some(time) => {
-            Protection::Recommended(format!("no backup was taken since {time}: set `--backup-every 1d`"))
-        }
-        None => Protection::Recommended("the log records no backup: set `--backup-every 1d`".to_owned()),
-    }
 }
 
 impl ProtectionArgs {

@@ -1,11 +1,12 @@
 //! The arguments of a restore.
 
 use crate::{
-    cmd::shared::names::parse_username,
+    cmd::shared::{names::parse_username, times::parse_last_version},
     example::example,
     exit::{Failure, Outcome},
 };
-use charter_events::Slug;
+use charter_events::{Hash, LogId, Slug};
+use charter_replay_tools::roll_forward::{Goal, Kept};
 use charter_server::{
     backup::PlaceArgs,
     input::SecretArg,
@@ -14,29 +15,38 @@ use charter_server::{
     store::{StoreArgs, StoreLocation},
     wrapping::WrappingArgs,
 };
+use charter_store::AsOf;
 use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&[
     "charter system restore --trial trial",
     "charter system restore --preview",
-    "charter system restore --take-over --admin ada",
+    "charter system restore --take-over --keep-credentials",
+    "charter system restore --take-over --admin ada --until 2027-03-01T09:30:00Z",
 ]))]
 pub(crate) struct Args {
-    /// The backup file, or its name among the server's backups [default: the newest of the server's backups]
+    /// The backup file, or its name or log id among the server's backups [default: the newest of the server's backups]
     pub(super) file: Option<PathBuf>,
     /// Newest file of users' keys. Without it, the names of users stay encrypted. The file is found automatically
     /// unless you give the backup as a path
     #[arg(long, value_name = "FILE")]
     pub(super) keys: Option<PathBuf>,
-    /// Replace the lost installation: repeat the later changes that took access away, and replace its stream and its
-    /// key file. After an interruption, run the command again
+    /// Restore no command that ended after this offset or time, and abandon the later events
+    #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
+    pub(super) until: Option<AsOf>,
+    /// Agree to the head with this hash, which `--preview` names: a signed head, or a source that others contradict.
+    /// `none` ignores signed heads
+    #[arg(long, value_parser = parse_trusted_head, value_name = "HASH")]
+    trust_head: Vec<TrustHead>,
+    /// Replace the lost installation: take away the access that events without proof took away, and replace an outdated
+    /// stream and key file. After an interruption, run the command again
     #[arg(long)]
     pub(super) take_over: bool,
     /// Make this user an administrator, with a new password from `CHARTER_PASSWORD` or a prompt
     #[arg(long, value_parser = parse_username, value_name = "USERNAME", requires = "take_over")]
     pub(super) admin: Option<Slug>,
-    /// Also look for later events in this data folder or at this database URL, even if its log is damaged
+    /// Trust this data folder or database URL, and take later events and secrets from it, even if its log is damaged
     #[arg(long, value_name = "FOLDER|URL")]
     pub(super) old_store: Option<SecretArg>,
     /// Only try the backup, in this new folder. The configured store and stream are never opened
@@ -45,7 +55,11 @@ pub(crate) struct Args {
     /// Restore passwords too. Unless the later events are found, this includes passwords that were changed after the
     /// backup because they had leaked
     #[arg(long)]
-    pub(super) keep_passwords: bool,
+    keep_passwords: bool,
+    /// Restore the passwords, tokens and agents that no known event has ended. Tokens need `--backup-changes-every` or
+    /// `--old-store`
+    #[arg(long)]
+    keep_credentials: bool,
     #[command(flatten)]
     pub(super) wrapping: WrappingArgs,
     /// Restore although the wrapping key is lost. No server starts before `charter system recover-admin --after-leak`
@@ -61,7 +75,49 @@ pub(crate) struct Args {
     pub(super) nats: NatsArgs,
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum TrustHead {
+    NoSignedHead,
+    Hash(Hash),
+}
+
+fn parse_trusted_head(text: &str) -> Result<TrustHead, &'static str> {
+    match text {
+        "none" => Ok(TrustHead::NoSignedHead),
+        _ => text
+            .parse()
+            .map(TrustHead::Hash)
+            .map_err(|_| "must be `none`, or a hash of 64 hexadecimal digits"),
+    }
+}
+
 impl Args {
+    pub(super) fn goal(&self) -> Goal {
+        let hash_of = |head: &TrustHead| match head {
+            TrustHead::Hash(hash) => Some(*hash),
+            TrustHead::NoSignedHead => None,
+        };
+        Goal {
+            until: self.until,
+            trusted_hashes: self.trust_head.iter().filter_map(hash_of).collect(),
+            ignores_signed_heads: self.trust_head.contains(&TrustHead::NoSignedHead),
+            earlier: None,
+        }
+    }
+
+    pub(super) const fn kept(&self) -> Kept {
+        match (self.keep_credentials, self.keep_passwords) {
+            (true, _) => Kept::Credentials,
+            (false, true) => Kept::Passwords,
+            (false, false) => Kept::Nothing,
+        }
+    }
+
+    /// Whether the operator has chosen a backup, and not only an installation.
+    pub(super) fn names_backup(&self) -> bool {
+        self.file.as_ref().is_some_and(|file| file.to_string_lossy().parse::<LogId>().is_err())
+    }
+
     /// Returns the store that gets the backup.
     pub(super) fn target(&self) -> Outcome<StoreLocation> {
         let configured = self.store.location()?;

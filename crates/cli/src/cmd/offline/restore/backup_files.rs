@@ -1,72 +1,114 @@
-//! Finds and verifies the backup and its key file.
+//! Finds and verifies the backup to begin with, its key file, and the place that may have later events.
 
 use super::args::Args;
 use crate::{
     app::App,
-    cmd::{
-        host::backup::{open_verified, read_keys_file, read_open_keys, verify_open},
-        shared::times::now,
-    },
+    cmd::host::backup::{open_verified, read_keys_file, verify_open},
     exit::{Exit, Failure, Outcome, error_chain},
 };
-use charter_control::{KeyRing, decrypt_profile};
-use charter_events::{SealedProfile, UserId};
-use charter_replay_tools::backup::{BackupError, KeptBackup, UserKeys, Verified};
-use charter_server::{
-    backup::BackupPlace,
-    store::store_failure,
-    wrapping::{WrappingArgs, missing_wrapping_key},
+use charter_events::LogId;
+use charter_replay_tools::{
+    backup::{BackupError, Installation, KeptBackup, Place, UserKeys, Verified},
+    roll_forward::{Kept, choose_backup},
 };
-use charter_store::BoxError;
 use std::{fs::File, path::Path};
+
+/// What a report calls the beginning of a restore that has no whole backup.
+const FIRST_SEGMENT: &str = "the first segment";
 
 pub(super) struct BackupFiles {
     pub(super) name: String,
     pub(super) file: File,
     pub(super) verified: Verified,
     pub(super) keys: Option<UserKeys>,
+    /// The configured place, if it has backups or segments of this installation.
+    pub(super) place: Option<FilesInPlace>,
+    /// Why the configured place could not be read, although the backup could.
+    pub(super) place_failure: Option<String>,
     /// Why the key file beside the backup could not be opened.
     missing_keys: Option<Failure>,
+}
+
+pub(super) struct FilesInPlace {
+    pub(super) place: Place,
+    pub(super) installation: Installation,
 }
 
 impl BackupFiles {
     pub(super) async fn open(app: &App, args: &Args) -> Outcome<Self> {
         let is_bare_name =
             |path: &Path| KeptBackup::named(&path.to_string_lossy(), None).is_some() && !path.exists();
-        let mut backup = match args.file.as_deref().filter(|path| !is_bare_name(path)) {
-            Some(path) => {
-                let (file, verified) = open_verified(app, path)?;
-                Self { name: path.display().to_string(), file, verified, keys: None, missing_keys: None }
-            }
+        let is_log_id = |path: &Path| path.to_string_lossy().parse::<LogId>().is_ok() && !path.exists();
+        let mut backup = match args.file.as_deref().filter(|path| !is_bare_name(path) && !is_log_id(path)) {
+            Some(path) => Self::at_path(app, args, path).await?,
             None => Self::from_place(app, args).await?,
         };
         if let Some(path) = &args.keys {
             backup.keys = Some(read_keys_file(path)?);
         }
-        let log_id = backup.verified.contents.head.log_id;
+        let log_id = backup.log_id();
         if let Some(keys) = backup.keys.as_ref().filter(|keys| keys.log_id != log_id) {
             let error = BackupError::OtherKeys { keys: keys.log_id, backup: log_id };
             return Err(Failure::new(Exit::Conflict, error_chain(&error)));
         }
-        if !args.lost_wrapping_key {
-            require_wrapping_key(&backup.verified, &args.wrapping)?;
+        Ok(backup)
+    }
+
+    pub(super) const fn log_id(&self) -> LogId {
+        self.verified.contents.head.log_id
+    }
+
+    async fn at_path(app: &App, args: &Args, path: &Path) -> Outcome<Self> {
+        let (file, verified) = open_verified(app, path)?;
+        let name = path.display().to_string();
+        let mut backup =
+            Self { name, file, verified, keys: None, place: None, place_failure: None, missing_keys: None };
+        let Some(place) = args.place.place(&args.store.location()?)?.map(|it| it.place()) else {
+            return Ok(backup);
+        };
+        match place.installation(backup.log_id()).await {
+            Ok(installation) if installation.backups.is_empty() && installation.segments.is_empty() => {}
+            Ok(installation) => backup.place = Some(FilesInPlace { place, installation }),
+            Err(error) if args.take_over || args.until.is_some() => {
+                return Err(
+                    unreadable(&error).hint("if the place of the backups is lost, add `--backups none`")
+                );
+            }
+            Err(error) => backup.place_failure = Some(error_chain(&error)),
         }
         Ok(backup)
     }
 
     async fn from_place(app: &App, args: &Args) -> Outcome<Self> {
-        let place = args.place.required_place(&args.store.location()?)?;
-        let chosen = choose(&place, args.file.as_deref()).await?;
-        let mut file = place.open(&chosen).await.map_err(|error| unreadable(&chosen.name, &error))?;
-        let verified = verify_open(app, &mut file, Path::new(&chosen.name))?;
-        let mut backup = Self { name: chosen.name, file, verified, keys: None, missing_keys: None };
+        let place = args.place.required_place(&args.store.location()?)?.place();
+        let given = args.file.as_deref().map(Path::to_string_lossy);
+        let installation = choose_installation(&place, given.as_deref()).await?;
+        let chosen =
+            match installation.backups.iter().find(|backup| Some(backup.name.as_str()) == given.as_deref()) {
+                Some(named) => Some(named),
+                None => choose_backup(&place, &installation, args.until)
+                    .await
+                    .map_err(|error| unreadable(&error))?,
+            };
+        let name = chosen.map_or(FIRST_SEGMENT, |backup| &backup.name).to_owned();
+        let mut file = match chosen {
+            Some(backup) => place.open_backup(backup).await.map_err(|error| unreadable(&error))?,
+            None => beginning_of_segments(&place, &installation).await?,
+        };
+        let verified = verify_open(app, &mut file, Path::new(&name))?;
+        let mut backup =
+            Self { name, file, verified, keys: None, place: None, place_failure: None, missing_keys: None };
         if args.keys.is_none() {
-            let address = place.key_file_address(chosen.log_id);
-            match place.open_key_file(chosen.log_id).await {
-                Ok(file) => backup.keys = Some(read_open_keys(file, Path::new(&address))?),
-                Err(error) => backup.missing_keys = Some(unreadable(&address, &error)),
+            let log_id = installation.log_id;
+            let found = place.keys(log_id).await;
+            match found
+                .and_then(|keys| keys.ok_or_else(|| BackupError::Missing(place.key_file_address(log_id))))
+            {
+                Ok(keys) => backup.keys = Some(keys),
+                Err(error) => backup.missing_keys = Some(unreadable(&error)),
             }
         }
+        backup.place = Some(FilesInPlace { place, installation });
         Ok(backup)
     }
 
@@ -77,43 +119,59 @@ impl BackupFiles {
                 .hint("name the key file with `--keys`")
                 .hint("if it is lost, give the backup as a path: users then have no names"));
         }
-        if args.keep_passwords && self.keys.is_none() {
-            return Err(Failure::usage("`--keep-passwords` needs the key file").hint("name it with `--keys`"));
+        let option = match args.kept() {
+            Kept::Nothing => return Ok(()),
+            Kept::Passwords => "--keep-passwords",
+            Kept::Credentials => "--keep-credentials",
+        };
+        if self.keys.is_none() {
+            return Err(
+                Failure::usage(format!("`{option}` needs the key file")).hint("name it with `--keys`")
+            );
         }
         Ok(())
     }
+}
 
-    pub(super) fn username(&self, user: UserId, profile: &SealedProfile) -> Option<String> {
-        let file = self.keys.as_ref()?;
-        Some(decrypt_profile(file.log_id, user, file.keys.get(&user)?, &profile.sealed)?.username.to_string())
+/// `given` is the name of a backup, or the id of a log.
+async fn choose_installation(place: &Place, given: Option<&str>) -> Outcome<Installation> {
+    let mut installations = place.list().await.map_err(|error| unreadable(&error))?;
+    if let Some(given) = given {
+        installations.retain(|it| {
+            it.log_id.to_string() == given || it.backups.iter().any(|backup| backup.name == given)
+        });
     }
-}
-
-async fn choose(place: &BackupPlace, name: Option<&Path>) -> Outcome<KeptBackup> {
-    let mut backups = place.list().await.map_err(|error| unreadable(&place.to_string(), &error))?;
-    backups.retain(|backup| name.is_none_or(|name| name == Path::new(&backup.name)));
-    // A backup whose time can't be read may be the newest. It is chosen, so that its damage is reported.
-    let newest =
-        backups.iter().max_by_key(|backup| (backup.made_at.is_none(), backup.made_at, backup.offset));
-    let Some(newest) = newest else {
-        let what = if name.is_some() { "no backup of that name" } else { "no backup" };
-        return Err(Failure::error(format!("`{place}` has {what}")).hint("give the path of the backup file"));
-    };
-    if backups.iter().any(|backup| backup.log_id != newest.log_id) {
-        return Err(Failure::usage(format!("`{place}` has backups of several installations"))
-            .hint(format!("name the backup, such as `{}`", newest.name)));
+    if installations.len() > 1 {
+        let failure = Failure::usage(format!(
+            "`{place}` has backups of several installations: name the log to restore"
+        ));
+        let described =
+            installations.iter().map(|it| format!("`{}` has {} events", it.log_id, it.last_offset()));
+        return Err(described.fold(failure, Failure::hint));
     }
-    Ok(newest.clone())
+    installations.pop().ok_or_else(|| {
+        let what = if given.is_some() { "no backup of that name" } else { "no backup" };
+        Failure::error(format!("`{place}` has {what}")).hint("give the path of the backup file")
+    })
 }
 
-fn unreadable(address: &str, error: &BoxError) -> Failure {
-    Failure::error(format!("can't read `{address}`: {}", error_chain(error.as_ref())))
+async fn beginning_of_segments(place: &Place, installation: &Installation) -> Outcome<File> {
+    let log_id = installation.log_id;
+    if installation.segments.is_empty() {
+        return Err(Failure::error(format!(
+            "`{place}` has no backup of the current history that is old enough"
+        ))
+        .hint("`charter system backup ls` shows the backups"));
+    }
+    let secrets = place.secrets(log_id).await;
+    let secrets = secrets
+        .and_then(|found| found.ok_or_else(|| BackupError::Missing(place.secrets_file_address(log_id))));
+    let secrets = secrets.map_err(|error| {
+        unreadable(&error).hint("without a whole backup, only this file has the installation's keys")
+    })?;
+    place.first_backup(installation, &secrets).await.map_err(|error| unreadable(&error))
 }
 
-/// Refuses a backup with keys that a server could not use.
-fn require_wrapping_key(verified: &Verified, wrapping: &WrappingArgs) -> Outcome<()> {
-    let ring = KeyRing::of_records(&verified.key_records, &wrapping.keys()?)
-        .map_err(|error| store_failure(&error))?;
-    ring.require_unwrapped(now())
-        .map_err(|error| missing_wrapping_key(&error).hint("if it is lost, use `--lost-wrapping-key`").into())
+pub(super) fn unreadable(error: &BackupError) -> Failure {
+    Failure::error(format!("nothing was changed: {}", error_chain(error)))
 }

@@ -1,13 +1,16 @@
-//! `charter system restore`: checks everything, restores a backup into an empty store, and says what came after it.
-//! With `--take-over` it also does all that the restored installation needs to replace the lost installation.
+//! `charter system restore`: restores a backup and the later events that a hash proves into an empty store, and says
+//! what is left out. With `--take-over` it also does all that the restored installation needs to replace the lost one.
 //!
-//! No step records that it was done. Each step looks at the store, the stream or the key file, so the same command can
-//! go on after an interruption.
+//! No step records that it was done. Each step looks at the store, the stream or the backups' place, so the same
+//! command can go on after an interruption.
 
 mod args;
 mod backup_files;
-mod later_events;
+mod evidence;
+mod plan;
+mod replaced_keys;
 mod report;
+mod sources;
 mod take_over;
 mod target;
 
@@ -16,13 +19,11 @@ pub(crate) use args::Args;
 use crate::{
     app::App,
     cmd::shared::times::now,
-    exit::{Exit, Outcome},
+    exit::{Exit, Failure, Outcome, ResultExt, error_chain},
 };
 use backup_files::BackupFiles;
-use charter_policy::Policy;
-use charter_replay_tools::{backup::Restored, later_events::Plan};
-use charter_server::store::{Access, StoreLocation};
-use later_events::LaterEvents;
+use charter_replay_tools::roll_forward::record_timeline;
+use plan::{Plan, Start};
 use report::Report;
 use take_over::TakeOver;
 
@@ -33,76 +34,62 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     if earlier_run.is_none() {
         backup.require_keys(&args)?;
     }
-    let later = LaterEvents::find(&args, &location, &backup.verified, earlier_run.as_ref()).await?;
+    let plan = Plan::make(app, &args, &location, &mut backup, earlier_run).await?;
     if app.is_preview() {
-        let current = earlier_run.as_ref().map_or(&backup.verified.policy, |run| &run.policy);
-        let plan = plan(&backup, current, &later)?;
-        Report { args: &args, location: &location, backup: &backup, later: &later, plan: &plan }
-            .print(app, None)?;
+        Report { app, args: &args, location: &location, backup: &backup, plan: &plan, head: None }.print()?;
         return Ok(Exit::Done);
     }
-    let take_over = TakeOver::prepare(app, &args, &later)?;
+    let take_over = TakeOver::prepare(app, &args, &plan)?;
 
-    later.keep()?;
-    let restored = match earlier_run {
-        None => {
-            Some(target::restore_into(app, &location, &args, &mut backup, later.changed_passwords()).await?)
-        }
-        Some(_) => None,
-    };
-    target::accept_loss(app, &location, backup.verified.contents.head.log_id).await;
-    let plan = match &take_over {
-        Some(_) => repeat_removals(&location, &backup, &later).await?,
-        None => plan(&backup, &backup.verified.policy, &later)?,
-    };
-    let report = Report { args: &args, location: &location, backup: &backup, later: &later, plan: &plan };
-    finish(app, &report, restored.as_ref(), take_over).await
-}
-
-async fn finish(
-    app: &App,
-    report: &Report<'_>,
-    restored: Option<&Restored>,
-    take_over: Option<TakeOver>,
-) -> Outcome {
-    report.print(app, restored)?;
-    let Some(take_over) = take_over else {
-        report.print_next_steps(app);
-        return Ok(Exit::Done);
-    };
-    let taken_over = take_over.run(app, report.args, report.location, report.later).await;
-    taken_over
-        .map_err(|failure| failure.hint("the backup is restored: run the same command again to continue"))?;
-    report.print_next_steps(app);
-    Ok(if report.needs_operator() { Exit::Denied } else { Exit::Done })
-}
-
-fn plan(backup: &BackupFiles, current: &Policy, later: &LaterEvents) -> Outcome<Plan> {
-    Ok(Plan::new(
-        &backup.verified.policy,
-        current,
-        &later.events,
-        &|user, profile| backup.username(user, profile),
-        now(),
-    )?)
-}
-
-async fn repeat_removals(
-    location: &StoreLocation,
-    backup: &BackupFiles,
-    later: &LaterEvents,
-) -> Outcome<Plan> {
-    let opened = location.open(Access::Server).await?;
-    let repeated = async {
+    let opened = target::open(app, &location, &args).await?;
+    let written = async {
         opened.require_no_servers(now()).await?;
-        let current = charter_control::fold_log(opened.store.as_ref(), None).await?.policy;
-        let plan = plan(backup, &current, later)?;
-        if plan.has_commands() {
-            plan.append(opened.store.as_ref()).await?;
+        plan.evidence.keep(&plan.recovery).context("keep the evidence in the data folder's `lost`")?;
+        begin_timeline(&args, &backup, &plan).await?;
+        let store = opened.store.as_ref();
+        let head = match &plan.start {
+            Start::New(record) => {
+                Some(target::write(app, store, &mut backup, &plan.recovery, &plan.secrets, record).await?)
+            }
+            Start::Earlier(_) => None,
+        };
+        if take_over.is_some() {
+            take_over::take_difference_away(store, &plan).await.map_err(unfinished)?;
         }
-        Ok(plan)
+        Ok::<_, Failure>(head)
     };
-    let repeated = repeated.await;
+    let written = written.await;
     opened.close().await;
-    repeated
+    let head = written?;
+    target::accept_loss(app, &location, backup.log_id()).await;
+    replaced_keys::replace_again(app, &args, &location, &plan).await.map_err(unfinished)?;
+
+    let report = Report { app, args: &args, location: &location, backup: &backup, plan: &plan, head };
+    report.print()?;
+    if let Some(take_over) = take_over {
+        take_over.run(app, &args, &location, &plan).await.map_err(unfinished)?;
+    }
+    report.print_next_steps()?;
+    Ok(if args.take_over && plan.needs_operator() { Exit::Denied } else { Exit::Done })
+}
+
+/// The timeline comes before the store. Otherwise a crash could leave a restored store whose abandoned events a later
+/// restore would bring back. A plain restore may only make a copy, so it leaves the place alone.
+async fn begin_timeline(args: &Args, backup: &BackupFiles, plan: &Plan) -> Outcome<()> {
+    let replaces_installation = args.trial.is_none() && (args.take_over || plan.recovery.is_deliberate);
+    let Some(files) = backup.place.as_ref().filter(|_| replaces_installation) else { return Ok(()) };
+    let first_hash = match &plan.start {
+        Start::New(record) => record.first_hash,
+        Start::Earlier(run) => run.record.hash,
+    };
+    let recorded = record_timeline(&files.place, &plan.recovery, first_hash, now()).await;
+    recorded.map_err(|error| {
+        Failure::error(format!("the new timeline can't be recorded: {}", error_chain(&error)))
+    })
+}
+
+fn unfinished(failure: Failure) -> Failure {
+    failure.hint(
+        "the backup is restored: start no server, and run the command again with `--take-over` to continue",
+    )
 }

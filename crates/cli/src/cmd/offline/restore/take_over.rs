@@ -1,9 +1,10 @@
-//! The steps by which a restored installation replaces the lost installation: its administrator, its key file and its
-//! stream.
+//! The steps by which a restored installation replaces the lost installation: the access that left-out events took
+//! away, its administrator, its stream and its key file.
 
 use super::{
     args::Args,
-    later_events::{LaterEvents, OutdatedStream},
+    plan::{Plan, Start},
+    sources::Stream,
 };
 use crate::{
     app::App,
@@ -11,7 +12,7 @@ use crate::{
     exit::{Exit, Failure, Outcome, error_chain},
 };
 use charter_control::{Backups, Config, ControlPlane, KeyFileStatus, PASSWORD_CHARS_MIN, SecretText};
-use charter_events::LogId;
+use charter_events::{LogId, Offset};
 use charter_server::{
     backup::BackupPlace,
     store::{Access, StoreLocation},
@@ -26,15 +27,15 @@ pub(super) struct TakeOver {
 
 impl TakeOver {
     /// Asks for all that the steps need, before anything is changed. Returns `None` without `--take-over`.
-    pub(super) fn prepare(app: &App, args: &Args, later: &LaterEvents) -> Outcome<Option<Self>> {
+    pub(super) fn prepare(app: &App, args: &Args, plan: &Plan) -> Outcome<Option<Self>> {
         if !args.take_over {
             return Ok(None);
         }
-        if let Some(why) = &later.stream_failure {
+        if let Some(why) = &plan.search.stream_failure {
             return Err(Failure::error(format!(
                 "nothing was changed, because the stream can't be read: {why}"
             ))
-            .hint("it may have later revocations; if it is lost too, add `--nats-url none`"));
+            .hint("it may have later events; if it is lost too, add `--nats-url none`"));
         }
         let password = args.admin.as_ref().map(|_| app.password(false, true)).transpose()?;
         if password.as_ref().is_some_and(|password| password.expose().chars().count() < PASSWORD_CHARS_MIN) {
@@ -49,21 +50,15 @@ impl TakeOver {
         app: &App,
         args: &Args,
         location: &StoreLocation,
-        later: &LaterEvents,
+        plan: &Plan,
     ) -> Outcome<()> {
         let opened = location.open(Access::Server).await?;
-        let done = self.run_on(app, args, &opened.store, later).await;
+        let done = self.run_on(app, args, &opened.store, plan).await;
         opened.close().await;
         done
     }
 
-    async fn run_on(
-        self,
-        app: &App,
-        args: &Args,
-        store: &Arc<dyn Store>,
-        later: &LaterEvents,
-    ) -> Outcome<()> {
+    async fn run_on(self, app: &App, args: &Args, store: &Arc<dyn Store>, plan: &Plan) -> Outcome<()> {
         if let Some(username) = &args.admin {
             let config = Config { wrapping_keys: args.wrapping.keys()?, ..Config::for_host_command() };
             let control = ControlPlane::start(Arc::clone(store), config).await?.control;
@@ -71,8 +66,10 @@ impl TakeOver {
             control.shutdown().await;
             app.out.note(&format!("{username} {}, and has the new password.", made?.outcome));
         }
-        if let Some(stream) = &later.outdated_stream {
-            delete_stream(stream, store.head().await?.log_id).await?;
+        if let Some(stream) = &plan.search.stream
+            && !continues(store.as_ref(), stream).await?
+        {
+            delete_streams(app, stream, store.head().await?.log_id).await?;
             app.out.note("The old stream is deleted. The first server publishes the restored log. Restart the followers then.");
         }
         if let Some(place) = &self.place {
@@ -85,13 +82,37 @@ impl TakeOver {
     }
 }
 
-async fn delete_stream(stream: &OutdatedStream, log_id: LogId) -> Outcome<()> {
+/// Appends the commands that take away what the restored log allows in addition to the events without proof.
+pub(super) async fn take_difference_away(store: &dyn Store, plan: &Plan) -> Outcome<()> {
+    let judgement = &plan.judgements.unproven;
+    let removals = match &plan.start {
+        Start::New(_) => Vec::new(),
+        Start::Earlier(run) => plan.recovery.removals_of_ended_secrets(&run.own_events),
+    };
+    if judgement.commands().next().is_some() || !removals.is_empty() {
+        judgement.append(store, removals).await?;
+    }
+    Ok(())
+}
+
+/// Whether the log has the stream's last event, so that a server can go on publishing there.
+async fn continues(store: &dyn Store, stream: &Stream) -> Outcome<bool> {
+    let Some(last) = stream.last() else { return Ok(false) };
+    let before = Offset::new(last.offset.get() - 1).unwrap_or_default();
+    Ok(store.hashes(before, 1).await?.first() == Some(&last.hash))
+}
+
+async fn delete_streams(app: &App, stream: &Stream, log_id: LogId) -> Outcome<()> {
     if stream.bus.stream_state(log_id).await?.is_some_and(|state| state.last != stream.state.last) {
         return Err(Failure::new(
             Exit::Conflict,
             "the stream has grown since it was read, so it was not deleted",
         )
         .hint("stop all servers of the old installation"));
+    }
+    // New heads push the old heads out, so an installation without the right for their stream loses nothing.
+    if let Err(error) = stream.bus.delete_head_stream(log_id).await {
+        app.out.warn(&format!("The old signed heads can't be deleted: {}.", error_chain(&error)));
     }
     Ok(stream.bus.delete_stream(log_id).await?)
 }

@@ -3,26 +3,34 @@
 use super::{args::Args, backup_files::BackupFiles};
 use crate::{
     app::App,
-    cmd::shared::times::now,
     exit::{Exit, Failure, Outcome, error_chain},
 };
 use charter_control::fold_log;
-use charter_events::{Event, LogId, UserId};
+use charter_events::{Event, Head, LogId, StoredEvent};
 use charter_policy::Policy;
 use charter_replay_tools::{
     Progress,
-    backup::{BackupError, Options, Restored, Verified, require_empty, restore},
+    backup::{BackupError, Verified, require_empty},
+    roll_forward::{ChosenSecrets, Recovery, RestoreRecord},
 };
 use charter_server::{
     loss::{Records, examine_closed, require_no_other_log},
     schema::{SchemaVersions, bring_up_to_date, schema_versions},
     store::{Access, OpenStore, StoreLocation, store_failure},
 };
-use std::collections::BTreeSet;
+use charter_store::{Pages, Store, as_of::event_at};
+
+/// A store that has more events than this after its restore is an installation at work, and no unfinished restore.
+const OWN_EVENTS_MAX: u64 = 2_000_000;
 
 /// A store into which this backup was restored before.
 pub(super) struct EarlierRun {
     pub(super) policy: Policy,
+    pub(super) head: Head,
+    /// The event that records that restore.
+    pub(super) record: StoredEvent,
+    /// The events after that event.
+    pub(super) own_events: Vec<StoredEvent>,
 }
 
 /// Refuses a store that has anything but an earlier restore of this backup. Changes nothing.
@@ -59,9 +67,14 @@ pub(super) async fn examine(
 async fn examine_open(opened: &OpenStore, backup: &Verified, args: &Args) -> Outcome<Option<EarlierRun>> {
     let store = opened.store.as_ref();
     let Err(not_empty) = require_empty(store).await else { return Ok(None) };
-    let next_event =
-        store.read(backup.contents.head.offset, 1).await.ok().and_then(|page| page.first()?.decode().ok());
-    if !matches!(next_event, Some(Event::BackupRestored(restored)) if restored.digest == backup.contents.digest)
+    let Ok(folded) = fold_log(store, None).await else { return Err(backup_failure(&not_empty)) };
+    let policy = folded.policy;
+    let head = store.head().await?;
+    let last_restore =
+        policy.restores().last().filter(|offset| head.offset.get() - offset.get() <= OWN_EVENTS_MAX);
+    let Some(&offset) = last_restore else { return Err(backup_failure(&not_empty)) };
+    let record = event_at(store, offset).await?;
+    if !matches!(record.decode(), Ok(Event::BackupRestored(restored)) if restored.digest == backup.contents.digest)
     {
         return Err(backup_failure(&not_empty));
     }
@@ -70,50 +83,38 @@ async fn examine_open(opened: &OpenStore, backup: &Verified, args: &Args) -> Out
             backup_failure(&not_empty).hint("it has this backup already: `--take-over` does the other steps")
         );
     }
-    Ok(Some(EarlierRun { policy: fold_log(store, None).await?.policy }))
+    let mut own_events = Vec::new();
+    let mut pages = Pages::new(store, offset, head.offset);
+    while let Some(page) = pages.next().await? {
+        own_events.extend(page);
+    }
+    Ok(Some(EarlierRun { policy, head, record, own_events }))
 }
 
-/// Writes the backup in one transaction.
-pub(super) async fn restore_into(
-    app: &App,
-    location: &StoreLocation,
-    args: &Args,
-    backup: &mut BackupFiles,
-    outdated_passwords: BTreeSet<UserId>,
-) -> Outcome<Restored> {
+/// Opens the store for writing, and creates it if necessary.
+pub(super) async fn open(app: &App, location: &StoreLocation, args: &Args) -> Outcome<OpenStore> {
     if location.is_shared() {
         app.out.warn(&format!("Restoring into the database `{location}`."));
         bring_up_to_date(location, &args.owner, |text| app.out.warn(text)).await?;
     }
-    let options = Options {
-        keys: backup.keys.take(),
-        keep_passwords: args.keep_passwords,
-        outdated_passwords,
-        reason: app.reason(),
-    };
-    let opened = location.open(Access::Server).await?;
-    let restored = write(app, &opened, backup, &options).await;
-    opened.close().await;
-    backup.keys = options.keys;
-    restored
+    Ok(location.open(Access::Server).await?)
 }
 
-async fn write(
+/// Writes the backup and the proven events in one transaction.
+pub(super) async fn write(
     app: &App,
-    opened: &OpenStore,
+    store: &dyn Store,
     backup: &mut BackupFiles,
-    options: &Options,
-) -> Outcome<Restored> {
-    opened.require_no_servers(now()).await?;
-    let verified = backup.verified.clone();
-    let bar = app.out.progress("restoring", Some(verified.contents.head.offset.get()));
+    recovery: &Recovery,
+    secrets: &ChosenSecrets,
+    record: &RestoreRecord,
+) -> Outcome<Head> {
+    let bar = app.out.progress("restoring", Some(recovery.head.offset.get()));
     let mut report_progress = |Progress { at, .. }| {
         bar.set_position(at.get());
         true
     };
-    let done =
-        restore(opened.store.as_ref(), &mut backup.file, verified, options, now(), &mut report_progress)
-            .await;
+    let done = recovery.restore(store, &mut backup.file, secrets, record, &mut report_progress).await;
     bar.finish();
     done.map_err(|error| backup_failure(&error))
 }
@@ -143,7 +144,6 @@ fn backup_failure(error: &BackupError) -> Failure {
         BackupError::NotEmpty { .. } => {
             Failure::new(Exit::Conflict, error_chain(error)).hint("restore into an empty folder or database")
         }
-        BackupError::OtherKeys { .. } => Failure::new(Exit::Conflict, error_chain(error)),
         _ => Failure::error(format!("nothing was restored: {}", error_chain(error))),
     }
 }

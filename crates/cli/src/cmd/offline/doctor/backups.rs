@@ -1,0 +1,49 @@
+//! Checks that the place of the backups works, and says up to which time its files can restore the installation.
+
+use super::protection::Protection;
+use crate::{cmd::shared::times::now, exit::error_chain};
+use charter_events::Timestamp;
+use charter_policy::Policy;
+use charter_server::backup::BackupPlace;
+use charter_store::Store;
+
+const AGE_SECONDS_MAX: u32 = 2 * 86_400;
+const ADVICE: &str = "set `--backup-every 1d` and `--backup-changes-every 30s`";
+
+/// Without a place, only the log says that a backup was taken, and not whether that backup still exists.
+pub(super) async fn examine(
+    place: Option<&BackupPlace>,
+    store: &dyn Store,
+    policy: Option<&Policy>,
+) -> Result<Vec<Protection>, String> {
+    let Some(place) = place else {
+        let unchecked = |time| {
+            format!("the log records a backup at {time}, but no `--backups` says where to look for it")
+        };
+        let detail = policy.and_then(Policy::last_backup_at).map(unchecked);
+        return Ok(vec![Protection::Recommended(
+            detail.unwrap_or_else(|| format!("`--backups` names no place: set it, and {ADVICE}")),
+        )]);
+    };
+    let files = place.place();
+    if !place.is_missing_folder() {
+        files.probe().await.map_err(|error| error_chain(&error))?;
+    }
+    let coverage = files.coverage(store, now()).await.map_err(|error| error_chain(&error))?;
+    let is_recent = |time: Timestamp| time.plus_seconds(AGE_SECONDS_MAX) > now();
+    let mut found = vec![match coverage.restorable_until() {
+        Some(time) if is_recent(time) => {
+            Protection::InPlace(format!("`{place}` can restore the installation as of {time}"))
+        }
+        Some(time) => Protection::Recommended(format!("`{place}` has nothing newer than {time}: {ADVICE}")),
+        None if !coverage.backups.is_empty() && !coverage.has_key_file => {
+            Protection::Recommended(format!("the backups in `{place}` lack their key file: take a backup"))
+        }
+        None => Protection::Recommended(format!("`{place}` has no backup of this installation: {ADVICE}")),
+    }];
+    let others = coverage.other_logs.iter();
+    found.extend(others.map(|log_id| {
+        Protection::Recommended(format!("`{place}` also has backups of another installation, log {log_id}"))
+    }));
+    Ok(found)
+}
