@@ -1,8 +1,8 @@
 //! The kinds of fault. Each happens while the load runs, and is repaired as the manual says.
 
 use super::{
-    alerts, clocks, database, disks, fixture::Fixture, judge::Seen, losses, machines::Machines, processes,
-    stream,
+    alerts, clocks, database, disks, fixture::Fixture, judge::Seen, losses, lost_database,
+    machines::Machines, processes, stream,
 };
 use anyhow::ensure;
 use charter_test_services::{CommitFault, StopMode};
@@ -28,6 +28,7 @@ pub(super) enum Fault {
     ClockBehind,
     ClockAheadAtStart,
     LostEnd,
+    LostDatabase,
     KillWithinAppend,
     PausedLeader,
     SilentLink,
@@ -44,7 +45,7 @@ pub(super) enum Fault {
     FailoverWhileCommitWaits,
 }
 
-const ON_BOTH_STORES: [Fault; 17] = [
+const ON_BOTH_STORES: [Fault; 18] = [
     Fault::Kill,
     Fault::KillWithinCommit,
     Fault::Terminate,
@@ -62,6 +63,7 @@ const ON_BOTH_STORES: [Fault; 17] = [
     Fault::ClockBehind,
     Fault::ClockAheadAtStart,
     Fault::LostEnd,
+    Fault::LostDatabase,
 ];
 
 const ON_POSTGRES: [Fault; 14] = [
@@ -125,6 +127,7 @@ impl Fault {
             Self::ClockBehind => clocks::jump_on_server(fixture, server, clocks::BEHIND).await,
             Self::ClockAheadAtStart => clocks::start_ahead(fixture).await,
             Self::LostEnd => losses::lose_end(fixture, seen).await,
+            Self::LostDatabase => lost_database::lose_and_restore(fixture, seen).await,
             Self::KillWithinAppend => processes::kill_within_append(fixture, server).await,
             Self::PausedLeader => processes::pause_leader(fixture, rng).await,
             Self::SilentLink => database::silence_link_of_leader(fixture, rng).await,

@@ -210,6 +210,7 @@ impl Fixture {
         let mut command = tokio::process::Command::from(command(&self.machines, &self.nats, number)?);
         command.env("CHARTER_SERVER", self.api.admins[number].url());
         command.env("CHARTER_TOKEN", self.api.admins[number].secret()?);
+        command.envs(self.machines.owner_url(number)?.map(|url| ("CHARTER_MIGRATION_URL", url)));
         Ok(command.args(arguments).kill_on_drop(true).output().await?)
     }
 

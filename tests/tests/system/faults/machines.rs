@@ -32,6 +32,8 @@ pub(super) struct Machines {
     can_fail: bool,
     /// Servers that start from now on have it.
     pub(super) seeded_bug: Option<Bug>,
+    /// Servers that start from now on write segments into this folder, and a restore reads it.
+    pub(super) backups: Option<tempfile::TempDir>,
     failovers: usize,
 }
 
@@ -63,6 +65,7 @@ impl Machines {
             small_disk: (can_fail && !Tool::MOUNT.is_missing()).then(|| SmallDisk::mount(mebibytes)),
             can_fail,
             seeded_bug: None,
+            backups: None,
             failovers: 0,
         };
         if is_postgres {
@@ -103,11 +106,31 @@ impl Machines {
         command.envs(self.preloaded(&self.clocks[server], "/charter.db")?);
         command.envs(self.seeded_bug.map(|bug| (Bug::VARIABLE, format!("{bug:?}"))));
         if let Some(link) = self.links.get(server) {
-            let mut url: reqwest::Url = self.installation.database()?.server_url.parse()?;
-            url.set_port(Some(link.port())).unwrap();
-            command.env("CHARTER_DATABASE_URL", url.as_str());
+            command.env("CHARTER_DATABASE_URL", through(link, &self.installation.database()?.server_url)?);
+        }
+        if let Some(folder) = &self.backups {
+            command.env("CHARTER_BACKUPS", folder.path()).env("CHARTER_BACKUP_CHANGES_EVERY", "1s");
         }
         Ok(command)
+    }
+
+    /// Returns the address with which an operator's command may create the schema. There is none on SQLite.
+    pub(super) fn owner_url(&self, server: usize) -> anyhow::Result<Option<String>> {
+        let link = self.links.get(server);
+        link.map(|link| through(link, &self.installation.database()?.owner_url)).transpose()
+    }
+
+    /// Empties the database and all data folders.
+    pub(super) fn lose_all_data(&self) -> anyhow::Result<()> {
+        for server in 0..self.count() {
+            fs::remove_dir_all(self.data_folder(server))?;
+            fs::create_dir(self.data_folder(server))?;
+        }
+        if let Some(postgres) = &self.postgres {
+            postgres.sql("DROP DATABASE charter WITH (FORCE)")?;
+            postgres.database("charter")?;
+        }
+        Ok(())
     }
 
     /// The variables that give a process a clock, and control its syncs of files whose path contains `files`.
@@ -152,6 +175,13 @@ impl Machines {
         self.failovers += 1;
         Ok(())
     }
+}
+
+/// Returns the address of a database as it is reached through a link.
+fn through(link: &Proxy, database_url: &str) -> anyhow::Result<String> {
+    let mut url: reqwest::Url = database_url.parse()?;
+    url.set_port(Some(link.port())).unwrap();
+    Ok(url.into())
 }
 
 /// SCRAM takes so long in a build without optimisation that servers which connect again all at once miss their time

@@ -15,6 +15,7 @@ mod invariant;
 mod judge;
 mod load;
 mod losses;
+mod lost_database;
 mod machines;
 mod processes;
 mod record;
