@@ -1,6 +1,7 @@
 // Who gains and who loses what by a change, as the server previews it.
 
 import { useQuery } from "@tanstack/react-query";
+import { isContainer } from "../api/containers";
 import { queryOf } from "../api/queries";
 import { type ApiRequest, preview } from "../api/requests";
 import type { CharterObject, Grant, Schema } from "../api/types";
@@ -93,7 +94,7 @@ export function Consequences(props: {
           describe={describe}
         />
       )}
-      {request && !!result?.summary?.line_count && (object?.type ?? "folder") === "folder" && (
+      {request && !!result?.summary?.line_count && (!object || isContainer(object)) && (
         <PreviewMap request={request} describe={describe} />
       )}
       {result && timesOfGrants(result).map((text) => <p key={text}>{text}</p>)}

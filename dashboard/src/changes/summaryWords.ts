@@ -1,5 +1,6 @@
 // Says the parts of a summary in words: who gains and loses what, where, when, and why.
 
+import { isContainer } from "../api/containers";
 import type { Schema } from "../api/types";
 import { grantContent, groupName, onScope, scopeName, subjectName, userName } from "../components/names";
 import { fullTime } from "../i18n/format";
@@ -83,7 +84,7 @@ function someContents(extent: Line["extent"]): string {
 function place({ scope, object_count: count }: Schema<"SummaryPlace">, extent: Line["extent"]): string {
   const place = scopeName(scope);
   const below = [extent.child_folders, extent.child_objects, extent.deeper_folders, extent.deeper_objects];
-  if (!below.includes(true) || (scope.kind === "object" && scope.object.type !== "folder")) return place;
+  if (!below.includes(true) || (scope.kind === "object" && !isContainer(scope.object))) return place;
   if (scope.kind === "global") return t("Everywhere");
   if (below.includes(false)) {
     const values = { place, contents: someContents(extent) };

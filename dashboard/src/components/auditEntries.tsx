@@ -21,6 +21,7 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "app.deploy_started": "{actor} began to switch {app} to another version",
   "app.deployed": "{actor} deployed {app}",
   "app.rolled_back": "{actor} rolled {app} back",
+  "catalog.container_types_registered": "{actor} registered object types",
   "catalog.object_types_registered": "{actor} registered object types",
   "catalog.object_types_removed": "{actor} removed object types",
   "catalog.permissions_deprecated": "{actor} deprecated permissions",

@@ -1,5 +1,6 @@
 // The permissions of the catalog, as far as the caller may know them.
 
+import { isContainer } from "../api/containers";
 import { objectReference, pathOf } from "../api/references";
 import { useRead } from "../api/queries";
 import { get, post } from "../api/requests";
@@ -49,7 +50,7 @@ export function usePermissions(object?: CharterObject) {
   const own = useKnownPermissions(object);
   const caller = useCaller();
   const applies = ({ object_types: types }: Permission) =>
-    !object || types.includes(object.type) || types.includes("any") || (object.type === "folder" && types.length > 0);
+    !object || types.includes(object.type) || types.includes("any") || (isContainer(object) && types.length > 0);
   const undescribed = (key: string) => ({ key, description: key, object_types: [], deprecated: false });
   const known = catalog.query.data ? catalog.permissions.filter(applies) : own.permissions;
   const permissions: Permission[] = (known ?? (object ?? caller).permissions.map(undescribed)).toSorted(

@@ -1,7 +1,9 @@
 // Where pickers get their choices. Each is a hook of the typed text.
 
+import { useQueries } from "@tanstack/react-query";
+import { problemOf } from "../api/client";
 import { objectReference } from "../api/references";
-import { useRead } from "../api/queries";
+import { queryOf, useRead } from "../api/queries";
 import { get } from "../api/requests";
 import type { CharterObject, Permission, Schema } from "../api/types";
 import { t } from "../i18n/texts";
@@ -139,9 +141,25 @@ export function searchWords(text: string): string | undefined {
   );
 }
 
+const objectSearch = (text: string, type: string | undefined, as_of: string | undefined) =>
+  get("/objects", { query: { words: searchWords(text), type, as_of, limit: LISTED_MAX } });
+
 export function useObjects(text: string, type?: string): Choices {
+  return objectChoices(useRead(objectSearch(text, type, useMoment()), KEEP));
+}
+
+/** Returns the folders, and then the objects of each container type. */
+export function useContainers(text: string): Choices {
   const as_of = useMoment();
-  const found = useRead(get("/objects", { query: { words: searchWords(text), type, as_of, limit: LISTED_MAX } }), KEEP);
+  const folders = useObjects(text, "folder");
+  const types = (useCaller().object_types ?? []).filter((type) => type.container);
+  const found = useQueries({ queries: types.map(({ name }) => queryOf(objectSearch(text, name, as_of))) });
+  // In the past, a type may not have existed yet.
+  const others = found.filter(({ error }) => problemOf(error)?.status !== 404);
+  return others.length > 0 ? joined(folders, ...others.map(objectChoices)) : folders;
+}
+
+function objectChoices(found: { data?: Page<CharterObject>; isFetching: boolean; error: unknown }): Choices {
   const choices = (found.data?.items ?? []).map((object) => ({
     id: objectReference(object),
     name: object.name,
@@ -153,8 +171,11 @@ export function useObjects(text: string, type?: string): Choices {
   return { choices, isLoading: found.isFetching, error: found.error, cut: cutOf(found.data) };
 }
 
-export function useScopes(text: string, type?: string): Choices {
-  const objects = useObjects(text, type);
+export function useScopes(text: string): Choices {
+  return withPlatform(useObjects(text), text);
+}
+
+export function withPlatform(objects: Choices, text: string): Choices {
   return { ...objects, choices: [...matching([PLATFORM], text), ...objects.choices] };
 }
 

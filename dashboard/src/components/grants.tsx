@@ -1,5 +1,6 @@
 // Lists of grants, and the dialogs that issue and revoke one.
 
+import { namesContainer } from "../api/containers";
 import { changeGrants } from "../api/grants";
 import { usePages } from "../api/queries";
 import { get, post } from "../api/requests";
@@ -123,7 +124,8 @@ export function AddGrant({
   const known = usePermissions(object).permissions;
   const grantable = useSharingOptions(object).data?.permissions;
   const permissions = known.filter(({ key }) => grantable?.some((it) => it.key === key) ?? true);
-  if (!useCaller().can("core.grant.manage", object)) return null;
+  const caller = useCaller();
+  if (!caller.can("core.grant.manage", object)) return null;
   const kinds = { role: t("Allow a role"), allow: t("Allow one permission"), deny: t("Deny one permission") };
   return (
     <Change
@@ -159,7 +161,9 @@ export function AddGrant({
           {kind !== "deny" && scope && subject && content && (
             <AllowWarning scope={scope} subject={subject} content={content} object={object} />
           )}
-          {scope?.startsWith("folder:") && <SelectField name="affects" label={t("Applies to")} options={reaches()} />}
+          {namesContainer(scope, caller.object_types) && (
+            <SelectField name="affects" label={t("Applies to")} options={reaches()} />
+          )}
           <div className="pair">
             <Field name="not_before" type="datetime-local" label={t("Begins")} />
             <Field name="expires_at" type="datetime-local" label={t("Ends")} />
@@ -174,7 +178,7 @@ export function AddGrant({
             ...(kind === "role"
               ? { role: content }
               : { permissions: [content], effect: kind === "deny" ? "deny" : "allow" }),
-            affects: scope.startsWith("folder:") ? (affects as Schema<"Affects">) : undefined,
+            affects: namesContainer(scope, caller.object_types) ? (affects as Schema<"Affects">) : undefined,
             not_before: fromLocalInput(not_before),
             expires_at: fromLocalInput(expires_at),
           },

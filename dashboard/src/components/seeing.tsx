@@ -1,5 +1,6 @@
 // A permission on an object is of little use to a user who can't see the object.
 
+import { isContainer } from "../api/containers";
 import { useRead } from "../api/queries";
 import { pathOf } from "../api/references";
 import { get } from "../api/requests";
@@ -12,8 +13,10 @@ import { Note } from "./states";
 
 /** Returns the permissions to see the objects on which a permission would be used. */
 export function readKeysFor(permission: Permission, object: CharterObject, types: Schema<"ObjectTypeInfo">[] = []) {
-  const isForContent = object.type === "folder" && !permission.object_types.includes("any");
-  const names = isForContent ? permission.object_types : [object.type];
+  const isForContent = isContainer(object) && !permission.object_types.includes("any");
+  // A permission that lists `folder` is used on the container itself, whatever its type is.
+  const listed = permission.object_types.map((name) => (name === "folder" ? object.type : name));
+  const names = isForContent ? listed : [object.type];
   return types.filter((type) => names.includes(type.name)).map((type) => type.read);
 }
 

@@ -44,6 +44,8 @@ type Explanation = Schema<"Explanation">;
 
 interface Answer {
   explanation: Explanation;
+  /** The name of an object that Charter did not know. */
+  unregistered?: string;
   /** They come in a request of their own, which may have to wait for the history. */
   details?: Schema<"ExplanationDetails">;
   outcome: Outcome;
@@ -88,7 +90,9 @@ function Verdict(answer: Answer) {
     scope,
     grants: [grant],
   } = outcome;
-  const where = onScope(explanation.object ? { kind: "object", object: explanation.object } : { kind: "global" });
+  const where = answer.unregistered
+    ? t("on the unregistered object {name}", { name: answer.unregistered })
+    : onScope(explanation.object ? { kind: "object", object: explanation.object } : { kind: "global" });
   const values = { user: user.name, permission: usePermissions(object).describe(explanation.permission), where };
   const shown = explanation.decision.does_not_apply ? "not_set" : state;
   const presentTitle = explanation.decision.does_not_apply
@@ -335,9 +339,17 @@ function Remedies({ explanation: { permission }, outcome, user, object }: Answer
 }
 
 /** The explanation of a recorded decision. It offers no remedy, because the grants may be others by now. */
-export function AsDecided({ explanation, user }: { explanation: Explanation; user: UserRef }) {
+export function AsDecided({
+  explanation,
+  user,
+  unregistered,
+}: {
+  explanation: Explanation;
+  user: UserRef;
+  unregistered?: string;
+}) {
   const outcome = outcomeOf(explanation);
-  const answer = { explanation, outcome, user: { id: user.id, name: userName(user) }, isRecorded: true };
+  const answer = { explanation, outcome, user: { id: user.id, name: userName(user) }, isRecorded: true, unregistered };
   return (
     <>
       <Verdict {...answer} />

@@ -1,6 +1,7 @@
 // One access request: what it asks for, and the answer.
 
 import { useState } from "react";
+import { isContainer } from "../../api/containers";
 import { post } from "../../api/requests";
 import { attempt } from "../../changes/Change";
 import { Consequences, usePreview } from "../../changes/Consequences";
@@ -23,7 +24,11 @@ import { type AccessRequest, contentOf, headlineOf, lapseOf, placeOf, statusOf }
 function Permissions({ request }: { request: AccessRequest }) {
   return (
     <Section
-      title={request.object?.type === "folder" ? t("What it allows, on the folder and all in it") : t("What it allows")}
+      title={
+        request.object && isContainer(request.object)
+          ? t("What it allows, on the folder and all in it")
+          : t("What it allows")
+      }
     >
       <ul className="lines">
         {request.permissions.map(({ key, description }) => (

@@ -1,10 +1,13 @@
 // All permissions by namespace, and catalog files for programs that have no module.
 
+import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
+import { read } from "../../api/client";
 import { useRead } from "../../api/queries";
-import { get, put, remove } from "../../api/requests";
+import { get, post, remove } from "../../api/requests";
 import { Change } from "../../changes/Change";
 import { useCatalog } from "../../components/catalog";
+import { download } from "../../components/files";
 import { Section, Table } from "../../components/layout";
 import { PermissionKey } from "../../components/names";
 import { Failure, Loaded } from "../../components/states";
@@ -26,10 +29,28 @@ function ApplyFile() {
       required={["file"]}
       fields={CATALOG_FILE_FIELD}
       request={({ file }) => {
-        const body = readCatalog(parse, file);
-        return put("/catalog/{namespace}", { path: { namespace: body.namespace }, body });
+        const catalog = readCatalog(parse, file);
+        return post("/catalog", { body: { file: JSON.stringify(catalog) } });
       }}
     />
+  );
+}
+
+function DownloadFile({ namespace }: { namespace: string }) {
+  const file = `${namespace}.yaml`;
+  const save = useMutation({
+    async mutationFn() {
+      const catalog = await read(get("/catalog/{namespace}", { path: { namespace } }));
+      download(file, (await import("./yaml")).stringify(catalog));
+    },
+  });
+  return (
+    <>
+      <button className="btn" onClick={() => save.mutate()}>
+        {t("Download {file}", { file })}
+      </button>
+      {save.error && <Failure error={save.error} />}
+    </>
   );
 }
 
@@ -60,19 +81,22 @@ export function Catalog() {
                 key={namespace}
                 title={namespace}
                 actions={
-                  isRemovable(namespace) && (
-                    <Change
-                      label={t("Remove")}
-                      of={namespace}
-                      title={t("Remove {name}", { name: namespace })}
-                      about={t(
-                        "The namespace must have no objects. Its permissions are removed from roles and allows.",
-                      )}
-                      done={t("The namespace is removed.")}
-                      confirmName={namespace}
-                      request={() => remove("/catalog/{namespace}", { path: { namespace } })}
-                    />
-                  )
+                  <>
+                    {namespace !== "core" && <DownloadFile namespace={namespace} />}
+                    {isRemovable(namespace) && (
+                      <Change
+                        label={t("Remove")}
+                        of={namespace}
+                        title={t("Remove {name}", { name: namespace })}
+                        about={t(
+                          "The namespace must have no objects. Its permissions are removed from roles and allows.",
+                        )}
+                        done={t("The namespace is removed.")}
+                        confirmName={namespace}
+                        request={() => remove("/catalog/{namespace}", { path: { namespace } })}
+                      />
+                    )}
+                  </>
                 }
               >
                 <div className="catalog">

@@ -2,7 +2,7 @@
 
 import { useState } from "react";
 import type { Schema } from "../../api/types";
-import { capitalized, usePermissions } from "../../components/catalog";
+import { capitalized, covers, usePermissions } from "../../components/catalog";
 import { type Column, Heading, Table } from "../../components/layout";
 import { t } from "../../i18n/texts";
 import { shownName } from "./connection";
@@ -26,9 +26,11 @@ export function ChooseRoles({ draft, onChange, onNext, onBack }: Props) {
   // Each role includes the roles before it.
   const set = (chosen: Role, key: string, isGiven: boolean) => {
     const rank = draft.roles.indexOf(chosen);
+    // Taking a permission away also takes the wildcard that includes it.
+    const isAffected = (it: string) => (isGiven ? it === key : covers(it, key));
     const changed = (role: Role) => ({
       ...role,
-      permissions: keys.filter((it) => (it === key ? isGiven : role.permissions?.includes(it))),
+      permissions: keys.filter((it) => (isAffected(it) ? isGiven : role.permissions?.includes(it))),
     });
     const follows = (index: number) => (isGiven ? index >= rank : index <= rank);
     onChange({ ...draft, roles: draft.roles.map((role, index) => (follows(index) ? changed(role) : role)) });

@@ -6,7 +6,7 @@ import { get, post } from "../../api/requests";
 import { Consequences, usePreview } from "../../changes/Consequences";
 import { Dock } from "../../changes/Dock";
 import { usePermissions } from "../../components/catalog";
-import { matching, permissionChoices, useObjects, useOrdinaryGroups } from "../../components/choices";
+import { matching, permissionChoices, useContainers, useOrdinaryGroups } from "../../components/choices";
 import { Icon } from "../../components/Icon";
 import { Heading, Option, Resource, Section } from "../../components/layout";
 import { type Choice, Picker, type PickerProps } from "../../components/Picker";
@@ -48,7 +48,7 @@ function Words({ chosen, onChange, placeholder, ...picker }: WordsProps) {
 }
 
 function usePlaces(text: string) {
-  const folders = useObjects(text, "folder");
+  const folders = useContainers(text);
   return { ...folders, choices: [...matching([{ id: "global", name: t("Platform") }], text), ...folders.choices] };
 }
 

@@ -47,8 +47,8 @@ function SeveralAnswers({ recorded, grants, grant_count }: Schema<"RecordedExpla
   );
 }
 
-function Moment({ at, user, permission, scope }: Recorded) {
-  const askNow = permission && scope && (
+function Moment({ at, user, permission, scope, unregistered_object }: Recorded) {
+  const askNow = permission && scope && !unregistered_object && (
     <Link className="btn" to={address("/why", { user: user.id, permission, object: scopeReference(scope) })}>
       {t("Ask the same now")}
     </Link>
@@ -85,7 +85,11 @@ export function DecisionPage() {
         <>
           <Moment {...it.recorded} />
           {it.explanation ? (
-            <AsDecided explanation={it.explanation} user={it.recorded.user} />
+            <AsDecided
+              explanation={it.explanation}
+              user={it.recorded.user}
+              unregistered={it.recorded.unregistered_object}
+            />
           ) : (
             <SeveralAnswers {...it} />
           )}

@@ -1,5 +1,6 @@
 // The decision log: all of it, or what it has on one user or one object.
 
+import { namesContainer } from "../../api/containers";
 import { usePages } from "../../api/queries";
 import { get } from "../../api/requests";
 import { usePermissions } from "../../components/catalog";
@@ -11,6 +12,7 @@ import { current, Note } from "../../components/states";
 import { exactTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link, useAddress } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
 import { HistoryHeading } from "../history/HistoryHeading";
 import { PastObjectFilter } from "../history/PastObjectFilter";
 import { Coverage } from "./Coverage";
@@ -60,13 +62,21 @@ function Result({ allowed, reason_code }: Recorded) {
   );
 }
 
-function Place({ kind, scope }: Recorded) {
+function Place({ kind, scope, unregistered_object }: Recorded) {
+  if (unregistered_object) {
+    return (
+      <>
+        {scope ? <ScopeLink scope={scope} /> : t("A deleted object")} / {unregistered_object}
+      </>
+    );
+  }
   if (scope) return <ScopeLink scope={scope} />;
   return <span className="quiet">{kind === "list" ? t("A filter or a list") : t("A deleted object")}</span>;
 }
 
 function useColumns(about: About): (Column<Recorded> | false)[] {
   const { describe } = usePermissions();
+  const types = useCaller().object_types;
   return [
     {
       head: t("Last asked"),
@@ -79,7 +89,7 @@ function useColumns(about: About): (Column<Recorded> | false)[] {
     },
     !about.user && { head: t("Person"), cell: (it) => <UserLink user={it.user} /> },
     { head: t("Permission"), cell: (it) => (it.permission ? describe(it.permission) : t("All permissions")) },
-    !about.object && { head: t("On"), cell: (it) => <Place {...it} /> },
+    (!about.object || namesContainer(about.object, types)) && { head: t("On"), cell: (it) => <Place {...it} /> },
     { head: t("Result"), cell: (it) => <Result {...it} /> },
     {
       head: t("Caller"),

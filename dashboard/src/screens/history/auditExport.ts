@@ -7,6 +7,7 @@ import { type Cell, type Export, readPages } from "../../components/files";
 import { userName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { periodText } from "./span";
+import { unknownText } from "./unknownText";
 
 export interface AuditFilter extends Partial<
   Record<"actor" | "subject" | "object" | "type" | "from" | "to" | "q", string>
@@ -53,6 +54,7 @@ export async function auditExport(filter: AuditFilter, phrases: string[]): Promi
   const rows = entries.map((entry) => Object.values(COLUMNS).map((cell) => cell(entry)));
   return {
     ...stamp,
+    gaps: [...stamp.gaps, ...(pages[0].unknown ?? []).map(unknownText)],
     name: "history",
     question: t("What is recorded? {changes}.", { changes: [t("All changes"), ...phrases].join(" ") }),
     period: periodText(filter.from, filter.to ?? new Date(stamp.time).toISOString()),

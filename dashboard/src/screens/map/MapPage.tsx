@@ -5,7 +5,7 @@ import { useRead } from "../../api/queries";
 import { scopeReference, subjectReference } from "../../api/references";
 import { post } from "../../api/requests";
 import { usePermissions } from "../../components/catalog";
-import { matching, permissionChoices, useObjects, useSubjects } from "../../components/choices";
+import { matching, permissionChoices, useContainers, useSubjects } from "../../components/choices";
 import { Heading } from "../../components/layout";
 import { scopeName, subjectName } from "../../components/names";
 import { type Choice, type Choices, Picker } from "../../components/Picker";
@@ -39,7 +39,7 @@ function QuestionBar({ map }: { map: AccessMap | undefined }) {
   const allPlaces = { id: ALL, name: t("all places") };
   const useWho = (text: string) => withAll(everybody, useSubjects(text), text);
   const useAction = (text: string) => withAll(anyAction, permissionChoices(permissions, text), text);
-  const usePlace = (text: string) => withAll(allPlaces, useObjects(text, "folder"), text);
+  const usePlace = (text: string) => withAll(allPlaces, useContainers(text), text);
   const set = (name: string) => (choice: Choice | undefined) =>
     setAddress(
       { [name]: choice?.id === ALL ? undefined : choice?.id, from: undefined, cell: undefined },

@@ -1,5 +1,6 @@
 // One object: where it lies, and its tabs.
 
+import { isContainer } from "../../api/containers";
 import { problemOf } from "../../api/client";
 import { objectReference } from "../../api/references";
 import type { CharterObject } from "../../api/types";
@@ -86,7 +87,7 @@ export function ObjectPage() {
   return (
     <>
       <Heading title={object.name} beside={<Folders path={path} top={path.at(-1) ?? object} />}>
-        {object.type === "folder" && !tab && <NewObject folder={object} />}
+        {isContainer(object) && !tab && <NewObject folder={object} />}
         {object.type === APP_TYPE && !isPast && object.external_id.includes("/") && (
           <Link className="btn" to={appPage(object.external_id)}>
             {t("Versions and nodes")}
@@ -95,7 +96,7 @@ export function ObjectPage() {
         <Link className="btn" to={address("/why", { object: objectReference(object) })}>
           {t("Ask why")}
         </Link>
-        {object.type === "folder" && may("core.decision.read") && (
+        {isContainer(object) && may("core.decision.read") && (
           <Link className="btn" to={address("/map", { root: objectReference(object) })}>
             {t("Map")}
           </Link>

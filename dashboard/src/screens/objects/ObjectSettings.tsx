@@ -1,11 +1,12 @@
 // What can be done with an object itself: rename, move, inheritance, owner, deletion.
 
+import { isContainer } from "../../api/containers";
 import { useRead } from "../../api/queries";
 import { pathOf } from "../../api/references";
 import { get, patch, post, remove } from "../../api/requests";
 import type { CharterObject } from "../../api/types";
 import { Change } from "../../changes/Change";
-import { PLATFORM, useScopes, useUsers } from "../../components/choices";
+import { PLATFORM, useContainers, useUsers, withPlatform } from "../../components/choices";
 import { Field } from "../../components/form";
 import { PickerField } from "../../components/PickerField";
 import { Option } from "../../components/layout";
@@ -16,7 +17,7 @@ import { useGoTo } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { useDeletion } from "../modules/lifecycle";
 
-const useFolders = (text: string) => useScopes(text, "folder");
+const useFolders = (text: string) => withPlatform(useContainers(text), text);
 
 function Namesake({ object: { id, type, name }, parent }: { object: CharterObject; parent: string }) {
   const query = { type, q: name, parent: parent === PLATFORM.id ? "none" : parent };
@@ -143,7 +144,7 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
           />
         )}
       </Option>
-      {object.type === "folder" && (
+      {isContainer(object) && (
         <Option
           title={t("Groups and roles")}
           about={
@@ -162,7 +163,7 @@ export function ObjectSettings({ object }: { object: CharterObject }) {
               done={t("The folder is a home: it has groups and roles of its own.")}
               request={() =>
                 post("/changes", {
-                  body: { changes: [{ object: { type: "folder", external_id: object.id, home: true } }] },
+                  body: { changes: [{ object: { type: object.type, external_id: object.id, home: true } }] },
                 })
               }
             />

@@ -1,6 +1,7 @@
 // Shares an object with people and groups: a role that fits it, an end, who has access now, and its link.
 
 import { useState } from "react";
+import { isContainer } from "../../api/containers";
 import { changeGrants } from "../../api/grants";
 import { objectReference } from "../../api/references";
 import type { CharterObject, GrantCreate } from "../../api/types";
@@ -54,8 +55,7 @@ function useOffers(object: CharterObject) {
     };
   });
   // A folder would look empty without the permissions to see what applications keep in it.
-  const isOfContents = (key: string) =>
-    object.type === "folder" && !isCore(key) && types.some((type) => type.read === key);
+  const isOfContents = (key: string) => isContainer(object) && !isCore(key) && types.some((type) => type.read === key);
   const reading = permissions.filter(({ key }) => key === read || isOfContents(key));
   const onlySee = {
     id: "see",

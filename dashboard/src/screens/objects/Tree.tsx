@@ -2,6 +2,7 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { type KeyboardEvent, useEffect, useEffectEvent, useId, useMemo, useRef, useState } from "react";
+import { containerTypes, isContainer } from "../../api/containers";
 import { queryOf } from "../../api/queries";
 import { get } from "../../api/requests";
 import type { CharterObject } from "../../api/types";
@@ -32,7 +33,7 @@ interface TreeProps {
 }
 
 const foldersFirst = (one: CharterObject, other: CharterObject) =>
-  Number(other.type === "folder") - Number(one.type === "folder") || one.name.localeCompare(other.name, locale);
+  Number(isContainer(other)) - Number(isContainer(one)) || one.name.localeCompare(other.name, locale);
 
 /** Keeps one page current while it is in sight. */
 function PageLoader({
@@ -47,8 +48,13 @@ function PageLoader({
   const caller = useCaller();
   const as_of = useMoment();
   // A caller who can't see all folders may have objects in hidden ones. Those are at the top for them.
-  const needsOrphans = !address.parent && !search && !caller.canRead("core.folder.read");
-  const parent = address.parent ? `folder:${address.parent}` : search || needsOrphans ? undefined : "none";
+  const seesAllContainers = containerTypes(caller.object_types).every((type) => caller.canRead(type.read));
+  const needsOrphans = !address.parent && !search && !seesAllContainers;
+  const parent = address.parent
+    ? `${address.parentType ?? ""}:${address.parent}`
+    : search || needsOrphans
+      ? undefined
+      : "none";
   const sort = parent && "folders_first";
   const request = get("/objects", {
     query: { parent, sort, words: search, cursor: address.cursor, limit: 500, as_of },
@@ -65,7 +71,7 @@ function PageLoader({
       .map((item) => ({ ...item, permissions: [] }));
     // The server finds these by the caller's grants, in the order of their creation.
     if (needsOrphans) items.sort(foldersFirst);
-    const folders = search ? [] : items.flatMap((item, index) => (item.type === "folder" ? index : []));
+    const folders = search ? [] : items.flatMap((item, index) => (isContainer(item) ? index : []));
     report(key, { items, folders, next: list.next ?? undefined, total: list.total ?? undefined });
   }, [list, key, needsOrphans, search]);
   return query.error && !address.parent ? <Failure error={query.error} /> : null;
@@ -100,7 +106,7 @@ export function Tree({ search, path, onSelect }: TreeProps) {
   const element = useRef<HTMLDivElement>(null);
 
   // The folders around the selection open by themselves, and stay open afterwards.
-  const unopened = path.filter((object) => object.type === "folder" && !toggled.has(object.id));
+  const unopened = path.filter((object) => isContainer(object) && !toggled.has(object.id));
   if (unopened.length > 0) setToggled(new Map([...toggled, ...unopened.map((folder) => [folder.id, true] as const)]));
   const open = useMemo(() => new Set([...toggled].flatMap(([folder, isOpen]) => (isOpen ? folder : []))), [toggled]);
   const layout = useMemo(() => layOut(pages, open), [pages, open]);
@@ -132,7 +138,8 @@ export function Tree({ search, path, onSelect }: TreeProps) {
     [...nearby.map((row) => row.address), ...layout.emptyPages].map((address) => [pageKey(address), address]),
   );
 
-  const canOpen = (object: CharterObject | undefined): object is CharterObject => !search && object?.type === "folder";
+  const canOpen = (object: CharterObject | undefined): object is CharterObject =>
+    !search && !!object && isContainer(object);
   const toggle = (folder: CharterObject, isOpen: boolean) => setToggled(new Map(toggled).set(folder.id, isOpen));
   const onKeyDown = (event: KeyboardEvent) => {
     const { object, parentRow = -1 } = rowAt(layout, active) ?? {};

@@ -6,6 +6,7 @@ import type { CharterObject } from "../../api/types";
 /** One page of the objects in a folder, or at the top without `parent`. */
 export interface PageAddress {
   parent?: string;
+  parentType?: string;
   cursor?: string;
 }
 
@@ -45,9 +46,9 @@ const isLastOf = (page: Page, index: number) => index === page.items.length - 1 
 
 export function layOut(pages: ReadonlyMap<string, Page>, open: ReadonlySet<string>): Layout {
   const layout: Layout = { segments: [], rowCount: 0, emptyPages: [] };
-  const addFolder = (parent: string | undefined, lines: boolean[], parentRow: number) => {
+  const addFolder = (parent: CharterObject | undefined, lines: boolean[], parentRow: number) => {
     for (let cursor: string | undefined, before = 0; ;) {
-      const address = { parent, cursor };
+      const address = { parent: parent?.id, parentType: parent?.type, cursor };
       const page = pages.get(pageKey(address));
       const add = (firstItem: number, end: number) => {
         if (end > firstItem)
@@ -60,10 +61,10 @@ export function layOut(pages: ReadonlyMap<string, Page>, open: ReadonlySet<strin
       }
       let firstItem = 0;
       for (const index of page.folders) {
-        const id = page.items[index]?.id ?? "";
-        if (!open.has(id) || lines.length > DEPTH_MAX) continue;
+        const folder = page.items[index];
+        if (!folder || !open.has(folder.id) || lines.length > DEPTH_MAX) continue;
         add(firstItem, index + 1);
-        addFolder(id, [...lines, !isLastOf(page, index)], layout.rowCount - 1);
+        addFolder(folder, [...lines, !isLastOf(page, index)], layout.rowCount - 1);
         firstItem = index + 1;
       }
       add(firstItem, page.items.length);

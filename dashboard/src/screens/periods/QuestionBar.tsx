@@ -1,6 +1,7 @@
 // The question of the screen, as a sentence of pickers. All of it is in the address.
 
 import type { ReactNode } from "react";
+import { namesContainer } from "../../api/containers";
 import { parseReference } from "../../api/references";
 import { usePermissions } from "../../components/catalog";
 import { PermissionFilter, TimeFilter, UserFilter } from "../../components/filters";
@@ -33,7 +34,8 @@ export function useQuestion() {
   const permission = chosen.permission ?? readPermission;
   const during = from || to ? OWN_SPAN : (chosen.during ?? USUAL_SPAN);
   const span = namedSpan(during, now) ?? spanBetween(from, to);
-  const contents = object?.startsWith("folder:") ? "true" : undefined;
+  const types = useCaller().object_types;
+  const contents = namesContainer(object, types) ? "true" : undefined;
   const isComplete = isOfUser ? !!user : !!object && !!permission;
   const question: Question | undefined =
     isComplete && span.from

@@ -2,13 +2,11 @@
 
 import { scopeReference } from "../../api/references";
 import { get } from "../../api/requests";
-import type { Schema } from "../../api/types";
 import type { AuditCommand } from "../../components/commands";
 import { type Cell, type Export, readPages, type Stamp } from "../../components/files";
 import { scopeName, userName } from "../../components/names";
-import { datedTime } from "../../i18n/format";
-import { t } from "../../i18n/texts";
 import { periodText } from "../history/span";
+import { unknownText } from "../history/unknownText";
 import { clamp, type Interval, type Period } from "./rows";
 import { actorName, sourcesOf } from "./words";
 
@@ -28,13 +26,6 @@ export interface Report {
   /** The commands that began and ended periods, by their first offset. */
   commands: Map<number, AuditCommand>;
   stamp: Required<Stamp>;
-}
-
-function unknownText({ from, to }: Schema<"UnknownSpan">): string {
-  return t("Changes from {from} to {to}, which were lost.", {
-    from: datedTime(from),
-    to: datedTime(to),
-  });
 }
 
 export async function readReport(question: Question, signal: AbortSignal): Promise<Report> {
