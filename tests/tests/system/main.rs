@@ -64,7 +64,10 @@ mod sql_examples;
 mod start_errors;
 mod stuck_parts;
 mod synchronous_standby;
+mod table_versions;
 mod tamper;
 mod token_life;
 mod traces;
+#[cfg(test)]
+mod unregistered_rows;
 mod upgrade;

@@ -13,6 +13,7 @@ mod acl_windows;
 mod as_of;
 mod audit;
 mod backups;
+mod catalog_file;
 mod catalog_types;
 mod changes;
 mod compat;

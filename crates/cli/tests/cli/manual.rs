@@ -49,6 +49,11 @@ fn decisions_are_made_as_printed() {
 }
 
 #[test]
+fn container_passes_a_grant_on_as_printed() {
+    run_page("concepts/containers.md");
+}
+
+#[test]
 fn guards_refuse_as_printed() {
     assert!(run_page("concepts/guards.md").contains("(not_held)"));
 }
