@@ -420,6 +420,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/app.rolled_back.v1'
+  catalog.container_types_registered:
+    address: charter.{log}.catalog.container_types_registered
+    title: catalog.container_types_registered
+    description: "Container types, whose objects hold other objects, were added to the catalog, or gained aliases."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/catalog.container_types_registered.v1'
   catalog.object_types_registered:
     address: charter.{log}.catalog.object_types_registered
     title: catalog.object_types_registered
@@ -1311,7 +1323,7 @@ channels:
   operations.backup_restored:
     address: charter.{log}.operations.backup_restored
     title: operations.backup_restored
-    description: "A backup was restored into an empty store. All events before this one come from it."
+    description: "A backup was restored into an empty store, with the later events that a hash has proved."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -1773,6 +1785,14 @@ operations:
       $ref: '#/channels/app.rolled_back'
     messages:
       - $ref: '#/channels/app.rolled_back/messages/v1'
+  catalog.container_types_registered:
+    action: send
+    summary: Charter publishes each `catalog.container_types_registered`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/catalog.container_types_registered'
+    messages:
+      - $ref: '#/channels/catalog.container_types_registered/messages/v1'
   catalog.object_types_registered:
     action: send
     summary: Charter publishes each `catalog.object_types_registered`.
@@ -3720,6 +3740,45 @@ components:
             charter-hash: "b684c22df8f9b8a06b7938c6ea599912093315d11948eb13a52c2a28848274aa"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"app.rolled_back","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"app":"acme/chat","object":"019b0000-0000-7000-8000-0000000000b1","switch":{"version":"3f1c9a7be2d04c55","previous":"9d2e41c07ab3f688","sequence":3,"started":43,"requested_by":"019b0000-0000-7000-8000-0000000000a3","classes":[{"name":"room","component":"5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d5d","access":"open"}],"differences":["access room: existing -> open","config room: GREETING removed"],"omitted_differences":0}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"b684c22df8f9b8a06b7938c6ea599912093315d11948eb13a52c2a28848274aa"}
+    catalog.container_types_registered.v1:
+      name: catalog.container_types_registered.v1
+      title: catalog.container_types_registered, version 1
+      summary: "Container types, whose objects hold other objects, were added to the catalog, or gained aliases."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.catalog.container_types_registered.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: catalog.container_types_registered
+              schema:
+                const: 1
+              payload:
+                $ref: './catalog.container_types_registered.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.catalog.container_types_registered.v1"
+            charter-hash: "6adbef6a470661ac6ce2c2e2d84f57ce282f7f5e7e4b955a6c22237fbff7a565"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"catalog.container_types_registered","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"namespace":"tasks","types":[{"name":"project","read":"tasks.project.read","create":"tasks.project.create","manage":"tasks.project.manage","aliases":[{"alias":"view","key":"tasks.project.read"}]}]},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"6adbef6a470661ac6ce2c2e2d84f57ce282f7f5e7e4b955a6c22237fbff7a565"}
     catalog.object_types_registered.v1:
       name: catalog.object_types_registered.v1
       title: catalog.object_types_registered, version 1
@@ -6609,7 +6668,7 @@ components:
     operations.backup_restored.v1:
       name: operations.backup_restored.v1
       title: operations.backup_restored, version 1
-      summary: "A backup was restored into an empty store. All events before this one come from it."
+      summary: "A backup was restored into an empty store, with the later events that a hash has proved."
       contentType: application/json
       headers:
         type: object
