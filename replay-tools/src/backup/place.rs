@@ -282,6 +282,15 @@ impl Place {
         Ok(segment_header(&file, &start)?.last())
     }
 
+    /// Reads a file in which a restore has kept events that it left out. Its content is not trusted.
+    pub async fn read_evidence(&self, log_id: LogId, name: &str) -> Result<Option<Vec<u8>>, BackupError> {
+        Ok(self.file(&format!("charter-{log_id}-{name}")).read().await?.map(|bytes| bytes.to_vec()))
+    }
+
+    pub async fn put_evidence(&self, log_id: LogId, name: &str, bytes: &[u8]) -> Result<(), BackupError> {
+        self.file(&format!("charter-{log_id}-{name}")).put(bytes).await
+    }
+
     /// Reads the secrets file, if it exists.
     pub async fn secrets(&self, log_id: LogId) -> Result<Option<Secrets>, BackupError> {
         let file = self.secrets_file(log_id);

@@ -14,6 +14,8 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use uuid::Uuid;
 
 const UUID_CHARS: usize = 36;
+/// The events of backups, rebuilds and keys change no state that a comparison covers.
+const AREA_WITHOUT_ACCESS: &str = "operations.";
 
 /// The events that may have followed the restored log.
 #[derive(Clone, Copy)]
@@ -88,6 +90,7 @@ impl Judgement {
             match (is_folded, repeated.contains(&index)) {
                 (false, _) => Fate::NotJudged,
                 (true, true) => Fate::Repeated,
+                (true, false) if event.type_name.starts_with(AREA_WITHOUT_ACCESS) => Fate::Lost,
                 (true, false) => unrepeated,
             }
         };

@@ -140,6 +140,20 @@ pub(super) trait Chains {
         })
     }
 
+    /// Returns the last event of two paths that both continue the backup.
+    fn last_common(&self, first: &Path, second: &Path) -> io::Result<Link> {
+        let mut offset = first.end.offset.min(second.end.offset);
+        while offset > self.base().offset {
+            if let Some(hash) = self.hash_on(first, offset)?
+                && self.hash_on(second, offset)? == Some(hash)
+            {
+                return Ok(Link { offset, hash });
+            }
+            offset = back(offset, 1);
+        }
+        Ok(self.base())
+    }
+
     /// Returns each event of `pieces` once, without the events of `excluded`, which begin at the backup.
     fn distinct(&self, mut pieces: Vec<Piece>, excluded: &[Piece]) -> io::Result<Vec<Piece>> {
         pieces.sort_by_key(|piece| piece.after);

@@ -1,7 +1,7 @@
 //! What a restore takes from the backups' place: the backup to begin with, later events, and timelines.
 
 use super::{
-    Sources,
+    Goal, Sources,
     chains::{Chains, Link, Piece},
     proof::{TrustedHead, Witness},
     timelines::start_of,
@@ -14,16 +14,17 @@ use std::{
     io::{self, BufReader},
 };
 
-/// Returns the newest backup of the current timeline that is not after `until`.
+/// Returns the newest backup that is not after the goal's end. It is of the current timeline, unless the operator
+/// has chosen the head of another timeline.
 ///
 /// # Errors
 /// If a backup can't be read.
 pub async fn choose_backup<'a>(
     place: &Place,
     installation: &'a Installation,
-    until: Option<AsOf>,
+    goal: &Goal,
 ) -> Result<Option<&'a KeptBackup>, BackupError> {
-    let is_early_enough = |backup: &&KeptBackup| match until {
+    let is_early_enough = |backup: &&KeptBackup| match goal.until {
         None => true,
         Some(AsOf::Offset(offset)) => backup.offset <= offset,
         Some(AsOf::Time(time)) => backup.made_at.is_some_and(|made_at| made_at <= time),
@@ -32,9 +33,17 @@ pub async fn choose_backup<'a>(
     // A backup whose time can't be read may be the newest. It is chosen, so that its damage is reported.
     backups.sort_by_key(|backup| Reverse((backup.made_at.is_none(), backup.made_at, backup.offset)));
     let timelines = &installation.timelines;
+    let mut chosen = timelines.current();
+    for &hash in &goal.trusted_hashes {
+        if let Some(segment) = installation.segments.iter().find(|segment| segment.ends_with(hash)) {
+            chosen = segment.timeline;
+        } else if let Some(backup) = installation.backups.iter().find(|backup| backup.ends_with(hash)) {
+            chosen = place.backup_timeline(backup, timelines).await?;
+        }
+    }
     for backup in backups {
         let timeline = place.backup_timeline(backup, timelines).await?;
-        if backup.offset <= timelines.last_shared(timelines.current(), timeline) {
+        if backup.offset <= timelines.last_shared(chosen, timeline) {
             return Ok(Some(backup));
         }
     }

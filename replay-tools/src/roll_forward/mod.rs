@@ -49,6 +49,8 @@ pub enum RecoveryError {
     EndsBeforeBackup(Offset),
     #[error("the requested end is after offset {last}, the last known event of this history")]
     EndsAfterHistory { last: Offset, abandoned: Vec<TrustedHead> },
+    #[error("an earlier restore has abandoned the events between offset {last} and the requested time")]
+    EndsInAbandonedHistory { last: Offset, abandoned: Vec<TrustedHead> },
     #[error("an earlier run has restored this store up to offset {0}, which is not the requested end")]
     OtherEnd(Offset),
     #[error("the store has an earlier restore, but the installation has continued elsewhere")]

@@ -84,6 +84,7 @@ impl Sources {
         self.look_into_backup(&mut BufReader::new(backup_file))?;
         let course = self.course(goal)?;
         let abandoned_heads = self.abandoned_heads(&course)?;
+        self.require_time_in_history(goal, &course, &abandoned_heads)?;
         let is_deliberate = self.is_deliberate(goal, &course);
         let mut remainder = Remainder::new(&self, goal, &course.proof, &course.restored)?;
         match goal.until {
@@ -108,8 +109,7 @@ impl Sources {
         let by_signed_head = self.advance(&mut folded, restored, signed_head.unwrap_or(restored.end), now)?;
         let lacks_consent =
             |it: &Advance| !it.gains.is_empty() && !goal.trusted_hashes.contains(&it.head.hash);
-        let compare = |other| Comparison::across_fork(&self.backup.policy, &other, &folded.policy, now);
-        let beyond_declined = self.declined_policy(&course)?.map(compare).transpose()?;
+        let beyond_declined = self.beyond_declined(&course, &folded.policy, now)?;
         let unrestored = remainder.later_secret_events.iter().chain(&remainder.forked_secret_events);
         let ended: HashSet<Secret> =
             unrestored.chain(&folded.secret_events).filter_map(secret_ended_by).collect();
@@ -129,6 +129,33 @@ impl Sources {
             restored: course.restored,
             sources: self,
         })
+    }
+
+    /// An operator who corrects the time of an earlier restore means events that this earlier restore has abandoned.
+    fn require_time_in_history(
+        &self,
+        goal: &Goal,
+        course: &Course,
+        abandoned: &[TrustedHead],
+    ) -> Result<(), RecoveryError> {
+        if !matches!(goal.until, Some(AsOf::Time(_)))
+            || goal.earlier.is_some()
+            || !course.proof.declined.is_empty()
+        {
+            return Ok(());
+        }
+        let end = course.restored.end;
+        for head in abandoned {
+            if self.spool.passes(&self.spool.trace(head.link)?, end)?
+                && self.cut(head.link, goal.until)?.offset > end.offset
+            {
+                return Err(RecoveryError::EndsInAbandonedHistory {
+                    last: end.offset,
+                    abandoned: vec![head.clone()],
+                });
+            }
+        }
+        Ok(())
     }
 
     fn unfolded(&self) -> Folded {
@@ -172,12 +199,19 @@ impl Sources {
         Ok(Some(Advance { head, after, gains: Comparison::new(&before, &folded.policy, now)? }))
     }
 
-    fn declined_policy(&self, course: &Course) -> Result<Option<Policy>, RecoveryError> {
+    fn beyond_declined(
+        &self,
+        course: &Course,
+        restored: &Policy,
+        now: Timestamp,
+    ) -> Result<Option<Comparison>, RecoveryError> {
         let mut paths = course.proof.declined.iter().map(|traced| &traced.path);
         let Some(path) = paths.find(|path| self.spool.continues_backup(path)) else { return Ok(None) };
         let mut folded = self.unfolded();
+        self.fold(&mut folded, path, self.spool.last_common(path, &course.restored)?)?;
+        let common = folded.policy.clone();
         self.fold(&mut folded, path, path.end)?;
-        Ok(Some(folded.policy))
+        Ok(Some(Comparison::across_fork(&common, &folded.policy, restored, now)?))
     }
 
     fn abandoned_heads(&self, course: &Course) -> io::Result<Vec<TrustedHead>> {

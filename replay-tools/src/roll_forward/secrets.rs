@@ -163,11 +163,12 @@ impl Recovery {
         let restored = self.secret_events.iter().filter(|event| event.offset > snapshot.head);
         let forked =
             self.remainder.forked_secret_events.iter().filter(|event| event.recorded_at > snapshot.made_at);
-        restored
-            .chain(&self.remainder.later_secret_events)
-            .chain(forked)
-            .filter_map(secret_ended_by)
-            .collect()
+        // A restore has ended only what it did not keep, and a later snapshot has only what it kept.
+        let is_outdated_restore = |event: &StoredEvent| {
+            event.recorded_at < snapshot.made_at && secret_ended_by(event) == Some(Secret::Credentials)
+        };
+        let later = self.remainder.later_secret_events.iter().filter(|event| !is_outdated_restore(event));
+        restored.chain(later).chain(forked).filter_map(secret_ended_by).collect()
     }
 
     fn choose_user_keys(&self, chosen: &mut ChosenSecrets) {

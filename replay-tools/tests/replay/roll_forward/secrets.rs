@@ -191,6 +191,39 @@ async fn credentials_that_an_earlier_restore_ended_do_not_return() {
 }
 
 #[tokio::test]
+async fn time_of_an_earlier_restore_can_be_corrected_in_both_directions() {
+    let mut site = backed_up_site().await;
+    let mut heads = Vec::new();
+    for name in ["first", "second", "third"] {
+        site.events_of(
+            History::empty()
+                .group(name, [])
+                .grant(name, to_user("bob").keys([READ]).until("2030-01-01T00:00:00Z")),
+        )
+        .await;
+        heads.push(site.head().await);
+    }
+    site.segment().await;
+    let until = |index: usize| Goal { until: Some(AsOf::Time(heads[index].recorded_at)), ..Goal::default() };
+    site.restore(&Survivors::default(), &until(1), Kept::Credentials).await;
+    site.segment().await;
+    site.whole_backup().await;
+
+    let undecided = site.recover(&Survivors::default(), &until(2)).await;
+    assert!(matches!(undecided, Err(RecoveryError::EndsInAbandonedHistory { .. })));
+    for goal in [until(2), Goal::default()] {
+        let later =
+            site.recover(&Survivors::default(), &Goal { trusted_hashes: vec![heads[2].hash], ..goal }).await;
+        let later = later.unwrap().recovery;
+        assert_eq!(later.head, heads[2]);
+        assert_eq!(later.beyond_declined.iter().flat_map(|it| it.rows(&|_, _| None)).collect::<Vec<_>>(), []);
+    }
+
+    let secrets = site.restore(&Survivors::default(), &until(0), Kept::Credentials).await;
+    assert_eq!(secrets.missing, []);
+}
+
+#[tokio::test]
 async fn agents_are_kept_on_request_unless_a_left_out_event_has_ended_them() {
     for (kept, expected) in [(Kept::Passwords, [false, false]), (Kept::Credentials, [true, false])] {
         let mut site = backed_up_site().await;

@@ -132,6 +132,9 @@ async fn times_of_copied_files_change_neither_the_choice_nor_the_retention() {
 
     let after = place.list().await.unwrap().remove(0);
 
-    assert_eq!(choose_backup(&place, &after, None).await.unwrap().unwrap().offset, site.head().await.offset);
+    assert_eq!(
+        choose_backup(&place, &after, &Goal::default()).await.unwrap().unwrap().offset,
+        site.head().await.offset
+    );
     assert_eq!(outdated_backups(&after.backups, 90), outdated_backups(&before.backups, 90));
 }

@@ -119,7 +119,7 @@ impl Site {
         let installation = place.list().await?.pop().unwrap();
         let log_id = installation.log_id;
         let secrets = place.secrets(log_id).await?;
-        let mut file = match choose_backup(&place, &installation, goal.until).await? {
+        let mut file = match choose_backup(&place, &installation, goal).await? {
             Some(backup) => place.open_backup(backup).await?,
             None => place.first_backup(&installation, secrets.as_ref().unwrap()).await?,
         };

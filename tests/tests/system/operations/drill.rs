@@ -96,6 +96,7 @@ async fn events_without_consent_only_take_access_away(lost: Installation) {
     let nats = Nats::start().unwrap();
     let backups = tempfile::tempdir().unwrap();
     let new = configured(empty(lost.kind()), backups.path(), &nats.url());
+    let second = configured(empty(DatabaseKind::Sqlite), backups.path(), &nats.url());
     let (_, stream) = lose_after_changes(&configured(lost, backups.path(), &nats.url()), &nats).await;
     stream.publish_foreign("grant.issued", "{}").await.unwrap();
 
@@ -108,6 +109,12 @@ async fn events_without_consent_only_take_access_away(lost: Installation) {
     let preview = printed(&on_host(&new, "restore --preview --trust-head none"));
     assert!(!new.data_folder(0).join("lost").exists());
     let report = needing_operator(&on_host(&new, TAKE_OVER));
+    // The stream is deleted now, but a restore on another machine finds its events beside the backups.
+    let unproven = printed(&on_host(&second, "restore --preview --trust-head none"));
+    assert_eq!(unproven["unproven"]["commands"], report["unproven"]["commands"]);
+    let consent =
+        format!("restore --preview --trust-head {}", report["signed_head"]["hash"].as_str().unwrap());
+    assert_eq!(printed(&on_host(&second, &consent))["restored"], report["signed_head"]["offset"]);
     let server = Server::start(&new).await.unwrap();
 
     let repeated = [
@@ -219,6 +226,9 @@ async fn interrupted_restore_goes_on_and_credentials_are_replaced_in_bulk(old: I
     for warning in [unknown.as_str(), "has no recorded decisions", "The newer backup"] {
         assert!(stderr(&first).contains(warning), "{first:?}");
     }
+    let too_late =
+        on_host(&new, &format!("{TAKE_OVER} {name} --keep-credentials --old-store {}", address_of(&old)));
+    assert!(stderr(&too_late).contains("the earlier run has not kept the credentials"), "{too_late:?}");
     printed(&on_host(&new, &format!("{TAKE_OVER} {name} --old-store {}", address_of(&old))));
 
     let server = Server::start(&new).await.unwrap();

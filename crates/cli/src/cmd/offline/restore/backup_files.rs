@@ -86,7 +86,7 @@ impl BackupFiles {
         let chosen =
             match installation.backups.iter().find(|backup| Some(backup.name.as_str()) == given.as_deref()) {
                 Some(named) => Some(named),
-                None => choose_backup(&place, &installation, args.until)
+                None => choose_backup(&place, &installation, &args.goal())
                     .await
                     .map_err(|error| unreadable(&error))?,
             };

@@ -45,7 +45,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let written = async {
         opened.require_no_servers(now()).await?;
         plan.evidence.keep(&plan.recovery).context("keep the evidence in the data folder's `lost`")?;
-        begin_timeline(&args, &backup, &plan).await?;
+        begin_timeline(app, &args, &backup, &plan).await?;
         let store = opened.store.as_ref();
         let head = match &plan.start {
             Start::New(record) => {
@@ -75,9 +75,15 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
 
 /// The timeline comes before the store. Otherwise a crash could leave a restored store whose abandoned events a later
 /// restore would bring back. A plain restore may only make a copy, so it leaves the place alone.
-async fn begin_timeline(args: &Args, backup: &BackupFiles, plan: &Plan) -> Outcome<()> {
+async fn begin_timeline(app: &App, args: &Args, backup: &BackupFiles, plan: &Plan) -> Outcome<()> {
     let replaces_installation = args.trial.is_none() && (args.take_over || plan.recovery.is_deliberate);
     let Some(files) = backup.place.as_ref().filter(|_| replaces_installation) else { return Ok(()) };
+    for path in plan.evidence.copy_to(files).await? {
+        app.out.warn(&format!(
+            "`{}` is too large for the place of the backups. Keep a copy of it.",
+            path.display()
+        ));
+    }
     let first_hash = match &plan.start {
         Start::New(record) => record.first_hash,
         Start::Earlier(run) => run.record.hash,

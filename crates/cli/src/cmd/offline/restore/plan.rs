@@ -17,8 +17,8 @@ use charter_control::{KeyRing, decrypt_profile};
 use charter_events::{SealedProfile, UserId};
 use charter_policy::Policy;
 use charter_replay_tools::roll_forward::{
-    Advance, ChosenSecrets, EarlierRestore, Goal, Judgements, Recovery, RecoveryError, RestoreRecord,
-    TrustedHead,
+    Advance, ChosenSecrets, EarlierRestore, Goal, Judgements, Kept, Recovery, RecoveryError, RestoreRecord,
+    TrustedHead, Witness,
 };
 use charter_server::{
     store::{StoreLocation, store_failure},
@@ -71,6 +71,9 @@ impl Plan {
         let secrets = recovery.choose_secrets(args.kept())?;
         if !args.lost_wrapping_key {
             require_wrapping_key(&secrets, args)?;
+        }
+        if let Some(run) = earlier_run.as_ref().filter(|_| args.kept() == Kept::Credentials) {
+            require_kept(run, &secrets)?;
         }
         let start = match earlier_run {
             Some(run) => Start::Earlier(Box::new(run)),
@@ -127,6 +130,19 @@ fn require_decision(advance: Option<&Advance>) -> Outcome<()> {
     .hint("if a backup may have leaked, leave these events out with `--trust-head none`"))
 }
 
+/// Only the first run writes secrets. A server on that store would replace the secrets file, which has their last copy.
+fn require_kept(run: &EarlierRun, secrets: &ChosenSecrets) -> Outcome<()> {
+    if (secrets.token_count > 0 && !run.has_credentials) || (secrets.password_count > 0 && !run.has_passwords)
+    {
+        return Err(Failure::new(
+            Exit::Conflict,
+            "nothing was changed: the earlier run has not kept the credentials",
+        )
+        .hint("to keep them, start no server on this store, and restore into an empty store"));
+    }
+    Ok(())
+}
+
 /// Refuses keys that a server could not use.
 fn require_wrapping_key(secrets: &ChosenSecrets, args: &Args) -> Outcome<()> {
     let ring = KeyRing::of_records(&secrets.key_records, &args.wrapping.keys()?)
@@ -143,11 +159,18 @@ pub(super) fn choice_of(head: &TrustedHead) -> String {
 fn failure(error: RecoveryError) -> Failure {
     let message = format!("nothing was changed: {}", error_chain(&error));
     match error {
+        RecoveryError::Disagreement(heads) if heads.iter().any(|head| head.witness == Witness::Backup) => {
+            Failure::new(Exit::Conflict, message).hint("name a backup from before both histories parted: `charter system backup ls` lists the backups")
+        }
         RecoveryError::Disagreement(heads) => {
             heads.iter().map(choice_of).fold(Failure::new(Exit::Conflict, message), Failure::hint)
         }
         RecoveryError::EndsAfterHistory { abandoned, .. } => {
             abandoned.iter().map(choice_of).fold(Failure::usage(message), Failure::hint)
+        }
+        RecoveryError::EndsInAbandonedHistory { last, abandoned } => {
+            let failure = abandoned.iter().map(choice_of).fold(Failure::new(Exit::Conflict, message), Failure::hint);
+            failure.hint(format!("`--until {last}` leaves those events abandoned"))
         }
         RecoveryError::EndsBeforeBackup(_) => {
             Failure::usage(message).hint("name an older backup, or name no backup")

@@ -83,7 +83,7 @@ impl Searcher {
             return Ok(searcher);
         }
         searcher.read_head_file(location.data_folder(), Witness::HeadFile);
-        if evidence.read(&mut searcher.sources).context("read the evidence in the data folder's `lost`")? {
+        if evidence.read(backup.place.as_ref(), &mut searcher.sources).await? {
             searcher.search.searched.push("the evidence of an earlier run");
         }
         if let Some(run) = earlier_run {

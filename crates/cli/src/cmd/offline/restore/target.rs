@@ -31,6 +31,9 @@ pub(super) struct EarlierRun {
     pub(super) record: StoredEvent,
     /// The events after that event.
     pub(super) own_events: Vec<StoredEvent>,
+    pub(super) has_passwords: bool,
+    /// Whether the store has any token, session or link.
+    pub(super) has_credentials: bool,
 }
 
 /// Refuses a store that has anything but an earlier restore of this backup. Changes nothing.
@@ -88,7 +91,9 @@ async fn examine_open(opened: &OpenStore, backup: &Verified, args: &Args) -> Out
     while let Some(page) = pages.next().await? {
         own_events.extend(page);
     }
-    Ok(Some(EarlierRun { policy, head, record, own_events }))
+    let has_passwords = !store.passwords_after(None, 1).await?.is_empty();
+    let has_credentials = !store.credentials_after(None, 1).await?.is_empty();
+    Ok(Some(EarlierRun { policy, head, record, own_events, has_passwords, has_credentials }))
 }
 
 /// Opens the store for writing, and creates it if necessary.

@@ -61,8 +61,8 @@ impl Report<'_> {
                 self.users_without_key().take(NAMED_USERS_MAX).map(|user| user.to_string()).collect();
             let more = if named.len() == count { "" } else { ", …" };
             out.warn(&format!(
-                "{count} users have no key, so their names stay encrypted: {}{more}. They include users who were erased \
-                 after the backup: delete their accounts again.",
+                "{count} users have no key, so their names stay encrypted: {}{more}. A user has no key if they were \
+                 created after the key file was written, or were erased later. Delete the erased accounts again.",
                 named.join(", ")
             ));
         }

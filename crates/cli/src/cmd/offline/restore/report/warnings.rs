@@ -109,9 +109,12 @@ impl Report<'_> {
             ));
         }
         if let Some(advance) = &self.plan.unused_signed_head {
+            let is_kept_in_place = self.backup.place.is_some() && self.args.take_over;
+            let copy =
+                if is_kept_in_place { "" } else { " Copy the folder `lost` into its data folder first." };
             self.app.out.warn(&format!(
                 "The events after {} are left out, because only a signed head proves them. To keep them, restore into an \
-                 empty store with `--trust-head {}`.",
+                 empty store with `--trust-head {}`.{copy}",
                 advance.after, advance.head.hash
             ));
         }
