@@ -1,5 +1,6 @@
 //! The feed of the changes of access: its pages, their changes, and the rows and the cause of each change.
 
+use crate::UnknownSpan;
 use charter_events::{GrantId, ObjectId, Offset, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -15,6 +16,9 @@ pub struct AccessFeedPage {
     pub cursor: String,
     /// Whether the page reaches the newest version and the present time of the server.
     pub caught_up: bool,
+    /// The times on this page whose changes may be lost. The rows are still right for the present.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unknown: Vec<UnknownSpan>,
 }
 
 /// The access that one cause gave and took away, or the part of those rows that fits on the page.

@@ -11,7 +11,10 @@ use charter_events::{
     CorePermission, EVENT_TYPES, GroupId, Namespace, ObjectReference, Offset, Profile, Scope,
     SubjectReference, UserId, unicode::search_key,
 };
-use charter_http::views::lists::{filters, search::TEXT};
+use charter_http::views::{
+    lists::{filters, search::TEXT},
+    unknown_spans::HistoryRange,
+};
 use charter_http_core::{
     codes::error_codes,
     describe,
@@ -69,6 +72,20 @@ pub(crate) const INHERITED: Parameter = Parameter::flag(
     "With `object`: whether to add the changes on its folders, groups, roles and ceilings",
 );
 
+/// One page of a list. Each page shows the newest policy version, which the header `Policy-Version` contains.
+#[derive(serde::Serialize, utoipa::ToSchema)]
+#[schema(as = List_AuditEntry)]
+pub(crate) struct EntryPage {
+    /// The times in the requested range whose changes may be lost, and are then not listed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unknown: Vec<dto::UnknownSpan>,
+    /// The items of this page.
+    items: Vec<dto::AuditEntry>,
+    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+}
+
 /// Lists the changes in the log, newest first.
 ///
 /// Each entry has the actor, the affected resources, the time, the reason, and the values before and after.
@@ -90,15 +107,16 @@ pub(crate) const INHERITED: Parameter = Parameter::flag(
 /// Entries show current names, or the last names of deleted resources. Erased users have no name. A deleted group or
 /// object can be named by its id in `subject` and `object`.
 #[describe(operation_id = "audit", tag = "history",
-    responses((status = 200, description = "One page of entries", body = dto::List<dto::AuditEntry>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AuditEntry>> {
+    responses((status = 200, description = "One page of entries", body = EntryPage)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<EntryPage> {
     let page = request.page_from_query()?;
     let search = Search::of(&request).await?;
     let found = search.read(&request, page.after().map(Position::get), page.limit).await?;
     let mut items = entries(&request, &found.rows, search.readable_object.is_none()).await;
     undo_offers::mark(&request, &found.rows, &mut items).await?;
     let next = found.continues_before.map(|offset| page.next_cursor(Position::new(offset)));
-    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
+    let unknown = unknown_spans(&request).await?;
+    Ok(ApiResponse::ok(request.policy.version(), EntryPage { unknown, items, next }))
 }
 
 /// The entries that the parameters of a request select.
@@ -306,6 +324,11 @@ async fn range_filters(request: &AuthenticatedRequest) -> Result<Vec<Filter>, Pr
         AsOf::Time(time) => Filter::Below("recorded_at", Value::Int(time.as_micros().saturating_add(1))),
     }));
     Ok(filters)
+}
+
+pub(super) async fn unknown_spans(request: &AuthenticatedRequest) -> Result<Vec<dto::UnknownSpan>, Problem> {
+    let range = HistoryRange { from: parse_bound(request, FROM)?, to: parse_bound(request, TO)? };
+    range.unknown_spans(request, &request.app.control.lost_times().await?).await
 }
 
 fn parse_bound(request: &AuthenticatedRequest, bound: Parameter) -> Result<Option<AsOf>, Problem> {

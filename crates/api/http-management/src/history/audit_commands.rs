@@ -1,7 +1,7 @@
 //! The audit history by command: one item for each command that has a matching event.
 
 use super::{
-    audit::Search,
+    audit::{Search, unknown_spans},
     audit_entries::{Cells, entries},
     audit_rows::{Selection, as_offset, end_in_log},
     command_action::action_of,
@@ -35,14 +35,28 @@ const PAGE_EVENTS_MAX: u64 = 10_000;
 const UNDO_DISTANCE_MAX: u64 = 100_000;
 const UNDOS_MAX: usize = 5_000;
 
+/// One page of a list. Each page shows the newest policy version, which the header `Policy-Version` contains.
+#[derive(serde::Serialize, utoipa::ToSchema)]
+#[schema(as = List_AuditCommand)]
+pub(crate) struct CommandPage {
+    /// The times in the requested range whose changes may be lost, and are then not listed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unknown: Vec<dto::UnknownSpan>,
+    /// The items of this page.
+    items: Vec<dto::AuditCommand>,
+    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+}
+
 /// Lists the commands in the log, newest first.
 ///
 /// The filters and the needed permissions are those of `GET /api/v1/audit`. A command is listed once if any of its
 /// events matches, and is described as a whole. A caller who reads only the history of one object learns nothing about
 /// the command's other events. A page can be short or empty, and still have a `next`.
 #[describe(operation_id = "audit_commands", tag = "history",
-    responses((status = 200, description = "One page of commands", body = dto::List<dto::AuditCommand>)))]
-pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::AuditCommand>> {
+    responses((status = 200, description = "One page of commands", body = CommandPage)))]
+pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<CommandPage> {
     let page = request.page_from_query()?;
     let search = Search::of(&request).await?;
     let end = end_in_log(&request, page.after().map(Position::get)).await?;
@@ -73,7 +87,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::List<d
         mark_undone(&request, &mut items).await?;
     }
     let next = continues_before.map(|offset| page.next_cursor(Position::new(offset)));
-    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
+    let unknown = unknown_spans(&request).await?;
+    Ok(ApiResponse::ok(request.policy.version(), CommandPage { unknown, items, next }))
 }
 
 /// Describes the commands that begin at these offsets, without `matched`. The caller must be allowed to read the whole

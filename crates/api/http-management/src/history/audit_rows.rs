@@ -53,7 +53,6 @@ impl Selection {
                 spec: &AUDIT_HISTORY,
                 table: ENTRIES,
                 filters: filters.clone(),
-                order_by: None,
                 descending: true,
                 after: before.map(|offset| vec![int(offset)]),
                 limit,

@@ -8,8 +8,9 @@ use super::{
 use charter_api_types as dto;
 use charter_commands::Code;
 use charter_events::{CorePermission, ObjectId, Scope};
+use charter_http::views::unknown_spans::HistoryRange;
 use charter_http_core::{
-    describe, filtered_page,
+    describe,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -20,7 +21,21 @@ use charter_store::Filter;
 /// The other areas, such as reviews and escalations, have readers of their own.
 const AREAS: [&str; 6] = ["ceiling.", "grant.", "group.", "home.", "object.", "role."];
 
-filtered_page!(HomeHistory of dto::AuditEntry as HomeHistory);
+/// One page of a list. Each page shows the newest policy version, which the header `Policy-Version` contains.
+#[derive(serde::Serialize, utoipa::ToSchema)]
+pub(crate) struct HomeHistory {
+    /// The times whose changes may be lost, and are then not listed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unknown: Vec<dto::UnknownSpan>,
+    /// The items of this page.
+    items: Vec<dto::AuditEntry>,
+    /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+    /// `false` if the list may leave out items that the caller may not see. Earlier releases don't send it.
+    #[schema(required = false)]
+    complete: bool,
+}
 
 /// Lists the changes in a home, newest first.
 ///
@@ -30,11 +45,11 @@ filtered_page!(HomeHistory of dto::AuditEntry as HomeHistory);
 ///
 /// An integration gets no names of the installation's staff. Their changes have the actor `system`, and no reason.
 #[describe(operation_id = "home_history", tag = "history",
-    params(("id" = String, Path, description = "The id or external id of the folder")),
+    params(("id" = String, Path, description = "The id or external id of the folder, or a container as `type:id`")),
     responses((status = 200, description = "One page of entries", body = HomeHistory)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<HomeHistory> {
     let home = request
-        .object("folder", request.path_param("id"), &RequiredPermission::Core(CorePermission::GrantRead))?
+        .container(request.path_param("id"), &RequiredPermission::Core(CorePermission::GrantRead))?
         .id;
     require_reader(&request, home)?;
     let page = request.page_from_query()?;
@@ -56,7 +71,9 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<HomeHistory
         items.iter_mut().for_each(|entry| remove_staff(&request, entry));
     }
     let next = found.continues_before.map(|offset| page.next_cursor(Position::new(offset)));
-    Ok(ApiResponse::ok(request.policy.version(), HomeHistory { items, next, complete }))
+    let accepted = request.app.control.lost_times().await?;
+    let unknown = HistoryRange::default().unknown_spans(&request, &accepted).await?;
+    Ok(ApiResponse::ok(request.policy.version(), HomeHistory { unknown, items, next, complete }))
 }
 
 /// Returns the permission that shows the history of an object. An integration can't grant `core.audit.read`.

@@ -103,7 +103,7 @@ pub(crate) async fn periods(request: AuthenticatedRequest) -> ApiResult<dto::Acc
     let head = head.ok_or_else(Problem::invalid_cursor)?;
     let log =
         KnownLog { store: store.as_ref(), head, policy: &current.policy, now: bookmark.now, ends_at: None };
-    let span = find_span(log, &asked).await?.with_lost_times(control.lost_times());
+    let span = find_span(log, &asked).await?.with_lost_times(&control.lost_times().await?);
     let limits = PageLimits { first: bookmark.first, rows: asked.rows, steps_max: PAGE_STEPS_MAX };
     let found = read_page(&request, &asked, log, &span, limits).await?;
 

@@ -1,5 +1,6 @@
 //! The feed of the changes of access: who may follow it, how long a request waits, and the names in its rows.
 
+use crate::views::unknown_spans::HistoryRange;
 use charter_api_types as dto;
 use charter_control::{
     Freshness,
@@ -8,7 +9,7 @@ use charter_control::{
         FeedRow, FeedStart,
     },
 };
-use charter_events::{CorePermission, ObjectType, PermissionKey, Scope, UserId, names};
+use charter_events::{CorePermission, ObjectType, PermissionKey, Scope, UserId};
 use charter_http_core::{
     codes, describe,
     parameter::{self, Parameter},
@@ -19,6 +20,7 @@ use charter_http_core::{
 };
 use charter_http_server::ShutdownSignal;
 use charter_policy::{DiffChange, work};
+use charter_store::AsOf;
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
@@ -31,7 +33,8 @@ pub(super) const PERMISSION: Parameter = Parameter::text("permission", "The perm
 pub(super) const TYPE: Parameter = Parameter::text("type", "Only objects of this type");
 pub(super) const FOLDER: Parameter = Parameter::text(
     "folder",
-    "Only the folder with this id or external id, and everything in it. An application's default is its own folder",
+    "Only the folder with this id or external id, or the container `type:id`, and everything in it. \
+     An application's default is its own folder",
 );
 pub(super) const START: Parameter = Parameter::one_of(
     "start",
@@ -84,13 +87,26 @@ pub(crate) async fn changes(
         return Err(Problem::no_such("folder", name).with_field(FOLDER.name));
     }
     let names = user_names(&current, &page).await?;
+    let end = reader.finish();
     let response = dto::AccessFeedPage {
         reset: matches!(start, FeedStart::State),
         changes: page.changes.into_iter().map(|change| to_change(change, &names, &binding)).collect(),
-        cursor: reader.finish().to_text(&binding),
+        cursor: end.to_text(&binding),
+        unknown: unknown_spans(&current, start, end).await?,
         caught_up: page.is_caught_up,
     };
     Ok(ApiResponse::ok(current.policy.version(), response))
+}
+
+async fn unknown_spans(
+    request: &AuthenticatedRequest,
+    start: FeedStart,
+    end: FeedCursor,
+) -> Result<Vec<dto::UnknownSpan>, Problem> {
+    let FeedStart::Cursor(start) = start else { return Ok(Vec::new()) };
+    let passed =
+        HistoryRange { from: start.offset.plus(1).map(AsOf::Offset), to: Some(AsOf::Offset(end.offset)) };
+    passed.unknown_spans(request, request.app.control.lost_times_at_start()).await
 }
 
 fn require_consumer(request: &AuthenticatedRequest) -> Result<(), Problem> {
@@ -165,7 +181,7 @@ fn question(request: &AuthenticatedRequest, start: FeedStart) -> Result<FeedQues
         None => request.integration().map(|integration| integration.folder),
         Some(name) => {
             let needs = RequiredPermission::Core(CorePermission::AuditRead);
-            let found = request.object(names::FOLDER, name, &needs);
+            let found = request.container(name, &needs);
             Some(found.map_err(|_| Problem::no_such("folder", name).with_field(FOLDER.name))?.id)
         }
     };

@@ -3,6 +3,7 @@
 pub mod access;
 pub mod decision_coverage;
 pub mod lists;
+pub mod unknown_spans;
 
 pub use access::access_changes::BeforeAndAfter;
 pub(crate) use access::reach::evaluated_scopes;
