@@ -48,7 +48,8 @@ fn first_application_guards_shares_and_lists_as_printed() {
 
     assert!(first.contains("\n{\"allowed\":true") && first.contains("\n{\"allowed\":false"), "{first}");
     assert!(first.contains(r#""code":"outlives_holder""#), "{first}");
-    assert!(first.contains(r#""parents":["team"],"allow":["agenda"],"deny":["salaries"]"#), "{first}");
+    let filter = r#""parents":["team"],"application_folder":"docs","allow":["agenda"],"deny":["salaries"]"#;
+    assert!(first.contains(filter), "{first}");
     assert!(first.contains(" -f -\nagenda\nplan\n```"), "{first}");
     assert!(lists.contains(" -f count.sql\n2\n") && lists.contains("\nrefused\n"), "{lists}");
     assert!(mirroring.contains(r#""outcome":"removed""#) && mirroring.contains("\n201\n"), "{mirroring}");

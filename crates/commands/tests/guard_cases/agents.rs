@@ -164,7 +164,7 @@ cases! {
         w.refused("system", report(agent, 1, connect()), Code::InvalidCredential);
         w.policy = snapshot;
         let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO };
-        w.ok("system", RecordRestore { restored });
+        w.ok("system", RecordRestore { restored, keeps_agents: false });
         assert_eq!(states(&w), ["unknown", "unknown"]);
     }
 
@@ -178,7 +178,7 @@ cases! {
         w.ok("root", new_authority(Some(END)));
         assert!(credential(&w).is_some_and(|held| held.rotation_requested));
         let restored = BackupRestored { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO };
-        w.ok("system", RecordRestore { restored });
+        w.ok("system", RecordRestore { restored, keeps_agents: false });
         w.ok("root", new_authority(Some(END)));
         assert!(credential(&w).is_some_and(|held| held.suspended));
         w.ok("system", new_authority(None));

@@ -502,11 +502,13 @@ impl Policy {
         Decision { verdict, because, scope, subject, grants, version: self.version(), at: now }
     }
 
+    /// The grant must exist in this policy.
     #[inline]
     pub(crate) fn grant_id(&self, ix: GrantIx) -> GrantId {
         GrantId::new(self.grants.ids.id(ix.0))
     }
 
+    /// The object must exist in this policy.
     #[inline]
     pub(crate) fn object_id(&self, ix: ObjectIx) -> ObjectId {
         ObjectId::new(self.objects.ids.id(ix.0))

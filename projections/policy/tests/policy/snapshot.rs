@@ -49,6 +49,8 @@ fn everything() -> History {
     };
     world()
         .by("ann")
+        .container_type("game", "realm")
+        .object("realm", "north", Some("f"), None)
         .service("bot")
         .invited("dan")
         .suspended("ben")
@@ -78,6 +80,19 @@ fn everything() -> History {
         .event(PermissionsDeprecated { namespace: parsed("game"), keys: vec![parsed(USE)] })
         .revoked("g2")
         .keys_removed(&["game.server.stop"])
+}
+
+#[test]
+fn container_type_changes_the_digest_and_never_replaces_another_kind_of_type() {
+    let plain = world().object_type("game", "realm");
+    let container = world().container_type("game", "realm");
+    assert_ne!(folded(&plain).digest(), folded(&container).digest());
+
+    for history in [plain.container_type("game", "realm"), container.object_type("game", "realm")] {
+        let mut policy = Policy::new();
+        let refused = history.events().iter().position(|(meta, event)| policy.apply(meta, event).is_err());
+        assert_eq!(refused, Some(history.events().len() - 1));
+    }
 }
 
 fn session_ended(number: u128, expires_at: &str) -> CredentialSessionEnded {

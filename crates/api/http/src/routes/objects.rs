@@ -44,7 +44,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Object
             (found.ids.into_iter().filter_map(|id| request.policy.object(id)).collect(), found.next)
         }
         _ if views::lists::search::is_requested(&request, &[OWNER]) => {
-            views::lists::search::objects(&request, &page).await?
+            views::lists::search::objects(&request, &page)?
         }
         Some(parent) => views::objects_in(&request, parent, type_name, &page)?,
         None => views::objects(&request, type_name, &page),
