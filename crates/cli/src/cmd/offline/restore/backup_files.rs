@@ -13,9 +13,6 @@ use charter_replay_tools::{
 };
 use std::{fs::File, path::Path};
 
-/// What a report calls the beginning of a restore that has no whole backup.
-const FIRST_SEGMENT: &str = "the first segment";
-
 pub(super) struct BackupFiles {
     pub(super) name: String,
     pub(super) file: File,
@@ -90,7 +87,8 @@ impl BackupFiles {
                     .await
                     .map_err(|error| unreadable(&error))?,
             };
-        let name = chosen.map_or(FIRST_SEGMENT, |backup| &backup.name).to_owned();
+        let first_segment = installation.segments.first().map(|segment| &segment.name);
+        let name = chosen.map(|backup| &backup.name).or(first_segment).cloned().unwrap_or_default();
         let mut file = match chosen {
             Some(backup) => place.open_backup(backup).await.map_err(|error| unreadable(&error))?,
             None => beginning_of_segments(&place, &installation).await?,
