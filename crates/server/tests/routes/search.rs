@@ -313,7 +313,7 @@ async fn objects_are_found_and_sorted_as_in_their_table() {
     }
     api.admin("PATCH", "/objects/server/X4", json!({"name": "Bratapfel"})).await.ok(200);
     api.admin("DELETE", "/objects/server/X8", Value::Null).await.ok(204);
-    // Bob reads all objects but one, so his candidates come from his grants.
+    // Bob reads all objects but one, so the candidates come from Bob's grants.
     let bob = api.user("bob").await;
     api.grant("user:bob", &["minecraft.server.read", "core.folder.read"], "global").await;
     let deny = json!({"subject": "user:bob", "permissions": ["minecraft.server.read"], "scope": "server:s2",

@@ -201,7 +201,7 @@ async fn directory_lifts_no_suspension_or_offboarding_by_another_caller() {
 #[tokio::test]
 async fn suspension_that_arrives_together_with_a_reactivation_stays() {
     let api = Api::populated().await;
-    // This service has created nobody, so only its protocol shows that it is a directory.
+    // This service has created no user, so only its protocol shows that it is a directory.
     let directory = directory(&api).await;
     api.user("lea").await;
     let at = format!("Users/{}", api.id_of("lea"));
