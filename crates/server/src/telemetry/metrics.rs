@@ -79,11 +79,7 @@ const METRICS: &[(&str, Kind, &str)] = &[
     ("charter_http_request_seconds", Seconds, "Duration of requests"),
     ("charter_http_requests_total", Counter, "Requests"),
     ("charter_key_age_seconds", Gauge, "Age of each current key of the installation"),
-    (
-        "charter_last_backup_timestamp_seconds",
-        Gauge,
-        "Latest time that the backups can restore, or 0",
-    ),
+    ("charter_last_backup_timestamp_seconds", Gauge, "Latest time that the backups can restore, or 0"),
     ("charter_lease_age_seconds", Gauge, "Seconds since this server last renewed its lease"),
     ("charter_letters_total", Counter, "E-mails by outcome: sent, tried or given_up"),
     ("charter_lock_timeouts_total", Counter, "Transactions that waited too long for the lock on the log"),

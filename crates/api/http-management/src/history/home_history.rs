@@ -48,9 +48,8 @@ pub(crate) struct HomeHistory {
     params(("id" = String, Path, description = "The id or external id of the folder, or a container as `type:id`")),
     responses((status = 200, description = "One page of entries", body = HomeHistory)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<HomeHistory> {
-    let home = request
-        .container(request.path_param("id"), &RequiredPermission::Core(CorePermission::GrantRead))?
-        .id;
+    let home =
+        request.container(request.path_param("id"), &RequiredPermission::Core(CorePermission::GrantRead))?.id;
     require_reader(&request, home)?;
     let page = request.page_from_query()?;
     if !request.policy.is_home(home) {

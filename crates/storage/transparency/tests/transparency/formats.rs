@@ -5,8 +5,8 @@ use charter_events::{LogId, Offset, StoredEvent};
 use charter_store::{Key32, chain::write_record};
 use charter_store_conformance::EventWriter;
 use charter_transparency::{
-    Checkpoint, InclusionProof, InclusionProofError, Nodes, NoteError, ProofError, SignedHead, SignedNote, Signer, Tree,
-    VerifierKey, origin,
+    Checkpoint, InclusionProof, InclusionProofError, Nodes, NoteError, ProofError, SignedHead, SignedNote,
+    Signer, Tree, VerifierKey, origin,
 };
 
 const LOG: LogId = LogId::from_u128(7);
