@@ -125,13 +125,14 @@ async fn failover_that_loses_events_is_named_and_a_restart_recovers() {
     let group = json!({"slug": "lost"});
     assert_eq!(admin.post("/api/v1/groups", &group).await.unwrap().status, 201);
 
-    // The log as a standby has it that did not receive the last commit.
+    // The log becomes that of a standby that did not receive the last commit. The rows change in one transaction,
+    // because the running server would otherwise find the log without a head, and report damage instead of a loss.
     database
         .sql(
             "ALTER TABLE log.events DISABLE TRIGGER ALL; ALTER TABLE log.log_head DISABLE TRIGGER ALL; \
-             DELETE FROM log.log_head; \
+             BEGIN; DELETE FROM log.log_head; \
              INSERT INTO log.log_head TABLE public.replicated; \
-             DELETE FROM log.events WHERE recorded_at > (SELECT recorded_at FROM log.log_head); \
+             DELETE FROM log.events WHERE recorded_at > (SELECT recorded_at FROM log.log_head); COMMIT; \
              ALTER TABLE log.events ENABLE TRIGGER ALL; ALTER TABLE log.log_head ENABLE TRIGGER ALL",
         )
         .unwrap();
