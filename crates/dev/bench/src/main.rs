@@ -208,10 +208,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
     let started = Instant::now();
     let mut report = Report::default();
     #[cfg(feature = "peers")]
-    if cli.only.is_empty() && !cli.logs_alone {
-        println!("X: do all engines agree?");
-        in_process::conflict(&mut report, options)?;
-    }
+    compare_engines(cli, &mut report)?;
     let path = options.folder.join("report.md");
     #[cfg(feature = "peers")]
     let mut commands = Vec::new();
@@ -274,6 +271,16 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
     #[cfg(feature = "peers")]
     in_process::growth(&mut report, &commands);
     finish_report(&mut report, &path, started)
+}
+
+/// Reports whether Charter and its peers give the same answers. A run of chosen parts or of logs alone leaves this out.
+#[cfg(feature = "peers")]
+fn compare_engines(cli: &Cli, report: &mut Report) -> anyhow::Result<()> {
+    if cli.only.is_empty() && !cli.logs_alone {
+        println!("X: do all engines agree?");
+        in_process::conflict(report, &cli.options)?;
+    }
+    Ok(())
 }
 
 fn finish_report(report: &mut Report, path: &std::path::Path, started: Instant) -> anyhow::Result<()> {
