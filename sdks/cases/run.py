@@ -99,9 +99,15 @@ def expect(what: str, found: object, expected: object) -> None:
 
 def expect_members(result: Json, members: Json) -> None:
     for name, expected in members.items():
+        if name not in result:
+            raise Failure(f"{json.dumps(result)[:400]} lacks `{name}`")
         found = result[name]
         if isinstance(expected, dict) and isinstance(found, dict):
             expect_members(found, expected)
+        elif name == "differences":
+            expect(f"the number of differences in {json.dumps(found)[:400]}", len(found), len(expected))
+            for difference, expected_difference in zip(found, expected, strict=True):
+                expect_members(difference, expected_difference)
         else:
             expect(f"`{name}`", sorted(found) if name in ("parents", "allow", "deny") else found, expected)
 
