@@ -128,6 +128,7 @@ def test_each_alert_fires_for_its_cause_alone(tmp_path: Path) -> None:
         case({"bindings_without_job": "0x30", "unreported_escalations": "0x30"}, []),
         case({"leader": "0x30"}, ["NoLeader"]),
         case({"leader": "1x5"}, ["NoLeader"]),
+        case({"leader": "1x5", 'leader{cluster="other"}': "1x30"}, ["NoLeader"]),
         case({"reachable": "0x30"}, ["Unreachable"]),
         case({"refused_jobs_total": "0+1x30"}, ["JobsRefused"]),
         case({"refused_jobs_total": "_x25 1x5"}, ["JobsRefused"]),

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from support import CHECKOUT, SERVER_CHART, VERSION, CommandFailed, only, render, run
+from support import CHECKOUT, SERVER_CHART, VERSION, CommandFailed, Json, only, render, run
 
 TLS = {"tls": {"secret": "tls"}}
 REFUSED = {
@@ -72,3 +72,41 @@ def test_packed_chart_has_the_shipped_alerts(tmp_path: Path) -> None:
     files = sorted(CHECKOUT.glob("crates/cli/deploy/monitoring/*.yaml"))
     shipped = [group for file in files for group in yaml.safe_load(file.read_text())["groups"]]
     assert only("PrometheusRule", objects)["spec"]["groups"] == shipped
+
+
+def test_rules_of_a_release_watch_only_its_own_servers(tmp_path: Path) -> None:
+    monitoring = {"rules": {"enabled": True}, "serviceMonitor": {"enabled": True, "tokenSecret": "token"}}
+    objects = render(SERVER_CHART, {**TLS, "monitoring": monitoring})
+    monitor = only("ServiceMonitor", objects)
+    relabelings = monitor["spec"]["endpoints"][0]["relabelings"]
+    own = {step["targetLabel"]: step["replacement"] for step in relabelings if "replacement" in step}
+    own["namespace"] = monitor["metadata"]["namespace"]
+    other = own | {"namespace": "staging", "installation": "staging/charter"}
+
+    def series(name: str, labels: dict[str, str], value: int) -> Json:
+        pairs = ",".join(f'{label}="{text}"' for label, text in labels.items())
+        return {"series": f"{name}{{{pairs}}}", "values": f"{value}x10"}
+
+    def faults(labels: dict[str, str]) -> list[Json]:
+        return [
+            series("charter_policy_version", labels, 9),
+            series("charter_ready", labels | {"code": "log_damaged"}, 0),
+            series("charter_escalations_unreviewed", labels | {"namespace": "global"}, 1),
+            series("charter_webhook_failing", labels, 1),
+        ]
+
+    def case(inputs: list[Json], firing: list[str]) -> Json:
+        samples = [{"labels": f'{{alertname="Charter{name}"}}', "value": 1} for name in firing]
+        query = {"expr": 'count by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "10m"}
+        return {"interval": "1m", "input_series": inputs, "promql_expr_test": [query | {"exp_samples": samples}]}
+
+    healthy = series("charter_policy_version", own, 9)
+    cases = [
+        case([*faults(own), *faults(other)], ["NotReady", "BreakGlass", "WebhookFailing"]),
+        case([healthy, *faults(other)], []),
+        case(faults(other), ["NotScraped"]),
+        case([healthy, series("charter_follower_stopped", {"job": "application"}, 1)], ["FollowerStopped"]),
+    ]
+    (tmp_path / "rules.yaml").write_text(json.dumps(only("PrometheusRule", objects)["spec"]))
+    (tmp_path / "cases.yaml").write_text(json.dumps({"rule_files": ["rules.yaml"], "tests": cases}))
+    run("promtool", "test", "rules", tmp_path / "cases.yaml")

@@ -1,22 +1,30 @@
 # Prometheus rules for servers and followers. They work with any name of the scrape job.
+#
+# The labels `cluster`, `namespace` and `job` tell installations apart, as far as the targets have these labels. Every
+# rule keeps them, so that a healthy installation never hides the fault of another installation.
 groups:
   - name: charter-servers
     rules:
       # The alert names itself, so that it goes on firing after the server's last metrics have become too old.
       - alert: CharterServerDown
         expr: >-
-          up == 0 and on (job, instance)
+          up == 0 and on (cluster, namespace, job, instance)
           (last_over_time(charter_policy_version[1d]) or ALERTS{alertname="CharterServerDown"})
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} can't be scraped: it is down, has lost events, or refuses the token"
+      # The first part fires for a day after all servers of an installation have disappeared. The second part fires
+      # while no installation is known at all.
       - alert: CharterNotScraped
-        expr: absent(charter_policy_version)
+        expr: >-
+          group by (cluster, namespace, job) (last_over_time(charter_policy_version[1d]))
+          unless group by (cluster, namespace, job) (charter_policy_version)
+          or absent_over_time(charter_policy_version[1d])
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "No server is scraped, so no other alert of Charter can fire"
+          summary: "No server of the installation is scraped, so none of its other alerts can fire"
       # A server may take an hour to stop, if its operator has chosen so long a delay. During an upgrade, a new
       # server waits for its tables only while an older server runs.
       - alert: CharterNotReady
@@ -64,13 +72,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not trust its clock: see `charter system clock`"
       - alert: CharterErasuresOverdue
-        expr: max(charter_erasures_overdue) > 0
+        expr: max by (cluster, namespace, job) (charter_erasures_overdue) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "Accounts are due for erasure, and can't be erased"
       - alert: CharterProjectionStopped
-        expr: max by (projection) (charter_projection_stopped) > 0
+        expr: max by (cluster, namespace, job, projection) (charter_projection_stopped) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -84,7 +92,7 @@ groups:
         annotations:
           summary: "A rebuild of {{ $labels.projection }} made other rows than those in use"
       - alert: CharterPublishingLags
-        expr: max(charter_publish_lag_seconds) > 60
+        expr: max by (cluster, namespace, job) (charter_publish_lag_seconds) > 60
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -97,12 +105,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} gets no answer from the stream"
       - alert: CharterStreamForked
-        expr: max(charter_stream_forked) > 0
+        expr: max by (cluster, namespace, job) (charter_stream_forked) > 0
         labels: {severity: critical}
         annotations:
           summary: "The stream has another history than the log"
       - alert: CharterStreamHasHole
-        expr: max(charter_stream_missing_events) > 0
+        expr: max by (cluster, namespace, job) (charter_stream_missing_events) > 0
         labels: {severity: warning}
         annotations:
           summary: "The stream has lost events: delete it, and it is published again"
@@ -140,13 +148,13 @@ groups:
         annotations:
           summary: "The follower {{ $labels.instance }} has stopped, and needs a restart"
       - alert: CharterBackupMissing
-        expr: max(charter_last_backup_timestamp_seconds) == 0
+        expr: max by (cluster, namespace, job) (charter_last_backup_timestamp_seconds) == 0
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "The place of the backups has no backup of this installation: set `backup_every`"
       - alert: CharterBackupOld
-        expr: time() - max(charter_last_backup_timestamp_seconds != 0) > 2 * 86400
+        expr: time() - max by (cluster, namespace, job) (charter_last_backup_timestamp_seconds != 0) > 2 * 86400
         labels: {severity: warning}
         annotations:
           summary: "No backup was taken for two days"
@@ -163,18 +171,18 @@ groups:
           summary: "A backup has failed on {{ $labels.instance }}: its log says why"
       # Charter can't see the size of a database's disk. Set this to half of that size, since a rebuild needs room.
       - alert: CharterStoreLarge
-        expr: max(charter_store_bytes) > 20e9
+        expr: max by (cluster, namespace, job) (charter_store_bytes) > 20e9
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: "The store has grown to {{ $value | humanize }}B"
       - alert: CharterKeyOld
-        expr: max by (key) (charter_key_age_seconds) > 365 * 86400
+        expr: max by (cluster, namespace, job, key) (charter_key_age_seconds) > 365 * 86400
         labels: {severity: warning}
         annotations:
           summary: "The key {{ $labels.key }} is more than a year old: see `charter system keys rotate`"
       - alert: CharterTokensEnding
-        expr: max(charter_tokens_ending) > 0
+        expr: max by (cluster, namespace, job) (charter_tokens_ending) > 0
         labels: {severity: warning}
         annotations:
           summary: "Tokens end within 14 days: see `charter account token ls --everyone`"
@@ -184,13 +192,15 @@ groups:
         annotations:
           summary: "The module {{ $labels.module }} keeps starting on {{ $labels.instance }}"
       - alert: CharterAgentDisconnected
-        expr: max(charter_agents_connected) < max(charter_agents_enrolled)
+        expr: >-
+          max by (cluster, namespace, job) (charter_agents_connected)
+          < max by (cluster, namespace, job) (charter_agents_enrolled)
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Fewer agents are connected than enrolled"
       - alert: CharterAgentAlarm
-        expr: max(charter_agents_alarmed) > 0
+        expr: max by (cluster, namespace, job) (charter_agents_alarmed) > 0
         labels: {severity: critical}
         annotations:
           summary: "The replaced certificate of an agent was used"

@@ -1,6 +1,8 @@
 {{- $name := include "charter.name" . }}
 {{- $labels := merge (include "charter.labels" . | fromYaml) .Values.monitoring.labels }}
 {{- $monitor := .Values.monitoring.serviceMonitor }}
+{{- $job := printf "%s-servers" $name }}
+{{- $installation := printf "%s/%s" .Release.Namespace $name }}
 {{- if $monitor.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -22,8 +24,12 @@ spec:
       honorLabels: true
       authorization:
         credentials: {name: {{ $monitor.tokenSecret | quote }}, key: token}
-      {{- /* The alerts compare an instance with its past, and a pod's address changes at each start. */}}
-      relabelings: [{action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}]
+      relabelings:
+        {{- /* The alerts compare an instance with its past, and a pod's address changes at each start. */}}
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+        {{- /* The rules below select by these labels. The job has the name that the operator gives it by default. */}}
+        - {action: replace, replacement: {{ quote $job }}, targetLabel: job}
+        - {action: replace, replacement: {{ quote $installation }}, targetLabel: installation}
       {{- if .Values.tls.secret }}
       {{- $defaults := dict "serverName" (printf "%s.%s.svc" $name .Release.Namespace) }}
       tlsConfig: {{ merge dict $monitor.tlsConfig $defaults | toJson }}
@@ -40,6 +46,21 @@ metadata:
 spec:
   groups:
     {{- range $path, $_ := .Files.Glob "monitoring/*-alerts.yaml" }}
-    {{- ($.Files.Get $path | fromYaml).groups | toYaml | nindent 4 }}
+    {{- $groups := ($.Files.Get $path | fromYaml).groups }}
+    {{- /* With its own monitor, a release knows the labels of its servers, and limits its rules to these servers. */}}
+    {{- if $monitor.enabled }}
+    {{- $selector := printf "{namespace=%q,job=%q}" $.Release.Namespace $job }}
+    {{- range $groups }}
+    {{- range .rules }}
+    {{- $own := ternary (printf "{installation=%q}" $installation) $selector (contains "charter_escalations_" .expr) }}
+    {{- /* Followers run in applications, which have other labels. */}}
+    {{- if not (contains "charter_follower_" .expr) }}
+    {{- $limited := regexReplaceAll `\b(charter_[a-z_]+|up|ALERTS)\b` .expr (print "${1}" $own) }}
+    {{- $_ := set . "expr" (replace "}{" "," $limited) }}
+    {{- end }}
+    {{- end }}
+    {{- end }}
+    {{- end }}
+    {{- toYaml $groups | nindent 4 }}
     {{- end }}
 {{- end }}

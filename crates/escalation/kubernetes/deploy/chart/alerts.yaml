@@ -1,9 +1,12 @@
-# Prometheus rules for the connectors of one cluster.
+# Prometheus rules for connectors. The labels `cluster`, `namespace` and `job` tell those of several clusters apart.
 groups:
   - name: charter-kubernetes
     rules:
       - alert: CharterKubernetesNoLeader
-        expr: absent(charter_kubernetes_leader == 1)
+        expr: >-
+          group by (cluster, namespace, job) (last_over_time(charter_kubernetes_leader[1d]))
+          unless group by (cluster, namespace, job) (charter_kubernetes_leader == 1)
+          or absent_over_time(charter_kubernetes_leader[1d])
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -23,13 +26,13 @@ groups:
         annotations:
           summary: "The cluster refuses the Jobs that end escalations: run `charter-kubernetes check`"
       - alert: CharterKubernetesBindingWithoutJob
-        expr: max(charter_kubernetes_bindings_without_job) > 0
+        expr: max by (cluster, namespace, job) (charter_kubernetes_bindings_without_job) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "An escalation has no Job, so it ends only while a connector runs"
       - alert: CharterKubernetesEscalationUnreported
-        expr: max(charter_kubernetes_unreported_escalations) > 0
+        expr: max by (cluster, namespace, job) (charter_kubernetes_unreported_escalations) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
