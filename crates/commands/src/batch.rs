@@ -17,7 +17,8 @@ use charter_events::{Event, ExternalId, GroupId, UserId};
 use charter_policy::{Policy, work};
 use uuid::Uuid;
 
-/// The largest number of commands in a batch.
+/// The largest number of commands in a batch. The changes to the members of one group don't count, because a directory
+/// sends a whole group at once. The limit on the members of a group bounds those changes.
 pub const BATCH_COMMANDS_MAX: usize = 1_000;
 
 /// One change of a batch.
@@ -44,6 +45,15 @@ impl Subcommand {
         Self::Command(Box::new(command.into()))
     }
 
+    /// Returns the existing group whose members this subcommand changes.
+    fn group_of_membership(&self) -> Option<GroupId> {
+        match self.command()? {
+            Command::AddMember(add) => Some(add.group),
+            Command::RemoveMember(remove) => Some(remove.group),
+            _ => None,
+        }
+    }
+
     fn to_command(&self, created: Option<Uuid>) -> Result<Command, Refusal> {
         let group = || created.map(GroupId::new).ok_or_else(|| Refusal::not_found("group"));
         Ok(match self {
@@ -61,7 +71,12 @@ impl Command {
     pub(crate) const fn consists_of_subcommands(&self) -> bool {
         matches!(
             self,
-            Self::CommandBatch(_) | Self::ApplyChanges(_) | Self::ApplyCatalogFile(_) | Self::Undo(_)
+            Self::CommandBatch(_)
+                | Self::ApplyChanges(_)
+                | Self::ApplyGuardedChanges(_)
+                | Self::RepairDifferences(_)
+                | Self::ApplyCatalogFile(_)
+                | Self::Undo(_)
         )
     }
 }
@@ -78,7 +93,7 @@ impl Decide for CommandBatch {
         if self.subcommands.is_empty() {
             return Err(Refusal::new(Code::Empty, "the request contains no changes"));
         }
-        if self.subcommands.len() > BATCH_COMMANDS_MAX {
+        if self.counted_commands() > BATCH_COMMANDS_MAX {
             let detail = format!("one request can make at most {BATCH_COMMANDS_MAX} changes");
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
@@ -105,6 +120,16 @@ impl CommandBatch {
     /// Creates a batch of commands.
     pub fn of(commands: impl IntoIterator<Item = Command>) -> Self {
         Self { subcommands: commands.into_iter().map(Subcommand::of).collect() }
+    }
+
+    /// Returns the number of commands that count towards [`BATCH_COMMANDS_MAX`].
+    fn counted_commands(&self) -> usize {
+        let first_group = self.subcommands.iter().find_map(Subcommand::group_of_membership);
+        let is_exempt = |subcommand: &Subcommand| match subcommand.group_of_membership() {
+            Some(group) => Some(group) == first_group,
+            None => matches!(subcommand, Subcommand::JoinCreatedGroup(_)),
+        };
+        self.subcommands.iter().filter(|subcommand| !is_exempt(subcommand)).count()
     }
 
     /// Returns one command that creates a group with its external id and its members.
@@ -145,6 +170,12 @@ impl StagedPolicy {
         self.add(decided.events, ctx)?;
         require_event_limit(ctx, self.events.len())?;
         Ok(decided.created)
+    }
+
+    /// Continues from a copy that began at this state.
+    pub(crate) fn adopt(&mut self, later: Self) {
+        self.state = later.state;
+        self.events.extend(later.events);
     }
 
     /// Applies events that need no guard of their own.
