@@ -2,15 +2,16 @@
 
 use crate::{
     access_requests::{Asking, Granting, describe, request_ids},
-    failure::{Failure, access_of},
+    changes::{Applying, CatalogFile, Guarding, RoleTerms, Sharing},
+    comparisons::Comparing,
+    customers::{Creating, Removing},
+    failure::Failure,
     feed::Following,
-    questions::{Check, FilterCall, SingleCheck, can_each},
+    lists::{self, grant_ids, names_in},
+    questions::{Check, FilterCall, SingleCheck, can_each, effective},
 };
-use charter_client::{
-    application::{Access, Charter, Error, List, Timestamp},
-    types::{CatalogApplied, CatalogChange},
-};
-use serde::{Deserialize, de::DeserializeOwned};
+use charter_client::application::{Charter, Timestamp};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 #[derive(Deserialize)]
@@ -19,7 +20,10 @@ pub(crate) enum Call {
     Can(SingleCheck),
     Require(SingleCheck),
     CanEach { user: String, checks: Vec<Check> },
-    ApplyCatalog { file: String, dry_run: Option<bool> },
+    Explain(SingleCheck),
+    Effective { user: String, object: String },
+    WhoCan { permission: String, object: String },
+    ApplyCatalog(CatalogFile),
     Catalog { namespace: String },
     Filter(FilterCall),
     Feed(Following),
@@ -28,16 +32,25 @@ pub(crate) enum Call {
     Delete { object: String },
     Share(Sharing),
     Unshare(Sharing),
-    Apply { changes: Vec<Value>, dry_run: Option<bool> },
+    Apply(Applying),
+    ApplyGuarded(Guarding),
+    Compare(Comparing),
+    Request { method: String, path: String, body: Option<Value> },
     SetRole { object: String, subject: String, role: String, expires_at: Option<Timestamp> },
     RemoveAccess { object: String, subject: String },
-    PutRole { slug: String, permissions: Vec<String>, revision: Option<u32> },
+    PutRole(RoleTerms),
     SuspendUser { user: String },
     RestoreUser { user: String },
     DeleteUser { external_id: String, heir: Option<String> },
     Users,
-    Groups,
-    Roles,
+    Groups { customer: Option<String> },
+    Roles { customer: Option<String> },
+    Objects { r#type: String },
+    CreateCustomer(Creating),
+    RemoveMember { customer: String, user: String, heir: String },
+    RemoveCustomer(Removing),
+    Customers,
+    History { customer: String },
     Members { group: String },
     Grants { object: String },
     RequestAccess(Asking),
@@ -50,21 +63,6 @@ pub(crate) enum Call {
     Observe { version: u64 },
 }
 
-#[derive(Deserialize)]
-pub(crate) struct Sharing {
-    object: String,
-    subject: String,
-    role: Option<String>,
-    permissions: Option<Vec<String>>,
-    expires_at: Option<Timestamp>,
-}
-
-impl Sharing {
-    fn access(&self) -> Result<Access, Failure> {
-        access_of(self.role.as_deref(), self.permissions.as_deref())
-    }
-}
-
 impl Call {
     /// Makes the call. As JSON, `()` is null.
     pub(crate) async fn make(self, client: &Charter) -> Result<Value, Failure> {
@@ -73,10 +71,12 @@ impl Call {
             Self::Require(call) => call.require(client).await?.into(),
             Self::CanEach { user, checks } => can_each(client, &user, &checks).await?.into(),
             Self::Filter(call) => call.make(client).await?,
-            Self::ApplyCatalog { file, dry_run: Some(true) } => {
-                outcome_of(&client.dry_run_catalog(&file).await?)
+            Self::Explain(call) => call.explain(client).await?,
+            Self::Effective { user, object } => effective(client, &user, &object).await?,
+            Self::WhoCan { permission, object } => {
+                names_in(client.who_can(permission, &object)?, |row| row.user.external_id.into()).await?
             }
-            Self::ApplyCatalog { file, .. } => outcome_of(&client.apply_catalog(&file).await?),
+            Self::ApplyCatalog(call) => call.make(client).await?,
             Self::Catalog { namespace } => json!(client.catalog(&namespace).await?),
             Self::Feed(call) => call.follow(client).await?,
             Self::Create { object, parent, name } => {
@@ -84,35 +84,39 @@ impl Call {
             }
             Self::Move { object, parent } => client.move_to(&object, &parent).await?.into(),
             Self::Delete { object } => client.delete(&object).await?.into(),
-            Self::Share(call) => {
-                client.share(&call.object, &call.subject, &call.access()?, call.expires_at).await?.into()
-            }
-            Self::Unshare(call) => client.unshare(&call.object, &call.subject, &call.access()?).await?.into(),
-            Self::Apply { changes, dry_run } => {
-                let results = match dry_run {
-                    Some(true) => client.dry_run(&changes).await?,
-                    Some(false) | None => client.apply(&changes).await?,
-                };
-                results.iter().map(|result| json!(result.outcome)).collect()
+            Self::Share(call) => call.share(client).await?.into(),
+            Self::Unshare(call) => call.unshare(client).await?.into(),
+            Self::Apply(call) => call.make(client).await?,
+            Self::ApplyGuarded(call) => call.make(client).await?,
+            Self::Compare(call) => call.make(client).await?,
+            Self::Request { method, path, body } => {
+                client.request(method.parse().or(Err(Failure::Inexpressible))?, &path, body.as_ref()).await?
             }
             Self::SetRole { object, subject, role, expires_at } => {
                 client.set_role(&object, &subject, &role, expires_at).await?.into()
             }
             Self::RemoveAccess { object, subject } => client.remove_access(&object, &subject).await?.into(),
-            Self::PutRole { slug, permissions, revision: None } => {
-                client.put_role(&slug, &permissions).await?.into()
-            }
-            Self::PutRole { slug, permissions, revision: Some(revision) } => {
-                client.put_role_at(revision, &slug, &permissions).await?.into()
-            }
+            Self::PutRole(call) => call.make(client).await?.into(),
             Self::SuspendUser { user } => client.suspend_user(&user).await?.into(),
             Self::RestoreUser { user } => client.restore_user(&user).await?.into(),
             Self::DeleteUser { external_id, heir } => {
                 client.delete_user(&external_id, heir.as_deref()).await?.into()
             }
             Self::Users => names_in(client.users(), |user| user.external_id.into()).await?,
-            Self::Groups => names_in(client.groups(), |group| group.slug.into()).await?,
-            Self::Roles => names_in(client.roles(), |role| role.slug.into()).await?,
+            Self::Groups { customer } => lists::groups(client, customer.as_deref()).await?,
+            Self::Roles { customer } => lists::roles(client, customer.as_deref()).await?,
+            Self::Objects { r#type } => {
+                names_in(client.objects(r#type), |row| row.external_id.into()).await?
+            }
+            Self::CreateCustomer(call) => call.make(client).await?.into(),
+            Self::RemoveMember { customer, user, heir } => {
+                client.remove_member(&customer, &user, &heir).await?.into()
+            }
+            Self::RemoveCustomer(call) => call.make(client).await?,
+            Self::Customers => lists::customers(client).await?,
+            Self::History { customer } => {
+                names_in(client.history(&customer)?, |row| row.type_name.into()).await?
+            }
             Self::Members { group } => {
                 names_in(client.members(&group)?, |user| user.external_id.into()).await?
             }
@@ -124,38 +128,12 @@ impl Call {
             Self::DeclineRequest { id, reason } => describe(&client.decline_request(id, &reason).await?),
             Self::WithdrawRequest { id } => describe(&client.withdraw_request(id).await?),
             Self::Version => client.version().into(),
-            Self::Observe { version } => {
-                client.observe(version);
-                Value::Null
-            }
+            Self::Observe { version } => observe(client, version),
         })
     }
 }
 
-fn outcome_of(applied: &CatalogApplied) -> Value {
-    let word = |value: Value| value.as_str().unwrap_or_default().to_owned();
-    let describe =
-        |it: &CatalogChange| format!("{} {} {}", word(json!(it.change)), word(json!(it.kind)), it.name);
-    let changes: Vec<String> = applied.changes.iter().map(describe).collect();
-    json!({"revision": applied.revision, "outdated": applied.outdated, "changes": changes})
-}
-
-async fn names_in<Row: DeserializeOwned>(
-    mut list: List<Row>,
-    name_of: fn(Row) -> Value,
-) -> Result<Value, Error> {
-    let mut names = Vec::new();
-    while let Some(row) = list.try_next().await? {
-        names.push(name_of(row));
-    }
-    Ok(names.into())
-}
-
-async fn grant_ids(client: &Charter, object: &str) -> Result<Vec<String>, Error> {
-    let mut grants = client.grants(object);
-    let mut ids = Vec::new();
-    while let Some(grant) = grants.try_next().await? {
-        ids.push(grant.id.to_string());
-    }
-    Ok(ids)
+fn observe(client: &Charter, version: u64) -> Value {
+    client.observe(version);
+    Value::Null
 }

@@ -7,6 +7,8 @@ pub(crate) enum Failure {
     Client(Error),
     /// The client's types have no value for an argument.
     Inexpressible,
+    /// The function that reads the items of a comparison has failed, as its case demands.
+    Read,
 }
 
 impl From<Error> for Failure {
@@ -17,7 +19,11 @@ impl From<Error> for Failure {
 
 impl Failure {
     pub(crate) fn to_json(&self) -> Value {
-        let Self::Client(error) = self else { return json!({"kind": "Invalid", "code": "invalid_argument"}) };
+        let error = match self {
+            Self::Client(error) => error,
+            Self::Inexpressible => return json!({"kind": "Invalid", "code": "invalid_argument"}),
+            Self::Read => return json!({"kind": "Read", "code": "failed"}),
+        };
         json!({
             "kind": format!("{:?}", error.kind()),
             "code": error.code(),

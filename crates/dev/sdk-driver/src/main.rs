@@ -3,8 +3,12 @@
 
 mod access_requests;
 mod calls;
+mod changes;
+mod comparisons;
+mod customers;
 mod failure;
 mod feed;
+mod lists;
 mod questions;
 
 use anyhow::Context;
@@ -31,6 +35,7 @@ struct Connect {
 #[derive(Deserialize)]
 struct Line {
     acting_for: Option<String>,
+    customer_type: Option<String>,
     #[serde(flatten)]
     call: Call,
 }
@@ -63,8 +68,12 @@ fn connect(settings: Connect) -> Option<Charter> {
 }
 
 async fn run(client: &Charter, line: Line) -> Result<Value, Failure> {
-    match line.acting_for {
-        Some(user) => line.call.make(&client.acting_for(&user)?).await,
-        None => line.call.make(client).await,
+    let mut client = client.clone();
+    if let Some(user) = line.acting_for {
+        client = client.acting_for(&user)?;
     }
+    if let Some(container_type) = line.customer_type {
+        client = client.with_customer_type(container_type);
+    }
+    line.call.make(&client).await
 }

@@ -1,4 +1,4 @@
-//! The calls that check and filter.
+//! The calls that check, explain and filter.
 
 use charter_client::application::{self, Charter, Error, Filter};
 use serde::Deserialize;
@@ -34,6 +34,20 @@ impl SingleCheck {
             None => client.require(&self.user, permission, object).await,
         }
     }
+
+    pub(crate) async fn explain(&self, client: &Charter) -> Result<Value, Error> {
+        let Check { permission, object, parent } = &self.check;
+        let explanation = match parent {
+            Some(parent) => client.explain_in(&self.user, permission, object, parent).await?,
+            None => client.explain(&self.user, permission, object).await?,
+        };
+        Ok(json!({"allowed": explanation.decision.allowed, "reason_code": explanation.decision.reason_code}))
+    }
+}
+
+pub(crate) async fn effective(client: &Charter, user: &str, object: &str) -> Result<Value, Error> {
+    let permissions = client.effective(user, object).await?.permissions;
+    Ok(permissions.iter().map(|row| (row.permission.to_string(), json!(row.state))).collect())
 }
 
 pub(crate) async fn can_each(client: &Charter, user: &str, checks: &[Check]) -> Result<Vec<bool>, Error> {

@@ -20,6 +20,8 @@ pub struct Request {
     pub(crate) body: Option<Vec<u8>>,
     pub(crate) timeout: Option<Duration>,
     pub(crate) is_change: bool,
+    /// Whether the route is unknown. A `POST` may then be a question, whose answer must not be stale.
+    pub(crate) may_be_question: bool,
     /// Only a request of the feed has this: how long the server may wait for a change, in addition to the timeout.
     pub(crate) feed_wait: Option<Duration>,
 }
@@ -35,6 +37,7 @@ impl Request {
             body: None,
             timeout: None,
             is_change,
+            may_be_question: false,
             feed_wait: None,
         }
     }

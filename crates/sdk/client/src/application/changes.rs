@@ -1,4 +1,4 @@
-//! What an application changes: objects, sharing and roles.
+//! What an application changes: objects and sharing.
 
 use super::{
     arguments::{ObjectName, path},
@@ -8,8 +8,8 @@ use super::{
 use crate::request::Request;
 use charter_api_types::ItemResult;
 use charter_events::Timestamp;
-use reqwest::{Method, header::CONTENT_TYPE};
-use serde::{Deserialize, Serialize};
+use reqwest::Method;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 /// What a grant gives.
@@ -48,11 +48,20 @@ struct GrantItem<'a> {
 struct Changes<'a, Item> {
     changes: &'a [Item],
     dry_run: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    check: Option<Guard<'a>>,
+}
+
+/// The application's own check, which takes the place of Charter's guards.
+#[derive(Serialize)]
+struct Guard<'a> {
+    permission: &'a str,
+    object: &'a str,
 }
 
 #[derive(Deserialize)]
-struct Results {
-    results: Vec<ItemResult>,
+struct Results<Row> {
+    results: Vec<Row>,
 }
 
 /// An object, a role or a user in a response.
@@ -141,50 +150,43 @@ impl Charter {
     /// [`ChangeItem`](crate::types::ChangeItem), or any JSON that `POST /changes` takes, such as an object whose member
     /// `ceiling` has [`CeilingTerms`](crate::types::CeilingTerms).
     pub async fn apply(&self, changes: &[impl Serialize]) -> Result<Vec<ItemResult>, Error> {
-        self.send_changes(Changes { changes, dry_run: false }).await
+        self.send_changes(Changes { changes, dry_run: false, check: None }).await
     }
 
     /// Returns what [`Self::apply`] would do, and changes nothing.
     pub async fn dry_run(&self, changes: &[impl Serialize]) -> Result<Vec<ItemResult>, Error> {
-        self.send_changes(Changes { changes, dry_run: true }).await
+        self.send_changes(Changes { changes, dry_run: true, check: None }).await
     }
 
-    /// Makes a role for objects have these permissions, whether or not it exists.
-    pub async fn put_role(&self, slug: &str, permissions: &[impl AsRef<str>]) -> Result<(), Error> {
-        self.create_or_edit_role(slug, permissions, &[]).await
-    }
-
-    /// Like [`Self::put_role`], but does nothing once the application has stated a higher revision. So a process of an
-    /// earlier release that starts late takes no permission away.
-    pub async fn put_role_at(
+    /// Like [`Self::apply`], but only if the user who is acted for has a permission on an object. The items are then
+    /// judged as the application's own, within the object's nearest home. The history names the user and the check.
+    pub async fn apply_guarded(
         &self,
-        revision: u32,
-        slug: &str,
-        permissions: &[impl AsRef<str>],
-    ) -> Result<(), Error> {
-        match self.create_or_edit_role(slug, permissions, &[("revision", revision.to_string())]).await {
-            Err(error) if error.code() == "stale" && error.field() == Some("revision") => Ok(()),
-            stated => stated,
-        }
+        permission: impl AsRef<str>,
+        object: &str,
+        changes: &[impl Serialize],
+    ) -> Result<Vec<ItemResult>, Error> {
+        let check = Some(self.guard(permission.as_ref(), object)?);
+        self.send_changes(Changes { changes, dry_run: false, check }).await
     }
 
-    async fn create_or_edit_role(
+    /// Returns what [`Self::apply_guarded`] would do, and changes nothing.
+    pub async fn dry_run_guarded(
         &self,
-        slug: &str,
-        permissions: &[impl AsRef<str>],
-        query: &[(&str, String)],
-    ) -> Result<(), Error> {
-        let path = path(&["roles", slug])?;
-        let permissions: Vec<&str> = permissions.iter().map(AsRef::as_ref).collect();
-        let role = json!({"slug": slug, "scope": "object", "permissions": permissions});
-        match self.change(post("/roles", &role)?.query(query)).await {
-            Err(error) if error.code() == "name_taken" => {
-                let patch = Request::new(Method::PATCH, &path).query(query);
-                let patch = patch.header(CONTENT_TYPE, "application/merge-patch+json");
-                self.change(patch.body(json!({"permissions": permissions}).to_string()).if_match("*")).await
-            }
-            created => created,
+        permission: impl AsRef<str>,
+        object: &str,
+        changes: &[impl Serialize],
+    ) -> Result<Vec<ItemResult>, Error> {
+        let check = Some(self.guard(permission.as_ref(), object)?);
+        self.send_changes(Changes { changes, dry_run: true, check }).await
+    }
+
+    fn guard<'a>(&self, permission: &'a str, object: &'a str) -> Result<Guard<'a>, Error> {
+        if self.acts_for.is_none() {
+            return Err(Error::invalid_argument("a guarded change needs a client that acts for a user"));
         }
+        ObjectName::parse(object)?;
+        Ok(Guard { permission, object })
     }
 
     pub(super) async fn change(&self, request: Request) -> Result<(), Error> {
@@ -196,10 +198,18 @@ impl Charter {
         self.apply(&[item]).await.map(drop)
     }
 
-    async fn send_changes(&self, body: Changes<'_, impl Serialize>) -> Result<Vec<ItemResult>, Error> {
+    /// Like [`Self::apply`], for a caller that reads a member of the results which [`ItemResult`] lacks.
+    pub(super) async fn apply_as<Row: DeserializeOwned>(&self, changes: &[Value]) -> Result<Vec<Row>, Error> {
+        self.send_changes(Changes { changes, dry_run: false, check: None }).await
+    }
+
+    async fn send_changes<Row: DeserializeOwned>(
+        &self,
+        body: Changes<'_, impl Serialize>,
+    ) -> Result<Vec<Row>, Error> {
         let count = body.changes.len();
         let request = post("/changes", &body)?;
-        let fits = |response: &Results| response.results.len() == count;
+        let fits = |response: &Results<Row>| response.results.len() == count;
         Ok(self.transport.send(request, self.acts_for.as_deref(), fits).await?.results)
     }
 }

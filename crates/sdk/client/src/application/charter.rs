@@ -89,8 +89,8 @@ impl Charter {
         }
     }
 
-    /// Returns a copy whose changes, [grants](Self::grants) and [access requests](Self::access_requests) are this
-    /// user's, so that Charter's guards judge them. Questions stay the integration's own.
+    /// Returns a copy whose changes, lists, explanations and [access requests](Self::access_requests) are this user's,
+    /// so that Charter's guards judge them. Checks and filters stay the integration's own.
     ///
     /// # Errors
     /// `invalid_argument` for a name that a header would change: it could then be that of another user.

@@ -4,11 +4,14 @@ use super::{
     arguments::{ObjectName, path, require_user},
     charter::Charter,
     error::{Error, ErrorKind},
+    lists::List,
 };
 use crate::request::Request;
-use charter_api_types::{HomeRemoval, ItemOutcome};
+use charter_api_types::{AuditEntry, Group, HomeRemoval, ItemOutcome, Role};
 use reqwest::Method;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
+use uuid::Uuid;
 
 /// A customer to create.
 #[derive(Debug, Clone, Copy)]
@@ -23,6 +26,53 @@ pub struct NewCustomer<'a> {
     pub name: Option<&'a str>,
 }
 
+/// A customer in the list of [`Charter::customers`].
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct Customer {
+    /// Charter's id of the customer's container.
+    pub id: Uuid,
+    /// The type of that container, such as `folder`.
+    #[serde(rename = "type")]
+    pub container_type: String,
+    /// The customer's key in your application.
+    pub external_id: String,
+    /// The display name.
+    pub name: String,
+    /// Whether Charter keeps users from taking away the customer's last administrator.
+    #[serde(default)]
+    pub keep_administrator: bool,
+}
+
+#[derive(Serialize)]
+struct CustomerItem<'a> {
+    #[serde(rename = "type")]
+    container_type: &'a str,
+    external_id: &'a str,
+    parent: &'a str,
+    administrator: &'a str,
+    role: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    keep_administrator: Option<bool>,
+}
+
+/// What became of the item that removes a member.
+#[derive(Deserialize)]
+struct MemberRemoval {
+    outcome: ItemOutcome,
+    #[serde(default)]
+    unfinished: bool,
+}
+
+impl MemberRemoval {
+    /// The result of a repeated request does not say whether the first attempt finished the clean-up.
+    fn may_be_unfinished(&self) -> bool {
+        self.unfinished || self.outcome == ItemOutcome::Repeated
+    }
+}
+
 impl Charter {
     /// Returns a copy whose customers are containers of this type, and not folders. With `organisation`, the key `7`
     /// means `organisation:7`, whose members are in the group `organisation:7/members`.
@@ -35,44 +85,62 @@ impl Charter {
         ObjectName { object_type: &self.customer_type, id: key }.as_container()
     }
 
-    /// Makes `folder:<key>` a home that only the group `<key>/members` can enter. It is safe to repeat.
+    fn home(&self, key: &str) -> Result<String, Error> {
+        path(&[key])?;
+        Ok(format!("{}:{key}", self.customer_type))
+    }
+
+    /// Makes `folder:<key>` a home that only the group `<key>/members` can enter. It is safe to repeat. It fails with
+    /// `name_taken` if a container with this key is not that customer.
     pub async fn create_customer(&self, key: &str, customer: NewCustomer<'_>) -> Result<(), Error> {
+        self.state_customer(key, customer, None).await
+    }
+
+    /// Like [`Self::create_customer`]. From then on, a user's change fails with `last_administrator` if it would take
+    /// away the customer's last permanent holder of `core.grant.manage`.
+    pub async fn create_customer_keeping_administrator(
+        &self,
+        key: &str,
+        customer: NewCustomer<'_>,
+    ) -> Result<(), Error> {
+        self.state_customer(key, customer, Some(true)).await
+    }
+
+    async fn state_customer(
+        &self,
+        key: &str,
+        customer: NewCustomer<'_>,
+        keep_administrator: Option<bool>,
+    ) -> Result<(), Error> {
         let NewCustomer { parent, administrator, role, name } = customer;
         path(&[key])?;
         ObjectName::parse(parent)?;
-        let of_type = &*self.customer_type;
-        let scope = format!("{of_type}:{key}");
-        let group = format!("{}/members", self.home_name(key));
-        let name = name.unwrap_or_default();
-        let mut changes = vec![
-            json!({"object": {"type": of_type, "external_id": key, "parent": parent, "name": name, "home": true}}),
-            json!({"group": {"slug": group}}),
-            json!({"ceiling": {"slug": "only", "scope": scope, "excepts": [group]}}),
-        ];
-        let is_new = self
-            .dry_run(&changes)
-            .await?
-            .last()
-            .is_some_and(|ceiling| ceiling.outcome == ItemOutcome::Created);
-        if is_new {
-            changes.push(json!({"member": {"group": group, "user": administrator}}));
-            changes.push(
-                json!({"grant": {"subject": format!("user:{administrator}"), "scope": scope, "role": role}}),
-            );
-        }
-        self.apply(&changes).await.map(drop)
+        let container_type = &*self.customer_type;
+        let item = CustomerItem {
+            container_type,
+            external_id: key,
+            parent,
+            administrator,
+            role,
+            name,
+            keep_administrator,
+        };
+        self.apply_one(json!({"customer": item})).await
     }
 
     /// Ends a user's access to a customer. Then the application revokes their shares there, and gives their objects to
-    /// the heir.
+    /// the heir. If that clean-up fails, the user is no member all the same: call this again as the application.
     pub async fn remove_member(&self, customer: &str, user: &str, heir: &str) -> Result<(), Error> {
         require_user(user)?;
         require_user(heir)?;
-        let member = json!({"group": format!("{}/members", self.home_name(customer)), "user": user});
-        self.apply_one(json!({"member": member, "remove": true})).await?;
-        let leaver =
-            json!({"home": format!("{}:{customer}", self.customer_type), "user": user, "heir": heir});
-        Self { acts_for: None, ..self.clone() }.apply_one(json!({"leaver": leaver})).await
+        let member = json!({"customer": self.home(customer)?, "user": user, "heir": heir});
+        let changes = [json!({"member": member, "remove": true})];
+        let application = Self { acts_for: None, ..self.clone() };
+        let mut results: Vec<MemberRemoval> = self.apply_as(&changes).await?;
+        while results.iter().any(MemberRemoval::may_be_unfinished) {
+            results = application.apply_as(&changes).await?;
+        }
+        Ok(())
     }
 
     /// Counts what [`Self::remove_customer`] would delete. Returns `None` if there is no such customer.
@@ -91,11 +159,33 @@ impl Charter {
     /// Deletes a customer with their objects, groups and roles. After an error, call it again.
     pub async fn remove_customer(&self, key: &str) -> Result<(), Error> {
         while let Some(step) = self.preview_customer_removal(key).await? {
-            self.apply(&step.changes).await?;
             if !step.more {
-                break;
+                let customer = json!({"type": &*self.customer_type, "external_id": key});
+                return self.apply_one(json!({"customer": customer, "remove": true})).await;
             }
+            self.apply(&step.changes).await?;
         }
         Ok(())
+    }
+
+    /// Begins to read all customers, or those of which the user who is acted for is a member.
+    pub fn customers(&self) -> List<Customer> {
+        List::new(self, "/customers", &[])
+    }
+
+    /// Begins to read the groups of a customer.
+    pub fn groups_of(&self, customer: &str) -> Result<List<Group>, Error> {
+        Ok(List::new(self, "/groups", &[("home", self.home(customer)?)]))
+    }
+
+    /// Begins to read the roles that a customer has of their own.
+    pub fn roles_of(&self, customer: &str) -> Result<List<Role>, Error> {
+        Ok(List::new(self, "/roles", &[("home", self.home(customer)?)]))
+    }
+
+    /// Begins to read the changes in a customer's home that the caller may see, newest first.
+    pub fn history(&self, customer: &str) -> Result<List<AuditEntry>, Error> {
+        path(&[customer])?;
+        Ok(List::new(self, &path(&["homes", &self.home_name(customer), "history"])?, &[]))
     }
 }

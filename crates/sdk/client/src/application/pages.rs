@@ -1,19 +1,48 @@
 //! A list of the API, read page by page.
 
-use super::{charter::Charter, error::Error};
+use super::{charter::Charter, error::Error, questions::question};
 use crate::request::Request;
-use charter_api_types::List;
 use reqwest::Method;
-use serde::de::DeserializeOwned;
+use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::json;
 use std::collections::VecDeque;
 
 const PAGE_ROWS: usize = 500;
 
+#[derive(Deserialize)]
+struct Page<Row> {
+    /// The response of `who-can` calls its rows `users`.
+    #[serde(alias = "users")]
+    items: Vec<Row>,
+    next: Option<String>,
+}
+
+#[derive(Debug)]
+enum Source {
+    /// A route that takes the cursor in its query. This is the request for its first page.
+    Query(Request),
+    /// The route `who-can`, which takes the cursor in its body.
+    WhoCan { permission: String, object: String },
+}
+
+impl Source {
+    fn request(&self, cursor: Option<&str>) -> Result<Request, Error> {
+        match (self, cursor) {
+            (Self::Query(first), None) => Ok(first.clone()),
+            (Self::Query(first), Some(cursor)) => Ok(first.clone().query(&[("cursor", cursor.to_owned())])),
+            (Self::WhoCan { permission, object }, cursor) => {
+                let body =
+                    json!({"permission": permission, "object": object, "limit": PAGE_ROWS, "cursor": cursor});
+                question("/who-can", &body)
+            }
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Pages<Row> {
     charter: Charter,
-    /// The request for the first page.
-    first: Request,
+    source: Source,
     rows: VecDeque<Row>,
     cursor: Option<String>,
     has_more_pages: bool,
@@ -22,7 +51,15 @@ pub(super) struct Pages<Row> {
 impl<Row: DeserializeOwned> Pages<Row> {
     pub(super) fn new(charter: &Charter, path: &str, query: &[(&str, String)]) -> Self {
         let first = Request::new(Method::GET, path).query(query).query(&[("limit", PAGE_ROWS.to_string())]);
-        Self { charter: charter.clone(), first, rows: VecDeque::new(), cursor: None, has_more_pages: true }
+        Self::of(charter, Source::Query(first))
+    }
+
+    pub(super) fn of_who_can(charter: &Charter, permission: &str, object: &str) -> Self {
+        Self::of(charter, Source::WhoCan { permission: permission.to_owned(), object: object.to_owned() })
+    }
+
+    fn of(charter: &Charter, source: Source) -> Self {
+        Self { charter: charter.clone(), source, rows: VecDeque::new(), cursor: None, has_more_pages: true }
     }
 
     pub(super) async fn try_next(&mut self) -> Result<Option<Row>, Error> {
@@ -35,13 +72,10 @@ impl<Row: DeserializeOwned> Pages<Row> {
         Ok(self.rows.pop_front())
     }
 
-    async fn read_page(&self) -> Result<List<Row>, Error> {
-        let mut request = self.first.clone();
-        if let Some(cursor) = &self.cursor {
-            request = request.query(&[("cursor", cursor.clone())]);
-        }
+    async fn read_page(&self) -> Result<Page<Row>, Error> {
+        let request = self.source.request(self.cursor.as_deref())?;
         // A page that leads to itself would never end the list.
-        let fits = |page: &List<Row>| page.next.is_none() || page.next != self.cursor;
+        let fits = |page: &Page<Row>| page.next.is_none() || page.next != self.cursor;
         self.charter.transport.send(request, self.charter.acts_for.as_deref(), fits).await
     }
 }

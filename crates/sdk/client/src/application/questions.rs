@@ -208,6 +208,6 @@ impl Charter {
     }
 }
 
-fn question(path: &str, body: &Value) -> Result<Request, Error> {
+pub(super) fn question(path: &str, body: &Value) -> Result<Request, Error> {
     Request::question(path).json(body).map_err(Error::invalid_argument)
 }

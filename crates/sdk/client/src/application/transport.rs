@@ -104,7 +104,7 @@ impl Transport {
         if version > 0 && request.feed_wait.is_none() {
             request = request.header(POLICY_VERSION_MIN, version.to_string());
         }
-        let accepts_stale = request.is_change || self.allows_stale;
+        let accepts_stale = (request.is_change && !request.may_be_question) || self.allows_stale;
         let id = Uuid::new_v4().simple().to_string();
         let request = request.header(ECHO, id.clone()).header(REQUEST_ID, id.clone());
         let response = self.client.begin(request).await.map_err(without_response)?;
@@ -127,7 +127,8 @@ impl Transport {
         if is_too_old {
             return Err(Error::stale_answer());
         }
-        let body = serde_json::from_slice(&body).map_err(Error::bad_response)?;
+        let json = if status == StatusCode::NO_CONTENT { b"null".as_slice() } else { &body };
+        let body = serde_json::from_slice(json).map_err(Error::bad_response)?;
         if !fits(&body) {
             return Err(Error::bad_response("it does not fit the request"));
         }

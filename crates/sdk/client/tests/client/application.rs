@@ -1,10 +1,7 @@
 //! The client of an application. The cases that all SDKs share test it further, with outages and lost responses.
 
 use crate::server::Server;
-use charter_client::{
-    BuildError,
-    application::{Charter, NewCustomer},
-};
+use charter_client::{BuildError, application::Charter};
 use serde_json::json;
 
 async fn example(url: &str, token: &str) -> Result<(), Box<dyn std::error::Error>> {
@@ -71,28 +68,4 @@ pub(crate) async fn create_integration(server: &Server) -> String {
         server.create("/integrations", json!({"name": "docs", "folder": "docs", "catalog": catalog})).await;
 
     created.get("secret").unwrap().as_str().unwrap().to_owned()
-}
-
-#[tokio::test]
-async fn customer_is_created_left_and_removed() {
-    let server = Server::start().await;
-    let charter = Charter::builder(&server.url, create_integration(&server).await).build().unwrap();
-    charter.apply(&[json!({"user": {"external_id": "alice"}})]).await.unwrap();
-    charter.put_role("admin", &["docs.*"]).await.unwrap();
-    let customer = NewCustomer { parent: "folder:docs", administrator: "alice", role: "admin", name: None };
-    charter.create_customer("acme", customer).await.unwrap();
-    charter
-        .acting_for("alice")
-        .unwrap()
-        .create_with_role("doc:1", "folder:acme", None, "admin")
-        .await
-        .unwrap();
-
-    charter.remove_member("acme", "alice", "bob").await.unwrap();
-    charter.create_customer("acme", customer).await.unwrap();
-    assert!(!charter.can("alice", "docs.doc.read", "doc:1").await.unwrap());
-
-    assert_eq!(charter.preview_customer_removal("acme").await.unwrap().unwrap().objects, 2);
-    charter.remove_customer("acme").await.unwrap();
-    assert_eq!(charter.preview_customer_removal("acme").await.unwrap(), None);
 }

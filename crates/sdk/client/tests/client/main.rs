@@ -4,6 +4,7 @@
 mod application;
 mod connections;
 mod containers;
+mod customers;
 mod other_servers;
 mod requests;
 mod server;

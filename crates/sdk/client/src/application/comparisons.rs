@@ -1,0 +1,217 @@
+//! Has the server compare a container with the application's own database.
+
+use super::{arguments::ObjectName, charter::Charter, error::Error};
+use crate::request::Request;
+use charter_api_types::ItemOutcome;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+/// The server takes 1,000 items in a page, but only 1 MiB.
+const PAGE_ITEMS: usize = 500;
+
+/// What [`Charter::compare`] compares. The default is the application's folder, in which nothing counts as surplus.
+#[derive(Debug, Clone, Copy, Default)]
+#[must_use]
+pub struct CompareOptions<'a> {
+    container: Option<&'a str>,
+    types: &'a [&'a str],
+    kinds: &'a [&'a str],
+    repairs: bool,
+    allows_empty: bool,
+}
+
+impl<'a> CompareOptions<'a> {
+    /// Compares only this container, such as `folder:acme`.
+    pub const fn container(self, container: &'a str) -> Self {
+        Self { container: Some(container), ..self }
+    }
+
+    /// Says that the statement has all objects of these types, so that any other such object is surplus.
+    pub const fn types(self, types: &'a [&'a str]) -> Self {
+        Self { types, ..self }
+    }
+
+    /// Says the same of these kinds of item: `user`, `group`, `member`, `role`, `grant`, `ceiling` or `customer`.
+    pub const fn kinds(self, kinds: &'a [&'a str]) -> Self {
+        Self { kinds, ..self }
+    }
+
+    /// Has the server repair each difference. Without this, the comparison changes nothing.
+    pub const fn repair(self) -> Self {
+        Self { repairs: true, ..self }
+    }
+
+    /// Lets a statement without any item remove things. Without this, such a statement fails with the code `empty`.
+    pub const fn allow_empty(self) -> Self {
+        Self { allows_empty: true, ..self }
+    }
+}
+
+/// The result of [`Charter::compare`].
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Comparison {
+    /// The stated items that differed, in their order, and then what only Charter had.
+    pub differences: Vec<Difference>,
+    /// What the caller should know about the comparison, as text for people.
+    pub warnings: Vec<String>,
+}
+
+/// Something that Charter had otherwise than the statement.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Difference {
+    /// What a repair does: `Created`, `Changed` or `Removed`.
+    pub outcome: ItemOutcome,
+    /// The item of `POST /changes` that repairs the difference.
+    pub change: Value,
+    /// The members of the item that differed.
+    pub changed: Vec<String>,
+    /// Why the difference stays, if the server refuses to repair it.
+    pub not_repaired: Option<NotRepaired>,
+}
+
+/// Why the server leaves a difference as it is.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct NotRepaired {
+    /// The stable code. `stale` means that the thing changed in Charter after the comparison began.
+    pub code: String,
+    /// The reason, as text for people.
+    pub detail: String,
+}
+
+#[derive(Deserialize)]
+struct Reply {
+    cursor: Option<String>,
+    receipt: Option<String>,
+    differences: Vec<ReportedDifference>,
+    #[serde(default)]
+    warnings: Vec<String>,
+}
+
+/// A difference names a stated item by its index in the page, or else has an item of its own.
+#[derive(Deserialize)]
+struct ReportedDifference {
+    outcome: ItemOutcome,
+    item: Option<usize>,
+    change: Option<Value>,
+    #[serde(default)]
+    changed: Vec<String>,
+    not_repaired: Option<NotRepaired>,
+}
+
+impl ReportedDifference {
+    fn change_in<'a>(&'a self, page: &'a [Value]) -> Option<&'a Value> {
+        self.item.map_or(self.change.as_ref(), |index| page.get(index))
+    }
+}
+
+/// Takes the items that a container should hold, and sends them page by page.
+#[derive(Debug)]
+pub struct Statement {
+    charter: Charter,
+    cursor: Option<String>,
+    receipts: Vec<String>,
+    unsent: Vec<Value>,
+    found: Comparison,
+    /// The first error of `add`. If the caller ignores that error, the missing items must not count as surplus.
+    failure: Option<Error>,
+}
+
+impl Charter {
+    /// Compares Charter with the items that `read` adds to the statement, always as the application itself.
+    ///
+    /// Read your database inside `read`, which runs only after the server has begun the comparison. The server then
+    /// leaves alone what changes in Charter meanwhile. If `read` fails, nothing is removed as surplus.
+    pub async fn compare<E: From<Error>>(
+        &self,
+        options: CompareOptions<'_>,
+        read: impl AsyncFnOnce(&mut Statement) -> Result<(), E>,
+    ) -> Result<Comparison, E> {
+        let mut statement = Statement::begin(self, options).await?;
+        read(&mut statement).await?;
+        Ok(statement.finish().await?)
+    }
+}
+
+impl Statement {
+    /// States an item as [`Charter::apply`] takes it. Add each item after the items that it names.
+    pub async fn add(&mut self, item: impl Serialize) -> Result<(), Error> {
+        self.require_whole()?;
+        let added = match serde_json::to_value(item) {
+            Ok(item) => self.push(item).await,
+            Err(error) => Err(Error::invalid_argument(error)),
+        };
+        self.failure = added.clone().err();
+        added
+    }
+
+    async fn begin(charter: &Charter, options: CompareOptions<'_>) -> Result<Self, Error> {
+        let CompareOptions { container, types, kinds, repairs, allows_empty } = options;
+        container.map(ObjectName::parse).transpose()?;
+        let mut statement = Self {
+            charter: charter.clone(),
+            cursor: None,
+            receipts: Vec::new(),
+            unsent: Vec::new(),
+            found: Comparison::default(),
+            failure: None,
+        };
+        let body = json!({
+            "container": container, "types": types, "kinds": kinds, "dry_run": !repairs, "allow_empty": allows_empty,
+        });
+        statement.exchange(&body, |reply| reply.cursor.is_some()).await?;
+        Ok(statement)
+    }
+
+    fn require_whole(&self) -> Result<(), Error> {
+        self.failure.clone().map_or(Ok(()), Err)
+    }
+
+    async fn push(&mut self, item: Value) -> Result<(), Error> {
+        self.unsent.push(item);
+        if self.unsent.len() >= PAGE_ITEMS { self.send_page().await } else { Ok(()) }
+    }
+
+    async fn send_page(&mut self) -> Result<(), Error> {
+        let body = json!({"cursor": self.cursor, "changes": self.unsent});
+        self.exchange(&body, |reply| reply.cursor.is_some() && reply.receipt.is_some()).await
+    }
+
+    async fn finish(mut self) -> Result<Comparison, Error> {
+        self.require_whole()?;
+        if !self.unsent.is_empty() {
+            self.send_page().await?;
+        }
+        while self.cursor.is_some() {
+            let body = json!({"cursor": self.cursor, "receipts": self.receipts});
+            self.exchange(&body, |_| true).await?;
+        }
+        Ok(self.found)
+    }
+
+    /// Sends one request of the comparison, and takes over its reply. The unsent items stay until there is a reply.
+    async fn exchange(&mut self, body: &Value, is_whole: fn(&Reply) -> bool) -> Result<(), Error> {
+        let request = Request::question("/comparisons").json(body).map_err(Error::invalid_argument)?;
+        let page = &self.unsent;
+        let fits = |reply: &Reply| {
+            is_whole(reply) && reply.differences.iter().all(|reported| reported.change_in(page).is_some())
+        };
+        let reply: Reply = self.charter.transport.send(request, None, fits).await?;
+        for reported in reply.differences {
+            let change = reported.change_in(page).cloned().unwrap_or_default();
+            let ReportedDifference { outcome, changed, not_repaired, .. } = reported;
+            self.found.differences.push(Difference { outcome, change, changed, not_repaired });
+        }
+        for warning in reply.warnings {
+            if !self.found.warnings.contains(&warning) {
+                self.found.warnings.push(warning);
+            }
+        }
+        self.cursor = reply.cursor;
+        self.receipts.extend(reply.receipt);
+        self.unsent.clear();
+        Ok(())
+    }
+}

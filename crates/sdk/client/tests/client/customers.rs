@@ -1,0 +1,117 @@
+//! Customers and comparisons, as far as the cases that all SDKs share can't express them.
+
+use crate::{application::create_integration, server::Server};
+use charter_client::application::{Charter, CompareOptions, Error, NewCustomer};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+async fn example(charter: &Charter) -> Result<(), Box<dyn std::error::Error>> {
+    use charter_client::application::{CompareOptions, Error, NewCustomer};
+
+    charter.put_role("admin", &["docs.*", "core.grant.manage"]).await?;
+    let acme = NewCustomer { parent: "folder:docs", administrator: "alice", role: "admin", name: None };
+    charter.create_customer("acme", acme).await?;
+
+    let options = CompareOptions::default().container("folder:acme").kinds(&["member"]).repair();
+    let comparison = charter
+        .compare(options, async |statement| {
+            // Query your database here, and not before the call.
+            for user in ["alice", "bob"] {
+                statement.add(json!({"member": {"customer": "folder:acme", "user": user}})).await?;
+            }
+            Ok::<(), Error>(())
+        })
+        .await?;
+    assert!(comparison.differences.iter().all(|difference| difference.not_repaired.is_none()));
+    Ok(())
+}
+
+async fn client_with_users(server: &Server) -> Charter {
+    let charter = Charter::builder(&server.url, create_integration(server).await).build().unwrap();
+    charter.apply(&["alice", "bob"].map(|id| json!({"user": {"external_id": id}}))).await.unwrap();
+    charter
+}
+
+fn document(id: usize) -> Value {
+    json!({"object": {"type": "doc", "external_id": id.to_string(), "parent": "folder:docs"}})
+}
+
+#[tokio::test]
+async fn example_of_the_readme_admits_the_missing_member() {
+    let server = Server::start().await;
+    let charter = client_with_users(&server).await;
+
+    // A handler of a web server must be able to call it.
+    let handler = charter.clone();
+    tokio::spawn(async move { example(&handler).await.unwrap() }).await.unwrap();
+
+    let customer = charter.acting_for("bob").unwrap().customers().try_next().await.unwrap().unwrap();
+    assert_eq!(customer.external_id, "acme");
+    let without_spaces = |text: &str| text.split_whitespace().collect::<String>();
+    let readme = include_str!("../../README.md");
+    let printed = readme.split("```").filter_map(|block| block.strip_prefix("rust")).nth(1).unwrap();
+    assert!(without_spaces(include_str!("customers.rs")).contains(&without_spaces(printed)));
+}
+
+#[tokio::test]
+async fn ignored_error_of_a_statement_removes_nothing() {
+    let server = Server::start().await;
+    let charter = client_with_users(&server).await;
+    charter.apply(&[document(1), document(2)]).await.unwrap();
+
+    let options = CompareOptions::default().types(&["doc"]).repair();
+    let compared = charter
+        .compare(options, async |statement| {
+            statement.add(document(1)).await?;
+            let without_json = BTreeMap::from([([2], 2)]);
+            assert!(statement.add(without_json).await.is_err());
+            Ok::<(), Error>(())
+        })
+        .await;
+
+    assert_eq!(compared.unwrap_err().code(), "invalid_argument");
+    let mut documents = charter.objects("doc");
+    for id in ["1", "2"] {
+        assert_eq!(documents.try_next().await.unwrap().unwrap().external_id, id);
+    }
+}
+
+#[tokio::test]
+async fn last_administrator_stays_if_the_customer_asks_for_it() {
+    let server = Server::start().await;
+    let charter = client_with_users(&server).await;
+    charter.put_named_role("admin", "Owner", &["docs.*", "core.grant.manage"], None).await.unwrap();
+    let customer = NewCustomer { parent: "folder:docs", administrator: "alice", role: "admin", name: None };
+    charter.create_customer_keeping_administrator("acme", customer).await.unwrap();
+    charter.apply(&[json!({"member": {"customer": "folder:acme", "user": "bob"}})]).await.unwrap();
+
+    let left = charter.acting_for("alice").unwrap().remove_member("acme", "alice", "bob").await;
+
+    assert_eq!(left.unwrap_err().code(), "last_administrator");
+    assert!(charter.customers().try_next().await.unwrap().unwrap().keep_administrator);
+    assert_eq!(charter.roles().try_next().await.unwrap().unwrap().name, "Owner");
+}
+
+#[tokio::test]
+async fn customer_is_created_left_and_removed() {
+    let server = Server::start().await;
+    let charter = Charter::builder(&server.url, create_integration(&server).await).build().unwrap();
+    charter.apply(&[json!({"user": {"external_id": "alice"}})]).await.unwrap();
+    charter.put_role("admin", &["docs.*"]).await.unwrap();
+    let customer = NewCustomer { parent: "folder:docs", administrator: "alice", role: "admin", name: None };
+    charter.create_customer("acme", customer).await.unwrap();
+    charter
+        .acting_for("alice")
+        .unwrap()
+        .create_with_role("doc:1", "folder:acme", None, "admin")
+        .await
+        .unwrap();
+
+    charter.remove_member("acme", "alice", "bob").await.unwrap();
+    charter.create_customer("acme", customer).await.unwrap();
+    assert!(!charter.can("alice", "docs.doc.read", "doc:1").await.unwrap());
+
+    assert_eq!(charter.preview_customer_removal("acme").await.unwrap().unwrap().objects, 2);
+    charter.remove_customer("acme").await.unwrap();
+    assert_eq!(charter.preview_customer_removal("acme").await.unwrap(), None);
+}
