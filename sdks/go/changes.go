@@ -3,8 +3,6 @@ package charter
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"time"
@@ -124,36 +122,45 @@ func (c *Client) DryRun(ctx context.Context, changes ...Change) ([]Result, error
 	return c.apply(ctx, changes, members{"dry_run": true})
 }
 
+// ApplyGuarded is like Apply, but only if the user who is acted for has the permission on the object. The changes are
+// then judged as the application's own, within the object's nearest home. The history names the user and the check.
+func (c *Client) ApplyGuarded(ctx context.Context, permission, object string, changes ...Change) ([]Result, error) {
+	return c.applyGuarded(ctx, Check{Permission: permission, Object: object}, changes, members{})
+}
+
+// DryRunGuarded returns what ApplyGuarded would, and changes nothing.
+func (c *Client) DryRunGuarded(ctx context.Context, permission, object string, changes ...Change) ([]Result, error) {
+	return c.applyGuarded(ctx, Check{Permission: permission, Object: object}, changes, members{"dry_run": true})
+}
+
 // PutRole makes a role for objects have exactly these permissions, and creates it if need be.
 func (c *Client) PutRole(ctx context.Context, slug string, permissions ...string) error {
-	return c.createOrEditRole(ctx, slug, permissions, "")
+	return c.putRole(ctx, RoleItem{Slug: slug, Permissions: &permissions})
 }
 
 // PutRoleAt is like PutRole, but does nothing once the application has stated a higher revision. So a process of an
 // earlier release that starts late takes no permission away.
 func (c *Client) PutRoleAt(ctx context.Context, revision uint32, slug string, permissions ...string) error {
-	err := c.createOrEditRole(ctx, slug, permissions, fmt.Sprintf("?revision=%d", revision))
-	var refusal *Error
-	if errors.As(err, &refusal) && refusal.Code == "stale" && refusal.Field == "revision" {
-		return nil
+	return c.putRole(ctx, RoleItem{Slug: slug, Permissions: &permissions, Revision: &revision})
+}
+
+func (c *Client) putRole(ctx context.Context, role RoleItem) error {
+	if err := checkPathSegment("slug", role.Slug); err != nil {
+		return err
 	}
+	_, err := c.Apply(ctx, Change{Role: &role})
 	return err
 }
 
-func (c *Client) createOrEditRole(ctx context.Context, slug string, permissions []string, query string) error {
-	if err := checkPathSegment("slug", slug); err != nil {
-		return err
+func (c *Client) applyGuarded(ctx context.Context, check Check, changes []Change, body members) ([]Result, error) {
+	if c.actingFor == "" {
+		return nil, invalidArgument("client", "must act for a user to make a guarded change")
 	}
-	neverNull := append([]string{}, permissions...)
-	body := members{"slug": slug, "scope": "object", "permissions": neverNull}
-	err := c.change(ctx, call{method: http.MethodPost, path: "roles" + query, body: body, read: hasID})
-	var refusal *Error
-	if !errors.As(err, &refusal) || refusal.Code != "name_taken" {
-		return err
+	if err := checkObject("object", check.Object); err != nil {
+		return nil, err
 	}
-	path := "roles/" + url.PathEscape(slug) + query
-	patch := members{"permissions": neverNull}
-	return c.change(ctx, call{method: http.MethodPatch, path: path, body: patch, overwrites: true, read: hasID})
+	body["check"] = check
+	return c.apply(ctx, changes, body)
 }
 
 func (c *Client) apply(ctx context.Context, changes []Change, body members) ([]Result, error) {

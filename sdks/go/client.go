@@ -88,8 +88,8 @@ func newConnections(timeout time.Duration) *http.Transport {
 	}
 }
 
-// ActingFor returns a client whose changes are this user's, so that Charter's guards judge them. If the user is empty
-// or not printable ASCII, each request of that client fails with ErrInvalid.
+// ActingFor returns a client whose changes, lists and explanations are this user's, so that Charter's guards judge
+// them. If the user is empty or not printable ASCII, each request of that client fails with ErrInvalid.
 func (c *Client) ActingFor(user string) *Client {
 	client := *c
 	client.actingFor = user

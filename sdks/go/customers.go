@@ -17,6 +17,15 @@ type NewCustomer struct {
 	Role          string
 	// Name is optional. It stays in Charter's log as plain text.
 	Name string
+	// KeepAdministrator makes a user's change fail with the code "last_administrator" if it would take away the
+	// customer's last permanent holder of "core.grant.manage".
+	KeepAdministrator bool
+}
+
+// Customer is a row of [Client.Customers]. ExternalID is the customer's key.
+type Customer struct {
+	ObjectRef
+	KeepAdministrator bool `json:"keep_administrator"`
 }
 
 // CustomerContent is what a customer has. Objects includes their own home, so it is 0 only without such a customer.
@@ -46,36 +55,32 @@ func (c *Client) home(customer string) (string, error) {
 	return c.customerType + ":" + customer, checkPathSegment("customer", customer)
 }
 
-func membersOf(home string) string { return containerName(home) + "/members" }
+func homePath(home string) string { return "homes/" + url.PathEscape(containerName(home)) }
 
-// CreateCustomer makes the customer a home that only its group "members" can enter. It is safe to repeat.
+// CreateCustomer makes the customer a home that only its group "members" can enter. It is safe to repeat. It fails with
+// the code "name_taken" if a container with this key is not that customer.
 func (c *Client) CreateCustomer(ctx context.Context, key string, customer NewCustomer) error {
-	home, err := c.home(key)
+	_, err := c.home(key)
 	if err := firstError(err, checkObject("parent", customer.Parent)); err != nil {
 		return err
 	}
-	group := membersOf(home)
-	item := ObjectItem{Type: c.customerType, ExternalID: key, Parent: customer.Parent, Name: customer.Name, Home: true}
-	changes := []Change{
-		{Object: &item},
-		{Group: &GroupItem{Slug: group}},
-		{Ceiling: &CeilingItem{Slug: "only", Scope: home, Excepts: []string{group}}},
+	item := CustomerItem{
+		Type:          c.customerType,
+		ExternalID:    key,
+		Parent:        customer.Parent,
+		Name:          customer.Name,
+		Administrator: customer.Administrator,
+		Role:          customer.Role,
 	}
-	results, err := c.DryRun(ctx, changes...)
-	if err != nil {
-		return err
+	if customer.KeepAdministrator {
+		item.KeepAdministrator = &customer.KeepAdministrator
 	}
-	if isNew := results[len(results)-1].Outcome == Created; isNew {
-		member := &MemberItem{Group: group, User: customer.Administrator}
-		grant := &GrantItem{Subject: "user:" + customer.Administrator, Scope: home, Role: customer.Role}
-		changes = append(changes, Change{Member: member}, Change{Grant: grant})
-	}
-	_, err = c.Apply(ctx, changes...)
+	_, err = c.Apply(ctx, Change{Customer: &item})
 	return err
 }
 
 // RemoveMember ends a user's access to a customer. Then the application revokes their shares there, and gives their
-// objects to the heir.
+// objects to the heir. If that clean-up fails, the user is no member all the same: call this again as the application.
 func (c *Client) RemoveMember(ctx context.Context, customer, user, heir string) error {
 	if user == "" || heir == "" {
 		return invalidArgument("user", "and heir must not be empty")
@@ -84,12 +89,13 @@ func (c *Client) RemoveMember(ctx context.Context, customer, user, heir string) 
 	if err != nil {
 		return err
 	}
-	member := &MemberItem{Group: membersOf(home), User: user}
-	if _, err := c.Apply(ctx, Change{Member: member, Remove: true}); err != nil {
-		return err
-	}
+	change := Change{Member: &MemberItem{Customer: home, User: user, Heir: heir}, Remove: true}
 	application := &Client{transport: c.transport}
-	_, err = application.Apply(ctx, Change{Leaver: &LeaverItem{Home: home, User: user, Heir: heir}})
+	results, err := c.Apply(ctx, change)
+	// The result of a repeated request does not say whether the first attempt finished the clean-up.
+	for err == nil && (results[0].Unfinished || results[0].Outcome == Repeated) {
+		results, err = application.Apply(ctx, change)
+	}
 	return err
 }
 
@@ -106,10 +112,35 @@ func (c *Client) RemoveCustomer(ctx context.Context, key string) error {
 		if err != nil || len(step.Changes) == 0 {
 			return err
 		}
-		if _, err := c.Apply(ctx, step.Changes...); err != nil || !step.More {
+		if !step.More {
+			_, err := c.Apply(ctx, Change{Customer: &CustomerItem{Type: c.customerType, ExternalID: key}, Remove: true})
+			return err
+		}
+		if _, err := c.Apply(ctx, step.Changes...); err != nil {
 			return err
 		}
 	}
+}
+
+// Customers returns all customers, or those of which the user who is acted for is a member.
+func (c *Client) Customers(ctx context.Context) *List[Customer] {
+	return listOf[Customer](ctx, c, "customers")
+}
+
+// GroupsOf returns the groups of a customer.
+func (c *Client) GroupsOf(ctx context.Context, customer string) *List[NamedRef] {
+	return listInHome[NamedRef](ctx, c, "groups", customer)
+}
+
+// RolesOf returns the roles that a customer has of their own.
+func (c *Client) RolesOf(ctx context.Context, customer string) *List[Role] {
+	return listInHome[Role](ctx, c, "roles", customer)
+}
+
+func listInHome[Row row](ctx context.Context, c *Client, route, customer string) *List[Row] {
+	home, err := c.home(customer)
+	fetch := pageFetcher[Row](ctx, c, route, url.Values{"home": {home}})
+	return &List[Row]{pages[Row]{fetch: fetch, err: err}}
 }
 
 func (c *Client) nextRemoval(ctx context.Context, key string) (step removal, err error) {
@@ -121,7 +152,7 @@ func (c *Client) nextRemoval(ctx context.Context, key string) (step removal, err
 		step = removal{}
 		return json.Unmarshal(body, &step) == nil && len(step.Changes) > 0
 	}
-	err = c.get(ctx, "homes/"+url.PathEscape(containerName(home))+"/removal", read)
+	err = c.get(ctx, homePath(home)+"/removal", read)
 	// An earlier release of Charter lacks the route, which must not read as a customer who is gone.
 	var refusal *Error
 	if errors.As(err, &refusal) && refusal.Code == "not_found" && refusal.Resource == "object" {

@@ -18,6 +18,8 @@ type Change struct {
 	Ceiling *CeilingItem `json:"ceiling,omitempty"`
 	Leaver  *LeaverItem  `json:"leaver,omitempty"`
 	Role    *RoleItem    `json:"role,omitempty"`
+
+	Customer *CustomerItem `json:"customer,omitempty"`
 }
 
 // UserItem is a user as they should be, known by ExternalID. An empty name stays as it is.
@@ -28,6 +30,7 @@ type UserItem struct {
 	// Active suspends or restores the user. With nil, their status stays.
 	Active *bool `json:"active,omitempty"`
 	// Objects says with Remove what becomes of the objects that the user owns: "delete", or their heir as "user:bob".
+	// Objects in a customer's home stay there.
 	Objects string `json:"objects,omitempty"`
 	// Erase says with Remove that the user is erased now, and not in 30 days.
 	Erase bool `json:"erase,omitempty"`
@@ -50,10 +53,30 @@ func (g GroupItem) MarshalJSON() ([]byte, error) {
 	return json.Marshal(withoutMethods(g))
 }
 
-// MemberItem is a user in a group.
+// MemberItem is a user in a group, or in a customer. It has either Group or Customer.
 type MemberItem struct {
-	Group string `json:"group"`
+	Group string `json:"group,omitempty"`
 	User  string `json:"user"`
+	// Customer is the customer's home, such as "folder:acme".
+	Customer string `json:"customer,omitempty"`
+	// Heir gets the user's objects when the user is removed from Customer. Without an heir, the application keeps them.
+	Heir string `json:"heir,omitempty"`
+}
+
+// CustomerItem is a customer as they should be, known by Type and ExternalID. With Remove it needs only those fields,
+// and everything that the customer has is deleted.
+type CustomerItem struct {
+	// Type is a container type. The default is "folder".
+	Type       string `json:"type,omitempty"`
+	ExternalID string `json:"external_id"`
+	// Parent is the container above the customer's home, such as "folder:docs".
+	Parent string `json:"parent,omitempty"`
+	Name   string `json:"name,omitempty"`
+	// Administrator is an existing user, who gets Role on the home. Both count only if the customer is new.
+	Administrator string `json:"administrator,omitempty"`
+	Role          string `json:"role,omitempty"`
+	// KeepAdministrator is described at [NewCustomer]. With nil, it is not stated.
+	KeepAdministrator *bool `json:"keep_administrator,omitempty"`
 }
 
 // ObjectItem is an object as it should be, known by Type and ExternalID. An empty field stays as it is.
@@ -135,6 +158,9 @@ type Result struct {
 	ID string `json:"id"`
 	// Changed has the members that differed.
 	Changed []string `json:"changed"`
+	// Unfinished says that a customer's member is removed, but still has shares or objects there. Send the item again
+	// as the application.
+	Unfinished bool `json:"unfinished"`
 }
 
 func (o Outcome) isKnown() bool {
@@ -161,7 +187,23 @@ type LeaverItem struct {
 	Heir string `json:"heir"`
 }
 
-// RoleItem is a role to delete. Its change needs Remove.
+// RoleItem is a role for objects as it should be, known by Slug. With Remove it needs only Slug.
 type RoleItem struct {
+	// Slug is "viewer", or "acme/reviewer" for a role of a customer.
 	Slug string `json:"slug"`
+	// Permissions points to all permissions of the role.
+	Permissions *[]string `json:"permissions,omitempty"`
+	// Name is the display name. An empty Name stays as it is.
+	Name string `json:"name,omitempty"`
+	// Revision is optional. The item changes nothing once the application has stated a higher revision.
+	Revision *uint32 `json:"revision,omitempty"`
+}
+
+// MarshalJSON writes a nil slice of permissions as an empty list.
+func (r RoleItem) MarshalJSON() ([]byte, error) {
+	type withoutMethods RoleItem
+	if r.Permissions != nil && *r.Permissions == nil {
+		r.Permissions = &[]string{}
+	}
+	return json.Marshal(withoutMethods(r))
 }

@@ -4,7 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"net/url"
+	"strconv"
 )
+
+const pageRows = 500
 
 // row is an item of a list. isWhole reports whether the response had the members that it needs.
 type row interface{ isWhole() bool }
@@ -12,6 +15,11 @@ type row interface{ isWhole() bool }
 type page[Row row] struct {
 	Items []Row
 	Next  string
+}
+
+// follows reports whether the page is a whole answer to this cursor. A page that leads to itself would never end a list.
+func (p page[Row]) follows(cursor string) bool {
+	return areWhole(p.Items) && (p.Next == "" || p.Next != cursor)
 }
 
 // pages iterates over a list, and fetches a page when it needs one.
@@ -24,14 +32,14 @@ type pages[Row row] struct {
 }
 
 func pageFetcher[Row row](ctx context.Context, c *Client, route string, query url.Values) func(string) (page[Row], error) {
-	query.Set("limit", "500")
+	query.Set("limit", strconv.Itoa(pageRows))
 	return func(cursor string) (fetched page[Row], err error) {
 		if cursor != "" {
 			query.Set("cursor", cursor)
 		}
 		read := func(body []byte) bool {
 			fetched = page[Row]{}
-			return json.Unmarshal(body, &fetched) == nil && areWhole(fetched.Items)
+			return json.Unmarshal(body, &fetched) == nil && fetched.follows(cursor)
 		}
 		err = c.get(ctx, route+"?"+query.Encode(), read)
 		return fetched, err

@@ -150,6 +150,11 @@ func (c *Client) ask(ctx context.Context, path string, body members, read func([
 	return c.send(ctx, call{method: http.MethodPost, path: path, body: body, read: read})
 }
 
+// askForUser is ask for a question whose answer shows only what the user who is acted for may know.
+func (c *Client) askForUser(ctx context.Context, path string, body members, read func([]byte) bool) error {
+	return c.send(ctx, call{method: http.MethodPost, path: path, body: body, actingFor: c.actingFor, read: read})
+}
+
 func denied(permission string) *Error {
 	return &Error{Kind: ErrDenied, Code: "denied", Detail: "the user lacks " + permission, Missing: []string{permission}}
 }

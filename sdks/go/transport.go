@@ -39,10 +39,12 @@ type members map[string]any
 type call struct {
 	method string
 	path   string
-	body   members
+	body   any
 	// A change gets an idempotency key. The answer to anything else must not be stale.
-	isChange  bool
-	actingFor string
+	isChange bool
+	// A POST to an unknown route may be a question, so its answer must not be stale either.
+	mayBeQuestion bool
+	actingFor     string
 	// Whether to send `If-Match: *`.
 	overwrites bool
 	// The feed sends no version. After a restore, a version would hide the news that the history was replaced.
@@ -165,6 +167,9 @@ func responseToAnotherRequest(response *http.Response) *Error {
 
 func (t *transport) receive(call call, response *http.Response) *Error {
 	body, err := io.ReadAll(io.LimitReader(response.Body, bodyBytesMax+1))
+	if response.StatusCode == http.StatusNoContent {
+		body = []byte("null")
+	}
 	isStale := len(response.Header.Values("Policy-Stale")) > 0
 	switch {
 	case err != nil:
@@ -173,7 +178,7 @@ func (t *transport) receive(call call, response *http.Response) *Error {
 		return badResponse("the response has more than 64 MiB")
 	case response.StatusCode/100 != 2:
 		return readProblem(response, body)
-	case isStale && !call.isChange && !t.allowStale:
+	case isStale && (!call.isChange || call.mayBeQuestion) && !t.allowStale:
 		return &Error{Kind: ErrUnavailable, Code: "stale_answer", Detail: "the server has lost its database"}
 	case !call.read(body):
 		return badResponse("the response lacks a member or an answer, or has one of another type")
@@ -226,7 +231,7 @@ func retryAfter(response *http.Response) time.Duration {
 	return 0
 }
 
-func encode(body members) ([]byte, error) {
+func encode(body any) ([]byte, error) {
 	if body == nil {
 		return nil, nil
 	}

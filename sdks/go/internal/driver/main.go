@@ -21,6 +21,13 @@ type call struct {
 	Type, Parent, Name, Subject string
 	Role, Slug, ID, Reason      string
 	Group, Start, Cursor        string
+	Key, Container              string
+	Customer                    *string
+	Administrator, Method, Path string
+	Types, Kinds                []string
+	Repair, Fails               bool
+	Meanwhile                   []charter.Change
+	Body                        any
 	Heir                        *string
 	Revision                    *uint32
 	View                        charter.RequestView
@@ -42,6 +49,10 @@ type call struct {
 	ExternalID  string        `json:"external_id"`
 	DryRun      bool          `json:"dry_run"`
 	ParentTypes []string      `json:"parent_types"`
+
+	CustomerType      *string `json:"customer_type"`
+	KeepAdministrator bool    `json:"keep_administrator"`
+	AllowEmpty        bool    `json:"allow_empty"`
 }
 
 type members map[string]any
@@ -71,10 +82,8 @@ func main() {
 			log.Fatal(err)
 		case c.Call == "connect":
 			client, err = connect(c)
-		case c.ActingFor != nil:
-			result, err = perform(client.ActingFor(*c.ActingFor), c)
 		default:
-			result, err = perform(client, c)
+			result, err = perform(clientFor(client, c), c)
 		}
 		if err := output.Encode(answer(result, err)); err != nil {
 			log.Fatal(err)
@@ -90,9 +99,22 @@ func connect(c call) (*charter.Client, error) {
 		charter.WithAllowStale(c.AllowStale))
 }
 
+func clientFor(client *charter.Client, c call) *charter.Client {
+	if c.ActingFor != nil {
+		client = client.ActingFor(*c.ActingFor)
+	}
+	if c.CustomerType != nil {
+		client = client.WithCustomerType(*c.CustomerType)
+	}
+	return client
+}
+
 func answer(result any, err error) members {
 	if err == nil {
 		return members{"ok": result}
+	}
+	if errors.Is(err, errRead) {
+		return members{"error": members{"kind": "Read", "code": "failed"}}
 	}
 	var refusal *charter.Error
 	if !errors.As(err, &refusal) {
@@ -136,7 +158,7 @@ func perform(client *charter.Client, c call) (any, error) {
 		return nil, client.Share(ctx, c.Object, c.Subject, access)
 	case "unshare":
 		return nil, client.Unshare(ctx, c.Object, c.Subject, access)
-	case "apply":
+	case "apply", "apply_guarded":
 		return apply(ctx, client, c)
 	case "set_role":
 		return nil, client.SetRole(ctx, c.Object, c.Subject, access)
@@ -151,28 +173,23 @@ func perform(client *charter.Client, c call) (any, error) {
 			return nil, client.DeleteUserWithHeir(ctx, c.ExternalID, *c.Heir)
 		}
 		return nil, client.DeleteUser(ctx, c.ExternalID)
-	case "users":
-		return names[charter.User](client.Users(ctx), func(user charter.User) string { return user.ExternalID })
-	case "groups":
-		return names[charter.NamedRef](client.Groups(ctx), func(group charter.NamedRef) string { return group.Slug })
-	case "roles":
-		return names[charter.Role](client.Roles(ctx), func(role charter.Role) string { return role.Slug })
-	case "members":
-		return names[charter.UserRef](client.Members(ctx, c.Group), func(user charter.UserRef) string { return user.ExternalID })
 	case "put_role":
-		if c.Revision != nil {
-			return nil, client.PutRoleAt(ctx, *c.Revision, c.Slug, c.Permissions...)
-		}
-		return nil, client.PutRole(ctx, c.Slug, c.Permissions...)
-	case "grants":
-		return grantIDs(client.Grants(ctx, c.Object))
+		return nil, putRole(ctx, client, c)
+	case "explain":
+		return explain(ctx, client, c)
+	case "effective":
+		return effective(ctx, client, c)
+	case "compare":
+		return compare(ctx, client, c)
+	case "request":
+		return client.Request(ctx, c.Method, c.Path, c.Body)
 	case "version":
 		return client.Version(), nil
 	case "observe":
 		client.Observe(c.Version)
 		return nil, nil
 	default:
-		return performOnRequests(ctx, client, c)
+		return performOnCustomers(ctx, client, c)
 	}
 }
 
@@ -251,11 +268,18 @@ func applyCatalog(ctx context.Context, client *charter.Client, c call) (members,
 }
 
 func apply(ctx context.Context, client *charter.Client, c call) ([]charter.Outcome, error) {
-	send := client.Apply
-	if c.DryRun {
-		send = client.DryRun
+	var results []charter.Result
+	var err error
+	switch {
+	case c.Call == "apply_guarded" && c.DryRun:
+		results, err = client.DryRunGuarded(ctx, c.Permission, c.Object, c.Changes...)
+	case c.Call == "apply_guarded":
+		results, err = client.ApplyGuarded(ctx, c.Permission, c.Object, c.Changes...)
+	case c.DryRun:
+		results, err = client.DryRun(ctx, c.Changes...)
+	default:
+		results, err = client.Apply(ctx, c.Changes...)
 	}
-	results, err := send(ctx, c.Changes...)
 	outcomes := []charter.Outcome{}
 	for _, result := range results {
 		outcomes = append(outcomes, result.Outcome)
@@ -263,24 +287,34 @@ func apply(ctx context.Context, client *charter.Client, c call) ([]charter.Outco
 	return outcomes, err
 }
 
-type list[Row any] interface {
-	Next() bool
-	Row() Row
-	Err() error
+func putRole(ctx context.Context, client *charter.Client, c call) error {
+	switch {
+	case c.Name != "":
+		role := charter.RoleItem{Slug: c.Slug, Name: c.Name, Permissions: &c.Permissions, Revision: c.Revision}
+		_, err := client.Apply(ctx, charter.Change{Role: &role})
+		return err
+	case c.Revision != nil:
+		return client.PutRoleAt(ctx, *c.Revision, c.Slug, c.Permissions...)
+	default:
+		return client.PutRole(ctx, c.Slug, c.Permissions...)
+	}
 }
 
-func names[Row any](rows list[Row], nameOf func(Row) string) ([]string, error) {
-	found := []string{}
-	for rows.Next() {
-		found = append(found, nameOf(rows.Row()))
+func explain(ctx context.Context, client *charter.Client, c call) (result members, err error) {
+	var explanation charter.Explanation
+	if c.Parent == "" {
+		explanation, err = client.Explain(ctx, c.User, c.Permission, c.Object)
+	} else {
+		explanation, err = client.ExplainRow(ctx, c.User, c.Permission, charter.StoredRow{Object: c.Object, Parent: c.Parent})
 	}
-	return found, rows.Err()
+	return members{"allowed": explanation.Decision.Allowed, "reason_code": explanation.Decision.Because}, err
 }
 
-func grantIDs(grants *charter.Grants) ([]string, error) {
-	ids := []string{}
-	for grants.Next() {
-		ids = append(ids, grants.Grant().ID)
+func effective(ctx context.Context, client *charter.Client, c call) (members, error) {
+	found, err := client.Effective(ctx, c.User, c.Object)
+	states := members{}
+	for _, row := range found.Permissions {
+		states[row.Permission] = row.State
 	}
-	return ids, grants.Err()
+	return states, err
 }
