@@ -19,7 +19,7 @@ def tell(tracker: Tracker) -> None:
 
     # Ann invites the colleague Bob, who starts a project.
     ann = charter.acting_for("ann")
-    ann.apply([{"member": {"group": "organisation:1/members", "user": "bob"}}])
+    ann.apply([{"member": {"customer": "organisation:1", "user": "bob"}}])
     ann.apply([{"group": {"slug": "organisation:1/employees", "members": ["ann", "bob"]}}])
     ann.share("organisation:1", "group:organisation:1/employees", role="writer")
     plan, budget = tracker.add_tasks("bob", tracker.add_project("bob", acme), ["Plan", "Budget"])
@@ -29,8 +29,8 @@ def tell(tracker: Tracker) -> None:
 
     # The guest Gus gets one task, with a role that only Acme has.
     reviewer = "organisation:1/reviewer"
-    ann.put_role(reviewer, [READ])
-    ann.apply([{"member": {"group": "organisation:1/members", "user": "gus"}}])
+    ann.put_role(reviewer, [READ], name="Reviewer")
+    ann.apply([{"member": {"customer": "organisation:1", "user": "gus"}}])
     tracker.share_task("ann", plan, "user:gus", reviewer)
     try:
         tracker.share_task("ann", plan, "user:zoe", reviewer)
@@ -40,7 +40,7 @@ def tell(tracker: Tracker) -> None:
         print(f"{user} lists {', '.join(tracker.tasks(user))}.")
 
     # Sam of the support team gets two hours.
-    ann.apply([{"member": {"group": "organisation:1/members", "user": "sam"}}])
+    ann.apply([{"member": {"customer": "organisation:1", "user": "sam"}}])
     ann.share("organisation:1", "user:sam", role=reviewer, expires_at=datetime.now(UTC) + timedelta(hours=2))
 
     # Bob leaves.

@@ -4,14 +4,18 @@ import asyncio
 import inspect
 import json
 import sys
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator
 from datetime import datetime
 from typing import Any
 
-from charter_sdk import AccessRequest, AsyncCharter, Charter, CharterError, FeedPage, Filter
+from charter_sdk import AccessRequest, AsyncCharter, Change, Charter, CharterError, Comparison, FeedPage, Filter
 from charter_sdk.access_requests import RequestAnswer
 
 Client = Charter | AsyncCharter
+
+
+class ReadFailed(Exception):
+    pass
 
 
 def connect(call: dict[str, Any]) -> Client:
@@ -82,13 +86,76 @@ async def follow(client: Client, arguments: dict[str, Any]) -> dict[str, object]
     return {"lines": [line for page in pages for line in describe_page(page)], "cursor": pages[-1].cursor}
 
 
+async def compare(client: Client, arguments: dict[str, Any]) -> Comparison:
+    changes = arguments.pop("changes")
+    meanwhile = arguments.pop("meanwhile", [])
+    fails = arguments.pop("fails", False)
+
+    def read() -> Iterator[Change]:
+        if meanwhile and isinstance(client, Charter):
+            client.apply(meanwhile)
+        yield from changes
+        if fails:
+            raise ReadFailed
+
+    async def read_with_await() -> AsyncIterator[Change]:
+        if meanwhile and isinstance(client, AsyncCharter):
+            await client.apply(meanwhile)
+        for change in read():
+            yield change
+
+    if isinstance(client, Charter):
+        return client.compare(read, **arguments)
+    return await client.compare(read_with_await, **arguments)
+
+
+def describe_comparison(comparison: Comparison) -> dict[str, object]:
+    differences = [
+        {**vars(difference), "not_repaired": difference.not_repaired and difference.not_repaired.code}
+        for difference in comparison.differences
+    ]
+    return {"differences": differences, "warnings": comparison.warnings}
+
+
+def describe_result(name: str, result: Any) -> object:  # noqa: ANN401 - each call has its own type of result
+    match name:
+        case "apply" | "apply_guarded":
+            return [row.outcome for row in result]
+        case "apply_catalog":
+            changes = [f"{row.change} {row.kind} {row.name}" for row in result.changes]
+            return {"revision": result.revision, "outdated": result.outdated, "changes": changes}
+        case "grants":
+            return [row["id"] for row in result]
+        case "users" | "members" | "objects":
+            return [row["external_id"] for row in result]
+        case "groups" | "roles":
+            return [row["slug"] for row in result]
+        case "customers":
+            return [f"{row['type']}:{row['external_id']}" for row in result]
+        case "history":
+            return [row["type"] for row in result]
+        case "who_can":
+            return [row["user"].get("external_id") for row in result]
+        case "explain":
+            return {member: result["decision"][member] for member in ("allowed", "reason_code")}
+        case "effective":
+            return {row["permission"]: row["state"] for row in result["permissions"]}
+        case "access_requests":
+            return [request.id for request in result]
+    return describe_request(result) if isinstance(result, AccessRequest) else result
+
+
 async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
     if "acting_for" in arguments:
         client = client.acting_for(arguments.pop("acting_for"))
+    if "customer_type" in arguments:
+        client = client.with_customer_type(arguments.pop("customer_type"))
     if name == "version":
         return client.version
     if name == "feed":
         return await follow(client, arguments)
+    if name == "compare":
+        return describe_comparison(await compare(client, arguments))
     if "checks" in arguments:
         arguments["checks"] = [
             (check["permission"], check["object"], check.get("parent")) for check in arguments["checks"]
@@ -103,22 +170,9 @@ async def make(client: Client, name: str, arguments: dict[str, Any]) -> object:
         result = [row async for row in result]
     if name == "filter":
         return describe(result, rows)
-    if name == "apply":
-        return [row.outcome for row in result]
-    if name == "apply_catalog":
-        changes = [f"{row.change} {row.kind} {row.name}" for row in result.changes]
-        return {"revision": result.revision, "outdated": result.outdated, "changes": changes}
-    if name == "grants":
-        return [row["id"] for row in result]
-    if name in ("users", "members"):
-        return [row["external_id"] for row in result]
-    if name in ("groups", "roles"):
-        return [row["slug"] for row in result]
-    if name == "access_requests":
-        return [request.id for request in result]
-    if isinstance(result, AccessRequest):
-        return describe_request(result)
-    return result
+    if name == "remove_customer":
+        return vars(result) if arguments.get("dry_run") else None
+    return describe_result(name, result)
 
 
 async def main() -> None:
@@ -133,6 +187,8 @@ async def main() -> None:
                 reply = {"ok": await make(client, name, call)}
         except CharterError as error:
             reply = {"error": {"kind": type(error).__name__, "text": str(error), **vars(error)}}
+        except ReadFailed:
+            reply = {"error": {"kind": "Read", "code": "failed"}}
         print(json.dumps(reply), flush=True)
 
 

@@ -99,13 +99,14 @@ def public_modules() -> Iterator[ModuleType]:
 
 def main() -> None:
     # The package exports some items of its modules again. Their members are listed once, under the shorter name.
+    # A module keeps an item that has moved elsewhere in its `__all__`, so that name needs the members too.
     paths_by_id: dict[int, str] = {}
     for module in public_modules():
         for name in public_names(module):
             item = getattr(module, name)
             path = f"{module.__name__}.{name}"
             first_path = paths_by_id.setdefault(id(item), path) if inspect.isclass(item) else path
-            print(*(describe(path, item) if first_path == path else [path]), sep="\n")
+            print(*(describe(path, item) if first_path == path or hasattr(module, "__all__") else [path]), sep="\n")
 
 
 if __name__ == "__main__":

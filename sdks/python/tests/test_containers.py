@@ -182,7 +182,7 @@ def test_mirror_removes_and_restores_containers_whose_ids_overlap(charter, acme)
     types = ["organisation", "project", "task"]
     whole = Mirror(charter, lambda: acme, types, ["grant"])
     assert whole.preview() == []
-    empty = Mirror(charter, list, types)
+    empty = Mirror(charter, list, types, allow_empty=True)
     removed = [difference.change["object"]["type"] for difference in empty.repair(empty.preview())]
     assert removed == ["task", "project", "project", "organisation"]
     assert [difference.change for difference in whole.repair(whole.preview())] == acme[1:]

@@ -1,119 +1,47 @@
 """An application changes its database at random. Whatever goes wrong on the way, Charter ends up equal to it."""
 
-import json
-import random
 from contextlib import suppress
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime
 from time import sleep
 from uuid import uuid4
 
 import pytest
-import sqlalchemy as sa
 
 from charter_sdk import Charter, Unavailable
 from charter_sdk.mirror import Mirror
-from charter_sdk.outbox import Outbox
+from random_application import (
+    EDIT,
+    READ,
+    ROLES,
+    SHORT_SHARE,
+    TOP,
+    WEIGHTS,
+    Application,
+    Model,
+    key_in,
+    name_of,
+    slug_in,
+)
 
-READ = "docs.doc.read"
-ROLES = {"viewer": [READ], "editor": [READ, "docs.doc.edit"]}
-KINDS = ["user", "group", "object", "member", "grant"]
-STEPS = 200
-SHORT_SHARE = timedelta(milliseconds=200)
-
-
-class Application:
-    """Its database has a row for each item that holds, under the names of all that the item needs."""
-
-    def __init__(self, engine, seed):
-        self.engine = engine
-        self.chance = random.Random(seed)
-        self.metadata = sa.MetaData()
-        self.outbox = Outbox(self.metadata)
-        columns = [sa.Column("needs", sa.String, primary_key=True), sa.Column("item", sa.JSON)]
-        self.facts = sa.Table("facts", self.metadata, *columns)
-        self.keys = iter(range(STEPS))
-
-    def items(self, kind=None):
-        with self.engine.connect() as connection:
-            items = connection.scalars(sa.select(self.facts.c.item).order_by(self.facts.c.needs)).all()
-        return [item for name in KINDS if kind in (None, name) for item in items if name in item]
-
-    def names(self, kind):
-        return [name_of(item) for item in self.items(kind)]
-
-    def new_item(self):
-        users, groups, docs = map(self.names, ["user", "group", "object"])
-        kind = self.chance.choices(KINDS, [2, 1, 2, 3, 8])[0]
-        key = f"k{next(self.keys)}"
-        if kind == "user" or not users:
-            return {"user": {"external_id": key}}
-        if kind == "group" or not groups:
-            return {"group": {"slug": key}}
-        if kind == "object" or not docs:
-            return {"object": {"type": "doc", "external_id": key, "parent": "folder:docs"}}
-        if kind == "member":
-            return {"member": {"group": key_in(self.chance.choice(groups)), "user": key_in(self.chance.choice(users))}}
-        subject = self.chance.choice(users + groups)
-        grant = {"subject": subject, "scope": self.chance.choice(docs), "role": self.chance.choice(list(ROLES))}
-        if self.chance.random() < 0.4:
-            grant["expires_at"] = (datetime.now(UTC) + self.chance.choice([SHORT_SHARE, timedelta(days=1)])).isoformat()
-        return {"grant": grant}
-
-    def change(self):
-        existing = self.items()
-        removes = existing and self.chance.random() < 0.15
-        item = self.chance.choice(existing) if removes else self.new_item()
-        with self.engine.connect() as connection:
-            if removes:
-                connection.execute(self.facts.delete().where(self.facts.c.needs.contains(f"<{name_of(item)}>")))
-            else:
-                needs = "".join(f"<{name}>" for name in [name_of(item), *needs_of(item)])
-                connection.execute(self.facts.delete().where(self.facts.c.needs == needs))
-                connection.execute(self.facts.insert().values(needs=needs, item=item))
-            connection.execute(self.outbox.add([item | {"remove": bool(removes)}]))
-            if self.chance.random() < 0.85:
-                connection.commit()
-
-    def send_oldest_twice(self, charter):
-        """The worker dies after Charter has accepted an entry, and returns when Charter has forgotten its key."""
-        with self.engine.connect() as connection:
-            oldest = connection.execute(self.outbox.table.select().order_by(self.outbox.table.c.id)).first()
-        if oldest is not None:
-            charter.apply(oldest.changes, idempotency_key=self.chance.choice([oldest.idempotency_key, uuid4().hex]))
-
-    def readers(self, doc):
-        grants = [item["grant"] for item in self.items("grant") if item["grant"]["scope"] == doc]
-        now = datetime.now(UTC).isoformat()
-        subjects = {grant["subject"] for grant in grants if grant.get("expires_at", "9") > now}
-        members = [item["member"] for item in self.items("member")]
-        through_groups = {f"user:{member['user']}" for member in members if f"group:{member['group']}" in subjects}
-        return {key_in(subject) for subject in subjects | through_groups if subject.startswith("user:")}
+STEPS = 300
+TYPES = ["folder", "project", "doc"]
+KINDS = ["user", "group", "member", "role", "grant", "ceiling", "customer"]
 
 
-def key_in(name):
-    return name.partition(":")[2]
-
-
-def name_of(item):
-    if "user" in item:
-        return f"user:{item['user']['external_id']}"
-    if "group" in item:
-        return f"group:{item['group']['slug']}"
-    if "object" in item:
-        return f"doc:{item['object']['external_id']}"
-    return " ".join([*needs_of(item), item.get("grant", {}).get("role", "member")])
-
-
-def needs_of(item):
-    if "member" in item:
-        return [f"group:{item['member']['group']}", f"user:{item['member']['user']}"]
-    return [item["grant"]["subject"], item["grant"]["scope"]] if "grant" in item else []
+def send_oldest_twice(application, charter):
+    """The worker dies after Charter has accepted an entry, and returns when Charter has forgotten its key."""
+    table = application.outbox.table
+    with application.engine.connect() as connection:
+        oldest = connection.execute(table.select().order_by(table.c.id)).first()
+    if oldest is not None:
+        charter.apply(oldest.changes, idempotency_key=application.chance.choice([oldest.idempotency_key, uuid4().hex]))
 
 
 @pytest.fixture(params=[1, 2])
 def application(request, engine, charter, closed_url):
     application = Application(engine, f"{request.param} {engine.name}")
     application.metadata.create_all(engine)
+    request.addfinalizer(lambda: application.metadata.drop_all(engine))
     for slug, permissions in ROLES.items():
         charter.put_role(slug, permissions)
     unreachable = Charter(closed_url, "token", retries=0)
@@ -121,68 +49,177 @@ def application(request, engine, charter, closed_url):
         application.change()
         luck = application.chance.random()
         if luck < 0.15:
-            application.send_oldest_twice(charter)
+            send_oldest_twice(application, charter)
         elif luck < 0.3:
             with suppress(Unavailable):
                 application.outbox.send(engine, unreachable)
         elif luck < 0.5:
             application.outbox.send(engine, charter, limit=application.chance.randint(1, 4))
+    # Whatever was removed by chance, each kind of thing exists at the end.
+    for kind in [*WEIGHTS, *WEIGHTS]:
+        application.add(kind)
     sleep(SHORT_SHARE.total_seconds())
     application.outbox.send(engine, charter)
-    yield application
-    application.metadata.drop_all(engine)
+    return application
+
+
+def listed_containers_and_docs(charter):
+    rows = [row for type in TYPES for row in charter.objects(type) if row["parent"] is not None]
+    return {
+        f"{row['type']}:{row['external_id']}": {
+            "parent": f"{row['parent']['type']}:{row['parent']['external_id']}",
+            "inherits": row["inherits"],
+            "home": row.get("home", False),
+        }
+        for row in rows
+    }
+
+
+def listed_groups_roles_and_members(charter, home, users):
+    client = charter.with_customer_type(home.partition(":")[0])
+    customer = None if home == TOP else key_in(home)
+    listed = {name_of({"role": role}): sorted(role["permissions"]) for role in client.roles(customer)}
+    for group in client.groups(customer):
+        if not group["slug"].startswith("@"):
+            members = users & {user["external_id"] for user in client.members(group["id"])}
+            listed[name_of({"group": group})] = None
+            listed |= {name_of({"member": {"group": group["slug"], "user": user}}): None for user in members}
+    return listed
+
+
+def listed_grants(charter, scope, users):
+    listed = {}
+    for grant in charter.grants(scope):
+        user = grant["subject"].get("user")
+        has_ended = grant.get("expires_at") and datetime.fromisoformat(grant["expires_at"]) <= datetime.now(UTC)
+        if grant.get("owner_grant") or has_ended or (user and user.get("external_id") not in users):
+            continue
+        subject = f"user:{user['external_id']}" if user else f"group:{grant['subject']['group']['slug']}"
+        role = grant["role"]["slug"] if grant.get("role") else None
+        listed[name_of({"grant": {"subject": subject, "scope": scope, "role": role}})] = bool(grant.get("expires_at"))
+    return listed
+
+
+def listed_by_charter(charter):
+    """Reads Charter through its lists. A removed user awaits deletion, and keeps their grants and groups meanwhile."""
+    users = {user["external_id"] for user in charter.users() if user["status"] == "active"}
+    objects = listed_containers_and_docs(charter)
+    listed = {f"user:{user}": None for user in users} | objects
+    for home in [TOP, *(name for name, thing in objects.items() if thing["home"])]:
+        listed |= listed_groups_roles_and_members(charter, home, users)
+    for scope in [TOP, *objects]:
+        listed |= listed_grants(charter, scope, users)
+    return listed
+
+
+def held_by_database(facts):
+    held = {f"role:{slug}": sorted(permissions) for slug, permissions in ROLES.items()}
+    for fact in facts:
+        (thing,) = fact.item.values()
+        if "parent" in thing:
+            is_home = fact.kind in ("customer", "home")
+            held[fact.name] = {"parent": thing["parent"], "inherits": thing.get("inherits", True), "home": is_home}
+        elif fact.kind != "grant":
+            held[fact.name] = sorted(thing["permissions"]) if fact.kind == "role" else None
+        if fact.kind == "customer":
+            held[f"group:{slug_in(fact.name, 'members')}"] = None
+    return held | {name_of({"grant": grant}): "expires_at" in grant for grant in Model(facts).grants}
 
 
 def assert_charter_equals(application, charter):
-    docs = application.names("object")
-    readers = {doc: application.readers(doc) for doc in docs}
-    assert any(readers.values())
-    for user in charter.users():
-        key = user["external_id"]
-        assert charter.can_each(key, [(READ, doc) for doc in docs]) == [key in readers[doc] for doc in docs], key
+    """Judges by lists and checks, so that a fault of the comparison can't hide itself."""
+    facts = application.facts()
+    assert listed_by_charter(charter) == held_by_database(facts)
+    customers = {f"{row['type']}:{row['external_id']}" for row in charter.customers()}
+    assert customers == {fact.name for fact in facts if fact.kind == "customer"}
+
+    model = Model(facts)
+    checks = [(permission, fact.name) for fact in facts if fact.kind == "doc" for permission in [READ, EDIT]]
+    users = [user["external_id"] for user in charter.users()]
+    expected = {user: [model.may(user, *check) for check in checks] for user in users}
+    assert {allowed for answers in expected.values() for allowed in answers} == {True, False}
+    assert {user: charter.can_each(user, checks) for user in users} == expected
+
+
+def mirror_of(application, charter):
+    return Mirror(charter, application.items, TYPES, KINDS, ROLES)
+
+
+def found_in(preview):
+    return {(difference.outcome, name_of(difference.change)) for difference in preview}
+
+
+def surplus_items(application):
+    def any_name(kind):
+        return application.chance.choice(application.facts(kind)).name
+
+    customer = any_name("customer")
+    admission = application.chance.choice(application.facts("admission"))
+    member = f"user:{admission.item['member']['user']}"
+    groups = [fact.name for fact in application.facts("group") if fact.home == customer]
+    return [
+        {"user": {"external_id": "ghost"}},
+        {"group": {"slug": "ghosts"}},
+        {"role": {"slug": "forgotten", "permissions": [READ]}},
+        {"object": {"type": "project", "external_id": "lost", "parent": any_name("container")}},
+        {"object": {"type": "doc", "external_id": "lost", "parent": "project:lost"}},
+        {"object": {"type": "doc", "external_id": "owned", "parent": TOP, "owner": "ghost"}},
+        {"member": {"customer": customer, "user": "ghost"}},
+        *({"member": {"group": key_in(group), "user": "ghost"}} for group in groups),
+        {"group": {"slug": slug_in(customer, "ghosts")}},
+        {"role": {"slug": slug_in(any_name("home"), "forgotten"), "permissions": [READ]}},
+        {"grant": {"subject": member, "scope": admission.home, "permissions": [READ]}},
+        {"grant": {"subject": "group:@users", "scope": TOP, "role": "editor", "affects": "children_only"}},
+        {"ceiling": {"slug": "forgotten", "scope": any_name("container"), "permissions": [EDIT]}},
+        {"customer": {"type": "project", "external_id": "departed", "parent": TOP}},
+    ]
 
 
 def plant_differences(application, charter):
-    """Returns the outcome and the kind of each difference that it makes."""
-    user, doc = application.names("user")[0], application.names("object")[0]
-    group = key_in(application.names("group")[0])
-    lasting = next(item for item in application.items("grant") if "expires_at" not in item["grant"])
-    charter.put_role("viewer", [READ, "docs.doc.manage"])
-    charter.put_role("forgotten", [READ])
-    charter.apply(
-        [
-            {"user": {"external_id": "ghost"}},
-            {"group": {"slug": "ghosts"}},
-            {"object": {"type": "doc", "external_id": "lost", "parent": "folder:docs", "owner": "ghost"}},
-            {"member": {"group": group, "user": "ghost"}},
-            {"grant": {"subject": user, "scope": doc, "permissions": [READ]}},
-            {
-                "grant": {
-                    "subject": "group:@users",
-                    "scope": "folder:docs",
-                    "role": "editor",
-                    "affects": "children_only",
-                }
-            },
-            lasting | {"remove": True},
-            application.items("member")[0] | {"remove": True},
-        ]
-    )
-    removed = [("removed", kind) for kind in ["user", "group", "object", "member", "grant", "grant", "role"]]
-    return [*removed, ("changed", "role"), ("created", "grant"), ("created", "member")]
+    """Returns the outcome and the name of each difference that it makes."""
+    choice = application.chance.choice
+    surplus = surplus_items(application)
+    lasting_grants = [it.item for it in application.facts("grant") if "expires_at" not in it.item["grant"]]
+    lost = [choice(lasting_grants), choice(application.facts("member")).item]
+    doc = choice(application.facts("doc")).item["object"]
+    changed = [
+        {"role": {"slug": "viewer", "permissions": [READ, "docs.doc.manage"]}},
+        {"role": {**choice(application.facts("role")).item["role"], "permissions": ["docs.doc.manage"]}},
+        {"object": {**doc, "inherits": not doc["inherits"]}},
+    ]
+    for item in [*surplus, *changed, *({**item, "remove": True} for item in lost)]:
+        charter.apply([item])
+    planted = {"removed": surplus, "changed": changed, "created": lost}
+    return {(outcome, name_of(item)) for outcome, items in planted.items() for item in items}
 
 
 def test_charter_equals_the_database_and_the_comparison_finds_what_is_planted(application, charter):
-    mirror = Mirror(charter, application.items, ["doc"], ["user", "group", "member", "grant"], ROLES)
-    assert_charter_equals(application, charter)
+    mirror = mirror_of(application, charter)
     assert application.outbox.set_aside(application.engine) == []
+    assert_charter_equals(application, charter)
     assert mirror.preview() == []
 
     planted = plant_differences(application, charter)
     preview = mirror.preview()
-    found = [(it.outcome, kind) for it in preview for kind in it.change if kind != "remove"]
-    assert sorted(found) == sorted(planted), json.dumps([str(it) for it in preview], indent=1)
+    assert found_in(preview) == planted
 
     assert mirror.repair(preview) == preview
     assert mirror.preview() == []
     assert_charter_equals(application, charter)
+
+    restore_largest_customer(application, charter)
+    assert_charter_equals(application, charter)
+
+
+def restore_largest_customer(application, charter):
+    facts = application.facts()
+    customer = max(application.facts("customer"), key=lambda it: sum(fact.home == it.name for fact in facts))
+    charter.apply([{**customer.item, "remove": True}])
+    held = held_by_database(facts)
+    lost = {("created", fact.name) for fact in facts if fact.home == customer.name and fact.name in held}
+
+    mirror = mirror_of(application, charter)
+    preview = mirror.preview()
+    assert found_in(preview) == lost
+    assert mirror.repair(preview) == preview
+    assert mirror.preview() == []

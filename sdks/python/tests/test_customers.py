@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from charter_sdk import AsyncCharter, Conflict, CustomerContent, NotFound, _customers, _pending
+from charter_sdk import AsyncCharter, Conflict, CustomerContent, NotFound, _pending
 
 EXAMPLE = Path(__file__).parents[3] / "examples/customers"
 READ = "docs.doc.read"
@@ -82,7 +82,7 @@ def test_interrupted_removal_keeps_the_ceiling_and_is_resumed(shared):
         shared.apply({"object": {"type": "doc", "external_id": key, "parent": f"folder:{folder}"}} for key in keys)
     assert shared.remove_customer("large", dry_run=True) == CustomerContent(1402, 2, 0)
 
-    shared.apply(shared._send(_customers.removal("folder:large")).changes)
+    shared.apply(shared.request("GET", "homes/large/removal")["changes"])
     assert shared.can("ann", READ, "folder:large")
     assert not shared.can("bob", READ, "folder:large")
     assert 0 < shared.remove_customer("large").objects < 1402
@@ -109,8 +109,46 @@ def test_customer_whose_key_has_a_colon_is_still_a_folder(shared):
     assert shared.remove_customer("tenant:7") == CustomerContent(1, 1, 0)
 
 
+def test_customer_may_keep_their_last_administrator(shared):
+    shared.put_role("keeper", ["docs.*", "core.grant.manage"], name="Keeper")
+    shared.apply([{"user": {"external_id": "kim"}}])
+    shared.create_customer("kept", "folder:docs", administrator="kim", role="keeper", keep_administrator=True)
+    kim = shared.acting_for("kim")
+    with pytest.raises(Conflict) as refusal:
+        kim.remove_access("folder:kept", "user:kim")
+    assert refusal.value.code == "last_administrator"
+    assert [(row["external_id"], row["keep_administrator"]) for row in kim.customers()] == [("kept", True)]
+    assert shared.request("GET", "roles/keeper")["name"] == "Keeper"
+
+
+def admission(home):
+    return {"member": {"customer": home, "user": "bob"}}
+
+
+def membership(home, group="members"):
+    return {"member": {"group": f"{home.removeprefix('folder:')}/{group}", "user": "bob"}}
+
+
+def leaver(home):
+    return {"leaver": {"home": home, "user": "bob", "heir": "ann"}}
+
+
+def removal(home):
+    return {"member": {"customer": home, "user": "bob", "heir": "ann"}, "remove": True}
+
+
 @pytest.mark.parametrize("home", ["folder:1", "organisation:1"])
-def test_membership_that_waits_in_the_outbox_does_not_bring_a_leaver_back(home):
-    elsewhere = [_customers.membership(other, "bob") for other in ["folder:2", "project:1"]]
-    pending = [_customers.membership(home, "bob"), *elsewhere]
-    assert _pending.without(pending, [_customers.leaver(home, "bob", "ann")]) == elsewhere
+@pytest.mark.parametrize("joining", [admission, membership])
+@pytest.mark.parametrize("leaving", [leaver, removal])
+def test_membership_that_waits_in_the_outbox_does_not_bring_a_leaver_back(home, joining, leaving):
+    elsewhere = [joining(other) for other in ["folder:2", "project:1"]]
+    pending = [joining(home), membership(home, "team"), *elsewhere]
+    assert _pending.without(pending, [leaving(home)]) == elsewhere
+
+
+@pytest.mark.parametrize("leaving", [leaver, removal])
+def test_removal_that_waits_in_the_outbox_is_replaced_only_by_another_removal(leaving):
+    pending = [leaving("folder:1")]
+    returning = [admission("folder:1"), membership("folder:1"), {"group": {"slug": "1/members", "members": ["bob"]}}]
+    assert _pending.without(pending, returning) == pending
+    assert _pending.without(pending, pending) == []

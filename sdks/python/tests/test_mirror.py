@@ -1,6 +1,8 @@
 import httpx
+import pytest
 
-from charter_sdk.mirror import BATCH_ITEMS, Mirror
+from charter_sdk import Invalid
+from charter_sdk.mirror import BATCH_ITEMS, Mirror, RepairIncomplete
 
 
 def item(kind, key, parent="docs", **members):
@@ -42,6 +44,25 @@ def test_objects_that_only_charter_has_are_removed_deepest_first(charter):
     assert mirror.preview() == []
 
 
+def test_repair_does_not_take_its_earlier_pages_for_changes_of_others(charter):
+    keys = [f"k{number}" for number in range(BATCH_ITEMS // 2)]
+    for key in keys:
+        charter.apply(
+            [
+                {"user": {"external_id": key}},
+                {"group": {"slug": key, "members": [key]}},
+                {"role": {"slug": key, "permissions": ["docs.doc.read"]}},
+                item("folder", key),
+                item("doc", key, key, owner=key),
+                {"grant": {"subject": f"group:{key}", "scope": f"folder:{key}", "role": key}},
+                {"grant": {"subject": f"user:{key}", "scope": f"doc:{key}", "role": key}},
+            ]
+        )
+    mirror = Mirror(charter, list, ["folder", "doc"], ["user", "group", "member", "role", "grant"], allow_empty=True)
+    assert len(mirror.repair(mirror.preview())) == 8 * len(keys)
+    assert mirror.preview() == []
+
+
 def test_repair_makes_only_what_was_previewed_and_is_still_needed(charter):
     charter.apply([item("doc", "committed-later")])
     items = [item("doc", "missing"), item("doc", "renamed", name="Old")]
@@ -51,6 +72,49 @@ def test_repair_makes_only_what_was_previewed_and_is_still_needed(charter):
     items[1:] = [item("doc", "renamed", name="New"), item("doc", "committed-later")]
     assert summary(mirror.repair(preview)) == [("created", "missing")]
     assert summary(mirror.preview()) == [("created", "renamed")]
+
+
+def test_repair_leaves_alone_what_changes_while_the_database_is_read(charter):
+    charter.apply([item("doc", "plan", name="Wrong")])
+    items = [item("doc", "plan", name="Old"), item("doc", "missing")]
+    preview = Mirror(charter, lambda: items).preview()
+
+    def read_and_be_overtaken():
+        charter.apply([item("doc", "plan", name="New")])
+        return items
+
+    with pytest.raises(RepairIncomplete) as incomplete:
+        Mirror(charter, read_and_be_overtaken).repair(preview)
+    assert incomplete.value.code == "stale"
+    assert summary(incomplete.value.not_repaired) == [("changed", "plan")]
+    assert summary(incomplete.value.repaired) == [("created", "missing")]
+    assert charter.request("GET", "objects/doc/plan")["name"] == "New"
+
+
+@pytest.mark.parametrize("roles", [None, {"viewer": ["docs.doc.read"]}])
+def test_empty_database_removes_nothing_unless_it_is_allowed(charter, roles):
+    charter.apply([item("doc", "plan")])
+    allowed = Mirror(charter, list, ["doc"], roles=roles, allow_empty=True)
+    preview = allowed.preview()
+    careful = Mirror(charter, list, ["doc"], roles=roles)
+    for call in [careful.preview, lambda: careful.repair(preview)]:
+        with pytest.raises(Invalid) as refusal:
+            call()
+        assert refusal.value.code == "empty"
+    assert allowed.repair(preview) == preview
+    assert list(charter.objects("doc")) == []
+
+
+def test_roles_alone_are_no_empty_database(charter):
+    charter.put_role("forgotten", ["docs.doc.read"])
+    mirror = Mirror(charter, list, roles={"viewer": ["docs.doc.read"]})
+    mirror.repair(mirror.preview())
+    assert [role["slug"] for role in charter.roles()] == ["docs.viewer"]
+
+
+def test_mirror_does_not_skip_the_guards_of_a_user(shared):
+    with pytest.raises(Invalid, match="must not act for a user"):
+        Mirror(shared.acting_for("alice"), list)
 
 
 def test_other_name_for_a_user_group_or_role_is_no_difference(charter, charter_server):

@@ -166,11 +166,20 @@ def test_pending_end_of_a_share_does_not_restore_it_after_a_revocation(engine, o
     assert readers(shared, plan) == {"carol"}
 
 
-def test_leaver_with_a_refused_heir_stays_pending(engine, outbox, shared, plan, key):
+def leaver_item(home):
+    return {"leaver": {"home": home, "user": "bob", "heir": "carol"}}
+
+
+def removal_of_member(home):
+    return {"member": {"customer": home, "user": "bob", "heir": "carol"}, "remove": True}
+
+
+@pytest.mark.parametrize("leaving", [leaver_item, removal_of_member])
+def test_leaver_with_a_refused_heir_stays_pending(engine, outbox, shared, plan, key, leaving):
     home = f"folder:{key}"
     shared.create_customer(key, "folder:docs", administrator="bob", role="viewer")
     shared.apply([doc(f"{key}-own", parent=home, owner="bob")])
-    leaver = {"leaver": {"home": home, "user": "bob", "heir": "carol"}}
+    leaver = leaving(home)
     store(engine, outbox, leaver)
     with pytest.raises(EntryRefused):
         outbox.send(engine, shared)
@@ -180,8 +189,32 @@ def test_leaver_with_a_refused_heir_stays_pending(engine, outbox, shared, plan, 
 
     shared.remove_customer(key)
     store(engine, outbox, leaver)
-    assert outbox.send(engine, shared) == 0
-    assert [item.change for item in outbox.set_aside(engine)] == [leaver]
+    outbox.send(engine, shared)
+    assert [item.change for item in outbox.set_aside(engine)] == ([leaver] if "leaver" in leaver else [])
+
+
+def test_member_who_left_is_cleaned_up_by_the_application_once_the_heir_is_accepted(engine, outbox, shared, plan, key):
+    home = f"folder:{key}"
+    shared.create_customer(key, "folder:docs", administrator="bob", role="viewer")
+    shared.apply([doc(f"{key}-own", parent=home, owner="bob")])
+    with engine.begin() as connection:
+        connection.execute(outbox.add([removal_of_member(home)], acting_for="bob"))
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+    assert readers(shared, f"doc:{key}-own") == set()
+    shared.apply([{"member": {"customer": home, "user": "carol"}}])
+    assert outbox.send(engine, shared) == 1
+    assert readers(shared, f"doc:{key}-own") == {"carol"}
+
+
+def test_refused_change_of_a_role_stays_pending_until_a_later_item_replaces_it(engine, outbox, shared, key):
+    shared.put_role(key, ["docs.*"])
+    store(engine, outbox, {"role": {"slug": key, "permissions": ["docs.doc.raed"]}})
+    with pytest.raises(EntryRefused):
+        outbox.send(engine, shared)
+    store(engine, outbox, {"role": {"slug": key, "permissions": ["docs.doc.read"]}})
+    assert outbox.send(engine, shared) == 1
+    assert shared.request("GET", f"roles/{key}")["permissions"] == ["docs.doc.read"]
 
 
 @pytest.mark.parametrize(("removal", "later"), [({}, {"display_name": "Later"}), ({"erase": True}, {"active": True})])

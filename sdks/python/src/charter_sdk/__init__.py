@@ -5,6 +5,7 @@ from ._customers import CustomerContent
 from .access_requests import AccessRequest
 from .async_client import AsyncCharter
 from .client import Charter
+from .comparison import Comparison, Difference
 from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unauthenticated, Unavailable
 from .feed import FeedPage
 from .filter import Filter
@@ -19,9 +20,11 @@ __all__ = [
     "ChangeResult",
     "Charter",
     "CharterError",
+    "Comparison",
     "Conflict",
     "CustomerContent",
     "Denied",
+    "Difference",
     "FeedPage",
     "Filter",
     "Invalid",

@@ -11,9 +11,9 @@ from urllib.parse import quote, urlencode
 
 from . import _replies
 from .access_requests import AccessRequest, RequestView
-from .errors import Conflict, Denied, invalid_argument
+from .errors import Denied, invalid_argument
 from .filter import Filter
-from .items import AccessItem, Change, ChangeResult, GrantItem, ObjectItem, UserItem
+from .items import AccessItem, Change, ChangeResult, GrantItem, ObjectItem, RoleItem, UserItem
 
 T = TypeVar("T")
 
@@ -26,11 +26,13 @@ ANY_VERSION = {"If-Match": "*"}
 class Call(Generic[T]):
     method: str
     path: str
-    body: Mapping[str, object] | None
+    body: object
     read: Callable[[object], T]
     headers: Mapping[str, str] = field(default_factory=dict)
-    # A question names its user in the body, and is never sent for the user who is acted for.
-    is_question: bool = False
+    # Questions and comparisons are never sent for the user who is acted for.
+    is_applications_own: bool = False
+    # The route may be a question although the request has an idempotency key, so a stale response is refused.
+    may_be_answer: bool = False
     # Only a request of the feed has this: how long the server may wait for a change.
     feed_wait_seconds: int | None = None
 
@@ -120,7 +122,7 @@ def checks(user: str, questions: Iterable[tuple[str, str] | tuple[str, str, str 
         batch = rows[first : first + CHECKS_MAX]
         body = {"user": user, "checks": batch, "deny_unknown_objects": True}
         read = partial(_replies.one_for_each, name="allowed", kind=bool, count=len(batch))
-        calls.append(Call("POST", "check/batch/short", body, read, is_question=True))
+        calls.append(Call("POST", "check/batch/short", body, read, is_applications_own=True))
     return calls
 
 
@@ -140,7 +142,7 @@ def filter(
     if stated_types is not None:
         body["parent_types"] = sorted(stated_types)
     read = partial(_replies.filter, object_type=object_type, parent_types=stated_types)
-    return Call("POST", "filter", body, read, is_question=True)
+    return Call("POST", "filter", body, read, is_applications_own=True)
 
 
 def create(reference: str, parent: str, name: str | None, role: str | None = None) -> Call[None]:
@@ -161,6 +163,16 @@ def who_can(permission: str, reference: str, cursor: str | None) -> Call[_replie
     return Call("POST", "who-can", body, read)
 
 
+def explain(user: str, permission: str, reference: str, parent: str | None) -> Call[dict[str, Any]]:
+    body = {"user": named_user(user), **check(permission, reference, parent)}
+    return Call("POST", "explain", body, partial(_replies.document, name="decision", kind=dict))
+
+
+def effective(user: str, reference: str) -> Call[dict[str, Any]]:
+    body = {"user": named_user(user), "object": named_object(reference)}
+    return Call("POST", "effective", body, partial(_replies.document, name="permissions", kind=list))
+
+
 def move(reference: str, parent: str) -> Call[None]:
     item = object_item(reference)
     path = f"objects/{path_segment('object', item['type'])}/{path_segment('object', item['external_id'])}/move"
@@ -171,6 +183,16 @@ def apply(changes: Iterable[Change], dry_run: bool = False, key: str | None = No
     items = list(changes)
     read = partial(_replies.change_results, count=len(items))
     return Call("POST", "changes", {"changes": items, "dry_run": dry_run}, read, change_headers(key))
+
+
+def apply_guarded(
+    acting_for: str | None, permission: str, reference: str, changes: Iterable[Change], dry_run: bool
+) -> Call[list[ChangeResult]]:
+    if acting_for is None:
+        raise invalid_argument("user", "a guarded change needs a client from `acting_for`")
+    items = list(changes)
+    body = {"check": check(permission, reference), "changes": items, "dry_run": dry_run}
+    return Call("POST", "changes", body, partial(_replies.change_results, count=len(items)), change_headers())
 
 
 def delete(reference: str) -> Call[list[ChangeResult]]:
@@ -222,28 +244,13 @@ def delete_user(external_id: str, heir: str | None) -> Call[list[ChangeResult]]:
     return apply([{"user": user, "remove": True}])
 
 
-def revision_query(revision: int | None) -> str:
-    return "" if revision is None else f"?{urlencode({'revision': revision})}"
-
-
-def is_superseded(error: Conflict) -> bool:
-    """Says whether a later release of the application has stated its roles already."""
-    return error.code == "stale" and error.field == "revision"
-
-
-def create_role(slug: str, permissions: Sequence[str], revision: int | None) -> Call[None]:
-    body = {"slug": slug, "scope": "object", "permissions": key_list(permissions)}
-    return Call("POST", f"roles{revision_query(revision)}", body, _replies.resource, change_headers())
-
-
-def edit_role(slug: str, permissions: Sequence[str], revision: int | None) -> Call[None]:
-    path = f"roles/{path_segment('slug', slug)}{revision_query(revision)}"
-    body = {"permissions": key_list(permissions)}
-    return Call("PATCH", path, body, _replies.resource, change_headers() | ANY_VERSION)
-
-
-def delete_role(slug: str) -> Call[None]:
-    return Call("DELETE", f"roles/{path_segment('slug', slug)}", None, lambda _: None, change_headers() | ANY_VERSION)
+def put_role(slug: str, permissions: Sequence[str], revision: int | None, name: str | None) -> Call[list[ChangeResult]]:
+    role: RoleItem = {"slug": slug, "permissions": key_list(permissions)}
+    if revision is not None:
+        role["revision"] = revision
+    if name is not None:
+        role["name"] = name
+    return apply([{"role": role}])
 
 
 def id_of(collection: str, name: str) -> Call[str]:
@@ -311,16 +318,14 @@ def objects(object_type: str) -> Listing[dict[str, Any]]:
     return Listing("objects", {"type": object_type}, dict)
 
 
-def own(collection: Literal["users", "groups", "roles"], home: str | None = None) -> Listing[dict[str, Any]]:
+def own(
+    collection: Literal["users", "groups", "roles", "customers"], home: str | None = None
+) -> Listing[dict[str, Any]]:
     return Listing(collection, {} if home is None else {"home": home}, dict)
 
 
 def members(group: str) -> Listing[dict[str, Any]]:
     return Listing(f"groups/{path_segment('group', group)}/members", {}, dict)
-
-
-def all_grants() -> Listing[dict[str, Any]]:
-    return Listing("grants", {}, dict)
 
 
 def grants_to(subject: str) -> Listing[dict[str, Any]]:

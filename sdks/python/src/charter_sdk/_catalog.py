@@ -4,11 +4,12 @@ import json
 import os
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from ._calls import Call, change_headers, path_segment
-from ._replies import list_of, member, optional
+from ._replies import document, list_of, member, optional
 from .errors import invalid_argument
 
 CatalogFile = os.PathLike[str] | str | Mapping[str, Any]
@@ -42,7 +43,9 @@ def apply(file: CatalogFile, dry_run: bool) -> Call[CatalogResult]:
 
 
 def export(namespace: str) -> Call[dict[str, Any]]:
-    return Call("GET", f"catalog/{path_segment('namespace', namespace)}", None, _read_file)
+    return Call(
+        "GET", f"catalog/{path_segment('namespace', namespace)}", None, partial(document, name="namespace", kind=str)
+    )
 
 
 def _text_of(file: CatalogFile) -> str:
@@ -75,9 +78,3 @@ def _read_change(row: object) -> CatalogChange:
         added=list_of(row, "added", str, may_be_absent=True),
         removed=list_of(row, "removed", str, may_be_absent=True),
     )
-
-
-def _read_file(body: object) -> dict[str, Any]:
-    member(body, "namespace", str)
-    assert isinstance(body, dict)
-    return body

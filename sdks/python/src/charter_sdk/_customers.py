@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from . import _calls, _replies
-from .items import Change, ChangeResult, ObjectItem
+from .items import Change, CustomerItem
 
 
 @dataclass(frozen=True)
@@ -26,31 +26,31 @@ class Removal:
 NOTHING_TO_REMOVE = Removal(CustomerContent(0, 0, 0), [], False)
 
 
-def structure(home: str, parent: str, name: str | None) -> list[Change]:
-    container: ObjectItem = {**_calls.object_item(home), "parent": _calls.named_object(parent), "home": True}
+def creation(
+    home: str, parent: str, administrator: str, role: str, name: str | None, keep_administrator: bool | None
+) -> Change:
+    customer = _item_of(home)
+    customer["parent"] = _calls.named_object(parent, "parent")
+    customer["administrator"] = _calls.named_user(administrator)
+    customer["role"] = role
     if name is not None:
-        container["name"] = name
-    return [
-        {"object": container},
-        {"group": {"slug": _members_of(home)}},
-        {"ceiling": {"slug": "only", "scope": home, "excepts": [_members_of(home)]}},
-    ]
+        customer["name"] = name
+    if keep_administrator is not None:
+        customer["keep_administrator"] = keep_administrator
+    return {"customer": customer}
 
 
-def is_new(results_of_structure: list[ChangeResult]) -> bool:
-    return results_of_structure[-1].outcome == "created"
+def deletion(home: str) -> Change:
+    return {"customer": _item_of(home), "remove": True}
 
 
-def membership(home: str, user: str) -> Change:
-    return {"member": {"group": _members_of(home), "user": _calls.named_user(user)}}
+def member_removal(home: str, user: str, heir: str) -> Change:
+    user = _calls.named_user(user)
+    return {"member": {"customer": home, "user": user, "heir": _calls.named_user(heir)}, "remove": True}
 
 
-def first_administrator(home: str, user: str, role: str) -> list[Change]:
-    return [membership(home, user), {"grant": {"subject": f"user:{user}", "scope": home, "role": role}}]
-
-
-def leaver(home: str, user: str, heir: str) -> Change:
-    return {"leaver": {"home": home, "user": user, "heir": _calls.named_user(heir)}}
+def is_member_removal(change: Change) -> bool:
+    return "customer" in change.get("member", {}) and change.get("remove", False)
 
 
 def removal(home: str) -> _calls.Call[Removal]:
@@ -61,8 +61,9 @@ def history(home: str) -> _calls.Listing[dict[str, Any]]:
     return _calls.Listing(f"{_path_of(home)}/history", {}, dict)
 
 
-def _members_of(home: str) -> str:
-    return f"{_calls.container_name(home)}/members"
+def _item_of(home: str) -> CustomerItem:
+    container = _calls.object_item(home, "customer")
+    return {"type": container["type"], "external_id": container["external_id"]}
 
 
 def _path_of(home: str) -> str:

@@ -8,10 +8,11 @@ from http import HTTPStatus
 from typing import Any
 
 from . import _calls
-from ._pending import without
+from ._customers import is_member_removal
+from ._pending import readmits, without
 from .client import Charter
 from .errors import CharterError, Conflict, Denied, Invalid, NotFound, Unauthenticated, Unavailable
-from .items import Change
+from .items import Change, ChangeResult
 
 
 @dataclass(frozen=True)
@@ -30,6 +31,8 @@ class Delivery:
     accepted: list[Change] = field(default_factory=list)
     pending: list[Refusal] = field(default_factory=list)
     set_aside: list[Refusal] = field(default_factory=list)
+    # Removals of members that Charter accepted, and then refused to clean up after.
+    unfinished: list[Change] = field(default_factory=list)
 
     def send(self, changes: list[Change]) -> None:
         """Sends a new entry as one request. If Charter refuses that request, it sends each half by itself."""
@@ -90,14 +93,28 @@ class Delivery:
         sender = self.charter if self.user is None else self.charter.acting_for(self.user)
         try:
             # With a key that stays the same, an attempt that arrives late can't undo a later entry.
-            sender.apply(changes, idempotency_key=idempotency_key)
+            results = sender.apply(changes, idempotency_key=idempotency_key)
         except CharterError as error:
             if _is_temporary(error):
                 raise
             return error
         self.accepted += changes
         self.pending = [Refusal(rest, it.error) for it in self.pending for rest in without([it.change], changes)]
+        self._finish_member_removals(changes, results)
         return None
+
+    def _finish_member_removals(self, changes: list[Change], results: list[ChangeResult]) -> None:
+        """A removed member's grants and objects may remain, so the application sends the removal again."""
+        for place, change in enumerate(changes):
+            # Sending the removal once more would undo a later item that admits the user again.
+            if not is_member_removal(change) or any(readmits(later, change) for later in changes[place + 1 :]):
+                continue
+            try:
+                self.charter._finish_member_removal(change, results[place])
+            except CharterError as error:
+                if _is_temporary(error):
+                    raise
+                self.unfinished.append(change)
 
     def _take_refusal(self, refusal: Refusal) -> None:
         """A name that Charter refuses must not hold back a suspension, or the removal of other members."""
@@ -127,7 +144,7 @@ class Delivery:
             return _joined_group(change) is not None and "user" in change["member"]
         if "user" in change:
             return change["user"].get("active") is False
-        if "access" in change:
+        if "access" in change or "role" in change or "customer" in change:
             return self._exists(change)
         if "grant" in change:
             grant = change["grant"]

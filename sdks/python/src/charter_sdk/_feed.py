@@ -42,7 +42,7 @@ class FeedPosition:
         if self._cursor:
             query["cursor"] = self._cursor
         path = f"access-changes?{urlencode(query)}"
-        return Call("GET", path, None, read_page, is_question=True, feed_wait_seconds=wait_seconds)
+        return Call("GET", path, None, read_page, is_applications_own=True, feed_wait_seconds=wait_seconds)
 
     def advance(self, page: FeedPage) -> FeedPage:
         self._cursor = page.cursor

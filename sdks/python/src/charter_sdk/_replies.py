@@ -30,6 +30,9 @@ ERROR_BY_STATUS: dict[int, type[CharterError]] = {
     429: Unavailable,
 }
 
+# What a reader gets as the body of a 204. None stands for a body that is no JSON.
+NO_CONTENT = object()
+
 
 @dataclass(frozen=True)
 class Page(Generic[T]):
@@ -108,6 +111,12 @@ def resource(body: object) -> None:
     member(body, "id", str)
 
 
+def document(body: object, name: str, kind: type) -> dict[str, Any]:
+    """Returns the response as it is, if it has the member that makes it an answer."""
+    member(body, name, kind)
+    return cast(dict[str, Any], body)
+
+
 def filter(body: object, object_type: str, parent_types: frozenset[str] | None) -> Filter:
     containers = optional(body, "container_parents", dict) or {}
     return Filter(
@@ -132,6 +141,7 @@ def change_results(body: object, count: int) -> list[ChangeResult]:
             outcome=member(row, "outcome", str),
             id=optional(row, "id", str),
             changed=list_of(row, "changed", str, may_be_absent=True),
+            unfinished=optional(row, "unfinished", bool) or False,
         )
         for row in one_for_each(body, "results", dict, count)
     ]

@@ -80,7 +80,7 @@ class Session:
         # The feed has its cursor instead. After a restore, a version would hide the news that the history was replaced.
         if self.version and call.feed_wait_seconds is None:
             headers["Policy-Version-Min"] = str(self.version)
-        if acting_for is not None and not call.is_question:
+        if acting_for is not None and not call.is_applications_own:
             headers["Charter-Acting-For"] = acting_for
         content = None
         if call.body is not None:
@@ -92,7 +92,8 @@ class Session:
 
     def read(self, call: Call[T], response: httpx.Response, content: bytearray) -> T:
         try:
-            return self._read_success(call, response, parse(content))
+            body = _replies.NO_CONTENT if response.status_code == HTTPStatus.NO_CONTENT else parse(content)
+            return self._read_success(call, response, body)
         except CharterError as error:
             add_status(error, response)
             raise
@@ -100,7 +101,7 @@ class Session:
     def _read_success(self, call: Call[T], response: httpx.Response, body: object) -> T:
         if not response.is_success:
             raise _replies.problem(response.status_code, body)
-        is_answer = "Idempotency-Key" not in call.headers
+        is_answer = call.may_be_answer or "Idempotency-Key" not in call.headers
         if is_answer and "Policy-Stale" in response.headers and not self.allow_stale:
             raise Unavailable("stale_answer", "the server is without its database, and may miss a revocation")
         result = call.read(body)

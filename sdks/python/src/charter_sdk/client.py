@@ -3,20 +3,22 @@
 import itertools
 import ssl
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import closing
 from datetime import datetime
 from typing import Any, Self, TypeVar
 
 import httpx
 
-from . import _calls, _catalog, _customers
+from . import _calls, _catalog, _customers, _other_routes
 from ._base import BaseClient, Permission
 from ._connections import PerProcess
 from ._feed import FeedPosition, feed_query
 from ._session import Session, append, require_response_to, unreachable
+from ._statement import Statement
 from .access_requests import AccessRequest, RequestView
-from .errors import CharterError, Conflict, NotFound, Unavailable
+from .comparison import Comparison, Kind
+from .errors import CharterError, NotFound, Unavailable
 from .feed import FeedPage, FeedStart
 from .filter import Filter
 from .items import Change, ChangeResult
@@ -150,6 +152,35 @@ class Charter(BaseClient[Permission]):
         """Makes 1 to 1,000 items hold, all or none."""
         return self._send(_calls.apply(changes, dry_run, idempotency_key))
 
+    def apply_guarded(
+        self, permission: Permission, object: str, changes: Iterable[Change], *, dry_run: bool = False
+    ) -> list[ChangeResult]:
+        """Applies the items as the application, if the user who is acted for has the permission on the object."""
+        return self._send(_calls.apply_guarded(self._acting_for, permission, object, changes, dry_run))
+
+    def compare(
+        self,
+        read: Callable[[], Iterable[Change]],
+        *,
+        container: str | None = None,
+        types: Iterable[str] = (),
+        kinds: Iterable[Kind] = (),
+        repair: bool = False,
+        allow_empty: bool = False,
+    ) -> Comparison:
+        """Compares a container with the items of `read`, which has all of the `types` and `kinds` that should exist.
+
+        Start your transaction inside `read`. After a `repair`, check `not_repaired` of each difference.
+        """
+        statement = Statement()
+        statement.take(self._send(statement.begin(container, types, kinds, repair, allow_empty)))
+        for change in read():
+            if (call := statement.add(change)) is not None:
+                statement.take(self._send(call))
+        while (call := statement.end()) is not None:
+            statement.take(self._send(call))
+        return statement.comparison
+
     def apply_catalog(self, file: _catalog.CatalogFile, *, dry_run: bool = False) -> _catalog.CatalogResult:
         """Applies the application's types, permissions and roles. A file with an older revision changes nothing.
 
@@ -161,16 +192,14 @@ class Charter(BaseClient[Permission]):
         """Returns the application's catalog file as Charter has it."""
         return self._send(_catalog.export(namespace))
 
-    def put_role(self, slug: str, permissions: Sequence[str], *, revision: int | None = None) -> None:
+    def put_role(
+        self, slug: str, permissions: Sequence[str], *, revision: int | None = None, name: str | None = None
+    ) -> None:
         """Makes a role for objects have these permissions, which may include wildcards and keys of `core`.
 
         With a `revision`, it does nothing once the application has stated a higher revision.
         """
-        try:
-            self._create_or_edit_role(slug, permissions, revision)
-        except Conflict as error:
-            if not _calls.is_superseded(error):
-                raise
+        self._send(_calls.put_role(slug, permissions, revision, name))
 
     def suspend_user(self, user: str) -> None:
         """Denies a user everything, until they are restored. They keep their objects, shares and groups."""
@@ -208,28 +237,42 @@ class Charter(BaseClient[Permission]):
         """Iterates over the members of a group, as the API describes them."""
         return self._rows(_calls.members(group))
 
-    def create_customer(self, key: str, parent: str, *, administrator: str, role: str, name: str | None = None) -> None:
+    def customers(self) -> Iterator[dict[str, Any]]:
+        """Iterates over the application's customers, or those of which the user who is acted for is a member."""
+        return self._rows(_calls.own("customers"))
+
+    def create_customer(
+        self,
+        key: str,
+        parent: str,
+        *,
+        administrator: str,
+        role: str,
+        name: str | None = None,
+        keep_administrator: bool | None = None,
+    ) -> None:
         """Makes the customer a home that only its group `members` can enter. It is safe to repeat.
 
         A new customer also gets their first administrator, who is an existing user, with the role on the home.
+        With `keep_administrator`, no user can take away the customer's last permanent administrator.
         """
-        changes = _customers.structure(self._home(key), parent, name)
-        if _customers.is_new(self.apply(changes, dry_run=True)):
-            changes += _customers.first_administrator(self._home(key), administrator, role)
-        self.apply(changes)
+        self.apply([_customers.creation(self._home(key), parent, administrator, role, name, keep_administrator)])
 
     def remove_member(self, customer: str, user: str, *, heir: str) -> None:
-        """Ends a user's access to a customer. Then the application revokes their shares, and transfers objects."""
-        leaver = _customers.leaver(self._home(customer), user, heir)
-        self.apply([{**_customers.membership(self._home(customer), user), "remove": True}])
-        self._as_application().apply([leaver])
+        """Ends a user's access to a customer, revokes their shares there, and gives their objects to the heir."""
+        removal = _customers.member_removal(self._home(customer), user, heir)
+        (result,) = self.apply([removal])
+        self._finish_member_removal(removal, result)
 
     def remove_customer(self, key: str, *, dry_run: bool = False) -> _customers.CustomerContent:
         """Deletes a customer with their objects, groups and roles, and counts those. After an error, call it again."""
         first = step = self._next_removal(key)
-        while step.changes and not dry_run:
+        if dry_run or first is _customers.NOTHING_TO_REMOVE:
+            return first.content
+        while step.more:
             self.apply(step.changes)
-            step = self._next_removal(key) if step.more else _customers.NOTHING_TO_REMOVE
+            step = self._next_removal(key)
+        self.apply([_customers.deletion(self._home(key))])
         return first.content
 
     def history(self, customer: str) -> Iterator[dict[str, Any]]:
@@ -245,6 +288,14 @@ class Charter(BaseClient[Permission]):
             cursor = page.next
             if cursor is None:
                 return
+
+    def explain(self, user: str, permission: Permission, object: str, *, parent: str | None = None) -> dict[str, Any]:
+        """Returns the `decision` with its reasons and grants, as the API describes it."""
+        return self._send(_calls.explain(user, permission, object, parent))
+
+    def effective(self, user: str, object: str) -> dict[str, Any]:
+        """Returns the state of each of the user's `permissions` on the object, as the API describes it."""
+        return self._send(_calls.effective(user, object))
 
     def request_access(
         self,
@@ -278,6 +329,15 @@ class Charter(BaseClient[Permission]):
         """Withdraws a pending request of the user who is acted for."""
         return self._send(_calls.withdraw_request(id))
 
+    def request(self, method: _other_routes.Method, path: str, body: object = None) -> Any:  # noqa: ANN401 - JSON
+        """Calls any route below `/api/v1/`, such as `objects/doc/42`, and returns its JSON, or None for a 204."""
+        return self._send(_other_routes.request(method, path, body))
+
+    def _finish_member_removal(self, removal: Change, result: ChangeResult) -> None:
+        """The guards have judged the removal. The rest is the application's, because a user who has left can't act."""
+        while result.unfinished:
+            (result,) = self._as_application().apply([removal])
+
     def _next_removal(self, key: str) -> _customers.Removal:
         try:
             return self._send(_customers.removal(self._home(key)))
@@ -286,14 +346,6 @@ class Charter(BaseClient[Permission]):
             if error.resource != "object":
                 raise
             return _customers.NOTHING_TO_REMOVE
-
-    def _create_or_edit_role(self, slug: str, permissions: Sequence[str], revision: int | None) -> None:
-        try:
-            self._send(_calls.create_role(slug, permissions, revision))
-        except Conflict as error:
-            if error.code != "name_taken":
-                raise
-            self._send(_calls.edit_role(slug, permissions, revision))
 
     def _rows(self, listing: _calls.Listing[T]) -> Iterator[T]:
         cursor = None

@@ -19,9 +19,23 @@ class GroupItem(TypedDict, total=False):
     members: list[str]
 
 
-class MemberItem(TypedDict):
+class MemberItem(TypedDict, total=False):
+    """It has either `group` or `customer`, such as `folder:acme`. Only a removal from a customer has an `heir`."""
+
     group: str
-    user: str
+    customer: str
+    user: Required[str]
+    heir: str
+
+
+class CustomerItem(TypedDict, total=False):
+    type: str
+    external_id: Required[str]
+    parent: str
+    name: str
+    administrator: str
+    role: str
+    keep_administrator: bool
 
 
 class ObjectItem(TypedDict, total=False):
@@ -68,10 +82,10 @@ class LeaverItem(TypedDict):
 
 
 class RoleItem(TypedDict, total=False):
-    """`apply` takes it only with `remove`. A difference that `Mirror` finds may also have `permissions`."""
-
     slug: Required[str]
     permissions: list[str]
+    name: str
+    revision: int
 
 
 class Change(TypedDict, total=False):
@@ -86,13 +100,18 @@ class Change(TypedDict, total=False):
     ceiling: CeilingItem
     leaver: LeaverItem
     role: RoleItem
+    customer: CustomerItem
     remove: bool
 
 
 @dataclass(frozen=True)
 class ChangeResult:
-    """What became of an item: `created`, `changed`, `removed`, `unchanged` or `repeated`."""
+    """What became of an item: `created`, `changed`, `removed`, `unchanged` or `repeated`.
+
+    A member whose removal is `unfinished` has lost their access, but may still have grants or objects in the customer.
+    """
 
     outcome: str
     id: str | None
     changed: list[str]
+    unfinished: bool = False

@@ -118,7 +118,7 @@ class Outbox:
                     break
                 delivery = self._deliver(connection, charter, entry)
             new_entries += entry.state == "new"
-            accepted += delivery.accepted == entry.changes
+            accepted += delivery.accepted == entry.changes and not delivery.unfinished
             if delivery.pending:
                 refused[entry.id] = delivery.pending[0].error
         self._raise_if_still_pending(engine, refused)
@@ -145,6 +145,9 @@ class Outbox:
         for earlier in earlier_entries:
             self._keep_pending(connection, earlier, without(earlier.changes, delivery.accepted))
         self._keep_pending(connection, entry, [refusal.change for refusal in delivery.pending])
+        if delivery.unfinished:
+            # The clean-up gets an entry of the application's own, because a user who has left can't send it again.
+            connection.execute(self._insert(_stored(delivery.unfinished, None, "pending")))
         for refusal in delivery.set_aside:
             self._put_aside(connection, entry, refusal)
         return delivery
