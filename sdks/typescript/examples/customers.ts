@@ -15,7 +15,7 @@ export async function tell(tracker: Tracker, print: (line: string) => void): Pro
 
   // Ann invites the colleague Bob, who starts a project.
   const ann = charter.actingFor("ann");
-  await ann.apply([{ member: { group: "organisation:1/members", user: "bob" } }]);
+  await ann.apply([{ member: { customer: "organisation:1", user: "bob" } }]);
   await ann.apply([{ group: { slug: "organisation:1/employees", members: ["ann", "bob"] } }]);
   await ann.share("organisation:1", "group:organisation:1/employees", { role: "writer" });
   const project = await tracker.addProject("bob", acme);
@@ -28,8 +28,8 @@ export async function tell(tracker: Tracker, print: (line: string) => void): Pro
 
   // The guest Gus gets one task, with a role that only Acme has.
   const reviewer = "organisation:1/reviewer";
-  await ann.putRole(reviewer, [READ]);
-  await ann.apply([{ member: { group: "organisation:1/members", user: "gus" } }]);
+  await ann.putRole(reviewer, [READ], { name: "Reviewer" });
+  await ann.apply([{ member: { customer: "organisation:1", user: "gus" } }]);
   await tracker.shareTask("ann", plan, "user:gus", reviewer);
   try {
     await tracker.shareTask("ann", plan, "user:zoe", reviewer);
@@ -40,7 +40,7 @@ export async function tell(tracker: Tracker, print: (line: string) => void): Pro
   for (const user of ["bob", "gus", "zoe"]) print(`${user} lists ${(await tracker.tasks(user)).join(", ")}.`);
 
   // Sam of the support team gets two hours.
-  await ann.apply([{ member: { group: "organisation:1/members", user: "sam" } }]);
+  await ann.apply([{ member: { customer: "organisation:1", user: "sam" } }]);
   await ann.share("organisation:1", "user:sam", { role: reviewer, expiresAt: new Date(Date.now() + TWO_HOURS) });
 
   // Bob leaves.

@@ -17,7 +17,8 @@ export class Tracker {
 
   async addOrganisation(name: string, administrator: string): Promise<number> {
     const id = this.#insert("INSERT INTO organisations (name) VALUES (?)", [name]);
-    await this.charter.createCustomer(String(id), { parent: "folder:tracker", administrator, role: "admin" });
+    const customer = { parent: "folder:tracker", administrator, role: "admin", keepAdministrator: true } as const;
+    await this.charter.createCustomer(String(id), customer);
     return id;
   }
 

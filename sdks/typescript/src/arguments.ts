@@ -73,6 +73,20 @@ export function pathSegment(field: string, value: unknown): string {
   return encodeURIComponent(text);
 }
 
+/** Returns the path of a route below the API's address, without a slash in front. It may have a query. */
+export function routePath(field: string, value: unknown): string {
+  const path = nonEmpty(field, value).replace(/^\//, "");
+  // A URL drops tabs and line breaks, and reads a backslash as a slash, so these could hide a `..`.
+  if (!/^[!-~]+$/.test(path) || /[\\#]/.test(path)) {
+    throw invalidArgument(field, "must be printable ASCII without a space, `\\` or `#`: encode other characters");
+  }
+  const segments = path.replace(/\?.*/, "").split("/");
+  if (segments.some((segment) => /^(?:\.|%2e){0,2}$/i.test(segment))) {
+    throw invalidArgument(field, "must be a path below /api/v1, without a part that is empty, `.` or `..`");
+  }
+  return path;
+}
+
 export function timestamp(field: string, value: unknown): string {
   if (!(value instanceof Date) || Number.isNaN(value.getTime())) throw invalidArgument(field, "must be a valid Date");
   return value.toISOString();

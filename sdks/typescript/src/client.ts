@@ -6,34 +6,37 @@ import {
   oneOf,
   optionalObjectKey,
   pathSegment,
+  routePath,
   splitObject,
   timestamp,
   wholeNumber,
 } from "./arguments.js";
+import { Caller, PAGE_ROWS } from "./caller.js";
 import type { Catalog, CatalogResult } from "./catalog-types.js";
+import type { CompareOptions, Comparison, Items } from "./comparison-types.js";
+import { compare } from "./comparison.js";
 import * as customers from "./customers.js";
-import { ConflictError, denied, invalidArgument, NotFoundError } from "./errors.js";
+import { denied, invalidArgument } from "./errors.js";
+import type { Effective, Explanation } from "./explanation-types.js";
 import type { FeedOptions, FeedPage } from "./feed-types.js";
 import { follow } from "./feed.js";
 import type { Filter } from "./filter.js";
 import {
-  type Page,
   readAccessRequest,
   readAccessRequests,
   readAllowed,
   readAllowedUsers,
   readCatalog,
   readCatalogResult,
+  readEffective,
+  readExplanation,
   readFilter,
   readGrants,
   readHistory,
   readId,
-  readRemoval,
   readResources,
-  readResults,
-  type Removal,
 } from "./responses.js";
-import { type Call, Transport } from "./transport.js";
+import { Transport } from "./transport.js";
 import type {
   Access,
   AccessRequest,
@@ -41,14 +44,17 @@ import type {
   ChangeResult,
   CharterOptions,
   Check,
+  Customer,
   CustomerContent,
   Grant,
   Grantable,
   Group,
   HistoryEntry,
   Member,
+  Method,
   NewCustomer,
   ObjectKey,
+  RegisteredObject,
   RequestTerms,
   RequestView,
   Role,
@@ -57,15 +63,14 @@ import type {
 } from "./types.js";
 
 const BATCH_CHECKS_MAX = 1000;
-const PAGE_ROWS = 500;
 const REVISION_MAX = 2 ** 32 - 1;
+const METHODS: readonly Method[] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 const REQUEST_VIEWS: readonly RequestView[] = ["own", "to_answer"];
 
 /** What `actingFor` and `withCustomerType` pass to the constructor in place of options. */
 class Delegation {
   constructor(
-    readonly transport: Transport,
-    readonly user: string | undefined,
+    readonly caller: Caller,
     readonly customerType: string,
   ) {}
 }
@@ -75,8 +80,7 @@ class Delegation {
  * parameters, a mistyped key does not compile.
  */
 export class Charter<Permission extends string = string, Type extends string = string> {
-  readonly #transport: Transport;
-  readonly #actingFor: string | undefined;
+  readonly #caller: Caller;
   readonly #customerType: string;
 
   constructor(options: CharterOptions);
@@ -84,30 +88,30 @@ export class Charter<Permission extends string = string, Type extends string = s
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- only the first signature is published
   constructor(delegation: Delegation);
   constructor(from: CharterOptions | Delegation) {
-    this.#transport = from instanceof Delegation ? from.transport : new Transport(from);
-    this.#actingFor = from instanceof Delegation ? from.user : undefined;
+    this.#caller = from instanceof Delegation ? from.caller : new Caller(new Transport(from));
     this.#customerType = from instanceof Delegation ? from.customerType : "folder";
   }
 
   /** Returns a client whose changes are this user's, so that Charter's guards judge them. */
   actingFor(user: string): Charter<Permission, Type> {
-    return new Charter(new Delegation(this.#transport, headerValue("user", user), this.#customerType));
+    const caller = new Caller(this.#caller.transport, headerValue("user", user));
+    return new Charter(new Delegation(caller, this.#customerType));
   }
 
   /** Returns a client whose customers are containers of this type, such as `organisation`, instead of folders. */
   withCustomerType(type: Type | "folder"): Charter<Permission, Type> {
     if (nonEmpty("type", type).includes(":")) throw invalidArgument("type", "must be the name of a container type");
-    return new Charter(new Delegation(this.#transport, this.#actingFor, type));
+    return new Charter(new Delegation(this.#caller, type));
   }
 
   /** The highest policy version that this client has seen. No server answers it from an earlier one. */
   get version(): number {
-    return this.#transport.version;
+    return this.#caller.transport.version;
   }
 
   /** Makes this client see all that another has seen, given that one's `version`. */
   observe(version: number): void {
-    this.#transport.observe(version);
+    this.#caller.transport.observe(version);
   }
 
   /** Whether the user has the permission on the object. **Await it**: a promise is truthy. An outage rejects. */
@@ -144,7 +148,8 @@ export class Charter<Permission extends string = string, Type extends string = s
     for (let start = 0; start < items.length; start += BATCH_CHECKS_MAX) {
       const batch = items.slice(start, start + BATCH_CHECKS_MAX);
       const body = { user, checks: batch, deny_unknown_objects: true };
-      answers.push(...(await this.#ask("check/batch/short", body, (answer) => readAllowed(answer, batch.length))));
+      const read = (answer: unknown) => readAllowed(answer, batch.length);
+      answers.push(...(await this.#caller.asApplication().ask("check/batch/short", body, read)));
     }
     return answers;
   }
@@ -162,12 +167,30 @@ export class Charter<Permission extends string = string, Type extends string = s
     const { parentTypes } = options;
     const within = optionalObjectKey("within", options.within);
     const body = { user: nonEmpty("user", user), permission, type, within, parent_types: parentTypes };
-    return await this.#ask("filter", body, (answer) => readFilter(answer, parentTypes));
+    return await this.#caller.asApplication().ask("filter", body, (answer) => readFilter(answer, parentTypes));
+  }
+
+  /** Says why the user has or lacks the permission. A user who is acted for learns only what they may see. */
+  async explain(
+    user: string,
+    permission: Grantable<Permission>,
+    object: ObjectKey<Type | "folder">,
+    options: Pick<Check<Permission, Type | "folder">, "parent"> = {},
+  ): Promise<Explanation> {
+    const parent = optionalObjectKey("parent", options.parent);
+    const body = { user: nonEmpty("user", user), permission, object: objectKey("object", object), parent };
+    return await this.#caller.ask("explain", body, readExplanation);
+  }
+
+  /** Returns each permission as allowed, denied or not set for the user on the object. */
+  async effective(user: string, object: ObjectKey<Type | "folder">): Promise<Effective> {
+    const body = { user: nonEmpty("user", user), object: objectKey("object", object) };
+    return await this.#caller.ask("effective", body, readEffective);
   }
 
   /** Yields who gains and loses the permission, after the cursor. It waits for more, and reconnects. */
   feed(permission: Grantable<Permission>, options: FeedOptions<Type | "folder"> = {}): AsyncGenerator<FeedPage, void> {
-    return follow(this.#transport, permission, options);
+    return follow(this.#caller.transport, permission, options);
   }
 
   /** Creates an object in a container. A user who is acted for owns it, or gets `role` instead. */
@@ -183,7 +206,7 @@ export class Charter<Permission extends string = string, Type extends string = s
       name: options.name,
       creator_role: options.role,
     };
-    await this.#change({ method: "POST", path: "objects", body, read: readId });
+    await this.#caller.change({ method: "POST", path: "objects", body, read: readId });
   }
 
   /** Moves an object to another container. */
@@ -191,13 +214,13 @@ export class Charter<Permission extends string = string, Type extends string = s
     const { type, id } = splitObject("object", object);
     const path = `objects/${pathSegment("object", type)}/${pathSegment("object", id)}/move`;
     const body = { parent: objectKey("parent", parent) };
-    await this.#change({ method: "POST", path, body, overwrites: true, read: readId });
+    await this.#caller.change({ method: "POST", path, body, overwrites: true, read: readId });
   }
 
   /** Deletes an object with its grants. */
   async delete(object: ObjectKey<Type | "folder">): Promise<void> {
     const { type, id } = splitObject("object", object);
-    await this.#apply([{ object: { type, external_id: id }, remove: true }]);
+    await this.#caller.apply([{ object: { type, external_id: id }, remove: true }]);
   }
 
   /** Gives a subject a role or permissions on an object. If it has that grant already, only the end changes. */
@@ -207,12 +230,12 @@ export class Charter<Permission extends string = string, Type extends string = s
     access: Access<Permission> & { expiresAt?: Date | undefined },
   ): Promise<void> {
     const expiresAt = access.expiresAt === undefined ? undefined : timestamp("expiresAt", access.expiresAt);
-    await this.#apply([{ grant: { ...grantOf(object, subject, access), expires_at: expiresAt } }]);
+    await this.#caller.apply([{ grant: { ...grantOf(object, subject, access), expires_at: expiresAt } }]);
   }
 
   /** Revokes the grant with exactly this role or these permissions, if it exists. */
   async unshare(object: ObjectKey<Type | "folder">, subject: Subject, access: Access<Permission>): Promise<void> {
-    await this.#apply([{ grant: grantOf(object, subject, access), remove: true }]);
+    await this.#caller.apply([{ grant: grantOf(object, subject, access), remove: true }]);
   }
 
   /** Makes a role the only thing that is allowed to a subject on the object itself. An owner stays the owner. */
@@ -223,12 +246,14 @@ export class Charter<Permission extends string = string, Type extends string = s
     options: { expiresAt?: Date | undefined } = {},
   ): Promise<void> {
     const expiresAt = options.expiresAt === undefined ? undefined : timestamp("expiresAt", options.expiresAt);
-    await this.#apply([{ access: { subject, scope: objectKey("object", object), role, expires_at: expiresAt } }]);
+    await this.#caller.apply([
+      { access: { subject, scope: objectKey("object", object), role, expires_at: expiresAt } },
+    ]);
   }
 
   /** Revokes all that is allowed to a subject on the object itself. This is also how a user leaves a share. */
   async removeAccess(object: ObjectKey<Type | "folder">, subject: Subject): Promise<void> {
-    await this.#apply([{ access: { subject, scope: objectKey("object", object) }, remove: true }]);
+    await this.#caller.apply([{ access: { subject, scope: objectKey("object", object) }, remove: true }]);
   }
 
   /** States 1 to 1,000 things that should hold. All of them are made so, or none. */
@@ -236,7 +261,40 @@ export class Charter<Permission extends string = string, Type extends string = s
     changes: readonly Change<Permission, Type>[],
     options: { dryRun?: boolean } = {},
   ): Promise<ChangeResult[]> {
-    return await this.#apply(changes, options.dryRun);
+    return await this.#caller.apply(changes, { dryRun: options.dryRun });
+  }
+
+  /**
+   * Makes changes with the application's authority, if the user who is acted for has the permission on the object. The
+   * history names that user. **Charter does not ask whether the items concern that object**, so build them yourself.
+   */
+  async applyGuarded(
+    permission: Grantable<Permission>,
+    object: ObjectKey<Type | "folder">,
+    changes: readonly Change<Permission, Type>[],
+    options: { dryRun?: boolean } = {},
+  ): Promise<ChangeResult[]> {
+    if (this.#caller.user === undefined) throw invalidArgument("user", "is missing: call `actingFor` first");
+    const check = { permission: nonEmpty("permission", permission), object: objectKey("object", object) };
+    return await this.#caller.apply(changes, { check, dryRun: options.dryRun });
+  }
+
+  /**
+   * Compares Charter with the items that `read` gives, as the application itself. Query your database only inside
+   * `read`, because Charter protects only those changes that come after this call began.
+   */
+  async compare(
+    read: () => Items<Permission, Type>,
+    options: CompareOptions<Type> = {},
+  ): Promise<Comparison<Permission, Type>> {
+    return (await compare(this.#caller.asApplication(), read, options)) as Comparison<Permission, Type>;
+  }
+
+  /** Calls any other route, given its path below `/api/v1`. Returns the response's JSON, or null without content. */
+  async request(method: Method, path: string, body?: unknown): Promise<unknown> {
+    oneOf("method", method, METHODS);
+    if (method === "GET" && body !== undefined) throw invalidArgument("body", "can't be sent with GET");
+    return await this.#caller.request(method, routePath("path", path), body);
   }
 
   /**
@@ -245,7 +303,7 @@ export class Charter<Permission extends string = string, Type extends string = s
    */
   async applyCatalog(file: string | Uint8Array | Catalog, options: { dryRun?: boolean } = {}): Promise<CatalogResult> {
     const path = options.dryRun ? "catalog?dry_run=true" : "catalog";
-    return await this.#change({
+    return await this.#caller.change({
       method: "POST",
       path,
       body: { file: fileText("file", file) },
@@ -255,7 +313,7 @@ export class Charter<Permission extends string = string, Type extends string = s
 
   /** Returns the application's catalog file as Charter has it. */
   async catalog(namespace: string): Promise<Catalog> {
-    return await this.#get(`catalog/${pathSegment("namespace", namespace)}`, readCatalog);
+    return await this.#caller.get(`catalog/${pathSegment("namespace", namespace)}`, readCatalog);
   }
 
   /**
@@ -265,25 +323,22 @@ export class Charter<Permission extends string = string, Type extends string = s
   async putRole(
     slug: string,
     permissions: readonly (Grantable<Permission> | `${string}.*`)[],
-    options: { revision?: number | undefined } = {},
+    options: { revision?: number | undefined; name?: string | undefined } = {},
   ): Promise<void> {
-    const { revision } = options;
-    const query = revision === undefined ? "" : `?revision=${wholeNumber("revision", revision, 0, REVISION_MAX)}`;
-    try {
-      await this.#createOrEditRole(slug, permissions, query);
-    } catch (error) {
-      if (!(error instanceof ConflictError && error.code === "stale" && error.field === "revision")) throw error;
-    }
+    const { revision, name } = options;
+    if (revision !== undefined) wholeNumber("revision", revision, 0, REVISION_MAX);
+    pathSegment("slug", slug);
+    await this.#caller.apply([{ role: { slug, permissions, name, revision } }]);
   }
 
   /** Denies a user everything, until they are restored. They keep their objects, shares and groups. */
   async suspendUser(user: string): Promise<void> {
-    await this.#change({ method: "POST", path: `users/${pathSegment("user", user)}/suspend`, read: readId });
+    await this.#caller.change({ method: "POST", path: `users/${pathSegment("user", user)}/suspend`, read: readId });
   }
 
   /** Ends the suspension of a user. */
   async restoreUser(user: string): Promise<void> {
-    await this.#change({ method: "POST", path: `users/${pathSegment("user", user)}/reactivate`, read: readId });
+    await this.#caller.change({ method: "POST", path: `users/${pathSegment("user", user)}/reactivate`, read: readId });
   }
 
   /** Erases a user for good. Their objects go to the heir or, without one, are deleted. */
@@ -291,32 +346,37 @@ export class Charter<Permission extends string = string, Type extends string = s
     // An heir that is `undefined` by mistake must not delete the objects.
     const objects = "heir" in options ? `user:${nonEmpty("heir", options.heir)}` : "delete";
     const user = { external_id: nonEmpty("externalId", externalId), objects, erase: true };
-    await this.#apply([{ user, remove: true }]);
+    await this.#caller.apply([{ user, remove: true }]);
   }
 
   /** Iterates over the users that the integration has created, with `for await`. */
   async *users(): AsyncGenerator<User, void> {
-    yield* this.#rows("users", {}, readResources<User>);
+    yield* this.#caller.rows("users", {}, readResources<User>);
   }
 
   /** Iterates over the integration's own groups, or those of a customer, with `for await`. */
   async *groups(customer?: string): AsyncGenerator<Group, void> {
-    yield* this.#rows("groups", this.#homeQuery(customer), readResources<Group>);
+    yield* this.#caller.rows("groups", this.#homeQuery(customer), readResources<Group>);
   }
 
   /** Iterates over the integration's own roles, or those of a customer, with `for await`. */
   async *roles(customer?: string): AsyncGenerator<Role, void> {
-    yield* this.#rows("roles", this.#homeQuery(customer), readResources<Role>);
+    yield* this.#caller.rows("roles", this.#homeQuery(customer), readResources<Role>);
   }
 
   /** Iterates over the members of a group, with `for await`. */
   async *members(group: string): AsyncGenerator<Member, void> {
-    yield* this.#rows(`groups/${pathSegment("group", group)}/members`, {}, readResources<Member>);
+    yield* this.#caller.rows(`groups/${pathSegment("group", group)}/members`, {}, readResources<Member>);
+  }
+
+  /** Iterates over the objects of a type that the caller sees, with `for await`. */
+  async *objects(type: Type | "folder"): AsyncGenerator<RegisteredObject, void> {
+    yield* this.#caller.rows("objects", { type: nonEmpty("type", type) }, readResources<RegisteredObject>);
   }
 
   /** Iterates over the grants on an object, with `for await`. */
   async *grants(object: ObjectKey<Type | "folder">): AsyncGenerator<Grant, void> {
-    yield* this.#rows("grants", { scope: objectKey("object", object) }, readGrants);
+    yield* this.#caller.rows("grants", { scope: objectKey("object", object) }, readGrants);
   }
 
   /**
@@ -324,32 +384,39 @@ export class Charter<Permission extends string = string, Type extends string = s
    * administrator. It is safe to repeat.
    */
   async createCustomer(key: string, customer: NewCustomer<Type>): Promise<void> {
-    const changes = customers.structure(this.#home(key), customer);
-    const isNew = (await this.#apply(changes, true)).at(-1)?.outcome === "created";
-    await this.#apply(isNew ? [...changes, ...customers.firstAdministrator(this.#home(key), customer)] : changes);
+    const { type, id } = splitObject("customer", this.#home(key));
+    const item = {
+      type,
+      external_id: id,
+      parent: objectKey("parent", customer.parent),
+      name: customer.name,
+      administrator: nonEmpty("administrator", customer.administrator),
+      role: nonEmpty("role", customer.role),
+      keep_administrator: customer.keepAdministrator,
+    };
+    await this.#caller.apply([{ customer: item }]);
+  }
+
+  /** Iterates over all customers, or those of which the user who is acted for is a member, with `for await`. */
+  async *customers(): AsyncGenerator<Customer, void> {
+    yield* this.#caller.rows("customers", {}, readResources<Customer>);
   }
 
   /** Ends a user's access to a customer. Then the application revokes their shares, and transfers their objects. */
   async removeMember(customer: string, user: string, options: { heir: string }): Promise<void> {
-    const leaver = { home: this.#home(customer), user, heir: nonEmpty("heir", options.heir) };
-    await this.#apply([{ ...customers.membership(leaver.home, user), remove: true }]);
-    await new Charter(new Delegation(this.#transport, undefined, this.#customerType)).#apply([{ leaver }]);
+    const heir = nonEmpty("heir", options.heir);
+    const member = { customer: this.#home(customer), user: nonEmpty("user", user), heir };
+    await customers.removeMember(this.#caller, member);
   }
 
   /** Deletes a customer with their objects, groups and roles, and counts those. After an error, call it again. */
   async removeCustomer(key: string, options: { dryRun?: boolean } = {}): Promise<CustomerContent> {
-    const first = await this.#nextRemoval(key);
-    let step = first;
-    while (step.changes.length > 0 && options.dryRun !== true) {
-      await this.#apply(step.changes);
-      step = step.more ? await this.#nextRemoval(key) : customers.NOTHING_TO_REMOVE;
-    }
-    return { ...first.content };
+    return await customers.removeCustomer(this.#caller, this.#home(key), options.dryRun === true);
   }
 
   /** Iterates over the changes in a customer's home that the caller may see, newest first, with `for await`. */
   async *history(customer: string): AsyncGenerator<HistoryEntry, void> {
-    yield* this.#rows(`${customers.pathOf(this.#home(customer))}/history`, {}, readHistory);
+    yield* this.#caller.rows(`${customers.pathOf(this.#home(customer))}/history`, {}, readHistory);
   }
 
   /** Iterates over the users with the permission on the object. A customer's user gets none of Charter's staff. */
@@ -357,11 +424,10 @@ export class Charter<Permission extends string = string, Type extends string = s
     permission: Grantable<Permission>,
     object: ObjectKey<Type | "folder">,
   ): AsyncGenerator<{ user: Member }, void> {
-    const call = { method: "POST", path: "who-can", kind: "question", actingFor: this.#actingFor } as const;
     let cursor: string | undefined;
     do {
       const body = { permission, object: objectKey("object", object), limit: PAGE_ROWS, cursor };
-      const page = await this.#transport.send({ ...call, body, read: readAllowedUsers });
+      const page = await this.#caller.ask("who-can", body, readAllowedUsers);
       yield* page.items;
       cursor = page.next;
     } while (cursor !== undefined);
@@ -373,18 +439,18 @@ export class Charter<Permission extends string = string, Type extends string = s
     access: Access<Permission> & RequestTerms,
   ): Promise<AccessRequest> {
     const body = { object: objectKey("object", object), ...roleOrPermissions(access), ...termsOf(access) };
-    return await this.#change({ method: "POST", path: "access-requests", body, read: readAccessRequest });
+    return await this.#caller.change({ method: "POST", path: "access-requests", body, read: readAccessRequest });
   }
 
   /** Returns an access request. */
   async accessRequest(id: string): Promise<AccessRequest> {
-    return await this.#get(requestPath(id), readAccessRequest);
+    return await this.#caller.get(requestPath(id), readAccessRequest);
   }
 
   /** Iterates over the access requests that the caller sees, newest first, with `for await`. */
   async *accessRequests(view?: RequestView): AsyncGenerator<AccessRequest, void> {
     const query = view === undefined ? {} : { view: oneOf("view", view, REQUEST_VIEWS) };
-    yield* this.#rows("access-requests", query, readAccessRequests);
+    yield* this.#caller.rows("access-requests", query, readAccessRequests);
   }
 
   /** Issues the grant that a request asks for, for at most `seconds`. It is refused as `share` would be. */
@@ -411,61 +477,8 @@ export class Charter<Permission extends string = string, Type extends string = s
     return customer === undefined ? {} : { home: this.#home(customer) };
   }
 
-  async #nextRemoval(key: string): Promise<Removal> {
-    try {
-      return await this.#get(`${customers.pathOf(this.#home(key))}/removal`, readRemoval);
-    } catch (error) {
-      // An earlier release of Charter lacks the route, which must not read as a customer who is gone.
-      if (error instanceof NotFoundError && error.resource === "object") return customers.NOTHING_TO_REMOVE;
-      throw error;
-    }
-  }
-
-  async #createOrEditRole(slug: string, permissions: readonly string[], query: string): Promise<void> {
-    const path = `roles/${pathSegment("slug", slug)}${query}`;
-    try {
-      const body = { slug, scope: "object", permissions };
-      await this.#change({ method: "POST", path: `roles${query}`, body, read: readId });
-    } catch (error) {
-      if (!(error instanceof ConflictError && error.code === "name_taken")) throw error;
-      await this.#change({ method: "PATCH", path, body: { permissions }, overwrites: true, read: readId });
-    }
-  }
-
   #endRequest(id: string, action: "grant" | "decline" | "withdraw", body: RequestTerms): Promise<AccessRequest> {
-    return this.#change({ method: "POST", path: `${requestPath(id)}/${action}`, body, read: readAccessRequest });
-  }
-
-  async *#rows<Row>(
-    route: string,
-    parameters: Record<string, string>,
-    read: (body: unknown) => Page<Row>,
-  ): AsyncGenerator<Row, void> {
-    const query = new URLSearchParams({ ...parameters, limit: String(PAGE_ROWS) });
-    for (;;) {
-      const page = await this.#get(`${route}?${query.toString()}`, read);
-      yield* page.items;
-      if (page.next === undefined) return;
-      query.set("cursor", page.next);
-    }
-  }
-
-  #get<Answer>(path: string, read: (body: unknown) => Answer): Promise<Answer> {
-    return this.#transport.send({ method: "GET", path, kind: "question", actingFor: this.#actingFor, read });
-  }
-
-  #ask<Answer>(path: string, body: unknown, read: (body: unknown) => Answer): Promise<Answer> {
-    return this.#transport.send({ method: "POST", path, kind: "question", body, read });
-  }
-
-  #change<Answer>(call: Omit<Call<Answer>, "kind" | "actingFor">): Promise<Answer> {
-    return this.#transport.send({ ...call, kind: "change", actingFor: this.#actingFor });
-  }
-
-  #apply(changes: readonly unknown[], dryRun?: boolean): Promise<ChangeResult[]> {
-    const body = { changes, dry_run: dryRun };
-    const count = changes.length;
-    return this.#change({ method: "POST", path: "changes", body, read: (answer) => readResults(answer, count) });
+    return this.#caller.change({ method: "POST", path: `${requestPath(id)}/${action}`, body, read: readAccessRequest });
   }
 }
 

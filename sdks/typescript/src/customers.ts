@@ -1,33 +1,48 @@
-// The items of the calls for customers. docs/integrate/customers.md explains what a customer consists of.
+// The calls for customers that can take more than one request.
 
-import { containerName, nonEmpty, objectKey, pathSegment, splitObject } from "./arguments.js";
-import type { Removal } from "./responses.js";
-import type { NewCustomer } from "./types.js";
-
-export const NOTHING_TO_REMOVE: Removal = { content: { objects: 0, groups: 0, roles: 0 }, changes: [], more: false };
-
-/** The ceiling comes last. If it is new, the customer is new. */
-export function structure(home: string, { parent, name }: NewCustomer<string>): unknown[] {
-  const { type, id } = splitObject("customer", home);
-  return [
-    { object: { type, external_id: id, parent: objectKey("parent", parent), name, home: true } },
-    { group: { slug: membersOf(home) } },
-    { ceiling: { slug: "only", scope: home, excepts: [membersOf(home)] } },
-  ];
-}
-
-export function membership(home: string, user: string): { member: unknown } {
-  return { member: { group: membersOf(home), user: nonEmpty("user", user) } };
-}
-
-export function firstAdministrator(home: string, { administrator, role }: NewCustomer<string>): unknown[] {
-  return [membership(home, administrator), { grant: { subject: `user:${administrator}`, scope: home, role } }];
-}
+import { containerName, pathSegment, splitObject } from "./arguments.js";
+import type { Caller } from "./caller.js";
+import { NotFoundError } from "./errors.js";
+import { readRemoval, type Removal } from "./responses.js";
+import type { CustomerContent } from "./types.js";
 
 export function pathOf(home: string): string {
   return `homes/${pathSegment("customer", containerName(home))}`;
 }
 
-function membersOf(home: string): string {
-  return `${containerName(home)}/members`;
+/** The first request ends the user's access. The application repeats it until the clean-up is done too. */
+export async function removeMember(
+  caller: Caller,
+  member: { customer: string; user: string; heir: string },
+): Promise<void> {
+  const changes = [{ member, remove: true }];
+  let [result] = await caller.apply(changes);
+  while (result?.unfinished) [result] = await caller.asApplication().apply(changes);
+}
+
+/** Deletes a large customer in steps, until one item can delete the rest. Returns what the customer had at first. */
+export async function removeCustomer(caller: Caller, home: string, isDryRun: boolean): Promise<CustomerContent> {
+  const first = await nextRemoval(caller, home);
+  if (first === undefined) return { objects: 0, groups: 0, roles: 0 };
+  if (isDryRun) return first.content;
+
+  let step: Removal | undefined = first;
+  while (step?.more) {
+    await caller.apply(step.changes);
+    step = await nextRemoval(caller, home);
+  }
+  const { type, id } = splitObject("customer", home);
+  await caller.apply([{ customer: { type, external_id: id }, remove: true }]);
+  return first.content;
+}
+
+/** Returns `undefined` if there is no such customer. */
+async function nextRemoval(caller: Caller, home: string): Promise<Removal | undefined> {
+  try {
+    return await caller.get(`${pathOf(home)}/removal`, readRemoval);
+  } catch (error) {
+    // An earlier release of Charter lacks the route, which must not read as a customer who is gone.
+    if (error instanceof NotFoundError && error.resource === "object") return undefined;
+    throw error;
+  }
 }

@@ -1,7 +1,9 @@
 // Reads the bodies of responses. What lacks a member, or has one of another type, is no answer.
 
 import type { Catalog, CatalogResult } from "./catalog-types.js";
+import type { Comparison, Difference } from "./comparison-types.js";
 import { badResponse, type CharterError, errorOfStatus } from "./errors.js";
+import type { Effective, Explanation } from "./explanation-types.js";
 import type { FeedCause, FeedChange, FeedPage, FeedRow } from "./feed-types.js";
 import { Filter } from "./filter.js";
 import type {
@@ -9,6 +11,7 @@ import type {
   HistoryEntry,
   Member,
   AccessRequest,
+  Change,
   ChangeResult,
   Grant,
   RequestAnswer,
@@ -24,6 +27,7 @@ export interface Page<Row> {
 }
 
 const OUTCOMES: unknown[] = ["created", "changed", "removed", "unchanged", "repeated"];
+const DIFFERENCES: unknown[] = ["created", "changed", "removed"];
 const REQUEST_STATES: unknown[] = ["pending", "granted", "declined", "withdrawn", "lapsed"];
 
 const isObject = (value: unknown): value is Json => typeof value === "object" && value !== null;
@@ -32,6 +36,7 @@ const isBoolean = (value: unknown) => typeof value === "boolean";
 const isInteger = (value: unknown): value is number => Number.isSafeInteger(value);
 const isTime = (value: unknown): value is string => isString(value) && !Number.isNaN(Date.parse(value));
 const isOutcome = (value: unknown): value is ChangeResult["outcome"] => OUTCOMES.includes(value);
+const isDifference = (value: unknown): value is Difference["outcome"] => DIFFERENCES.includes(value);
 const isRequestState = (value: unknown): value is AccessRequest["state"] => REQUEST_STATES.includes(value);
 const isGrant = (value: unknown): value is Grant => isObject(value) && isString(value.id) && isObject(value.subject);
 
@@ -156,14 +161,76 @@ export function readResults(body: unknown, count: number): ChangeResult[] {
     outcome: member(row, "outcome", isOutcome),
     id: optional(row, "id", isString),
     changed: optional(row, "changed", listOf(isString)) ?? [],
+    ...(optional(row, "unfinished", isBoolean) && { unfinished: true }),
   }));
+}
+
+export interface ComparedPage {
+  cursor: string;
+  receipt: string;
+  differences: Difference[];
+}
+
+/** What only Charter has. With a cursor, there is more. */
+export interface Surplus extends Comparison {
+  cursor: string | undefined;
+}
+
+export function readCursor(body: unknown): string {
+  return member(body, "cursor", isString);
+}
+
+export function readComparedPage(body: unknown, changes: readonly Change[]): ComparedPage {
+  const differences = member(body, "differences", listOf(isObject)).map((row) => {
+    const change = changes[member(row, "item", isInteger)];
+    if (change === undefined) throw badResponse("the response names an item that was not sent");
+    return readDifference(row, change);
+  });
+  return { cursor: readCursor(body), receipt: member(body, "receipt", isString), differences };
+}
+
+export function readSurplus(body: unknown): Surplus {
+  const rows = member(body, "differences", listOf(isObject));
+  return {
+    cursor: optional(body, "cursor", isString),
+    differences: rows.map((row) => readDifference(row, member(row, "change", isObject) as Change)),
+    warnings: optional(body, "warnings", listOf(isString)) ?? [],
+  };
+}
+
+function readDifference(row: Json, change: Change): Difference {
+  return {
+    outcome: member(row, "outcome", isDifference),
+    change,
+    changed: optional(row, "changed", listOf(isString)) ?? [],
+    notRepaired: optionalPart(row, "not_repaired", (refusal) => ({
+      code: member(refusal, "code", isString),
+      detail: member(refusal, "detail", isString),
+    })),
+  };
+}
+
+export function readExplanation(body: unknown): Explanation {
+  member(member(body, "decision", isObject), "allowed", isBoolean);
+  return body as Explanation;
+}
+
+export function readEffective(body: unknown): Effective {
+  member(body, "permissions", listOf(isObject));
+  return body as Effective;
+}
+
+/** Reads the response of any route. */
+export function readJson(body: unknown): unknown {
+  if (body === undefined) throw badResponse("the response is no JSON");
+  return body;
 }
 
 export function readGrants(body: unknown): Page<Grant> {
   return { items: member(body, "items", listOf(isGrant)), next: optional(body, "next", isString) };
 }
 
-/** Reads a page of users, groups or roles, which are passed on as the API spells them. */
+/** Reads a page of users, objects or the like, which are passed on as the API spells them. */
 export function readResources<Row extends { id: string }>(body: unknown): Page<Row> {
   const isRow = (value: unknown): value is Row => isObject(value) && isString(value.id);
   return { items: member(body, "items", listOf(isRow)), next: optional(body, "next", isString) };
@@ -252,7 +319,7 @@ export function readAccessRequests(body: unknown): Page<AccessRequest> {
   return { items, next: optional(body, "next", isString) };
 }
 
-/** Reads the id of the object, role or user that a change returns. */
+/** Reads the id of the object or user that a change returns. */
 export function readId(body: unknown): string {
   return member(body, "id", isString);
 }

@@ -4,7 +4,7 @@ import { apiAddress, headerValue, wholeNumber } from "./arguments.js";
 import { badResponse, CharterError, UnavailableError } from "./errors.js";
 import { fetchWithHttp1 } from "./http1.js";
 import { readProblem } from "./responses.js";
-import type { CharterOptions } from "./types.js";
+import type { CharterOptions, Method } from "./types.js";
 
 const BODY_BYTES_MAX = 64 * 1024 * 1024;
 const FIRST_PAUSE_MS = 100;
@@ -12,13 +12,14 @@ const RETRIES_MAX = 100;
 const HOUR_MS = 3_600_000;
 const ECHO = "Charter-Echo";
 const REQUEST_ID = "X-Request-ID";
+const NO_CONTENT = 204;
 const CONTENT_TOO_LARGE = 413;
 
 export interface Call<Answer> {
-  method: "GET" | "POST" | "PATCH";
+  method: Method;
   path: string;
-  /** A change gets an idempotency key. The answer to a question must not be stale. */
-  kind: "question" | "change";
+  /** A change gets an idempotency key. The answer to a question must not be stale. Both apply to `either`. */
+  kind: "question" | "change" | "either";
   body?: unknown;
   actingFor?: string | undefined;
   /** Whether to send `If-Match: *`. */
@@ -59,7 +60,7 @@ export class Transport {
   async send<Answer>(call: Call<Answer>): Promise<Answer> {
     const headers = new Headers({ Authorization: `Bearer ${this.#token}` });
     if (call.body !== undefined) headers.set("Content-Type", "application/json");
-    if (call.kind === "change") headers.set("Idempotency-Key", newIdempotencyKey());
+    if (call.kind !== "question") headers.set("Idempotency-Key", newIdempotencyKey());
     if (call.actingFor !== undefined) headers.set("Charter-Acting-For", call.actingFor);
     if (call.overwrites) headers.set("If-Match", "*");
     const body = call.body === undefined ? null : JSON.stringify(call.body);
@@ -88,7 +89,7 @@ export class Transport {
     if (sendsVersion) headers.set("Policy-Version-Min", String(this.#version));
     const { response, json } = await this.#exchange(call, { method: call.method, headers, body });
     if (!response.ok) throw readProblem(json, response.status, secondsToWait(response));
-    if (call.kind === "question" && response.headers.has("Policy-Stale") && !this.#allowStale) {
+    if (call.kind !== "change" && response.headers.has("Policy-Stale") && !this.#allowStale) {
       throw new UnavailableError({ code: "stale_answer", detail: "the server has lost its database" });
     }
     const answer = call.read(json);
@@ -149,8 +150,9 @@ function numberIn(response: Response, header: string): number | undefined {
   return /^\d{1,15}$/.test(value) ? Number(value) : undefined;
 }
 
-/** Returns `undefined` for a body that is no JSON, which every reader then refuses. */
+/** Returns null for a response without content, and `undefined` for a body that is no JSON. */
 async function jsonOf(response: Response): Promise<unknown> {
+  if (response.status === NO_CONTENT) return null;
   const decoder = new TextDecoder();
   const chunks: AsyncIterable<Uint8Array> | Uint8Array[] = response.body ?? [];
   let text = "";

@@ -16,6 +16,9 @@ export interface CharterOptions {
   fetch?: typeof fetch;
 }
 
+/** The method of a request. */
+export type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
+
 /** An object as `type:id`, such as `doc:42`. */
 export type ObjectKey<Type extends string = string> = `${Type}:${string}`;
 
@@ -82,6 +85,21 @@ interface CeilingItem<Permission extends string, Type extends string> {
   excepts?: readonly string[];
 }
 
+/** A customer: a container that is a home, its group `members`, and a ceiling that keeps everyone else out. */
+export interface CustomerItem<Type extends string = string> {
+  /** The default is `folder`. */
+  type?: Type | "folder";
+  external_id: string;
+  /** It is required, except with `remove`. */
+  parent?: ObjectKey<Type | "folder">;
+  name?: string;
+  /** The first member of a new customer, who gets `role` on it. A comparison can't have the two. */
+  administrator?: string;
+  role?: string;
+  /** Whether no change for a user may take away the last permanent holder of `core.grant.manage`. */
+  keep_administrator?: boolean;
+}
+
 /** Something that should exist or, with `remove`, should not. Its members are spelled as in the API. */
 export type Change<Permission extends string = string, Type extends string = string> = { remove?: boolean } & (
   | {
@@ -98,11 +116,21 @@ export type Change<Permission extends string = string, Type extends string = str
     }
   | { group: { slug: string; name?: string; members?: readonly string[] } }
   | { member: { group: string; user: string } }
+  | { member: { customer: ObjectKey<Type | "folder">; user: string; heir?: string } }
+  | { customer: CustomerItem<Type> }
   | { object: ObjectItem<Type> }
   | { grant: GrantItem<Permission, Type> }
   | { access: { subject: Subject; scope: ObjectKey<Type | "folder">; role?: string; expires_at?: Date | string } }
   | { ceiling: CeilingItem<Permission, Type> }
   | { leaver: { home: ObjectKey<Type | "folder">; user: string; heir: string } }
+  | {
+      role: {
+        slug: string;
+        permissions: readonly (Grantable<Permission> | `${string}.*`)[];
+        name?: string;
+        revision?: number;
+      };
+    }
   | { role: { slug: string }; remove: true }
 );
 
@@ -114,6 +142,8 @@ export interface ChangeResult {
   id: string | undefined;
   /** The members that differed. */
   changed: string[];
+  /** A customer's member is removed, but their clean-up is not done. Send the item again as the application. */
+  unfinished?: boolean;
 }
 
 /** A grant, spelled as in the API. It has the further members that the API document lists. */
@@ -230,6 +260,29 @@ export interface NewCustomer<Type extends string = "folder"> {
   administrator: string;
   role: string;
   name?: string;
+  /** Whether no change for a user may take away the last permanent holder of `core.grant.manage`. */
+  keepAdministrator?: boolean;
+}
+
+/** A customer, spelled as in the API. */
+export interface Customer {
+  id: string;
+  type: string;
+  external_id: string;
+  name: string;
+  keep_administrator: boolean;
+}
+
+/** An object, spelled as in the API. It has the further members that the API document lists. */
+export interface RegisteredObject {
+  id: string;
+  type: string;
+  external_id: string;
+  name: string;
+  /** Null if the caller can't see the container. */
+  parent?: { id: string; type: string; external_id: string; name: string } | null;
+  owner?: Member | null;
+  inherits: boolean;
 }
 
 /** What a customer has. `objects` includes their own container, so it is 0 only if there is no such customer. */

@@ -3,6 +3,8 @@
 import { createInterface } from "node:readline";
 import { type Access, type Change, Charter, CharterError, type FeedPage } from "../src/index.js";
 import type { AccessRequest, Check, ObjectKey, RequestAnswer, RequestView, Subject } from "../src/index.js";
+import type { ItemKind, Method } from "../src/index.js";
+import { collect } from "./world.js";
 
 /** The members of all calls. Each has some of them. */
 interface Call {
@@ -45,16 +47,31 @@ interface Call {
   start?: "state" | "now";
   cursor?: string;
   pages: number;
+  customer_type?: string;
+  customer: string;
+  key: string;
+  administrator: string;
+  container?: ObjectKey;
+  types?: string[];
+  kinds?: ItemKind[];
+  repair?: boolean;
+  allow_empty?: boolean;
+  meanwhile?: Change[];
+  fails?: boolean;
+  method: Method;
+  path: string;
+  body?: unknown;
 }
+
+/** The failure that a case asks of a comparison's `read`. */
+class ReadError extends Error {}
 
 const accessOf = ({ role, permissions }: Call) => ({ role, permissions }) as Access;
 
 const endOf = (call: Call) => (call.expires_at === undefined ? undefined : new Date(call.expires_at));
 
 async function column<Row>(rows: AsyncIterable<Row>, member: keyof Row): Promise<unknown[]> {
-  const values = [];
-  for await (const row of rows) values.push(row[member]);
-  return values;
+  return (await collect(rows)).map((row) => row[member]);
 }
 
 const unixSeconds = (time: Date): number => Math.floor(time.getTime() / 1000);
@@ -105,6 +122,22 @@ function describePage(page: FeedPage): string[] {
   return lines;
 }
 
+async function compare(charter: Charter, call: Call): Promise<unknown> {
+  async function* read(): AsyncGenerator<Change> {
+    if (call.meanwhile) await charter.apply(call.meanwhile);
+    yield* call.changes;
+    if (call.fails) throw new ReadError("the database is gone");
+  }
+  const comparison = await charter.compare(read, { ...call, allowEmpty: call.allow_empty });
+  const differences = comparison.differences.map(({ outcome, change, changed, notRepaired }) => ({
+    outcome,
+    change,
+    changed,
+    not_repaired: notRepaired?.code ?? null,
+  }));
+  return { differences, warnings: comparison.warnings };
+}
+
 const CALLS: Record<string, (charter: Charter, call: Call) => unknown> = {
   can: (charter, call) => charter.can(call.user, call.permission, call.object, call),
   require: (charter, call) => charter.require(call.user, call.permission, call.object, call),
@@ -150,10 +183,39 @@ const CALLS: Record<string, (charter: Charter, call: Call) => unknown> = {
   restore_user: (charter, call) => charter.restoreUser(call.user),
   delete_user: (charter, call) => charter.deleteUser(call.external_id, call),
   users: (charter) => column(charter.users(), "external_id"),
-  groups: (charter) => column(charter.groups(), "slug"),
-  roles: (charter) => column(charter.roles(), "slug"),
+  groups: (charter, call) => column(charter.groups(call.customer), "slug"),
+  roles: (charter, call) => column(charter.roles(call.customer), "slug"),
   members: (charter, call) => column(charter.members(call.group), "external_id"),
   grants: (charter, call) => column(charter.grants(call.object), "id"),
+  objects: (charter, call) => column(charter.objects(call.type), "external_id"),
+  create_customer: (charter, call) => charter.createCustomer(call.key, { ...call, role: call.role ?? "" }),
+  remove_member: (charter, call) => charter.removeMember(call.customer, call.user, { heir: call.heir ?? "" }),
+  async remove_customer(charter, call) {
+    const content = await charter.removeCustomer(call.key, { dryRun: call.dry_run ?? false });
+    return call.dry_run ? content : null;
+  },
+  async customers(charter) {
+    return (await collect(charter.customers())).map((customer) => `${customer.type}:${customer.external_id}`);
+  },
+  history: (charter, call) => column(charter.history(call.customer), "type"),
+  async who_can(charter, call) {
+    return (await collect(charter.whoCan(call.permission, call.object))).map(({ user }) => user.external_id ?? null);
+  },
+  async explain(charter, call) {
+    const { decision } = await charter.explain(call.user, call.permission, call.object, call);
+    return { allowed: decision.allowed, reason_code: decision.reason_code };
+  },
+  async effective(charter, call) {
+    const { permissions } = await charter.effective(call.user, call.object);
+    return Object.fromEntries(permissions.map(({ permission, state }) => [permission, state]));
+  },
+  async apply_guarded(charter, call) {
+    const options = { dryRun: call.dry_run ?? false };
+    const results = await charter.applyGuarded(call.permission, call.object, call.changes, options);
+    return results.map((result) => result.outcome);
+  },
+  compare,
+  request: (charter, call) => charter.request(call.method, call.path, call.body),
   request_access(charter, call) {
     const access = { ...accessOf(call), seconds: call.seconds, reason: call.reason };
     return charter.requestAccess(call.object, access).then(describeRequest);
@@ -177,17 +239,22 @@ function make(call: Call): unknown {
   }
   const method = CALLS[call.call];
   if (!client || !method) throw new Error(`can't make the call ${call.call}`);
-  return method(call.acting_for === undefined ? client : client.actingFor(call.acting_for), call);
+  const typed = call.customer_type === undefined ? client : client.withCustomerType(call.customer_type);
+  return method(call.acting_for === undefined ? typed : typed.actingFor(call.acting_for), call);
+}
+
+function describeError(error: unknown): Record<string, unknown> {
+  if (error instanceof ReadError) return { kind: "Read", code: "failed", text: error.message };
+  if (!(error instanceof CharterError)) throw error;
+  const { code, status, field, resource, missing, retryAfter } = error;
+  const kind = error.name.replace(/Error$/, "");
+  return { kind, code, text: error.message, status, field, resource, missing, retry_after: retryAfter };
 }
 
 for await (const line of createInterface(process.stdin)) {
   try {
     console.log(JSON.stringify({ ok: (await make(JSON.parse(line) as Call)) ?? null }));
   } catch (error) {
-    if (!(error instanceof CharterError)) throw error;
-    const { code, status, field, resource, missing, retryAfter } = error;
-    const kind = error.name.replace(/Error$/, "");
-    const printed = { kind, code, text: error.message, status, field, resource, missing, retry_after: retryAfter };
-    console.log(JSON.stringify({ error: printed }));
+    console.log(JSON.stringify({ error: describeError(error) }));
   }
 }

@@ -3,7 +3,9 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { TestContext } from "node:test";
 import { fileURLToPath } from "node:url";
+import { Charter } from "../src/index.js";
 import { type DevServer, startDevServer } from "../src/testing.js";
 
 export const SDK_FOLDER = fileURLToPath(new URL("../..", import.meta.url));
@@ -31,4 +33,20 @@ export async function startServer(...flags: string[]): Promise<DevServer> {
   } finally {
     await rm(folder, { recursive: true });
   }
+}
+
+export async function collect<Row>(rows: AsyncIterable<Row>): Promise<Row[]> {
+  const collected = [];
+  for await (const row of rows) collected.push(row);
+  return collected;
+}
+
+/** Starts a server with the catalog and the roles of the example, whose customers are organisations. */
+export async function startTracker(t: TestContext): Promise<{ server: DevServer; charter: Charter }> {
+  const catalog = join(SDK_FOLDER, "../../examples/customers/catalog.yaml");
+  const server = await startDevServer({ catalog });
+  t.after(server.stop);
+  const charter = new Charter(server).withCustomerType("organisation");
+  await charter.applyCatalog(await readFile(catalog));
+  return { server, charter };
 }

@@ -1,0 +1,46 @@
+import type { Change, ObjectKey } from "./types.js";
+
+/** What a statement can have all of, besides the objects of some types. */
+export type ItemKind = "user" | "group" | "member" | "role" | "grant" | "ceiling" | "customer";
+
+/** The items that should hold, each after the items that it names. An array or a generator, which may be async. */
+export type Items<Permission extends string = string, Type extends string = string> =
+  | Iterable<Change<Permission, Type>>
+  | AsyncIterable<Change<Permission, Type>>
+  | Promise<Iterable<Change<Permission, Type>>>;
+
+/** Of which things a statement has all. Whatever else Charter has of these types and kinds is a difference. */
+export interface Completeness<Type extends string = string> {
+  /** The types of object. */
+  types?: readonly (Type | "folder")[] | undefined;
+  kinds?: readonly ItemKind[] | undefined;
+}
+
+/** The options of `compare`. */
+export interface CompareOptions<Type extends string = string> extends Completeness<Type> {
+  /** What the statement is about. The default is the application's folder. */
+  container?: ObjectKey<Type | "folder"> | undefined;
+  /** Whether Charter also repairs each difference. The default is false. */
+  repair?: boolean | undefined;
+  /** Whether a statement without any item may remove things. The default is false. */
+  allowEmpty?: boolean | undefined;
+}
+
+/** Something that Charter does not have as it was stated. */
+export interface Difference<Permission extends string = string, Type extends string = string> {
+  /** What a repair does. */
+  outcome: "created" | "changed" | "removed";
+  /** The stated item, or an item with `remove` for what only Charter has. */
+  change: Change<Permission, Type>;
+  /** The members that differ. */
+  changed: string[];
+  /** Why the difference stays. The code is `stale` if the thing changed in Charter after the comparison began. */
+  notRepaired: { code: string; detail: string } | undefined;
+}
+
+/** What a comparison has found. */
+export interface Comparison<Permission extends string = string, Type extends string = string> {
+  differences: Difference<Permission, Type>[];
+  /** What Charter says about the comparison, as text for people. */
+  warnings: string[];
+}
