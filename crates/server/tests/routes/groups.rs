@@ -26,6 +26,22 @@ async fn group_is_created_renamed_filled_emptied_and_deleted() {
 }
 
 #[tokio::test]
+async fn external_id_of_a_group_is_set_kept_and_removed() {
+    let api = Api::new().await;
+    let made = api.admin("POST", "/groups", json!({"slug": "ops"})).await.ok(201);
+    let both = json!({"name": "Operations", "external_id": "g-1"});
+    let linked = api.admin("PATCH", "/groups/ops", both.clone()).await.ok(200);
+    assert_eq!((&linked.body["name"], &linked.body["external_id"]), (&both["name"], &both["external_id"]));
+    let renamed = api.admin("PATCH", "/groups/ops", json!({"name": "Ops"})).await.ok(200);
+    assert_eq!(renamed.body["external_id"], "g-1");
+    let outdated = format!("\"{}\"", made.body["changed_at"]);
+    let call = api.call("PATCH", "/groups/ops").by(&api.admin).header("if-match", &outdated);
+    call.json(&json!({"external_id": "g-2"})).send().await.refused(412, "stale");
+    let unlinked = api.admin("PATCH", "/groups/ops", json!({"external_id": null})).await.ok(200);
+    assert_eq!((&unlinked.body["name"], &unlinked.body["external_id"]), (&json!("Ops"), &Value::Null));
+}
+
+#[tokio::test]
 async fn member_may_leave_group_without_deny_grants() {
     let api = Api::populated().await;
     let bob = api.user("bob").await;

@@ -8,10 +8,12 @@ use crate::{
 use charter_api_types as dto;
 use charter_commands::{
     AddMember, BATCH_COMMANDS_MAX, ChangeGroupSlug, Code, Command, CommandBatch, CreateGroup, DeleteGroup,
-    RemoveMember, RenameGroup,
+    RemoveMember, RenameGroup, SetGroupExternalId,
 };
-use charter_control::{Receipt, is_id};
-use charter_events::{CorePermission, DisplayName, GroupId, QualifiedSlug, Scope, SlugInHome, UserId};
+use charter_control::{Precondition, Receipt, Request, is_id};
+use charter_events::{
+    CorePermission, DisplayName, ExternalId, GroupId, QualifiedSlug, Scope, Slug, SlugInHome, UserId,
+};
 use charter_http::{
     handler_parts::{named_member, naming_home},
     views::lists::search,
@@ -112,18 +114,34 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Group> 
     Ok(ApiResponse::ok(request.policy.version(), group).etag(changed_at))
 }
 
-/// Renames a group.
+// The struct of this name in `charter_api_types` is public, so it can't gain `external_id`.
+/// Changes to a group. Absent members stay as they are.
+#[derive(Debug, serde::Deserialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct GroupPatch {
+    /// The unique name. Only administrators can change it, because scripts and files name the group by it.
+    #[serde(default, deserialize_with = "dto::required")]
+    #[schema(value_type = Option<String>, pattern = "^[a-z0-9][a-z0-9_.-]{0,127}$")]
+    slug: Option<Slug>,
+    /// The display name.
+    #[serde(default, deserialize_with = "dto::required")]
+    #[schema(value_type = Option<String>, max_length = 128)]
+    name: Option<DisplayName>,
+    /// The id of the group in another system. Null removes it.
+    #[serde(default, deserialize_with = "dto::required")]
+    #[schema(value_type = Option<String>, max_length = 256)]
+    external_id: Option<Option<ExternalId>>,
+}
+
+/// Renames a group, or sets its external id.
 #[describe(operation_id = "edit_group", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug")),
-    request_body(content = dto::GroupPatch, content_type = "application/merge-patch+json"),
+    request_body(content = GroupPatch, content_type = "application/merge-patch+json"),
     responses((status = 200, description = "The changed group", body = dto::Group)))]
-pub(crate) async fn patch(
-    request: AuthenticatedRequest,
-    body: Patch<dto::GroupPatch>,
-) -> ApiResult<dto::Group> {
+pub(crate) async fn patch(request: AuthenticatedRequest, body: Patch<GroupPatch>) -> ApiResult<dto::Group> {
     let group = path_group(&request, CorePermission::GroupEdit)?;
     let name = body.value.name.unwrap_or_else(|| group.name.clone());
-    let command: Command = match body.value.slug {
+    let rename: Command = match body.value.slug {
         Some(local) => {
             let in_home =
                 request.policy.home_of_group(group.id).map(|home| SlugInHome { home, local: local.as_str() });
@@ -134,7 +152,19 @@ pub(crate) async fn patch(
         }
         None => RenameGroup { group: group.id, name }.into(),
     };
-    let receipt = request.submit(command, body.hash).await?;
+    let receipt = match body.value.external_id {
+        None => request.submit(rename, body.hash).await?,
+        Some(external_id) => {
+            let batch =
+                CommandBatch::of([rename, SetGroupExternalId { group: group.id, external_id }.into()]);
+            // `If-Match` applies to no command of a batch, so the writer checks it beforehand.
+            let precondition =
+                request.if_match.map(|changed_at| Precondition::Group { group: group.id, changed_at });
+            let command =
+                Request::new(request.caller.clone(), batch.into(), request.begin_command(body.hash).await?);
+            request.app.control.submit(Request { precondition, ..command }).await?
+        }
+    };
     let group = group_after(&request, &receipt, group.id).await?;
     let changed_at = group.changed_at;
     Ok(ApiResponse::ok(receipt.last, group).etag(changed_at))

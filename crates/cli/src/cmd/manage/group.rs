@@ -19,6 +19,15 @@ use charter_events::{DisplayName, QualifiedSlug, Slug};
 use reqwest::Method;
 use serde_json::{Value, json};
 
+/// The body of an edit. `GroupPatch` is public, so it can't gain the external id.
+#[derive(serde::Serialize)]
+struct GroupEdit {
+    #[serde(flatten)]
+    names: GroupPatch,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    external_id: Option<Option<String>>,
+}
+
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List groups
@@ -63,11 +72,14 @@ pub(crate) enum Verb {
         /// Slug or id of the group
         group: String,
         /// New display name
-        #[arg(long, required_unless_present = "slug")]
+        #[arg(long, required_unless_present_any = ["slug", "external_id"])]
         name: Option<DisplayName>,
         /// New slug. Only administrators can change it
         #[arg(long)]
         slug: Option<Slug>,
+        /// Id of the group in another system. An empty text removes it
+        #[arg(long, value_name = "ID")]
+        external_id: Option<String>,
     },
     /// Add users to a group
     #[command(after_help = example(&["charter group add ops emeka farah"]))]
@@ -122,10 +134,12 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             let response = client.post("/groups", &json!({"slug": slug, "name": name})).await?;
             app.report_change("Group", "created", &GROUP, &response.body)?;
         }
-        Verb::Edit { group, name, slug } => {
+        Verb::Edit { group, name, slug, external_id } => {
             let at = route(&["groups", &group])?;
             let current = client.get(&at, &[]).await?;
-            let response = client.patch(&at, &current, &GroupPatch { name, slug }).await?;
+            let external_id = external_id.map(|id| Some(id).filter(|id| !id.is_empty()));
+            let patch = GroupEdit { names: GroupPatch { name, slug }, external_id };
+            let response = client.patch(&at, &current, &patch).await?;
             app.report_change("Group", "changed", &GROUP, &response.body)?;
         }
         Verb::Add { group, users } => {
