@@ -6,6 +6,11 @@ use std::path::Path;
 /// Returns the text without a byte order mark, and with `\n` for every line end. UTF-16 is recognised by its mark:
 /// Windows PowerShell and Excel's "Unicode text" write it.
 pub fn decode(path: &Path, bytes: &[u8]) -> Result<String> {
+    decode_in_place(path, bytes.to_vec())
+}
+
+/// Like [`decode`], for a large file. UTF-8 needs no further memory.
+pub fn decode_in_place(path: &Path, bytes: Vec<u8>) -> Result<String> {
     let not_text = |place: String| {
         ServerError::usage(format!("`{}` is not UTF-8 text{place}", path.display()))
             .hint("save it as UTF-8; in Excel, as \"CSV UTF-8\"")
@@ -18,7 +23,7 @@ pub fn decode(path: &Path, bytes: &[u8]) -> Result<String> {
     let packed = |what: &str, hint: &str| {
         Err(ServerError::usage(format!("`{}` is {what}, and not text", path.display())).hint(hint))
     };
-    let text = match bytes {
+    let mut bytes = match bytes.as_slice() {
         [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, 0xe0, ..] => {
             return packed(
                 "a workbook or an archive",
@@ -26,12 +31,30 @@ pub fn decode(path: &Path, bytes: &[u8]) -> Result<String> {
             );
         }
         [0x1f, 0x8b, ..] => return packed("compressed", "unpack it with `gunzip`"),
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes)?,
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes)?,
-        _ => String::from_utf8(bytes.to_vec()).map_err(|error| {
-            let valid = bytes.iter().take(error.utf8_error().valid_up_to());
-            not_text(format!(" in line {}", valid.filter(|byte| **byte == b'\n').count() + 1))
-        })?,
+        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes)?.into_bytes(),
+        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes)?.into_bytes(),
+        _ => bytes,
     };
-    Ok(text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n"))
+    end_lines_with_line_feeds(&mut bytes);
+    let mut text = String::from_utf8(bytes).map_err(|error| {
+        let valid = error.as_bytes().iter().take(error.utf8_error().valid_up_to());
+        not_text(format!(" in line {}", valid.filter(|byte| **byte == b'\n').count() + 1))
+    })?;
+    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
+    Ok(text)
+}
+
+fn end_lines_with_line_feeds(bytes: &mut Vec<u8>) {
+    if !bytes.contains(&b'\r') {
+        return;
+    }
+    let mut is_after_return = false;
+    bytes.retain_mut(|byte| {
+        let is_second_half = is_after_return && *byte == b'\n';
+        is_after_return = *byte == b'\r';
+        if is_after_return {
+            *byte = b'\n';
+        }
+        !is_second_half
+    });
 }

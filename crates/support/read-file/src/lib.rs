@@ -12,11 +12,12 @@ const MEBIBYTE: u64 = 1024 * 1024;
 /// Reads a file. A file above the limit is refused before any of it is loaded.
 pub fn read_file(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     let file = File::open(path)?;
-    if file.metadata()?.len() > bytes_max {
+    let size = file.metadata()?.len();
+    if size > bytes_max {
         return Err(too_large(bytes_max));
     }
     // A pipe has no size, and a file may grow.
-    read_stream(file, bytes_max)
+    read_into(Vec::with_capacity(usize::try_from(size).unwrap_or_default()), file, bytes_max)
 }
 
 /// Reads settings, a token or certificates: UTF-8 text of at most 1 MiB.
@@ -27,7 +28,10 @@ pub fn read_small_text(path: &Path) -> io::Result<String> {
 
 /// Reads input whose size is not known beforehand.
 pub fn read_stream(input: impl Read, bytes_max: u64) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
+    read_into(Vec::new(), input, bytes_max)
+}
+
+fn read_into(mut bytes: Vec<u8>, input: impl Read, bytes_max: u64) -> io::Result<Vec<u8>> {
     if input.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes)? as u64 > bytes_max {
         return Err(too_large(bytes_max));
     }

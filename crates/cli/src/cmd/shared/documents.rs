@@ -22,5 +22,5 @@ pub(crate) fn read_text(path: &Path, bytes_max: u64) -> Outcome<String> {
         return Err(Failure::usage(format!("`{}` is larger than {bytes_max} bytes", path.display())));
     }
     let bytes = read.context(format_args!("read `{}`", path.display()))?;
-    Ok(text_file::decode(path, &bytes)?)
+    Ok(text_file::decode_in_place(path, bytes)?)
 }
