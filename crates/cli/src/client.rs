@@ -20,7 +20,7 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(660);
 /// For a request that only improves a hint.
 const HINT_TIMEOUT: Duration = Duration::from_secs(5);
 
-const PAGE_ROWS: usize = 500;
+pub(crate) const PAGE_ROWS: usize = 500;
 
 /// The rows of a list.
 #[derive(Debug, Default)]

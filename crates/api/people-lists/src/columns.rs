@@ -1,127 +1,50 @@
-//! What the columns of Entra, Okta, Google Workspace, Active Directory and other LDAP directories mean.
+//! Gives each column of a file its meaning, and decides which cells are kept.
 
-use crate::table::{InvalidList, Table, letters, shown};
+use crate::{
+    fields::{Field, look_up, without_remark},
+    table::{letters, shown},
+};
+use charter_events::Timestamp;
 use std::str::FromStr;
 
-/// What a column says about an entry.
+/// What a file is read for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Field {
-    /// The short name of the account. A value with an `@` counts as the login name.
-    Username,
-    /// The name with which the person signs in at the directory.
-    LoginName,
-    /// The e-mail address.
-    Email,
-    /// The whole name.
-    DisplayName,
-    /// The whole name or, beside a first name, the last name.
-    Name,
-    /// The first name.
-    FirstName,
-    /// The last name.
-    LastName,
-    /// The directory's id of the account.
-    ExternalId,
-    /// A word such as `active`, or whether the account is enabled.
-    Status,
-    /// Whether the account is disabled.
-    Disabled,
-    /// Active Directory's flags, one of which disables the account.
-    AccountFlags,
-    /// Whether the entry is a user, a group or something else.
-    Kind,
-    /// The LDAP name by which other entries refer to the entry.
-    DistinguishedName,
-    /// The one group that the line is about.
-    Group,
-    /// A property that only groups have.
-    GroupType,
-    /// Whether the person is a member of the group, or only wants to be.
-    Membership,
-    /// The members of a group.
-    Members,
-    /// The groups of a user.
-    MemberOf,
+pub enum Subject {
+    /// Its users. The members of groups are not kept.
+    Users,
+    /// Its groups and their members.
+    Groups,
 }
 
-struct Meaning {
-    field: Field,
-    name: &'static str,
-    /// In lower case and without punctuation. If a row has values under several headings, the first heading counts.
-    headings: &'static str,
+/// How a file is read.
+#[derive(Debug, Clone, Copy)]
+pub struct ReadOptions<'a> {
+    /// What the file is read for.
+    pub subject: Subject,
+    /// An account that expires before this time has ended.
+    pub now: Timestamp,
+    /// What the user says about columns. The choices count before the known headings.
+    pub choices: &'a [ColumnChoice],
+    /// Removes the marks with which a writer of CSV has kept a cell from passing for a formula.
+    pub unescape_formula: fn(&str) -> String,
 }
 
-const fn meaning(field: Field, name: &'static str, headings: &'static str) -> Meaning {
-    Meaning { field, name, headings }
-}
-
-const MEANINGS: [Meaning; 18] = [
-    meaning(Field::Username, "username", "username samaccountname uid login oktausername benutzername user"),
-    meaning(
-        Field::LoginName,
-        "login_name",
-        "loginname userprincipalname upn userlogonname benutzerprinzipalname",
-    ),
-    meaning(
-        Field::Email,
-        "email",
-        "email mail primaryemail emailaddress mailaddress emailadresse mailadresse workemail address",
-    ),
-    meaning(Field::DisplayName, "display_name", "displayname fullname anzeigename vollername person"),
-    meaning(Field::Name, "name", "name cn"),
-    meaning(Field::FirstName, "first_name", "firstname givenname vorname"),
-    meaning(Field::LastName, "last_name", "lastname surname sn familyname nachname"),
-    meaning(Field::ExternalId, "external_id", "externalid objectid objectguid entryuuid id"),
-    meaning(
-        Field::Status,
-        "status",
-        "status accountstatus oktauserstatus accountenabled enabled isenabled active isactive aktiv aktiviert",
-    ),
-    meaning(
-        Field::Disabled,
-        "disabled",
-        "disabled accountdisabled suspended archived blockcredential blocksignin nsaccountlock deaktiviert",
-    ),
-    meaning(Field::AccountFlags, "account_flags", "useraccountcontrol"),
-    meaning(Field::Kind, "kind", "objectclass objecttype odatatype kind type"),
-    meaning(Field::DistinguishedName, "dn", "dn distinguishedname"),
-    meaning(Field::Group, "group", "slug groupname groupdisplayname group groupemail gruppe"),
-    meaning(Field::GroupType, "group_type", "grouptype groupcategory securityenabled"),
-    meaning(Field::Membership, "membership", "groupstatus"),
-    meaning(
-        Field::Members,
-        "members",
-        "members member uniquemember memberuid memberobjectidoruserprincipalname",
-    ),
-    meaning(Field::MemberOf, "member_of", "memberof groups"),
-];
-
-/// Exports of nested objects put these words before a heading, as in `profile.email` and `Member Email`.
-const PREFIXES: [&str; 5] = ["", "profile", "user", "member", "name"];
-/// The ids of directories are longer than this. The numbers of a spreadsheet's rows are shorter.
-const DIRECTORY_ID_BYTES_MIN: usize = 16;
-
-impl Field {
-    /// Returns the name that previews show, and by which a user chooses the field.
-    pub fn name(self) -> &'static str {
-        MEANINGS.iter().find(|meaning| meaning.field == self).map_or("", |meaning| meaning.name)
-    }
-
-    /// Whether the field matters only for groups.
-    pub fn is_about_groups(self) -> bool {
-        matches!(self, Self::Group | Self::GroupType | Self::Membership | Self::Members | Self::MemberOf)
+impl ReadOptions<'_> {
+    /// Returns the options for a file without choices and without marks.
+    pub fn new(subject: Subject, now: Timestamp) -> Self {
+        Self { subject, now, choices: &[], unescape_formula: str::to_owned }
     }
 }
 
 /// What a user says about a column: `HEADING=FIELD`, or `HEADING=skip`.
 #[derive(Debug, Clone)]
 pub struct ColumnChoice {
-    heading: String,
+    pub(crate) heading: String,
     field: Option<Field>,
 }
 
 impl ColumnChoice {
-    fn is_for(&self, heading: &str) -> bool {
+    pub(crate) fn is_for(&self, heading: &str) -> bool {
         let chosen = letters(&self.heading);
         chosen == letters(heading) || chosen == without_remark(heading)
     }
@@ -132,16 +55,30 @@ impl FromStr for ColumnChoice {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let invalid = || {
-            let names = MEANINGS.map(|meaning| meaning.name).join(", ");
+            let names = Field::all().map(Field::name).collect::<Vec<_>>().join(", ");
             format!("write HEADING=skip or HEADING=FIELD, with one of these fields: {names}")
         };
         let (heading, name) = text.rsplit_once('=').ok_or_else(invalid)?;
-        let meaning = MEANINGS.iter().find(|meaning| letters(meaning.name) == letters(name));
-        if meaning.is_none() && name.trim() != "skip" {
+        let field = Field::all().find(|field| letters(field.name()) == letters(name));
+        if field.is_none() && name.trim() != "skip" {
             return Err(invalid());
         }
-        Ok(Self { heading: heading.to_owned(), field: meaning.map(|meaning| meaning.field) })
+        Ok(Self { heading: heading.to_owned(), field })
     }
+}
+
+/// What is kept of the cells of a column.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kept {
+    Nothing,
+    /// Only that a cell has a value. That an entry has members shows that it is no user.
+    Presence,
+    Text,
+}
+
+impl Kept {
+    /// Stands for a value that is not kept.
+    pub(crate) const PRESENT: &str = "present";
 }
 
 /// How a column was understood.
@@ -154,63 +91,85 @@ pub struct Column {
     pub(crate) position: usize,
     /// Among the columns of a field, the lowest rank counts first. A user's choice has the rank 0.
     pub(crate) rank: usize,
+    /// The known heading, without a prefix or a remark. Empty if the column has no such heading, or another meaning.
+    pub(crate) word: &'static str,
+    /// The letters of the whole heading. Empty if the user has said what the column means.
+    pub(crate) spelling: String,
+    pub(crate) is_chosen: bool,
+    pub(crate) kept: Kept,
+    /// Whether the cells keep their unusual spaces and invisible characters.
+    pub(crate) is_verbatim: bool,
+    /// Whether the column has neither a heading nor a value, as after a separator at the end of each line.
+    pub(crate) is_blank: bool,
 }
 
-struct KnownHeading {
-    field: Field,
-    word: &'static str,
-    rank: usize,
+impl Column {
+    pub(crate) fn new(heading: &str, position: usize, options: &ReadOptions<'_>) -> Self {
+        let is_blank = heading.is_empty();
+        let heading = if is_blank { format!("column {}", position + 1) } else { heading.to_owned() };
+        let known = look_up(&heading);
+        let choice = options.choices.iter().rfind(|choice| choice.is_for(&heading));
+        let known_field = known.as_ref().map(|known| known.field);
+        let field = match choice.map(|choice| choice.field) {
+            // A user who writes `accountExpires=disabled` wants the time to be read, and not a truth value.
+            Some(Some(Field::Status | Field::Disabled))
+                if matches!(known_field, Some(Field::Expires | Field::Locked | Field::AccountFlags)) =>
+            {
+                known_field
+            }
+            Some(chosen) => chosen,
+            None => known_field,
+        };
+        let kept = match (field, options.subject) {
+            (None, _) | (Some(Field::MemberOf), Subject::Users) => Kept::Nothing,
+            (Some(Field::Members), Subject::Users) => Kept::Presence,
+            (Some(_), _) => Kept::Text,
+        };
+        let known = known.filter(|_| field == known_field);
+        Self {
+            field,
+            position,
+            rank: known.as_ref().filter(|_| choice.is_none()).map_or(0, |known| known.rank),
+            word: known.map_or("", |known| known.word),
+            spelling: if choice.is_none() { letters(&heading) } else { String::new() },
+            is_chosen: choice.is_some(),
+            kept,
+            is_verbatim: false,
+            is_blank,
+            heading: shown(&heading),
+        }
+    }
+
+    /// Whether `charter export` or `charter ls` writes such a column for the subject.
+    pub(crate) fn is_own(&self, subject: Subject) -> bool {
+        let own = match subject {
+            Subject::Users => {
+                "username kind displayname email loginname externalid status name administrator"
+            }
+            Subject::Groups => "slug name members group",
+        };
+        own.split(' ').any(|word| word == self.spelling)
+    }
 }
 
-/// Google writes `Status [READ ONLY]`, and Entra writes `Block sign in (Yes/No)`.
-fn without_remark(heading: &str) -> String {
-    letters(heading.split(['[', '(']).next().unwrap_or_default())
+/// A value, with its column.
+#[derive(Clone, Copy)]
+pub(crate) struct Cell<'a> {
+    pub(crate) column: &'a Column,
+    pub(crate) value: &'a str,
 }
 
-fn look_up(heading: &str) -> Option<KnownHeading> {
-    let key = without_remark(heading);
-    PREFIXES.iter().filter_map(|prefix| key.strip_prefix(prefix)).find_map(|key| {
-        MEANINGS.iter().find_map(|meaning| {
-            let (rank, word) = (1..).zip(meaning.headings.split(' ')).find(|(_, word)| *word == key)?;
-            Some(KnownHeading { field: meaning.field, word, rank })
-        })
-    })
+/// Marks the names that stand under headings exactly as Charter writes them. They keep every character, so that they
+/// are imported as they were exported. `csvde` has a heading `name` too, but none of the headings beside it.
+pub(crate) fn mark_verbatim(columns: &mut [Column]) {
+    let has_own_key =
+        columns.iter().any(|column| ["username", "slug", "group"].contains(&column.heading.as_str()));
+    for column in columns.iter_mut().filter(|_| has_own_key) {
+        column.is_verbatim =
+            ["display_name", "name", "login_name", "external_id"].contains(&column.heading.as_str());
+    }
 }
 
 pub(crate) fn is_known(heading: &str, choices: &[ColumnChoice]) -> bool {
     look_up(heading).is_some() || choices.iter().any(|choice| choice.is_for(heading))
-}
-
-/// Some headings mean different things in different exports, so the values under them decide.
-fn field_by_values<'a>(known: &KnownHeading, mut values: impl Iterator<Item = &'a str>) -> Option<Field> {
-    let is_kind =
-        |value| ["user", "group", "customer", "person", "service"].contains(&letters(value).as_str());
-    let fits = match known.word {
-        "id" => values.all(|value| value.len() >= DIRECTORY_ID_BYTES_MIN && !value.contains('@')),
-        "address" => values.any(|value| value.contains('@')),
-        "kind" | "type" => values.any(is_kind),
-        "user" if values.any(|value| value.contains(' ')) => return Some(Field::DisplayName),
-        _ => true,
-    };
-    fits.then_some(known.field)
-}
-
-/// Returns the meaning of each column that has a heading.
-pub(crate) fn understand(table: &Table, choices: &[ColumnChoice]) -> Result<Vec<Column>, InvalidList> {
-    let is_in_table = |choice: &ColumnChoice| table.headings.iter().any(|heading| choice.is_for(heading));
-    if let Some(missing) = choices.iter().find(|choice| !is_in_table(choice)) {
-        return Err(InvalidList::NoSuchColumn(shown(&missing.heading)));
-    }
-    let mut columns = Vec::new();
-    for (position, heading) in table.headings.iter().enumerate().filter(|(_, heading)| !heading.is_empty()) {
-        let mut column = Column { heading: shown(heading), field: None, position, rank: 0 };
-        if let Some(choice) = choices.iter().rfind(|choice| choice.is_for(heading)) {
-            column.field = choice.field;
-        } else if let Some(known) = look_up(heading) {
-            column.field = field_by_values(&known, table.values_of(position));
-            column.rank = known.rank;
-        }
-        columns.push(column);
-    }
-    Ok(columns)
 }

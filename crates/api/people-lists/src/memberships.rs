@@ -1,57 +1,77 @@
-//! Finds who is in which group. An export has a row for each member, lists the members of each group, or lists the
-//! groups of each user.
+//! Finds who is in which group. A file has a row for each member, lists the members of each group, or lists the groups
+//! of each user.
 
 use crate::{
-    columns::Field,
-    entry::{Entry, Row, is_one_of},
+    distinguished_name::DistinguishedName,
+    entry::{Entry, Row},
     export::Export,
-    person::{Person, bare_address, slug_like},
-    table::{InvalidList, Line, LineFault, ROWS_MAX, shown},
+    fields::Field,
+    group::Group,
+    members::{Entries, Member, require_lists, split},
+    person::Person,
+    status::Status,
+    table::{InvalidList, Line, LineFault, ROWS_MAX, is_one_of, shown},
 };
-use charter_events::Slug;
-use std::{collections::HashMap, sync::Arc};
-use uuid::Uuid;
+use charter_events::{QualifiedSlug, unicode::comparable};
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+};
 
-/// A group of a directory.
+/// What a member belongs to.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Group {
-    /// The slug that follows from the group's name or address.
-    pub slug: Slug,
-    /// The name, if it says more than the slug.
-    pub name: Option<String>,
+pub enum Target {
+    /// The one group that the caller knows.
+    Known,
+    /// A group of the file. All of its memberships in one row share it.
+    Group(Arc<Group>),
+    /// Something with this name that is no group of users, such as a role or a rule of FreeIPA.
+    Other(String),
 }
 
-/// What a directory names as a member.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Member {
-    /// An entry that the export describes. All of its memberships share the entry.
-    Entry(Arc<Entry>),
-    /// The distinguished name of an entry that the export lacks.
-    Missing(String),
-}
-
-/// A group with one of its members.
+/// A group with some of its members.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Membership {
-    /// The group, or none if the export lists people and names no groups.
-    pub group: Option<Group>,
-    /// The member, or none if the export lists no member with the group.
+    /// The group.
+    pub target: Target,
+    /// The member, or none if the file lists no member with the group.
     pub member: Option<Member>,
 }
 
-/// Returns the memberships of an export. With `is_one_group`, each row is a member of a group that the caller knows.
-pub fn read_memberships(export: &Export, is_one_group: bool) -> Result<Vec<Line<Membership>>, InvalidList> {
-    let mut reader = Reader { entries: entries_by_name(export), groups: HashMap::new(), found: Vec::new() };
-    let has_group_column = export.has_any(&[Field::Group]);
+/// Which groups of a file are read.
+#[derive(Debug, Clone, Copy)]
+pub enum GroupSelection<'a> {
+    /// All of them.
+    All,
+    /// Those with one of these slugs, names or ids, and those at or below one of these distinguished names.
+    Only(&'a [String]),
+    /// None: each row is a member of one group that the caller knows.
+    Known,
+}
+
+/// The memberships of a file.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Memberships {
+    /// In the order of the file. One line of the file may have several memberships.
+    pub lines: Vec<Line<Membership>>,
+    /// How many groups the selection leaves out.
+    pub groups_left_out: usize,
+    /// Whether the file has no users, so that the `uid` of a distinguished name is taken as the username.
+    pub relies_on_uids: bool,
+}
+
+/// Returns the memberships of a file.
+pub fn read_memberships(export: &Export, selection: GroupSelection<'_>) -> Result<Memberships, InvalidList> {
+    let is_one_group = matches!(selection, GroupSelection::Known);
+    let has_group_column = export.has_any(&[Field::Slug, Field::Group]);
+    let mut reader = Reader::new(export, selection);
     let mut lines = Vec::new();
     for Line { number, read } in export.rows() {
         let outcome = read.and_then(|row| {
             if is_one_group {
-                reader.add_members(None, &row)
+                reader.add_members(Target::Known, &row)
             } else if has_group_column {
-                let name = row.first(Field::Group).ok_or(LineFault::NoGroup)?;
-                let group = reader.group(name)?;
-                reader.add_members(Some(group), &row)
+                reader.group_of_row(&row)?.map_or(Ok(()), |target| reader.add_members(target, &row))
             } else {
                 reader.add_entry(&row)
             }
@@ -63,141 +83,169 @@ pub fn read_memberships(export: &Export, is_one_group: bool) -> Result<Vec<Line<
         }
     }
     // A list of one group's members may have a group among them. That list must not pass for a list of groups.
-    let names_groups = is_one_group || export.has_any(&[Field::Group, Field::Members, Field::MemberOf]);
+    let names_groups = is_one_group || has_group_column || export.has_any(&[Field::Members, Field::MemberOf]);
     if !names_groups && export.entries().any(|line| matches!(line.read, Ok(Entry::Person(_)))) {
         return Err(InvalidList::NoGroup);
     }
-    Ok(lines)
-}
-
-fn entries_by_name(export: &Export) -> HashMap<String, Arc<Entry>> {
-    // A row that can't be read is reported when its turn comes.
-    let rows = export.rows().filter_map(|line| line.read.ok());
-    rows.filter_map(|row| {
-        Some((comparable(row.first(Field::DistinguishedName)?), Arc::new(row.entry().ok()?)))
+    if let Some(unused) = reader.wanted.iter().find(|wanted| !wanted.is_found) {
+        return Err(InvalidList::NoSuchGroup(shown(unused.text)));
+    }
+    Ok(Memberships {
+        lines,
+        groups_left_out: reader.left_out.len(),
+        relies_on_uids: reader.entries.relies_on_uids(),
     })
-    .collect()
 }
 
-fn comparable(name: &str) -> String {
-    name.to_lowercase().replace(", ", ",")
+/// One name of a selection.
+struct Wanted<'a> {
+    text: &'a str,
+    container: Option<DistinguishedName>,
+    is_found: bool,
 }
 
-struct Reader {
-    /// By their distinguished names.
-    entries: HashMap<String, Arc<Entry>>,
-    /// The directory's name for each slug so far.
-    groups: HashMap<Slug, String>,
+impl Wanted<'_> {
+    fn fits(&self, group: &Group, written: &str) -> bool {
+        if let Some(container) = &self.container {
+            return DistinguishedName::parse(written).is_some_and(|name| name.is_within(container));
+        }
+        let slug = group.slug.to_string();
+        let names = [Some(slug.as_str()), group.name.as_deref(), group.origin.id.as_deref(), Some(written)];
+        names.into_iter().flatten().any(|name| comparable(name) == comparable(self.text))
+    }
+}
+
+struct Reader<'a> {
+    entries: Entries,
+    /// Whether the column `name` is about the group of a row, and not about its member.
+    is_name_of_group: bool,
+    wanted: Vec<Wanted<'a>>,
+    /// The identity of the group that has each slug so far.
+    identities: HashMap<QualifiedSlug, String>,
+    /// The identities of the groups that are not wanted.
+    left_out: HashSet<String>,
     /// The memberships of the current row.
     found: Vec<Membership>,
 }
 
-impl Reader {
+impl<'a> Reader<'a> {
+    fn new(export: &Export, selection: GroupSelection<'a>) -> Self {
+        let texts = if let GroupSelection::Only(texts) = selection { texts } else { &[] };
+        let wanted =
+            |text: &'a String| Wanted { text, container: DistinguishedName::parse(text), is_found: false };
+        let has_only_groups = export.has_any(&[Field::Group]) && !export.fields().any(Field::names_user);
+        Self {
+            entries: Entries::of(export),
+            is_name_of_group: export.has_any(&[Field::Slug]) || has_only_groups,
+            wanted: texts.iter().map(wanted).collect(),
+            identities: HashMap::new(),
+            left_out: HashSet::new(),
+            found: Vec::new(),
+        }
+    }
+
     /// Reads a row that describes a group with its members, or a user with their groups.
     fn add_entry(&mut self, row: &Row<'_>) -> Result<(), LineFault> {
         let entry = Arc::new(row.entry()?);
         if let Entry::Group(name) = &*entry {
-            let group = Some(self.group(row.first(Field::DistinguishedName).unwrap_or(name))?);
-            if !self.add_listed(group.as_ref(), row)? {
-                self.found.push(Membership { group, member: None });
+            let written = row.first(Field::DistinguishedName).unwrap_or(name);
+            let mut group = Group::of_name(written)?;
+            group.origin.id = row.first(Field::ExternalId).map(str::to_owned);
+            if let Some(target) = self.select(group, written)?
+                && !self.add_listed(&target, row)?
+            {
+                self.found.push(Membership { target, member: None });
             }
         }
-        for name in listed(row, Field::MemberOf)? {
-            let group = Some(self.group(name)?);
-            self.found.push(Membership { group, member: Some(Member::Entry(Arc::clone(&entry))) });
+        require_lists(row, Field::MemberOf)?;
+        for written in row.cells(Field::MemberOf).flat_map(split).take(ROWS_MAX + 1) {
+            if let Some(target) = self.group_by_reference(written)? {
+                self.found.push(Membership { target, member: Some(self.entries.member(Arc::clone(&entry))) });
+            }
         }
         Ok(())
     }
 
     /// Reads a row that describes a member of a known group, or lists several members.
-    fn add_members(&mut self, group: Option<Group>, row: &Row<'_>) -> Result<(), LineFault> {
-        if self.add_listed(group.as_ref(), row)? {
+    fn add_members(&mut self, target: Target, row: &Row<'_>) -> Result<(), LineFault> {
+        if self.add_listed(&target, row)? {
             return Ok(());
         }
         let mut entry = row.entry()?;
         if let Entry::Person(person) = &mut entry {
+            if self.is_name_of_group && !person.has_unique_name() && person.external_id.is_none() {
+                *person = Person::default();
+            }
             // Google Groups also lists the people who are banned, or have only asked to join.
-            person.is_disabled |=
-                row.all(Field::Membership).any(|word| !is_one_of("member manager owner", word));
+            if row.all(Field::Membership).any(|word| !is_one_of("member manager owner", word)) {
+                person.status = Status::Disabled;
+            }
         }
         let has_member = entry != Entry::Person(Person::default());
-        self.found.push(Membership { group, member: has_member.then(|| Member::Entry(Arc::new(entry))) });
+        let member = has_member.then(|| self.entries.member(Arc::new(entry)));
+        self.found.push(Membership { target, member });
         Ok(())
     }
 
     /// Returns whether the row lists any member.
-    fn add_listed(&mut self, group: Option<&Group>, row: &Row<'_>) -> Result<bool, LineFault> {
-        let names = listed(row, Field::Members)?;
-        for name in &names {
-            self.found.push(Membership { group: group.cloned(), member: Some(self.member(name)) });
-        }
-        Ok(!names.is_empty())
+    fn add_listed(&mut self, target: &Target, row: &Row<'_>) -> Result<bool, LineFault> {
+        let members = self.entries.listed_in(row)?;
+        let has_members = !members.is_empty();
+        let membership = |member| Membership { target: target.clone(), member: Some(member) };
+        self.found.extend(members.into_iter().map(membership));
+        Ok(has_members)
     }
 
-    fn member(&self, name: &str) -> Member {
-        if let Some(entry) = self.entries.get(&comparable(name)) {
-            return Member::Entry(Arc::clone(entry));
+    /// Reads the columns that name the one group of a row.
+    fn group_of_row(&mut self, row: &Row<'_>) -> Result<Option<Target>, LineFault> {
+        let written = row.first(Field::Slug).or(row.first(Field::Group)).ok_or(LineFault::NoGroup)?;
+        // `charter group ls` has its slugs under the heading `group`.
+        let is_listed_slug = row.under("group") == Some(written) && written.parse::<QualifiedSlug>().is_ok();
+        let is_slug = row.first(Field::Slug).is_some()
+            || (is_listed_slug && DistinguishedName::parse(written).is_none());
+        let mut group = if is_slug { Group::of_slug(written)? } else { Group::of_name(written)? };
+        if self.is_name_of_group && row.under("name").is_some() {
+            group.name = row.whole_name(Field::Name);
         }
-        let mut person = Person::default();
-        match first_part(name) {
-            Some(value) if name.to_lowercase().starts_with("uid=") => person.account_name = Some(value),
-            Some(_) => return Member::Missing(shown(name)),
-            None if name.contains('@') => person.email = Some(bare_address(name)),
-            None if Uuid::try_parse(name).is_ok() => person.external_id = Some(name.to_owned()),
-            None => person.account_name = Some(name.to_owned()),
+        group.origin.id = row.first(Field::GroupId).map(str::to_owned);
+        // Google has the address of a group beside its name.
+        if group.slug.home.is_none() {
+            group.origin.place =
+                row.all(Field::Group).find_map(|other| Group::of_name(other).ok()?.origin.place);
         }
-        Member::Entry(Arc::new(Entry::Person(person)))
+        self.select(group, written)
     }
 
-    /// Two groups that became one would give the members of each group the access of the other.
-    fn group(&mut self, written: &str) -> Result<Group, LineFault> {
-        let address = written.split_once('@').filter(|_| !written.contains(' '));
-        let name =
-            first_part(written).unwrap_or_else(|| address.map_or(written, |(name, _)| name).to_owned());
-        let slug = slug_like(&name).ok_or(LineFault::NoGroup)?;
-        if *self.groups.entry(slug.clone()).or_insert_with(|| comparable(written)) != comparable(written) {
-            return Err(LineFault::SameSlug(slug.to_string()));
+    /// Reads an item of `memberOf`.
+    fn group_by_reference(&mut self, written: &str) -> Result<Option<Target>, LineFault> {
+        let name = DistinguishedName::parse(written);
+        let described = name.as_ref().and_then(|name| self.entries.get(name));
+        let is_other = described.is_some_and(|found| matches!(*found.entry, Entry::Person(_)))
+            || name.as_ref().is_some_and(DistinguishedName::is_no_user_or_group);
+        if let Some(name) = name.as_ref().filter(|_| is_other) {
+            return Ok(self.wanted.is_empty().then(|| Target::Other(shown(&name.value))));
         }
-        Ok(Group { name: Some(shown(&name)).filter(|name| name != slug.as_str()), slug })
+        let mut group = Group::of_name(written)?;
+        group.origin.id = described.and_then(|found| found.group_id.clone());
+        self.select(group, written)
     }
-}
 
-/// Splits the cells that list names. Returns at most one name more than the limit.
-fn listed<'a>(row: &Row<'a>, field: Field) -> Result<Vec<&'a str>, LineFault> {
-    if row.all(field).any(|cell| cell.ends_with("ADPropertyValueCollection") || cell.starts_with("System.")) {
-        return Err(LineFault::ListLeftOut);
-    }
-    let names = row.all(field).flat_map(|cell| {
-        // A distinguished name has commas of its own, and the name of a group may have them too.
-        let has_commas_between = field == Field::Members && !cell.contains(['=', ';', '\n']);
-        let mut is_escaped = false;
-        cell.split(move |letter: char| {
-            let is_separator = letter == ';' || (letter == ',' && has_commas_between);
-            let splits = letter == '\n' || (is_separator && !is_escaped);
-            is_escaped = letter == '\\';
-            splits
-        })
-    });
-    Ok(names.map(str::trim).filter(|name| !name.is_empty()).take(ROWS_MAX + 1).collect())
-}
-
-/// Returns `Lind, Lena` for `CN=Lind\, Lena,OU=People`, or none if the text is no distinguished name (RFC 4514).
-fn first_part(name: &str) -> Option<String> {
-    let (_, rest) = name.split_once('=').filter(|(attribute, _)| is_one_of("cn uid ou", attribute))?;
-    let mut rest = rest.as_bytes();
-    let mut value = Vec::new();
-    loop {
-        rest = match rest {
-            [] | [b',', ..] => return Some(String::from_utf8_lossy(&value).trim().to_owned()),
-            [b'\\', high, low, after @ ..] if high.is_ascii_hexdigit() && low.is_ascii_hexdigit() => {
-                value.push(u8::from_str_radix(str::from_utf8(&[*high, *low]).ok()?, 16).ok()?);
-                after
-            }
-            // `csvde` doubles the backslash.
-            [b'\\', b'\\', byte, after @ ..] | [b'\\', byte, after @ ..] | [byte, after @ ..] => {
-                value.push(*byte);
-                after
-            }
-        };
+    /// Returns none if the group is not wanted.
+    fn select(&mut self, group: Group, written: &str) -> Result<Option<Target>, LineFault> {
+        let identity = group.identity(written);
+        let mut is_wanted = self.wanted.is_empty();
+        for wanted in self.wanted.iter_mut().filter(|wanted| wanted.fits(&group, written)) {
+            wanted.is_found = true;
+            is_wanted = true;
+        }
+        if !is_wanted {
+            self.left_out.insert(identity);
+            return Ok(None);
+        }
+        // Two groups that became one would give the members of each group the access of the other.
+        if *self.identities.entry(group.slug.clone()).or_insert_with(|| identity.clone()) != identity {
+            return Err(LineFault::SameSlug(group.slug.to_string()));
+        }
+        Ok(Some(Target::Group(Arc::new(group))))
     }
 }

@@ -1,13 +1,15 @@
 //! Reads a pasted list. With headings it is an export. Without them it has names and addresses as people write them.
 
 use crate::{
-    columns::{Column, Field},
+    columns::{Column, ReadOptions, Subject},
     csv_export::records,
     entry::Entry,
     export::Export,
+    fields::Field,
     person::{Person, bare_address, in_one_line},
-    table::{InvalidList, Line, LineFault, plain_text},
+    table::{InvalidList, Line, LineFault, plain_lines, plain_text},
 };
+use charter_events::Timestamp;
 
 /// What a pasted text says.
 #[derive(Debug, Default)]
@@ -20,22 +22,23 @@ pub struct PastedList {
     pub entries: Vec<Line<Entry>>,
 }
 
-/// Reads a list that has at most `entries_max` entries.
-pub fn read_pasted(text: &str, entries_max: usize) -> Result<PastedList, InvalidList> {
-    let list = match Export::read(text, &[]) {
+/// Reads a list that has at most `entries_max` entries. An account that expires before `now` has ended.
+pub fn read_pasted(text: &str, entries_max: usize, now: Timestamp) -> Result<PastedList, InvalidList> {
+    let lines = plain_lines(text);
+    let text = plain_text(&lines);
+    let list = match Export::read(&text, &ReadOptions::new(Subject::Users, now)) {
         Ok(export) => {
             let mut entries: Vec<_> = export.entries().take(entries_max + 1).collect();
             if !export.has_any(&[Field::Email]) {
                 entries.iter_mut().for_each(use_login_name_as_address);
             }
             PastedList {
-                columns: export.columns().to_vec(),
+                columns: export.columns().cloned().collect(),
                 title_lines: export.title_lines().to_vec(),
                 entries,
             }
         }
         Err(InvalidList::NoHeadings) => {
-            let text = plain_text(text);
             let entries = (1..).zip(text.lines()).flat_map(|(number, line)| {
                 people_in(line).map(move |person| Line { number, read: person.map(Entry::Person) })
             });

@@ -1,6 +1,7 @@
 //! A person as a list describes them, and the usernames that follow from their names.
 
-use charter_events::{Slug, unicode::transliterated};
+use crate::status::Status;
+use charter_events::{Slug, UserKind, unicode::transliterated};
 
 /// A person of a list. None of the texts has been validated.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -15,10 +16,12 @@ pub struct Person {
     pub display_name: Option<String>,
     /// The directory's id of their account.
     pub external_id: Option<String>,
-    /// Whether the directory keeps them from signing in.
-    pub is_disabled: bool,
-    /// Whether the account is that of a program.
-    pub is_service: bool,
+    /// Whether the names stand under Charter's own headings, so that `account_name` is the username in Charter.
+    pub is_named_as_in_charter: bool,
+    /// Whether the directory lets them sign in.
+    pub status: Status,
+    /// Whether the account is that of a program, if the list says so.
+    pub kind: Option<UserKind>,
 }
 
 impl Person {
@@ -37,12 +40,20 @@ impl Person {
 
     /// Returns a name that no other account of the directory has, in lower case. A display name is no such name.
     pub fn unique_name(&self) -> Option<String> {
-        let names = [&self.login_name, &self.account_name, &self.email, &self.external_id];
+        let names = [&self.login_name, &self.account_name, &self.email];
         names.into_iter().flatten().next().map(|name| name.to_lowercase())
+    }
+
+    /// Whether the person has a name that no other account of the directory has.
+    pub fn has_unique_name(&self) -> bool {
+        self.login_name.is_some() || self.account_name.is_some() || self.email.is_some()
     }
 }
 
 pub(crate) fn slug_like(name: &str) -> Option<Slug> {
+    if let Ok(slug) = name.parse() {
+        return Some(slug);
+    }
     let latin = transliterated(name);
     let is_gap = |letter: char| !letter.is_ascii_alphanumeric() && !"_.-".contains(letter);
     let words: Vec<&str> = latin.split(is_gap).filter(|word| !["", "-"].contains(word)).collect();

@@ -9,8 +9,11 @@ pub(crate) use columns::{TableLayout, as_sent, column, text_of};
 pub(crate) use progress::{Progress, hide_progress};
 
 use crate::exit::{Failure, Outcome, ResultExt};
+use serde::Serialize;
 use serde_json::Value;
 use std::io::{self, IsTerminal, Write};
+
+const ROWS_AT_ONCE_MAX: usize = 5_000;
 
 /// How data is printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, clap::ValueEnum)]
@@ -77,6 +80,32 @@ impl Out {
             Format::Name => rows.iter().try_for_each(|row| self.line(&shape.name_of(row))),
             Format::Csv => self.text(&csv::for_stdout(csv::rows(shape, rows, self.is_incomplete)?)),
         }
+    }
+
+    /// Prints up to 100,000 rows of one kind. Only some of them are JSON values at a time, because such a value takes
+    /// ten times the memory. Each part of a table has its own widths of columns.
+    pub(crate) fn many_rows(&self, shape: &TableLayout, rows: &[impl Serialize]) -> Outcome<()> {
+        match self.format {
+            Format::Json => return self.text(&serde_json::to_string_pretty(rows).context("write JSON")?),
+            Format::Yaml => return self.text(&yaml(&rows)?),
+            _ if rows.is_empty() => return self.rows(shape, &[]),
+            _ => {}
+        }
+        let mut text = String::new();
+        for part in rows.chunks(ROWS_AT_ONCE_MAX) {
+            let values: Vec<Value> =
+                part.iter().map(serde_json::to_value).collect::<Result<_, _>>().context("write JSON")?;
+            let with_headings = match self.format {
+                Format::Table => table::rows(shape, &values),
+                Format::Csv => csv::rows(shape, &values, self.is_incomplete)?,
+                _ => {
+                    self.rows(shape, &values)?;
+                    continue;
+                }
+            };
+            text.extend(with_headings.split_inclusive('\n').skip(usize::from(!text.is_empty())));
+        }
+        self.text(&if self.format == Format::Csv { csv::for_stdout(text) } else { text })
     }
 
     /// Prints one resource.
@@ -184,6 +213,6 @@ fn pretty(value: &Value) -> Outcome<String> {
     serde_json::to_string_pretty(value).context("write JSON")
 }
 
-fn yaml(value: &impl serde::Serialize) -> Outcome<String> {
+fn yaml(value: &impl Serialize) -> Outcome<String> {
     serde_norway::to_string(value).context("write YAML")
 }

@@ -2,7 +2,7 @@
 
 use charter_api_types::{self as dto, ListedPersonFault as Fault};
 use charter_control::is_email_address;
-use charter_events::{CorePermission, Scope, Slug};
+use charter_events::{CorePermission, Scope, Slug, Timestamp, UserKind};
 use charter_http_core::{
     body::Body,
     codes, describe,
@@ -27,8 +27,9 @@ pub(crate) async fn read(
     body: Body<dto::PastedList>,
 ) -> ApiResult<dto::InvitationDraft> {
     request.require(CorePermission::UserCreate, Scope::Global)?;
+    let now = request.now;
     // A long text would hold up the checks that share this thread.
-    let drafted = tokio::task::spawn_blocking(move || draft(&body.value.text))
+    let drafted = tokio::task::spawn_blocking(move || draft(&body.value.text, now))
         .await
         .map_err(|_| Problem::internal())?;
     let draft = drafted
@@ -36,8 +37,8 @@ pub(crate) async fn read(
     Ok(ApiResponse::ok(request.policy.version(), draft))
 }
 
-fn draft(text: &str) -> Result<dto::InvitationDraft, InvalidList> {
-    let list = read_pasted(text, PEOPLE_MAX)?;
+fn draft(text: &str, now: Timestamp) -> Result<dto::InvitationDraft, InvalidList> {
+    let list = read_pasted(text, PEOPLE_MAX, now)?;
     let is_read = |column: &Column| column.field.is_some_and(|field| !field.is_about_groups());
     let (read, skipped) = list.columns.into_iter().partition(is_read);
     let headings = |columns: Vec<Column>| columns.into_iter().map(|column| column.heading).collect();
@@ -66,7 +67,9 @@ impl Invited {
         let refused =
             |fault| dto::ListedPerson { line: line.number, fault: Some(fault), ..Default::default() };
         match line.read {
-            Err(LineFault::UnknownStatus(_)) => refused(Fault::UnknownStatus),
+            Err(LineFault::UnknownStatus(_) | LineFault::UnclearTime { .. }) => refused(Fault::UnknownStatus),
+            Err(LineFault::NoSlug(_)) => refused(Fault::NoUsername),
+            Err(LineFault::UnknownKind(_)) => refused(Fault::NotAPerson),
             Err(_) => refused(Fault::UnclearColumns),
             Ok(Entry::Group(name) | Entry::Other(name)) => {
                 dto::ListedPerson { display_name: Some(name), ..refused(Fault::NotAPerson) }
@@ -90,8 +93,8 @@ impl Invited {
     fn add(&mut self, person: &Person) -> Result<Slug, Fault> {
         let usernames = person.usernames();
         match &person.email {
-            _ if person.is_disabled => Err(Fault::Disabled),
-            _ if person.is_service => Err(Fault::NotAPerson),
+            _ if person.status.has_ended() => Err(Fault::Disabled),
+            _ if person.kind == Some(UserKind::Service) => Err(Fault::NotAPerson),
             None if self.needs_address => Err(Fault::NoAddress),
             Some(address) if !is_email_address(address) => Err(Fault::InvalidAddress),
             Some(address) if !self.addresses.insert(address.to_lowercase()) => Err(Fault::Repeated),

@@ -34,6 +34,16 @@ pub(super) struct Line<T> {
     pub(super) read: Result<T, String>,
 }
 
+impl<T> Line<T> {
+    pub(super) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Line<U> {
+        self.and_then(|read| Ok(convert(read)))
+    }
+
+    pub(super) fn and_then<U>(self, convert: impl FnOnce(T) -> Result<U, String>) -> Line<U> {
+        Line { number: self.number, read: self.read.and_then(convert) }
+    }
+}
+
 /// The text of a file to import.
 pub(super) struct ImportFile {
     pub(super) text: String,
@@ -52,7 +62,7 @@ impl ImportFile {
         Ok(Self { text: read_text(path, FILE_BYTES_MAX)?, format })
     }
 
-    /// Parses the file as one with Charter's own columns.
+    /// Parses JSON, or the CSV of objects or grants.
     pub(super) fn lines<K: LineKind>(&self) -> Outcome<Vec<Line<K::Line>>> {
         parse_text::<K>(&self.text, self.format)
     }

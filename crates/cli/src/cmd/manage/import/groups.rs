@@ -1,12 +1,13 @@
 //! Imports groups and their members from a file. Members are only added: those that are missing in the file stay.
 
-use super::{ImportContext, ImportKind, LineKind, ReportedLine, listed, report::LineResult};
-use crate::{
-    client::route,
-    exit::{Failure, Outcome},
+use super::{
+    ImportContext, LineKind, ReportedLine, is_fatal, listed, origin::StoredOrigin, report::LineResult,
 };
-use charter_api_types::GroupPatch;
-use charter_events::{DisplayName, QualifiedSlug};
+use crate::{
+    client::{ApiResponse, route},
+    exit::{Exit, Failure, Outcome},
+};
+use charter_events::{DisplayName, QualifiedSlug, unicode::composed};
 use charter_import_files::Columns;
 use reqwest::Method;
 use serde::Deserialize;
@@ -20,9 +21,12 @@ const MEMBERS_MAX: usize = 100_000;
 pub(super) struct Groups {
     /// The members of the groups met so far, by username and by id.
     members: HashMap<QualifiedSlug, HashSet<String>>,
+    /// The groups that this import has created or linked, with the origin that it gave them. A preview stores nothing,
+    /// and a caller may not be allowed to store an origin.
+    linked: HashMap<QualifiedSlug, StoredOrigin>,
 }
 
-/// A line that describes a group, or some of its members.
+/// A line of JSON that describes a group, or some of its members.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Line {
@@ -46,6 +50,10 @@ impl LineKind for Groups {
     const COLUMNS: Columns = Columns::GROUPS;
 
     fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
+        // An export describes the home of a group, which the slug names too.
+        if members.get("slug").and_then(Value::as_str).is_some_and(|slug| slug.contains('/')) {
+            members.remove("home");
+        }
         listed::group(members)
     }
 
@@ -54,67 +62,139 @@ impl LineKind for Groups {
     }
 }
 
-impl ImportKind for Groups {
-    type Line = Line;
-
-    async fn import_line(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
-        let result = self.group(context, line).await?;
-        let mut added = Vec::new();
-        for member in &line.members {
-            match self.add(context, &line.slug, member).await {
-                Ok(true) => added.push(member.clone()),
-                Ok(false) => {}
-                Err(failure) => return Err(with_member(member, &added, failure)),
-            }
-        }
-        let added = (!added.is_empty()).then(|| format!("members: {}", added.join(", ")));
-        Ok(match added {
-            Some(added) if result == LineResult::unchanged() => LineResult::changed(&[added]),
-            added => result.with(added),
-        })
-    }
-}
-
-/// Adds to an error which member it is about, and which members were added before.
-fn with_member(member: &str, added: &[String], failure: Failure) -> Failure {
-    let before = if added.is_empty() { String::new() } else { format!("; added: {}", added.join(", ")) };
-    Failure { message: format!("{member}: {}{before}", failure.message), ..failure }
+/// What one line asks for.
+pub(super) struct Change {
+    pub(super) slug: QualifiedSlug,
+    pub(super) name: Option<DisplayName>,
+    /// Which group of a directory the line is about.
+    pub(super) origin: Option<StoredOrigin>,
+    /// Whether the user has said that the members join this group, whichever group of a directory it is.
+    pub(super) is_chosen: bool,
+    /// Usernames or ids.
+    pub(super) members: Vec<String>,
 }
 
 impl Groups {
-    /// Creates the group, or updates its name.
-    async fn group(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
-        let at = route(&["groups", &line.slug.to_string()])?;
-        let current = match context.client.get(&at, &[]).await {
+    pub(super) async fn import(&mut self, context: &ImportContext, change: &Change) -> Outcome<LineResult> {
+        let at = route(&["groups", &change.slug.to_string()])?;
+        let mut current = match context.client.get(&at, &[]).await {
             Ok(current) => current,
             Err(failure) if failure.status == Some(404) => {
-                if self.members.contains_key(&line.slug) {
-                    // An earlier line of a dry run would have created it.
-                    return Ok(LineResult::unchanged());
-                }
-                let body = json!({"slug": line.slug, "name": line.name});
-                context.accept_preview(context.client.post("/groups", &body).await)?;
-                self.members.insert(line.slug.clone(), HashSet::new());
-                return Ok(LineResult::created());
+                let result = self.create(context, change).await?;
+                return Ok(result.and(self.add_all(context, change).await?));
             }
             Err(failure) => return Err(failure),
         };
-        let name = line.name.as_ref().map(ToString::to_string);
-        if name.is_none() || name.as_deref() == current.body.get("name").and_then(Value::as_str) {
-            return Ok(LineResult::unchanged());
+        let mut result = LineResult::unchanged();
+        if let Some(listed) = change.origin.as_ref().filter(|_| !change.is_chosen) {
+            let stored = text(&current, "external_id").map(StoredOrigin::parse);
+            let stored = self.linked.get(&change.slug).cloned().or(stored);
+            if stored.as_ref().is_some_and(|stored| !stored.is_same_group(listed)) {
+                return Err(other_origin(&change.slug));
+            }
+            if stored.is_none() && !context.update {
+                return self.wait_for_link(context, change).await;
+            }
+            let origin = stored.as_ref().map_or_else(|| listed.clone(), |stored| stored.updated_by(listed));
+            if context.update && stored.as_ref() != Some(&origin) {
+                let remark = self.link(context, &change.slug, origin, Some(&mut current)).await?;
+                result = match remark {
+                    None => LineResult::changed(&["external_id".to_owned()]),
+                    remark => LineResult::unchanged().with(remark),
+                };
+            }
         }
-        let differing = ["name".to_owned()];
-        if !context.update {
-            return Ok(LineResult::differs(&differing));
-        }
-        context.accept_preview(
-            context.client.patch(&at, &current, &GroupPatch { slug: None, name: line.name.clone() }).await,
-        )?;
-        Ok(LineResult::changed(&differing))
+        let renamed = rename(context, change, &current).await?;
+        Ok(result.and(renamed).and(self.add_all(context, change).await?))
     }
 
-    /// Adds a member. Returns false if the user is one already.
-    async fn add(&mut self, context: &ImportContext, group: &QualifiedSlug, member: &str) -> Outcome<bool> {
+    async fn create(&mut self, context: &ImportContext, change: &Change) -> Outcome<LineResult> {
+        if self.members.contains_key(&change.slug) {
+            // An earlier line of a dry run would have created it.
+            return Ok(LineResult::unchanged());
+        }
+        let body = json!({"slug": change.slug, "name": change.name});
+        let mut created = match context.client.post("/groups", &body).await {
+            Ok(created) => Some(created),
+            previewed => context.accept_preview(previewed).map(|()| None)?,
+        };
+        self.members.insert(change.slug.clone(), HashSet::new());
+        let Some(origin) = change.origin.clone() else { return Ok(LineResult::created()) };
+        Ok(LineResult::created().with(self.link(context, &change.slug, origin, created.as_mut()).await?))
+    }
+
+    /// Stores the origin of a group, unless the group is only previewed. Returns a remark if that is forbidden.
+    async fn link(
+        &mut self,
+        context: &ImportContext,
+        slug: &QualifiedSlug,
+        origin: StoredOrigin,
+        current: Option<&mut ApiResponse>,
+    ) -> Outcome<Option<String>> {
+        let mut remark = None;
+        if let Some(current) = current {
+            let patch = json!({"external_id": origin.to_external_id()});
+            match context.client.patch(&route(&["groups", &slug.to_string()])?, current, &patch).await {
+                Ok(changed) => *current = changed,
+                Err(failure) if failure.status == Some(403) => {
+                    remark = Some(format!("not linked to the directory's group: {}", failure.message));
+                }
+                other => context.accept_preview(other)?,
+            }
+        }
+        self.linked.insert(slug.clone(), origin);
+        Ok(remark)
+    }
+
+    /// A group that has only its slug in common with a directory's group may be another group, with other access.
+    async fn wait_for_link(&mut self, context: &ImportContext, change: &Change) -> Outcome<LineResult> {
+        let members = self.members_of(context, &change.slug).await?;
+        let new: Vec<&str> =
+            change.members.iter().filter(|name| !members.contains(*name)).map(String::as_str).collect();
+        if new.is_empty() {
+            return Ok(LineResult::unchanged());
+        }
+        Ok(LineResult::needs_update(format!(
+            "the group exists, and may be another group: `--update` links it to the directory's group and adds {}",
+            new.join(", ")
+        )))
+    }
+
+    /// Adds the members of a line. A member who is refused does not keep the others out.
+    async fn add_all(&mut self, context: &ImportContext, change: &Change) -> Outcome<LineResult> {
+        let mut added = Vec::new();
+        let mut refusal: Option<Failure> = None;
+        for member in &change.members {
+            match self.add(context, &change.slug, member).await {
+                Ok(is_new) => added.extend(is_new.then_some(member.as_str())),
+                Err(failure) => {
+                    let is_last = is_fatal(&failure);
+                    let before =
+                        refusal.as_ref().map(|earlier| format!("{}; ", earlier.message)).unwrap_or_default();
+                    let message = format!("{before}{member}: {}", failure.message);
+                    refusal = Some(Failure { message, ..refusal.filter(|_| !is_last).unwrap_or(failure) });
+                    if is_last {
+                        break;
+                    }
+                }
+            }
+        }
+        let added = added.join(", ");
+        match refusal {
+            None if added.is_empty() => Ok(LineResult::unchanged()),
+            None => Ok(LineResult::changed(&[format!("members: {added}")])),
+            Some(refusal) if added.is_empty() => Err(refusal),
+            Some(refusal) => {
+                Err(Failure { message: format!("{}; added: {added}", refusal.message), ..refusal })
+            }
+        }
+    }
+
+    async fn members_of(
+        &mut self,
+        context: &ImportContext,
+        group: &QualifiedSlug,
+    ) -> Outcome<&mut HashSet<String>> {
         if !self.members.contains_key(group) {
             let at = route(&["groups", &group.to_string(), "members"])?;
             // A caller who may add members may not be allowed to read them. Every member is sent then.
@@ -127,7 +207,12 @@ impl Groups {
             let names = rows.iter().flat_map(|row| [text(row, "id"), text(row, "username")]).flatten();
             self.members.insert(group.clone(), names.collect());
         }
-        let known = self.members.entry(group.clone()).or_default();
+        Ok(self.members.entry(group.clone()).or_default())
+    }
+
+    /// Adds a member. Returns false if the user is one already.
+    async fn add(&mut self, context: &ImportContext, group: &QualifiedSlug, member: &str) -> Outcome<bool> {
+        let known = self.members_of(context, group).await?;
         if known.contains(member) {
             return Ok(false);
         }
@@ -152,4 +237,30 @@ impl Groups {
         known.extend([member.to_owned(), id]);
         Ok(true)
     }
+}
+
+fn text<'a>(group: &'a ApiResponse, member: &str) -> Option<&'a str> {
+    group.body.get(member).and_then(Value::as_str)
+}
+
+async fn rename(context: &ImportContext, change: &Change, current: &ApiResponse) -> Outcome<LineResult> {
+    let stored = text(current, "name").map(composed);
+    let Some(name) = change.name.as_ref().filter(|name| Some(composed(name.as_str())) != stored) else {
+        return Ok(LineResult::unchanged());
+    };
+    let differing = ["name".to_owned()];
+    if !context.update {
+        return Ok(LineResult::differs(&differing));
+    }
+    let at = route(&["groups", &change.slug.to_string()])?;
+    context.accept_preview(context.client.patch(&at, current, &json!({"name": name})).await)?;
+    Ok(LineResult::changed(&differing))
+}
+
+fn other_origin(slug: &QualifiedSlug) -> Failure {
+    let message = format!(
+        "`{slug}` stands for another group of a directory: import this group with `--only NAME --group SLUG`. If they \
+         are the same, run `charter group edit {slug} --external-id ''`"
+    );
+    Failure::new(Exit::Conflict, message)
 }

@@ -6,9 +6,10 @@ use super::{
     listed, report::LineResult, users,
 };
 use crate::{app::App, client::route, exit::Outcome};
-use charter_api_types::UserStatus;
-use charter_events::Slug;
+use charter_events::{ExternalId, Slug};
 use charter_import_files::Columns;
+use charter_people_lists::Person;
+use serde::Deserialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 
@@ -22,9 +23,9 @@ impl Leavers {
         *self.0.entry(username).or_insert(true) &= is_suspended;
     }
 
-    /// Suspends the leavers, if the import may change existing users, and says what became of each.
+    /// Suspends the leavers, and says what became of each.
     pub(super) async fn suspend(self, app: &App, args: &Args) -> Outcome<()> {
-        if !args.update || !self.0.values().any(|is_suspended| *is_suspended) {
+        if !self.0.values().any(|is_suspended| *is_suspended) {
             return Ok(());
         }
         let context = ImportContext { client: app.client()?.with_preview(args.dry_run), update: true };
@@ -41,7 +42,7 @@ impl Leavers {
     }
 }
 
-/// Reads only the username and the status of each line, so that no other value hides a leaver.
+/// Reads only the username, the id and the status of each line, so that no other value hides a leaver.
 struct Statuses;
 
 impl LineKind for Statuses {
@@ -49,7 +50,8 @@ impl LineKind for Statuses {
     const COLUMNS: Columns = Columns::USERS;
 
     fn normalize(members: &mut Map<String, Value>) -> Result<(), String> {
-        members.retain(|name, _| name == "username" || name == "status");
+        members.retain(|name, _| ["username", "external_id", "status"].contains(&name.as_str()));
+        members.retain(|name, value| name != "external_id" || ExternalId::deserialize(&*value).is_ok());
         listed::user(members)
     }
 
@@ -58,13 +60,9 @@ impl LineKind for Statuses {
     }
 }
 
-/// Returns the leavers of a file with Charter's own columns.
-pub(super) fn of_own_file(file: &ImportFile) -> Outcome<Leavers> {
-    let mut leavers = Leavers::default();
-    for line in file.lines::<Statuses>()?.into_iter().filter_map(|line| line.read.ok()) {
-        leavers.note(line.username, line.status == Some(UserStatus::Suspended));
-    }
-    Ok(leavers)
+/// Returns the people of a JSON file, whatever is wrong with their other values.
+pub(super) fn people_of_json(file: &ImportFile) -> Outcome<impl Iterator<Item = Person>> {
+    Ok(file.lines::<Statuses>()?.into_iter().filter_map(|line| line.read.ok()).map(Person::from))
 }
 
 impl ReportedLine for Slug {
@@ -93,7 +91,7 @@ impl ImportKind for Suspensions {
         {
             return Ok(LineResult::unchanged());
         }
-        users::suspend(context, username).await?;
+        users::suspend(context, username.as_str()).await?;
         Ok(LineResult::changed(&["status".to_owned()]))
     }
 }

@@ -1,5 +1,5 @@
-//! Converts users, groups and grants as lists show them, in JSON or CSV, to lines of an import. Only members that are
-//! known to be derived are dropped: an unknown one may be a mistyped `expires_at`.
+//! Converts what lists show to lines of an import: users and groups in JSON, and grants in JSON or CSV. Only members
+//! that are known to be derived are dropped: an unknown one may be a mistyped `expires_at`.
 
 use crate::cmd::shared::table_layouts::grant_in_words;
 use charter_import_files::list_items;
@@ -30,13 +30,6 @@ pub(super) fn user(user: &mut Members) -> Result<(), String> {
 
 pub(super) fn group(group: &mut Members) -> Result<(), String> {
     // A list has the number of members, not their names.
-    let is_count = |members: &Value| {
-        members.get(1).is_none()
-            && members.get(0).and_then(Value::as_str).is_some_and(|text| text.parse::<u64>().is_ok())
-    };
-    if group.contains_key("group") && group.get("members").is_some_and(is_count) {
-        remove(group, &["members"]);
-    }
     if group.get("members").is_some_and(Value::is_number) {
         remove(group, &["members", "id", "external_id", "changed_at"]);
     }

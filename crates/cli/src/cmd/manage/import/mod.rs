@@ -11,15 +11,17 @@ mod groups;
 mod leavers;
 mod listed;
 mod objects;
+mod origin;
 mod report;
 mod users;
 
 use crate::{
     app::App,
-    client::{ApiResponse, Client},
+    client::{ApiResponse, Client, PAGE_ROWS},
     example::example,
     exit::{Exit, Failure, Outcome},
 };
+use charter_api_types::List;
 use charter_import_files::Columns;
 use file::{FileFormat, ImportFile, Line};
 use report::{Entry, LineResult, Report};
@@ -95,6 +97,11 @@ trait ReportedLine {
 trait ImportKind {
     type Line: ReportedLine;
 
+    /// Returns what the report counts, in the plural.
+    fn what(&self) -> &'static str {
+        Self::Line::WHAT
+    }
+
     /// Is called with every line before the first one is imported.
     fn announce(&mut self, _line: &Self::Line) {}
 
@@ -143,8 +150,13 @@ pub(crate) async fn run(app: &App, mut verb: Verb) -> Outcome {
 }
 
 /// Reports a file with an invalid line, of which nothing is imported.
-fn report_invalid<L: ReportedLine>(app: &App, args: &Args, lines: Vec<Line<L>>) -> Outcome {
-    let mut report = Report::new(L::WHAT, args.dry_run);
+fn report_invalid<L: ReportedLine>(
+    app: &App,
+    args: &Args,
+    what: &'static str,
+    lines: Vec<Line<L>>,
+) -> Outcome {
+    let mut report = Report::new(what, args.dry_run);
     for line in lines {
         let entry = match line.read {
             Ok(read) => Entry::not_tried(line.number, read.name()),
@@ -160,16 +172,16 @@ fn report_invalid<L: ReportedLine>(app: &App, args: &Args, lines: Vec<Line<L>>) 
 async fn import_objects(app: &App, args: Args) -> Outcome {
     let lines = args.read()?.lines::<objects::Objects>()?;
     if lines.iter().any(|line| line.read.is_err()) {
-        return report_invalid(app, &args, lines);
+        return report_invalid(app, &args, Columns::OBJECTS.what, lines);
     }
     objects::import(app, &args, lines).await
 }
 
 async fn import<K: ImportKind>(app: &App, args: &Args, mut kind: K, lines: Vec<Line<K::Line>>) -> Outcome {
     if lines.iter().any(|line| line.read.is_err()) {
-        return report_invalid(app, args, lines);
+        return report_invalid(app, args, kind.what(), lines);
     }
-    let mut report = Report::new(K::Line::WHAT, args.dry_run);
+    let mut report = Report::new(kind.what(), args.dry_run);
     let context = ImportContext { client: app.client()?.with_preview(args.dry_run), update: args.update };
     lines.iter().filter_map(|line| line.read.as_ref().ok()).for_each(|line| kind.announce(line));
     let bar = app.out.progress("importing", Some(lines.len() as u64));
@@ -189,6 +201,8 @@ async fn import<K: ImportKind>(app: &App, args: &Args, mut kind: K, lines: Vec<L
         bar.set_position(done);
     }
     bar.finish();
+    drop(kind);
+    report.sort_by_line();
     report.print(app)?;
     Ok(stopped.unwrap_or_else(|| report.exit()))
 }
@@ -213,11 +227,38 @@ async fn import_with_retries<K: ImportKind>(
     }
 }
 
+/// A list of the server, of which only the needed members are kept.
+enum Listed<T> {
+    Rows(Vec<T>),
+    /// The caller may not read the list. They may still be allowed to change what a line names.
+    Hidden(Failure),
+}
+
+/// Reads a whole list. Each page is converted at once, because JSON values take ten times the memory.
+async fn read_list<T: DeserializeOwned>(client: &Client, path: &str) -> Outcome<Listed<T>> {
+    let mut rows = Vec::new();
+    let mut cursor = None;
+    loop {
+        let mut query = vec![("limit", PAGE_ROWS.to_string())];
+        query.extend(cursor.map(|cursor| ("cursor", cursor)));
+        let page: List<T> = match client.get(path, &query).await {
+            Ok(page) => page.parse()?,
+            Err(failure) if matches!(failure.status, Some(401 | 403)) => return Ok(Listed::Hidden(failure)),
+            Err(failure) => return Err(failure),
+        };
+        rows.extend(page.items);
+        cursor = page.next;
+        if cursor.is_none() {
+            return Ok(Listed::Rows(rows));
+        }
+    }
+}
+
 /// Whether the next line would fail too: the caller is not signed in any more, or the server can't be reached.
 fn is_fatal(failure: &Failure) -> bool {
     match failure.status {
         // The error occurred before a request was sent, so it is only about this line.
-        None => failure.exit != Exit::Usage,
+        None => !matches!(failure.exit, Exit::Usage | Exit::Conflict),
         Some(status) => failure.exit == Exit::NotAuthenticated || status == 429 || status >= 500,
     }
 }

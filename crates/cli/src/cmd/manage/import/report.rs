@@ -5,7 +5,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
 };
-use serde_json::{Value, json};
+use serde::Serialize;
 use std::collections::BTreeMap;
 
 /// The outcome of one line.
@@ -67,6 +67,18 @@ impl LineResult {
         Self { outcome: LineOutcome::Differs, detail: Some(detail) }
     }
 
+    /// The line needs `--update` for another reason than a value that differs.
+    pub(super) fn needs_update(why: String) -> Self {
+        Self { outcome: LineOutcome::Differs, detail: Some(why) }
+    }
+
+    /// Combines the result for a group with a further result of the same line. The graver outcome counts.
+    pub(super) fn and(self, other: Self) -> Self {
+        let is_graver = self.outcome == LineOutcome::Unchanged || other.outcome == LineOutcome::Differs;
+        let outcome = if is_graver { other.outcome } else { self.outcome };
+        Self { outcome, ..self }.with(other.detail)
+    }
+
     pub(super) fn with(mut self, detail: Option<String>) -> Self {
         self.detail = match (self.detail, detail) {
             (Some(one), Some(other)) => Some(format!("{one}; {other}")),
@@ -110,14 +122,18 @@ impl Entry {
         }
     }
 
-    fn row(&self) -> Value {
-        json!({
-            "line": self.line,
-            "name": self.name,
-            "outcome": self.result.outcome.as_str(),
-            "detail": self.result.detail,
-        })
+    fn row(&self) -> Row<'_> {
+        let LineResult { outcome, detail } = &self.result;
+        Row { line: self.line, name: &self.name, outcome: outcome.as_str(), detail: detail.as_deref() }
     }
+}
+
+#[derive(Serialize)]
+struct Row<'a> {
+    line: u64,
+    name: &'a str,
+    outcome: &'static str,
+    detail: Option<&'a str>,
 }
 
 fn refused(failure: Failure) -> LineResult {
@@ -152,10 +168,15 @@ impl Report {
         self.entries.push(entry);
     }
 
+    /// Restores the order of the file, after some lines were sent before others.
+    pub(super) fn sort_by_line(&mut self) {
+        self.entries.sort_by_key(|entry| entry.line);
+    }
+
     /// Prints each line as data, and a summary as a note.
     pub(super) fn print(&self, app: &App) -> Outcome<()> {
-        let rows: Vec<Value> = self.entries.iter().map(Entry::row).collect();
-        app.out.rows(&SHAPE, &rows)?;
+        let rows: Vec<Row<'_>> = self.entries.iter().map(Entry::row).collect();
+        app.out.many_rows(&SHAPE, &rows)?;
         let mut counts: BTreeMap<LineOutcome, usize> = BTreeMap::new();
         for entry in &self.entries {
             *counts.entry(entry.result.outcome).or_default() += 1;

@@ -1,20 +1,21 @@
-//! Imports users from a file. They never get a password here: they are given a way to sign in afterwards.
+//! Creates or updates the user of one line. They never get a password here: they are given a way to sign in afterwards.
 
-use super::{ImportContext, ImportKind, LineKind, ReportedLine, is_fatal, listed, report::LineResult};
+use super::{ImportContext, LineKind, ReportedLine, is_fatal, listed, report::LineResult};
 use crate::{
-    client::route,
+    client::{ApiResponse, route},
     exit::{Failure, Outcome},
 };
 use charter_api_types::{UserCreate, UserPatch, UserStatus};
 use charter_events::{DisplayName, ExternalId, Slug, UserKind, unicode::composed};
 use charter_import_files::Columns;
+use charter_people_lists::{Person, Status};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 pub(super) struct Users;
 
-/// A line that describes a user.
+/// What a user is to be. A line of JSON has this form.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Line {
@@ -54,23 +55,69 @@ impl LineKind for Users {
     }
 }
 
-impl ImportKind for Users {
-    type Line = Line;
+impl From<Line> for Person {
+    fn from(line: Line) -> Self {
+        Self {
+            account_name: Some(line.username.to_string()),
+            login_name: line.login_name,
+            email: line.email,
+            display_name: line.display_name.map(|name| name.to_string()),
+            external_id: line.external_id.map(|id| id.to_string()),
+            is_named_as_in_charter: true,
+            status: match line.status {
+                None | Some(UserStatus::Invited) => Status::Unstated,
+                Some(UserStatus::Active) => Status::Active,
+                Some(UserStatus::Suspended) => Status::Disabled,
+                Some(UserStatus::AwaitingDeletion | UserStatus::Erased) => Status::Deleted,
+            },
+            kind: line.kind,
+        }
+    }
+}
 
-    async fn import_line(&mut self, context: &ImportContext, line: &Line) -> Outcome<LineResult> {
-        if matches!(line.status, Some(UserStatus::AwaitingDeletion | UserStatus::Erased)) {
-            return Ok(LineResult::unchanged().with(Some("deleted users are not imported".to_owned())));
-        }
-        let at = route(&["users", line.username.as_str()])?;
-        let current = match context.client.get(&at, &[]).await {
-            Ok(current) => current,
-            Err(failure) if failure.status == Some(404) => return create(context, line).await,
-            Err(failure) => return Err(failure),
-        };
+/// The change that one line asks for.
+pub(super) struct Change<'a> {
+    pub(super) context: &'a ImportContext,
+    pub(super) line: &'a Line,
+    /// Whether this is a preview, and the line takes a name that another line frees. The server still has that name.
+    pub(super) takes_freed_name: bool,
+}
+
+/// Returns the user who has this username.
+pub(super) async fn find(context: &ImportContext, username: &Slug) -> Outcome<Option<ApiResponse>> {
+    match context.client.get(&route(&["users", username.as_str()])?, &[]).await {
         // The name may be the external id of another user. The server reports then that it is taken.
-        if current.body.get("username").and_then(Value::as_str) != Some(line.username.as_str()) {
-            return create(context, line).await;
+        Ok(user) => Ok(Some(user).filter(|user| text(user, "username") == Some(username.as_str()))),
+        Err(failure) if failure.status == Some(404) => Ok(None),
+        Err(failure) => Err(failure),
+    }
+}
+
+fn text<'a>(user: &'a ApiResponse, member: &str) -> Option<&'a str> {
+    user.body.get(member).and_then(Value::as_str)
+}
+
+impl Change<'_> {
+    pub(super) async fn create(&self) -> Outcome<LineResult> {
+        let Self { context, line, .. } = *self;
+        let body = UserCreate {
+            username: line.username.clone(),
+            kind: line.kind,
+            display_name: line.display_name.clone(),
+            email: line.email.clone(),
+            login_name: line.login_name.clone(),
+            external_id: line.external_id.clone(),
+            password: None,
+        };
+        self.accept(context.client.post("/users", &body).await)?;
+        if line.status == Some(UserStatus::Suspended) && !context.dry_run() {
+            suspend(context, line.username.as_str()).await?;
         }
+        Ok(LineResult::created())
+    }
+
+    pub(super) async fn update(&self, current: &ApiResponse) -> Outcome<LineResult> {
+        let Self { context, line, .. } = *self;
         let differing = line.differing(&current.body);
         if differing.is_empty() {
             return Ok(LineResult::unchanged());
@@ -78,67 +125,54 @@ impl ImportKind for Users {
         if !context.update {
             return Ok(LineResult::differs(&differing));
         }
+        let differs = |member: &str| differing.iter().any(|name| name == member);
         let patch = UserPatch {
+            username: differs("username").then(|| line.username.clone()),
             kind: line.kind,
             display_name: line.display_name.clone().map(Some),
             email: line.email.clone().map(Some),
             login_name: line.login_name.clone().map(Some),
             external_id: line.external_id.clone().map(Some),
-            ..UserPatch::default()
         };
+        let id = text(current, "id").unwrap_or(line.username.as_str());
         let edited = if differing.iter().any(|member| member != "status") {
-            context.accept_preview(context.client.patch(&at, &current, &patch).await)
+            self.accept(context.client.patch(&route(&["users", id])?, current, &patch).await)
         } else {
             Ok(())
         };
-        let changes_status = differing.iter().any(|member| member == "status");
+        let suspends = differs("status") && line.status == Some(UserStatus::Suspended);
         match edited {
-            Ok(()) if changes_status => set_status(context, line).await?,
+            Ok(()) if suspends => suspend(context, id).await?,
+            Ok(()) if differs("status") => {
+                let at = route(&["users", id, "reactivate"])?;
+                context.accept_preview(context.client.send(Method::POST, &at).await)?;
+            }
             Ok(()) => {}
-            Err(refusal)
-                if changes_status && line.status == Some(UserStatus::Suspended) && !is_fatal(&refusal) =>
-            {
-                return Err(suspend_despite(context, &line.username, refusal).await);
+            Err(refusal) if suspends && !is_fatal(&refusal) => {
+                return Err(suspend_despite(context, id, refusal).await);
             }
             Err(failure) => return Err(failure),
         }
         Ok(LineResult::changed(&differing))
     }
-}
 
-async fn create(context: &ImportContext, line: &Line) -> Outcome<LineResult> {
-    let body = UserCreate {
-        username: line.username.clone(),
-        kind: line.kind,
-        display_name: line.display_name.clone(),
-        email: line.email.clone(),
-        login_name: line.login_name.clone(),
-        external_id: line.external_id.clone(),
-        password: None,
-    };
-    context.accept_preview(context.client.post("/users", &body).await)?;
-    if line.status == Some(UserStatus::Suspended) && !context.dry_run() {
-        set_status(context, line).await?;
+    fn accept(&self, sent: Outcome<ApiResponse>) -> Outcome<()> {
+        match sent {
+            Err(failure) if self.takes_freed_name && failure.has_code("name_taken") => Ok(()),
+            sent => self.context.accept_preview(sent),
+        }
     }
-    Ok(LineResult::created())
 }
 
-async fn set_status(context: &ImportContext, line: &Line) -> Outcome<()> {
-    if line.status == Some(UserStatus::Suspended) {
-        return suspend(context, &line.username).await;
-    }
-    let at = route(&["users", line.username.as_str(), "reactivate"])?;
-    context.accept_preview(context.client.send(Method::POST, &at).await)
-}
-
-pub(super) async fn suspend(context: &ImportContext, username: &Slug) -> Outcome<()> {
-    let at = route(&["users", username.as_str(), "suspend"])?;
+/// Suspends the user with this id or username.
+pub(super) async fn suspend(context: &ImportContext, user: &str) -> Outcome<()> {
+    let at = route(&["users", user, "suspend"])?;
     context.accept_preview(context.client.send(Method::POST, &at).await)
 }
 
 /// Suspends a user whose other changes were refused. Returns the refusal, which then also says what was done.
-async fn suspend_despite(context: &ImportContext, username: &Slug, refusal: Failure) -> Failure {
-    let outcome = match suspend(context, username).await {
+async fn suspend_despite(context: &ImportContext, user: &str, refusal: Failure) -> Failure {
+    let outcome = match suspend(context, user).await {
         Ok(()) if context.dry_run() => "despite this error, the user would be suspended".to_owned(),
         Ok(()) => "despite this error, the user is suspended".to_owned(),
         Err(failure) if is_fatal(&failure) => return failure,
@@ -161,6 +195,7 @@ impl Line {
         let is_deleted = at_server.get("status").is_some_and(|status| status == "awaiting_deletion");
         let status = status.filter(|_| !is_deleted || self.status != Some(UserStatus::Suspended));
         let named = [
+            ("username", Some(self.username.to_string())),
             ("kind", kind),
             ("status", status),
             ("display_name", self.display_name.as_ref().map(ToString::to_string)),

@@ -1,15 +1,20 @@
-//! Finds the user whom an entry of a directory means. A username that merely follows from an address is no evidence:
-//! `ada@example.net` must not get the account or the groups of the user `ada`.
+//! Finds the user whom an entry of a file means. A stable id decides, and a name counts only if no id contradicts it.
+//! A username that merely follows from an address is no evidence: `ada@example.net` must not get the account or the
+//! groups of the user `ada`.
 
 use crate::{
     client::Client,
-    exit::{Failure, Outcome},
+    cmd::manage::import::{Listed, origin::comparable_id, read_list},
+    exit::{Failure, Outcome, ResultExt},
 };
 use charter_api_types::UserStatus;
 use charter_events::{Slug, unicode::comparable};
 use charter_people_lists::Person;
 use serde::Deserialize;
 use std::collections::HashMap;
+
+/// A shorter subject, such as a serial number, may equal an id from another system by chance.
+const SUBJECT_BYTES_MIN: usize = 16;
 
 #[derive(Clone, Deserialize)]
 pub(super) struct KnownUser {
@@ -18,101 +23,191 @@ pub(super) struct KnownUser {
     pub(super) email: Option<String>,
     pub(super) login_name: Option<String>,
     pub(super) external_id: Option<String>,
+    pub(super) identity: Option<LinkedIdentity>,
 }
+
+#[derive(Clone, Deserialize)]
+pub(super) struct LinkedIdentity {
+    subject: String,
+}
+
+/// A row of the list of users.
+#[derive(Deserialize)]
+struct ListedUser {
+    /// An erased user has none.
+    username: Option<String>,
+    status: UserStatus,
+    email: Option<String>,
+    login_name: Option<String>,
+    external_id: Option<String>,
+    identity: Option<LinkedIdentity>,
+    integration: Option<String>,
+}
+
+/// Where a user is in [`KnownUsers`]. It stays the same when the user is renamed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) struct UserIndex(usize);
 
 #[derive(Default)]
 pub(super) struct KnownUsers {
-    by_username: HashMap<Slug, KnownUser>,
-    by_external_id: HashMap<String, Slug>,
-    by_login_name: HashMap<String, Slug>,
-    by_email: HashMap<String, Vec<Slug>>,
+    users: Vec<KnownUser>,
+    by_username: HashMap<Slug, UserIndex>,
+    /// By their external ids, and by the subjects of their identities. Okta, Google and Keycloak use one id for both.
+    by_id: HashMap<String, UserIndex>,
+    by_login_name: HashMap<String, UserIndex>,
+    by_email: HashMap<String, Vec<UserIndex>>,
+    /// Why the caller may not list the users.
+    refusal: Option<Failure>,
 }
 
 impl KnownUsers {
     pub(super) async fn read(client: &Client) -> Outcome<Self> {
+        let rows = match read_list::<ListedUser>(client, "/users").await? {
+            Listed::Rows(rows) => rows,
+            Listed::Hidden(refusal) => return Ok(Self { refusal: Some(refusal), ..Self::default() }),
+        };
         let mut known = Self::default();
-        for row in client.list("/users", &[], usize::MAX).await?.rows {
-            // An integration chooses the names of its own users, and an erased user has none.
-            if row.get("integration").is_none() && row.get("username").is_some() {
-                let user = serde_json::from_value(row);
-                known.add(
-                    user.map_err(|error| {
-                        Failure::error(format!("the list of users can't be read: {error}"))
-                    })?,
-                );
+        for ListedUser { username, status, email, login_name, external_id, identity, integration } in rows {
+            // An integration chooses the names of its own users.
+            if let Some(username) = username.filter(|_| integration.is_none()) {
+                let username = username.parse::<Slug>().context("understand the list of users")?;
+                known.add(KnownUser { username, status, email, login_name, external_id, identity });
             }
         }
         Ok(known)
     }
 
     pub(super) fn add(&mut self, user: KnownUser) {
-        let username = &user.username;
-        self.by_external_id
-            .extend(user.external_id.as_deref().map(|id| (comparable_id(id), username.clone())));
-        self.by_login_name
-            .extend(user.login_name.as_deref().map(|name| (comparable(name), username.clone())));
-        if let Some(address) = &user.email {
-            self.by_email.entry(comparable(address)).or_default().push(username.clone());
-        }
-        self.by_username.insert(username.clone(), user);
+        self.index_names(UserIndex(self.users.len()), &user);
+        self.users.push(user);
     }
 
-    /// Returns the first username that suits the person and that no user has.
-    pub(super) fn free_username(&self, person: &Person) -> Option<Slug> {
-        person.usernames().into_iter().find(|name| !self.by_username.contains_key(name))
+    /// Records that a user has changed. Their earlier names are free afterwards.
+    pub(super) fn replace(&mut self, index: UserIndex, user: KnownUser) {
+        let Some(earlier) = self.users.get(index.0) else { return };
+        self.by_username.remove(&earlier.username);
+        if let Some(name) = &earlier.login_name {
+            self.by_login_name.remove(&comparable(name));
+        }
+        if let Some(users) =
+            earlier.email.as_deref().and_then(|address| self.by_email.get_mut(&comparable(address)))
+        {
+            users.retain(|other| *other != index);
+        }
+        self.index_names(index, &user);
+        if let Some(stored) = self.users.get_mut(index.0) {
+            *stored = user;
+        }
+    }
+
+    fn index_names(&mut self, index: UserIndex, user: &KnownUser) {
+        self.by_username.insert(user.username.clone(), index);
+        if let Some(identity) = user.identity.as_ref().filter(|it| it.subject.len() >= SUBJECT_BYTES_MIN) {
+            self.by_id.entry(comparable_id(&identity.subject)).or_insert(index);
+        }
+        self.by_id.extend(user.external_id.as_deref().map(|id| (comparable_id(id), index)));
+        self.by_login_name.extend(user.login_name.as_deref().map(|name| (comparable(name), index)));
+        if let Some(address) = &user.email {
+            self.by_email.entry(comparable(address)).or_insert_with(|| Vec::with_capacity(1)).push(index);
+        }
+    }
+
+    pub(super) fn get(&self, index: UserIndex) -> Option<&KnownUser> {
+        self.users.get(index.0)
+    }
+
+    pub(super) fn with_username(&self, username: &Slug) -> Option<UserIndex> {
+        self.by_username.get(username).copied()
+    }
+
+    pub(super) fn with_login_name(&self, name: &str) -> Option<UserIndex> {
+        self.by_login_name.get(&comparable(name)).copied()
+    }
+
+    pub(super) fn with_id_of(&self, person: &Person) -> Option<UserIndex> {
+        self.by_id.get(&comparable_id(person.external_id.as_deref()?)).copied()
+    }
+
+    /// Whether the caller may not list the users, so that only the server can find a user by their username.
+    pub(super) const fn is_hidden(&self) -> bool {
+        self.refusal.is_some()
     }
 
     /// Fails if it is not clear whether a user is the person.
-    pub(super) fn find(&self, person: &Person) -> Outcome<Option<&KnownUser>> {
-        if let Some(username) =
-            person.external_id.as_deref().and_then(|id| self.by_external_id.get(&comparable_id(id)))
-        {
-            return Ok(self.by_username.get(username));
+    pub(super) fn find(&self, person: &Person) -> Outcome<Option<UserIndex>> {
+        if let Some(refusal) = self.refusal.as_ref().filter(|_| !person.is_named_as_in_charter) {
+            return Err(Failure {
+                status: refusal.status,
+                ..Failure::new(refusal.exit, refusal.message.clone())
+            });
         }
-        let Some(user) = self.find_by_names(person)? else { return Ok(None) };
-        // A directory gives the name of a leaver to a newcomer, and never their id.
-        let differing = if person.external_id.is_some() && user.external_id.is_some() {
-            "external id"
-        } else if has_other_login_name(user, person) {
-            "login name"
-        } else {
-            return Ok(Some(user));
-        };
-        Err(Failure::usage(format!(
-            "the user `{}` has this name and another {differing}, so they may be another person. If they are the \
-             same, skip that column with `--column HEADING=skip`",
-            user.username
-        )))
+        if let Some(index) = self.with_id_of(person) {
+            return Ok(Some(index));
+        }
+        let index = self.find_by_names(person)?;
+        index.and_then(|index| self.get(index)).map_or(Ok(()), |user| user.require_may_be(person))?;
+        Ok(index)
     }
 
-    fn find_by_names(&self, person: &Person) -> Outcome<Option<&KnownUser>> {
-        let with_login_name =
-            |name: &String| self.by_username.get(self.by_login_name.get(&comparable(name))?);
-        if let Some(user) = person.login_name.as_ref().and_then(with_login_name) {
-            return Ok(Some(user));
+    fn find_by_names(&self, person: &Person) -> Outcome<Option<UserIndex>> {
+        let login_name = person.login_name.as_deref().filter(|_| !person.is_named_as_in_charter);
+        if let Some(index) = login_name.and_then(|name| self.with_login_name(name)) {
+            return Ok(Some(index));
         }
         // A person's second account, such as that of an administrator, often has the same address.
         if person.account_name.is_some() {
-            return Ok(person.usernames().first().and_then(|name| self.by_username.get(name)));
+            return Ok(person.usernames().first().and_then(|name| self.with_username(name)));
         }
         let Some(address) = person.login_name.as_ref().or(person.email.as_ref()) else { return Ok(None) };
-        if let Some(user) = with_login_name(address) {
-            return Ok(Some(user));
+        if let Some(index) = self.with_login_name(address) {
+            return Ok(Some(index));
         }
         match self.by_email.get(&comparable(address)).map_or(&[][..], Vec::as_slice) {
             [] => Ok(None),
-            [username] => Ok(self.by_username.get(username)),
+            [index] => Ok(Some(*index)),
             _ => Err(Failure::usage("several users have this address: add a column `username`")),
         }
     }
+
+    /// Returns the username for a plain name in a list of members. The server resolves a name that is not known here.
+    pub(super) fn username_for(&self, name: &str) -> Outcome<String> {
+        let exact = name.parse().ok().and_then(|username| self.with_username(&username));
+        let mut index = exact.or_else(|| self.by_id.get(&comparable_id(name)).copied());
+        // `docs:alice` is a user of an application.
+        if index.is_none() && !name.contains(':') {
+            let written = Some(name.to_owned());
+            index = self.find_by_names(&if name.contains('@') {
+                Person { email: written, ..Person::default() }
+            } else {
+                Person { account_name: written, ..Person::default() }
+            })?;
+        }
+        Ok(index
+            .and_then(|index| self.get(index))
+            .map_or_else(|| name.to_owned(), |user| user.username.to_string()))
+    }
 }
 
-fn has_other_login_name(user: &KnownUser, person: &Person) -> bool {
-    let both = user.login_name.as_deref().zip(person.login_name.as_deref());
-    both.is_some_and(|(stored, listed)| comparable(stored) != comparable(listed))
-}
-
-/// Programs write the same UUID in either case. In other ids, such as those of Okta, the case counts.
-fn comparable_id(id: &str) -> String {
-    uuid::Uuid::try_parse(id).map_or_else(|_| id.to_owned(), |id| id.to_string())
+impl KnownUser {
+    /// Fails if more than a name speaks against this user being the person. A directory gives the name of a leaver to a
+    /// newcomer, and never their id.
+    pub(super) fn require_may_be(&self, person: &Person) -> Outcome<()> {
+        let username = &self.username;
+        let login_names = self.login_name.as_deref().zip(person.login_name.as_deref());
+        let has_other_login_name = !person.is_named_as_in_charter
+            && login_names.is_some_and(|(stored, listed)| comparable(stored) != comparable(listed));
+        let (difference, option) = match (&person.external_id, &self.external_id) {
+            (Some(listed), Some(stored)) if comparable_id(listed) == comparable_id(stored) => return Ok(()),
+            (Some(_), Some(_)) => ("another external id", "--external-id ID"),
+            (Some(_), None) if self.identity.is_some() => {
+                ("a linked identity with another id", "--external-id ID")
+            }
+            _ if has_other_login_name => ("another login name", "--login-name NAME"),
+            _ => return Ok(()),
+        };
+        Err(Failure::usage(format!(
+            "the user `{username}` has this name and {difference}, so they may be another person. If they are the \
+             same, run `charter user edit {username} {option}`"
+        )))
+    }
 }

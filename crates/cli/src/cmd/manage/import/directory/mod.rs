@@ -1,25 +1,36 @@
-//! Imports users and groups. Decides whether a file has Charter's own columns or is the export of a directory, and
-//! shows how an export was understood.
+//! Imports users and groups. One reader gives the columns of CSV and LDIF their meaning, whether Charter or a directory
+//! has written the file. This module shows how the file was understood.
 
 mod known_users;
 mod members;
 mod people;
+mod renames;
 
 use super::{
     Args,
-    file::{FileFormat, ImportFile},
+    file::{FileFormat, ImportFile, Line},
     groups::Groups,
-    import, leavers,
+    import, leavers, report_invalid,
     users::Users,
 };
 use crate::{
     app::App,
-    exit::{Failure, Outcome},
+    cmd::shared::{times::now, values::counted},
+    exit::{Exit, Failure, Outcome},
 };
 use charter_events::QualifiedSlug;
-use charter_import_files::{Columns, read_csv};
-use charter_people_lists::{ColumnChoice, Entry, Export, Field, InvalidList, read_memberships};
+use charter_import_files::{Columns, unescape_formula};
+use charter_people_lists::{
+    self as lists, ColumnChoice, Entry, Export, Field, GroupSelection, InvalidList, Membership, ReadOptions,
+    Subject, read_memberships,
+};
 use known_users::KnownUsers;
+use members::{MemberLine, Members};
+use people::People;
+use renames::Renames;
+
+const COLUMN_HINT: &str =
+    "`--column HEADING=FIELD` says what another column means, and `--column HEADING=skip` skips it";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct UserArgs {
@@ -34,96 +45,153 @@ pub(crate) struct UserArgs {
 pub(crate) struct GroupArgs {
     #[command(flatten)]
     pub(super) users: UserArgs,
-    /// Group that all users of the file join. Use it if the file lists the members of one group
+    /// Group that all users of the file join, or with `--only` the members of the chosen groups
     #[arg(long, value_name = "SLUG")]
     group: Option<QualifiedSlug>,
+    /// Import only the group with this name or id, or the groups at or below this distinguished name. May be repeated
+    #[arg(long, value_name = "NAME")]
+    only: Vec<String>,
+}
+
+/// A file of users that was read.
+enum UserFile {
+    Json(ImportFile),
+    Export(Export),
 }
 
 pub(super) async fn import_users(app: &App, args: &UserArgs) -> Outcome {
-    let file = args.import.read()?;
-    if args.column.is_empty() && is_own_file_of_users(&file) {
-        let lines = file.lines::<Users>().map_err(|failure| with_option(failure, &file))?;
-        if lines.iter().any(|line| line.read.is_err()) {
-            leavers::of_own_file(&file)?.suspend(app, &args.import).await?;
+    let file = read_users(app, args)?;
+    let mut lines = match &file {
+        UserFile::Json(json) => people::checked(
+            json.lines::<Users>()?.into_iter().map(|line| line.map(|user| Entry::Person(user.into()))),
+        ),
+        UserFile::Export(export) => people::checked(export.entries().map(Line::from)),
+    };
+    if lines.iter().any(|line| line.read.is_err()) {
+        if args.import.update {
+            suspend_leavers(app, &args.import, &file).await?;
         }
-        return import(app, &args.import, Users, lines).await;
+        drop(file);
+        return report_invalid(app, &args.import, Columns::USERS.what, lines);
     }
-    let export = read_export(&file, args)?;
-    describe(app, &export, |field| !field.is_about_groups() && field != Field::DistinguishedName);
-    if !export.has_any(&[Field::Username, Field::LoginName, Field::Email]) {
+    drop(file);
+    let has_user = lines.is_empty() || lines.iter().any(|line| matches!(line.read, Ok(Entry::Person(_))));
+    let known = KnownUsers::read(&app.client()?).await?;
+    let renames = Renames::plan(&mut lines, &known);
+    let exit = import(app, &args.import, People { known, renames }, lines).await?;
+    if !has_user {
+        app.out.warn("No entry of the file is a user.");
+        return Ok(Exit::Usage);
+    }
+    Ok(exit)
+}
+
+fn read_users(app: &App, args: &UserArgs) -> Outcome<UserFile> {
+    let file = args.import.read()?;
+    if file.format == FileFormat::Json && args.column.is_empty() {
+        return Ok(UserFile::Json(file));
+    }
+    let export = read_export(file, args, Subject::Users)?;
+    if args.column.is_empty() {
+        refuse_suspicious_column(&export, &Columns::USERS)?;
+    }
+    describe(app, &export, args, |field| !field.is_about_groups() && field != Field::DistinguishedName);
+    if !export.fields().any(Field::names_user) {
         return Err(refusal(InvalidList::NoHeadings));
     }
-    if !export.has_any(&[Field::Status, Field::Disabled, Field::AccountFlags]) {
+    if !export.has_only_own_columns() && !export.fields().any(Field::is_about_status) {
         app.out.warn("No column says which accounts are disabled, so every new user is active.");
     }
+    Ok(UserFile::Export(export))
+}
+
+async fn suspend_leavers(app: &App, args: &Args, file: &UserFile) -> Outcome<()> {
     let known = KnownUsers::read(&app.client()?).await?;
-    let lines = people::lines(&export);
-    if lines.iter().any(|line| line.read.is_err()) {
-        people::leavers(&export, &known).suspend(app, &args.import).await?;
-    }
-    import(app, &args.import, people::People(known), lines).await
+    let leavers = match file {
+        UserFile::Json(json) => people::leavers(app, leavers::people_of_json(json)?, &known),
+        UserFile::Export(export) => people::leavers(app, export.people_despite_faults(), &known),
+    };
+    leavers.suspend(app, args).await
 }
 
-pub(super) async fn import_groups(app: &App, GroupArgs { users: args, group }: &GroupArgs) -> Outcome {
+pub(super) async fn import_groups(app: &App, args: &GroupArgs) -> Outcome {
+    let lines = read_groups(app, args)?;
+    let members = Members::prepare(app, &lines).await?;
+    import(app, &args.users.import, members, lines).await
+}
+
+fn read_groups(
+    app: &App,
+    GroupArgs { users: args, group, only }: &GroupArgs,
+) -> Outcome<Vec<Line<MemberLine>>> {
     let file = args.import.read()?;
-    if args.column.is_empty() && group.is_none() && is_own_file_of_groups(&file) {
-        let lines = file.lines::<Groups>().map_err(|failure| with_option(failure, &file))?;
-        return import(app, &args.import, Groups::default(), lines).await;
+    let has_options = !args.column.is_empty() || group.is_some();
+    if file.format == FileFormat::Json && !has_options && only.is_empty() {
+        return Ok(file.lines::<Groups>()?.into_iter().map(|line| line.map(MemberLine::from)).collect());
     }
-    let export = read_export(&file, args)?;
-    describe(app, &export, |_| true);
-    let memberships = read_memberships(&export, group.is_some()).map_err(refusal)?;
-    let members =
-        members::Members { users: KnownUsers::read(&app.client()?).await?, groups: Groups::default() };
-    import(app, &args.import, members, members::lines(memberships, group.as_ref())).await
+    let export = read_export(file, args, Subject::Groups)?;
+    if !has_options {
+        refuse_suspicious_column(&export, &Columns::GROUPS)?;
+    }
+    describe(app, &export, args, |_| true);
+    let selection = match (only.as_slice(), group) {
+        ([], None) => GroupSelection::All,
+        ([], Some(_)) => GroupSelection::Known,
+        (only, _) => GroupSelection::Only(only),
+    };
+    let memberships = read_memberships(&export, selection).map_err(refusal)?;
+    if memberships.groups_left_out > 0 {
+        app.out.note(&format!("`--only` leaves out {}.", counted(memberships.groups_left_out, "group")));
+    }
+    if memberships.relies_on_uids {
+        app.out.warn(
+            "The file has no users, so a member's `uid` is taken as their username, whatever their unit is.",
+        );
+    }
+    let to_line = |line: lists::Line<Membership>| {
+        Line::<Membership>::from(line).and_then(|membership| MemberLine::of(membership, group.as_ref()))
+    };
+    Ok(memberships.lines.into_iter().map(to_line).collect())
 }
 
-/// In a file with Charter's own columns, an unknown column is refused: it may be a mistyped `status`.
-fn is_own_file_of_users(file: &ImportFile) -> bool {
-    is_own_file(file, &Columns::USERS, |export| {
-        // Okta has the heading `Username` too, above addresses.
-        let has_address = |entry| match entry {
-            Ok(Entry::Person(person)) => person.account_name.is_none() && person.login_name.is_some(),
-            _ => false,
-        };
-        export.has_any(&[Field::Username]) && !export.entries().any(|line| has_address(line.read))
+impl<T> From<lists::Line<T>> for Line<T> {
+    fn from(line: lists::Line<T>) -> Self {
+        Self { number: line.number, read: line.read.map_err(|fault| fault.to_string()) }
+    }
+}
+
+/// Takes the file, so that its text is freed once its used cells are kept.
+fn read_export(file: ImportFile, args: &UserArgs, subject: Subject) -> Outcome<Export> {
+    if file.format == FileFormat::Json {
+        return Err(Failure::usage(
+            "`--column`, `--group` and `--only` are for CSV and LDIF, and this file is JSON",
+        ));
+    }
+    if file.text.trim().is_empty() {
+        return Err(Failure::usage("the file is empty: it has no line of headings"));
+    }
+    let options = ReadOptions { subject, now: now(), choices: &args.column, unescape_formula };
+    Export::read(&file.text, &options).map_err(|invalid| match (invalid, file.format) {
+        (InvalidList::NoHeadings, FileFormat::Ldif) => {
+            Failure::usage("the file does not begin with `dn:`, as LDIF does")
+                .hint("remove the lines above the first entry")
+        }
+        (invalid, _) => refusal(invalid),
     })
 }
 
-fn is_own_file_of_groups(file: &ImportFile) -> bool {
-    is_own_file(file, &Columns::GROUPS, |export| export.has_any(&[Field::Group]))
-}
-
-fn is_own_file(file: &ImportFile, own: &Columns, has_own_names: impl Fn(&Export) -> bool) -> bool {
-    if file.format != FileFormat::Csv {
-        return file.format == FileFormat::Json;
-    }
-    let export = match Export::read(&file.text, &[]) {
-        Ok(export) => export,
-        Err(invalid) => return invalid == InvalidList::NoHeadings || read_csv(own, &file.text).is_ok(),
+/// Among nothing but Charter's own columns, an unknown column may be a mistyped `status`. A title shows that a person
+/// has laid the file out, with columns of their own.
+fn refuse_suspicious_column(export: &Export, own: &Columns) -> Outcome<()> {
+    let Some(column) = export.suspicious_column().filter(|_| export.title_lines().is_empty()) else {
+        return Ok(());
     };
-    let mut understood = export.columns().iter().filter(|column| column.field.is_some());
-    understood.all(|column| read_csv(own, &column.heading).is_ok())
-        && export.title_lines().is_empty()
-        && has_own_names(&export)
-}
-
-fn with_option(failure: Failure, file: &ImportFile) -> Failure {
-    if file.format == FileFormat::Json || file.text.trim().is_empty() {
-        return failure;
+    if column.field.is_some() {
+        return Err(Failure::usage(format!("there are two columns `{}`", column.heading)));
     }
-    failure
-        .hint("`--column HEADING=FIELD` says what another column means, and `--column HEADING=skip` skips it")
-}
-
-fn read_export(file: &ImportFile, args: &UserArgs) -> Outcome<Export> {
-    if file.format == FileFormat::Json {
-        return Err(Failure::usage("`--column` and `--group` are for CSV and LDIF, and this file is JSON"));
-    }
-    if file.text.trim().is_empty() {
-        return Err(Failure::usage("the file is empty"));
-    }
-    Export::read(&file.text, &args.column).map_err(refusal)
+    Err(Failure::usage(format!("there is no column `{}` for {}", column.heading, own.what))
+        .hint(format!("Charter's own columns are: {}", own.members.join(", ")))
+        .hint(COLUMN_HINT))
 }
 
 fn refusal(invalid: InvalidList) -> Failure {
@@ -134,13 +202,16 @@ fn refusal(invalid: InvalidList) -> Failure {
             failure.hint("add `--group SLUG`, or name a column by `--column HEADING=group`")
         }
         InvalidList::TooMany { .. } => failure.hint("import it in several parts"),
-        InvalidList::NoSuchColumn(_) | InvalidList::Malformed { .. } => failure,
+        InvalidList::NoSuchColumn(_) | InvalidList::NoSuchGroup(_) | InvalidList::Malformed { .. } => failure,
     }
 }
 
-fn describe(app: &App, export: &Export, is_used: impl Fn(Field) -> bool) {
+fn describe(app: &App, export: &Export, args: &UserArgs, is_used: impl Fn(Field) -> bool) {
     for line in export.title_lines() {
         app.out.warn(&format!("Line {line} is above the headings, and is skipped."));
+    }
+    if export.has_only_own_columns() && args.column.is_empty() {
+        return;
     }
     let mut read = Vec::new();
     let mut skipped = Vec::new();
