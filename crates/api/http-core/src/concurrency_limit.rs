@@ -89,6 +89,9 @@ impl ConcurrencyLimits {
         request: &mut Request,
     ) -> Result<Admission, Problem> {
         let mut memory = self.memory.try_acquire(share, HEAD_BYTES).ok_or_else(overloaded)?;
+        if route.has(Mark::LargeBody) {
+            request.extensions_mut().insert(body::LargeBodyAllowed);
+        }
         let buffered = if route.is_upload {
             body::BufferedBody::default()
         } else {

@@ -55,6 +55,8 @@ pub enum Mark {
     /// Its handler has no effect until it sends a command, so it can be stopped and started again if it turns out to be
     /// costly. A `GET` and a decision need no mark.
     Restartable,
+    /// Its body may list all members of a large group, and so has a higher limit than other bodies.
+    LargeBody,
     /// The first variable segment of its path names a resource of this kind, and a 404 repeats that name. Objects need
     /// no mark, because their look-up names them.
     Names(&'static str),

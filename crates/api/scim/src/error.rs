@@ -6,8 +6,13 @@ use axum::{
     http::{StatusCode, header},
     response::{IntoResponse, Response},
 };
+use charter_commands::Code;
 use charter_http_core::problem::{Problem, ProblemCode};
 use serde_json::json;
+
+/// Entra ID sends a nickname as `externalId` by default, and two people can have the same nickname.
+const EXTERNAL_ID_ADVICE: &str = "`externalId` must differ from every other user's names and ids. Let the provider \
+                                  send an id that is never reused: in Entra ID, map `objectId` to `externalId`";
 
 /// The kind of error of a bad request, as the SCIM error types distinguish it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,10 +63,14 @@ pub fn into_scim_error(response: Response) -> Response {
     let Some(problem) = response.extensions().get::<Problem>().cloned() else { return response };
     let code = problem.code();
     let (status, scim_type) = scim_status_and_type(problem.status(), code);
+    let mut detail = problem.to_plain_text();
+    if code == Code::NameTaken.as_str() && problem.field() == Some("external_id") {
+        detail = format!("{}. {EXTERNAL_ID_ADVICE}", detail.trim_end_matches('.'));
+    }
     let mut body = json!({
         "schemas": ["urn:ietf:params:scim:api:messages:2.0:Error"],
         "status": status.as_u16().to_string(),
-        "detail": problem.to_plain_text(),
+        "detail": detail,
     });
     if let (Some(scim_type), Some(members)) = (scim_type, body.as_object_mut()) {
         members.insert("scimType".to_owned(), scim_type.into());

@@ -209,6 +209,14 @@ impl Filter {
         }
     }
 
+    /// Returns the id, if the filter selects one member of a group by its id.
+    pub(crate) fn single_member(&self) -> Option<&str> {
+        match self {
+            Self::Compare(Field::Members, CompareOp::Eq, Literal::Text(id)) => Some(id.trim()),
+            _ => None,
+        }
+    }
+
     /// Returns whether profiles must be decrypted to evaluate the filter.
     pub(crate) fn needs_profiles(&self) -> bool {
         match self {

@@ -68,9 +68,9 @@ fn compare(text: &str, op: CompareOp, literal: &str) -> bool {
         CompareOp::Co => text.contains(literal),
         CompareOp::Sw => text.starts_with(literal),
         CompareOp::Ew => text.ends_with(literal),
-        CompareOp::Eq | CompareOp::Ne | CompareOp::Gt | CompareOp::Ge | CompareOp::Lt | CompareOp::Le => {
-            satisfies(text.cmp(literal), op)
-        }
+        // A provider searches for a value as it has sent it, but the value is stored trimmed.
+        CompareOp::Eq | CompareOp::Ne => satisfies(text.trim().cmp(literal.trim()), op),
+        CompareOp::Gt | CompareOp::Ge | CompareOp::Lt | CompareOp::Le => satisfies(text.cmp(literal), op),
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::{
     attribute_selection::AttributeSelection,
     error::{ErrorType, bad_request},
-    filter::{CompareOp, Field, Filter, ListAttribute, Literal},
+    filter::{Field, Filter, ListAttribute},
     filter_eval::{AttributeValue, Filterable, matches},
     json_object::{self, JsonObject},
     location, response,
@@ -46,13 +46,11 @@ impl<'a> GroupResource<'a> {
             policy.user(*user).is_some_and(|user| user.kind == UserKind::Person)
                 && policy.integration_of_user(*user).is_none()
         };
-        let candidates: Vec<UserId> = match filter {
+        let candidates: Vec<UserId> = match filter.single_member() {
             // Providers send this filter once for each leaver, so it must not read a large group each time.
-            Filter::Compare(Field::Members, CompareOp::Eq, Literal::Text(id)) => {
-                uuid::Uuid::try_parse(id).ok().map(UserId::new).into_iter().collect()
-            }
+            Some(id) => uuid::Uuid::try_parse(id).ok().map(UserId::new).into_iter().collect(),
             // Users that an earlier operation of this patch added are members too.
-            _ => policy.members(self.view.id).chain(change.added()).collect(),
+            None => policy.members(self.view.id).chain(change.added()).collect(),
         };
         change.remove(
             candidates.into_iter().filter(is_person).filter(|user| matches(filter, &Member(*user))).collect(),
@@ -78,10 +76,8 @@ impl<'a> GroupResource<'a> {
                 let user = user.to_string();
                 json!({"value": user, "$ref": location::of_user(&user), "type": USER})
             };
-            let members: Vec<Value> = self.visible_members().map(member).collect();
-            if !members.is_empty() {
-                group.insert("members".to_owned(), members.into());
-            }
+            // An empty group has an empty list, because some providers never fill a group that lacks `members`.
+            group.insert("members".to_owned(), self.visible_members().map(member).collect());
         }
         let meta =
             json!({"resourceType": "Group", "location": location::of_group(&id), "version": self.etag()});
@@ -137,6 +133,8 @@ pub(crate) struct GroupUpdate {
     display_name: Option<String>,
     external_id: Option<Option<String>>,
     members: MemberChange,
+    /// Whether a list that replaces or removes members has only blank ids. It is not known whom such a list removes.
+    has_blank_removal: bool,
 }
 
 impl GroupUpdate {
@@ -151,7 +149,8 @@ impl GroupUpdate {
         json_object::require_schema(&mut message, SCHEMA)?;
         let mut update = Self { external_id: Some(None), ..Self::default() };
         for (name, value) in message.into_rest() {
-            let ignored = READ_ONLY.contains(&name.as_str()) || user_update::is_extension(&name);
+            let absent = json_object::is_blank(&value) && name != "members";
+            let ignored = absent || READ_ONLY.contains(&name.as_str()) || user_update::is_extension(&name);
             if !ignored && !update.apply(request, None, &name, None, None, PatchOp::Replace(value))? {
                 let detail = format!("unknown attribute `{}`", json_object::printable(&name));
                 return Err(bad_request(ErrorType::Syntax, detail));
@@ -179,12 +178,10 @@ impl GroupUpdate {
         }
         match (name, part) {
             ("displayname", None) => {
-                let name = json_object::string("displayName", op.into_value())?;
-                let required = || bad_request(ErrorType::Mutability, "`displayName` can't be removed");
-                self.display_name = Some(name.ok_or_else(required)?);
+                self.display_name = Some(json_object::required_text("displayName", op.into_value())?);
             }
             ("externalid", None) => {
-                self.external_id = Some(json_object::string("externalId", op.into_value())?)
+                self.external_id = Some(json_object::text("externalId", op.into_value())?)
             }
             ("members", None) => self.set_members(request, resource, filter, op)?,
             ("members", Some(part)) => return Err(user_update::unknown_sub_attribute("members", part)),
@@ -201,12 +198,18 @@ impl GroupUpdate {
         op: PatchOp,
     ) -> Result<(), Problem> {
         match (filter, op) {
-            (None, PatchOp::Add(value)) => self.members.add(member_ids(request, value)?),
-            (None, PatchOp::Replace(value)) => {
-                self.members = MemberChange::Replace(member_ids(request, value)?)
+            (None, PatchOp::Add(value)) => {
+                self.members.add(visible_users(request, parse_ids(value)?.unwrap_or_default())?)
             }
+            (None, PatchOp::Replace(value)) => match parse_ids(value)? {
+                Some(users) => self.members = MemberChange::Replace(visible_users(request, users)?),
+                None => self.has_blank_removal = true,
+            },
             (None, PatchOp::Remove) => self.members = MemberChange::Replace(BTreeSet::new()),
-            (None, PatchOp::RemoveValues(value)) => self.members.remove(parse_ids(value)?),
+            (None, PatchOp::RemoveValues(value)) => match parse_ids(value)? {
+                Some(users) => self.members.remove(users),
+                None => self.has_blank_removal = true,
+            },
             (Some(filter), PatchOp::Remove | PatchOp::RemoveValues(_)) => {
                 if let Some(resource) = resource {
                     resource.remove_matching(filter, &mut self.members);
@@ -237,6 +240,9 @@ impl GroupUpdate {
     /// # Errors
     /// `invalidValue`.
     pub(crate) fn into_change(self) -> Result<GroupChange, Problem> {
+        if self.has_blank_removal {
+            return Err(no_member_id());
+        }
         let external_id = self.external_id.map(|id| json_object::parse("externalId", id.as_deref()));
         Ok(GroupChange {
             name: json_object::parse::<DisplayName>("displayName", self.display_name.as_deref())?,
@@ -247,9 +253,8 @@ impl GroupUpdate {
     }
 }
 
-/// Returns the ids of the members that a message names. All of them must be visible to SCIM.
-fn member_ids(request: &AuthenticatedRequest, value: Value) -> Result<BTreeSet<UserId>, Problem> {
-    let ids = parse_ids(value)?;
+/// Requires that SCIM shows all these users.
+fn visible_users(request: &AuthenticatedRequest, ids: BTreeSet<UserId>) -> Result<BTreeSet<UserId>, Problem> {
     let known = |user: &UserId| {
         request.policy.user(*user).is_some_and(|user| is_in_directory(&request.policy, &user))
     };
@@ -259,23 +264,34 @@ fn member_ids(request: &AuthenticatedRequest, value: Value) -> Result<BTreeSet<U
     }
 }
 
-fn parse_ids(value: Value) -> Result<BTreeSet<UserId>, Problem> {
-    let id = |value| {
-        let mut entry = json_object::object("members", value)?;
-        let kind =
-            entry.take("type").map(|value| json_object::string("members.type", value)).transpose()?.flatten();
-        if kind.is_some_and(|kind| !kind.eq_ignore_ascii_case(USER)) {
-            return Err(bad_request(ErrorType::Value, "members must be users: a group can't contain groups"));
-        }
-        let id = entry
-            .take("value")
-            .map(|value| json_object::string("members.value", value))
-            .transpose()?
-            .flatten();
-        let id = id.and_then(|text| exact_id(&text)).map(UserId::new);
-        id.ok_or_else(|| bad_request(ErrorType::Value, "a member's `value` must be the id of a user"))
-    };
-    json_object::into_list(value).into_iter().map(id).collect()
+/// Reads a list of members, and skips the entries with a blank id. Returns `None` if all entries are skipped.
+fn parse_ids(value: Value) -> Result<Option<BTreeSet<UserId>>, Problem> {
+    let entries = json_object::into_list(value);
+    let is_empty = entries.is_empty();
+    let ids = entries.into_iter().filter_map(|entry| parse_member(entry).transpose());
+    let ids = ids.collect::<Result<BTreeSet<UserId>, Problem>>()?;
+    Ok((is_empty || !ids.is_empty()).then_some(ids))
+}
+
+fn parse_member(entry: Value) -> Result<Option<UserId>, Problem> {
+    if json_object::is_blank(&entry) {
+        return Ok(None);
+    }
+    let mut entry = json_object::object("members", entry)?;
+    let kind = json_object::text("members.type", entry.take("type").unwrap_or_default())?;
+    if kind.is_some_and(|kind| !kind.eq_ignore_ascii_case(USER)) {
+        return Err(bad_request(ErrorType::Value, "members must be users: a group can't contain groups"));
+    }
+    let id = entry.take("value").unwrap_or_default();
+    if json_object::is_blank(&id) {
+        return Ok(None);
+    }
+    let id = json_object::text("members.value", id)?.and_then(|text| exact_id(&text));
+    Ok(Some(UserId::new(id.ok_or_else(no_member_id)?)))
+}
+
+fn no_member_id() -> Problem {
+    bad_request(ErrorType::Value, "a member's `value` must be the id of a user")
 }
 
 /// Parses an id. Only the form that the server itself writes is accepted, because SCIM compares ids exactly.

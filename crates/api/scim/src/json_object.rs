@@ -57,12 +57,36 @@ pub(crate) fn string(name: &str, value: Value) -> Result<Option<String>, Problem
     }
 }
 
+/// Reads the value of an attribute without the white space at its ends. Null and blank text become `None`, because
+/// providers send an empty string for a value that their directory lacks.
+pub(crate) fn text(name: &str, value: Value) -> Result<Option<String>, Problem> {
+    let sent = string(name, blank_as_null(value))?;
+    Ok(sent.map(|text| text.trim().to_owned()))
+}
+
+/// Like [`text`], for an attribute that must have a value.
+pub(crate) fn required_text(name: &str, value: Value) -> Result<String, Problem> {
+    if value.is_null() {
+        return Err(bad_request(ErrorType::Mutability, format!("`{name}` can't be removed")));
+    }
+    text(name, value)?.ok_or_else(|| bad_request(ErrorType::Value, format!("`{name}` must not be empty")))
+}
+
+/// Whether a value is a string that is empty or has only white space.
+pub(crate) fn is_blank(value: &Value) -> bool {
+    value.as_str().is_some_and(|text| text.trim().is_empty())
+}
+
+pub(crate) fn blank_as_null(value: Value) -> Value {
+    if is_blank(&value) { Value::Null } else { value }
+}
+
 /// Reads a boolean. Some providers send it as a string.
 pub(crate) fn boolean(name: &str, value: &Value) -> Result<bool, Problem> {
     match value {
         Value::Bool(value) => Ok(*value),
-        Value::String(text) if text.eq_ignore_ascii_case("true") => Ok(true),
-        Value::String(text) if text.eq_ignore_ascii_case("false") => Ok(false),
+        Value::String(text) if text.trim().eq_ignore_ascii_case("true") => Ok(true),
+        Value::String(text) if text.trim().eq_ignore_ascii_case("false") => Ok(false),
         _ => Err(bad_request(ErrorType::Value, format!("`{name}` must be `true` or `false`"))),
     }
 }

@@ -100,7 +100,7 @@ fn operations_on(
 fn readable_ids(value: Value) -> Option<BTreeSet<UserId>> {
     let id_of = |entry| {
         let id = json_object::object("members", entry).ok()?.take("value")?;
-        uuid::Uuid::try_parse(id.as_str()?).ok().map(UserId::new)
+        uuid::Uuid::try_parse(id.as_str()?.trim()).ok().map(UserId::new)
     };
     let entries = json_object::into_list(value);
     let is_empty = entries.is_empty();

@@ -190,9 +190,12 @@ async fn users(
     let sees_groups = user::sees_groups(request);
     let policy = Arc::clone(&request.policy);
     let candidate = filter.as_ref().and_then(Filter::unique_key).map(|(field, text)| match field {
-        Field::UserName => control.accounts().user_by_login_name(&policy, text),
-        Field::ExternalId => control.accounts().user_by_external_id(&policy, text),
-        _ => exact_id(text).map(UserId::new),
+        Field::UserName => control.accounts().user_by_login_name(&policy, text.trim()),
+        // An id that did not come through SCIM, or came before SCIM trimmed values, may be stored with its spaces.
+        Field::ExternalId => {
+            [text, text.trim()].into_iter().find_map(|id| control.accounts().user_by_external_id(&policy, id))
+        }
+        _ => exact_id(text.trim()).map(UserId::new),
     });
     if let Some(candidate) = candidate {
         let profiles = match candidate {

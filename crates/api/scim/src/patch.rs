@@ -12,8 +12,12 @@ use serde_json::{Map, Value, json};
 
 /// The schema of a patch message.
 const SCHEMA: &str = "urn:ietf:params:scim:api:messages:2.0:PatchOp";
-/// The most operations of one patch.
-const OPERATIONS_MAX: usize = 1_000;
+/// The most operations in a patch of a user.
+const USER_OPERATIONS_MAX: usize = 1_000;
+/// The most operations in a patch of a group. Some providers send a separate operation for each member.
+const GROUP_OPERATIONS_MAX: usize = 40_000;
+/// The most operations of a patch that each read all members of the group.
+const SEARCHES_MAX: usize = 1_000;
 
 /// One operation of a patch.
 #[derive(Debug)]
@@ -27,6 +31,12 @@ pub(crate) struct Operation {
     pub(crate) op: PatchOp,
 }
 
+impl Operation {
+    fn searches_members(&self) -> bool {
+        self.name == "members" && self.filter.as_ref().is_some_and(|filter| filter.single_member().is_none())
+    }
+}
+
 /// Parses the operations of a message. Operations on schema extensions are ignored, because no extension is stored.
 ///
 /// # Errors
@@ -37,10 +47,14 @@ pub(crate) fn operations(
     mut message: JsonObject,
 ) -> Result<Vec<Operation>, Problem> {
     json_object::require_schema(&mut message, SCHEMA)?;
+    let operations_max = match kind {
+        ResourceType::User => USER_OPERATIONS_MAX,
+        ResourceType::Group => GROUP_OPERATIONS_MAX,
+    };
     let sent = match message.take("operations") {
-        Some(Value::Array(sent)) if !sent.is_empty() && sent.len() <= OPERATIONS_MAX => sent,
+        Some(Value::Array(sent)) if !sent.is_empty() && sent.len() <= operations_max => sent,
         _ => {
-            let detail = format!("`Operations` must be a list of 1 to {OPERATIONS_MAX} operations");
+            let detail = format!("`Operations` must be a list of 1 to {operations_max} operations");
             return Err(bad_request(ErrorType::Syntax, detail));
         }
     };
@@ -56,6 +70,11 @@ pub(crate) fn operations(
             return Err(bad_request(ErrorType::Syntax, "an operation must be an object"));
         };
         read_operation(kind, JsonObject::new(one)?, &mut operations)?;
+    }
+    if operations.iter().filter(|one| one.searches_members()).count() > SEARCHES_MAX {
+        let detail =
+            format!("at most {SEARCHES_MAX} operations can select members otherwise than by one `value`");
+        return Err(bad_request(ErrorType::Syntax, detail));
     }
     // Okta repeats the id of the resource with every change.
     let repeats_id = |one: &Operation| {
@@ -84,8 +103,8 @@ pub(crate) fn readable_operations(kind: ResourceType, mut message: JsonObject) -
 fn split_by_attribute(kind: ResourceType, operation: Value) -> Vec<Value> {
     let Ok(mut members) = json_object::object("Operations", operation.clone()) else { return Vec::new() };
     let is_schema = |path: &str| path.eq_ignore_ascii_case(kind.schema_lowercase());
-    let is_whole_resource =
-        members.take("path").is_none_or(|path| path.is_null() || path.as_str().is_some_and(is_schema));
+    let path = json_object::blank_as_null(members.take("path").unwrap_or_default());
+    let is_whole_resource = path.is_null() || path.as_str().is_some_and(is_schema);
     let sets = |op: &str| op.eq_ignore_ascii_case("add") || op.eq_ignore_ascii_case("replace");
     match (members.take("op"), members.take("value")) {
         (Some(Value::String(op)), Some(Value::Object(attributes))) if is_whole_resource && sets(&op) => {
@@ -128,6 +147,9 @@ fn read_operation(kind: ResourceType, mut one: JsonObject, into: &mut Vec<Operat
     };
     let value = value.ok_or_else(|| bad_request(ErrorType::Value, format!("`{op}` needs a `value`")))?;
     match path {
+        Some(path) if path.trim().is_empty() && value.is_object() => {
+            read_attributes(kind, value, to_op, into)
+        }
         Some(path) => read_path(kind, &path, to_op(value), into),
         None => read_attributes(kind, value, to_op, into),
     }

@@ -46,6 +46,7 @@ const READ_ONLY: [&str; 3] = ["id", "meta", "groups"];
 pub(crate) struct UserUpdate {
     user_name: Option<String>,
     display_name: Option<String>,
+    /// The id as it was sent, without trimming: see [`external_id_to_store`].
     external_id: Option<String>,
     email: Option<String>,
     active: Option<bool>,
@@ -65,7 +66,7 @@ struct Name {
 impl Name {
     fn set(&mut self, part: &str, value: Value) -> Result<(), Problem> {
         match part {
-            "formatted" => self.formatted = json_object::string("name.formatted", value)?,
+            "formatted" => self.formatted = json_object::text("name.formatted", value)?,
             "givenname" => self.given = json_object::string("name.givenName", value)?,
             "familyname" => self.family = json_object::string("name.familyName", value)?,
             "middlename" | "honorificprefix" | "honorificsuffix" => {}
@@ -77,10 +78,10 @@ impl Name {
         Ok(())
     }
 
-    /// Returns the formatted name, else given name and family name if both are set.
+    /// Returns the formatted name, else given name and family name if both were sent. Either of the two may be empty.
     fn full_name(&self) -> Option<String> {
         let both = || match (&self.given, &self.family) {
-            (Some(given), Some(family)) => Some(format!("{given} {family}")),
+            (Some(given), Some(family)) => Some(format!("{} {}", given.trim(), family.trim())),
             _ => None,
         };
         self.formatted
@@ -143,7 +144,8 @@ impl UserUpdate {
         json_object::require_schema(&mut message, SCHEMA)?;
         let mut update = Self::default();
         for (name, value) in message.into_rest() {
-            let absent = name == "active" && value.is_null();
+            let is_blank_option = name != "username" && json_object::is_blank(&value);
+            let absent = is_blank_option || (name == "active" && value.is_null());
             let ignored = absent || READ_ONLY.contains(&name.as_str()) || is_extension(&name);
             if !ignored && !update.apply(&name, None, None, PatchOp::Replace(value))? {
                 let detail = format!("unknown attribute `{}`", json_object::printable(&name));
@@ -169,11 +171,10 @@ impl UserUpdate {
         }
         match (name, part) {
             ("username", None) => {
-                let name = json_object::string("userName", op.into_value())?;
-                self.user_name = Some(name.ok_or_else(|| required_attribute("userName"))?);
+                self.user_name = Some(json_object::required_text("userName", op.into_value())?);
             }
             ("displayname", None) => {
-                self.display_name = json_object::string("displayName", op.into_value())?;
+                self.display_name = json_object::text("displayName", op.into_value())?;
                 self.has_explicit_display_name = true;
             }
             ("externalid", None) => self.external_id = json_object::string("externalId", op.into_value())?,
@@ -183,7 +184,7 @@ impl UserUpdate {
             },
             ("emails", part) => self.set_email(filter, part, op)?,
             ("name", Some(part)) => self.name.set(part, op.into_value())?,
-            ("name", None) => match op.into_value() {
+            ("name", None) => match json_object::blank_as_null(op.into_value()) {
                 Value::Null => self.name = Name::default(),
                 value => {
                     for (part, value) in json_object::object("name", value)?.into_rest() {
@@ -220,14 +221,17 @@ impl UserUpdate {
             return Ok(());
         }
         let adds = matches!(op, PatchOp::Add(_));
-        let value = op.into_value();
+        let value = json_object::blank_as_null(op.into_value());
         let (address, replaces_current) = match part {
-            Some("value") => (json_object::string("emails.value", value)?, true),
+            Some("value") => (json_object::text("emails.value", value)?, true),
             // The stored address always counts as primary and as type `work`.
             Some("type" | "primary" | "display") => return Ok(()),
             Some(part) => return Err(unknown_sub_attribute("emails", part)),
             None => preferred_email(json_object::into_list(value))?,
         };
+        if adds && part.is_none() && address.is_none() {
+            return Ok(());
+        }
         if let Some(filter) = filter
             && !matches_filter(filter, &self.email)
             && !matches_filter(filter, &address)
@@ -258,13 +262,14 @@ impl UserUpdate {
         self
     }
 
-    /// Returns the account to create.
+    /// Returns the account to create. `is_stored` says whether a user has exactly this external id.
     ///
     /// # Errors
     /// `invalidValue`.
-    pub(crate) fn into_account(self) -> Result<NewAccount, Problem> {
+    pub(crate) fn into_account(self, is_stored: impl Fn(&str) -> bool) -> Result<NewAccount, Problem> {
         let Self { user_name, display_name, external_id, email, active, .. } =
             self.with_derived_display_name();
+        let external_id = external_id_to_store(external_id, is_stored);
         Ok(NewAccount {
             login_name: user_name.ok_or_else(|| required_attribute("userName"))?,
             display_name: json_object::parse("displayName", display_name.as_deref())?,
@@ -294,8 +299,10 @@ impl UserUpdate {
         if now.display_name != before.display_name {
             names.display_name = Some(json_object::parse("displayName", now.display_name.as_deref())?);
         }
-        if now.external_id != before.external_id {
-            names.external_id = Some(json_object::parse("externalId", now.external_id.as_deref())?);
+        let external_id =
+            external_id_to_store(now.external_id, |id| before.external_id.as_deref() == Some(id));
+        if external_id != before.external_id {
+            names.external_id = Some(json_object::parse("externalId", external_id.as_deref())?);
         }
         if now.email != before.email {
             names.email = Some(now.email);
@@ -316,6 +323,14 @@ impl UserUpdate {
     }
 }
 
+/// Trims an external id, and drops a blank id. An id that is already stored with its spaces stays as it is, because
+/// changing the id would make the user another person for the directory, and could relink their identity.
+fn external_id_to_store(sent: Option<String>, is_stored: impl Fn(&str) -> bool) -> Option<String> {
+    let sent = sent?;
+    let id = if is_stored(&sent) { &sent } else { sent.trim() };
+    (!id.trim().is_empty()).then(|| id.to_owned())
+}
+
 fn required_attribute(name: &str) -> Problem {
     bad_request(ErrorType::Mutability, format!("`{name}` can't be removed"))
 }
@@ -324,21 +339,21 @@ pub(crate) fn unknown_sub_attribute(name: &str, part: &str) -> Problem {
     bad_request(ErrorType::Path, format!("unknown attribute `{name}.{}`", json_object::printable(part)))
 }
 
-/// Returns the address to store out of several, and whether it may replace a stored one when it is added.
+/// Returns the address to store out of several, and whether it may replace a stored one when it is added. Entries
+/// without an address are skipped.
 fn preferred_email(values: Vec<Value>) -> Result<(Option<String>, bool), Problem> {
     let mut best: Option<(u8, String)> = None;
     for value in values {
         let mut entry = json_object::object("emails", value)?;
-        let address = entry.take("value").map(|value| json_object::string("emails.value", value));
-        let Some(address) = address.transpose()?.flatten() else {
-            return Err(bad_request(ErrorType::Value, "an e-mail address needs a `value`"));
+        let Some(address) = json_object::text("emails.value", entry.take("value").unwrap_or_default())?
+        else {
+            continue;
         };
-        let primary = match entry.take("primary") {
+        let primary = match entry.take("primary").map(json_object::blank_as_null) {
             None | Some(Value::Null) => false,
             Some(value) => json_object::boolean("emails.primary", &value)?,
         };
-        let kind = entry.take("type").map(|value| json_object::string("emails.type", value));
-        let kind = kind.transpose()?.flatten();
+        let kind = json_object::text("emails.type", entry.take("type").unwrap_or_default())?;
         let rank = match kind.as_deref() {
             _ if primary => 3,
             Some(kind) if kind.eq_ignore_ascii_case(WORK) => 2,

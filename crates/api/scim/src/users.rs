@@ -65,9 +65,10 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     request.require(CorePermission::UserCreate, Scope::Global)?;
     request.require(CorePermission::UserRead, Scope::Global)?;
     let attributes = attributes(&request)?;
-    let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account()?;
-    let meta = request.begin_command(message.hash).await?;
     let accounts = request.app.control.accounts();
+    let is_stored = |id: &str| accounts.user_by_external_id(&request.policy, id).is_some();
+    let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account(is_stored)?;
+    let meta = request.begin_command(message.hash).await?;
     let login_name = new.login_name.clone();
     let receipt = accounts.provision_user(request.caller.clone(), new, meta).await?;
     let after = request.after_version(receipt.last).await?;

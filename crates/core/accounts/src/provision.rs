@@ -83,7 +83,7 @@ impl MemberChange {
         match self {
             Self::Replace(all) => all.extend(users),
             Self::Edit { add, remove } => {
-                remove.retain(|user| !users.contains(user));
+                remove_each(remove, &users);
                 add.extend(users);
             }
         }
@@ -92,9 +92,9 @@ impl MemberChange {
     /// Removes users, in addition to the changes so far.
     pub fn remove(&mut self, users: BTreeSet<UserId>) {
         match self {
-            Self::Replace(all) => all.retain(|user| !users.contains(user)),
+            Self::Replace(all) => remove_each(all, &users),
             Self::Edit { add, remove } => {
-                add.retain(|user| !users.contains(user));
+                remove_each(add, &users);
                 remove.extend(users);
             }
         }
@@ -121,6 +121,13 @@ impl MemberChange {
                 policy.members(group).filter(|user| !all.contains(user)).filter(is_known).collect()
             }
         }
+    }
+}
+
+/// Looks only at the users to remove, because a directory may send a separate operation for each member.
+fn remove_each(from: &mut BTreeSet<UserId>, users: &BTreeSet<UserId>) {
+    for user in users {
+        from.remove(user);
     }
 }
 

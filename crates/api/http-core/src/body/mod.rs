@@ -1,7 +1,7 @@
 //! Request bodies: JSON, read strictly. Owns what counts as well formed; must not know what any member means.
 //!
 //! A malformed body (no JSON, or a duplicate key) is refused with 400. A member that is unknown, missing, of another
-//! type or invalid is refused with 422, which names the field. A body above one mebibyte gets 413, another content type
+//! type or invalid is refused with 422, which names the field. A body above its limit gets 413, another content type
 //! 415, and a body that does not arrive in time 408.
 
 mod json;
@@ -11,11 +11,11 @@ use crate::{codes, digest::digest, problem::Problem};
 use axum::{
     body::{Body as HttpBody, Bytes, HttpBody as _},
     extract::{FromRequest, Request},
-    http::{HeaderMap, Method, header},
+    http::{Extensions, HeaderMap, Method, header},
 };
 use charter_events::Hash;
 use futures_util::poll;
-use json::refuse_reserved_key;
+use json::{parse_limited, refuse_reserved_key};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use std::{
@@ -30,6 +30,10 @@ pub use strict::{from_json_value, parse, parse_large};
 
 /// The largest body, in bytes.
 pub const BODY_BYTES_MAX: usize = 1024 * 1024;
+/// The largest body of a route with [`LargeBody`](crate::rule::Mark::LargeBody), in bytes.
+pub const LARGE_BODY_BYTES_MAX: usize = 4 * BODY_BYTES_MAX;
+/// The most JSON values in a body above the usual limit. A parsed value takes far more memory than its text.
+const LARGE_BODY_VALUES_MAX: usize = 250_000;
 /// How long a body may take to arrive, in seconds.
 const BODY_SECONDS_MAX: u64 = 10;
 /// The largest upload, in bytes: 128 MiB in Base64, and some more.
@@ -39,6 +43,10 @@ const UPLOAD_SECONDS_MAX: u64 = 300;
 const FORM: &str = "application/x-www-form-urlencoded";
 /// The header that lets a client repeat a command safely.
 pub const IDEMPOTENCY_KEY: &str = "idempotency-key";
+
+/// In the extensions of a request whose body may have [`LARGE_BODY_BYTES_MAX`] bytes.
+#[derive(Clone, Copy)]
+pub(crate) struct LargeBodyAllowed;
 
 /// A JSON body. An idempotency key is bound to `hash`, which covers the method, the path, and the body without its
 /// secrets.
@@ -177,10 +185,14 @@ pub async fn read_bytes(request: Request) -> Result<(Bytes, Hash), Problem> {
     if parts.headers.contains_key(header::CONTENT_ENCODING) {
         return Err(Problem::unsupported_encoding());
     }
-    if is_too_large(&parts.headers, BODY_BYTES_MAX) {
-        return Err(Problem::body_too_large(BODY_BYTES_MAX));
+    let bytes_max = bytes_max_of(&parts.extensions);
+    if is_too_large(&parts.headers, bytes_max) {
+        return Err(Problem::body_too_large(bytes_max));
     }
-    let (bytes, _) = collect_in_time(body, |_| true).await?;
+    let (bytes, _) = collect_in_time(body, bytes_max, |_| true).await?;
+    if bytes.len() > BODY_BYTES_MAX {
+        parse_limited(&bytes, LARGE_BODY_VALUES_MAX)?;
+    }
     // The hash and some handlers read these bytes without the strict reader.
     refuse_reserved_key(&bytes)?;
     if !parts.headers.contains_key(IDEMPOTENCY_KEY) {
@@ -259,14 +271,19 @@ pub(crate) async fn buffer_body(
     has_room: impl FnMut(usize) -> bool,
 ) -> Result<BufferedBody, Problem> {
     let headers = request.headers();
-    let refused = headers.contains_key(header::CONTENT_ENCODING) || is_too_large(headers, BODY_BYTES_MAX);
+    let bytes_max = bytes_max_of(request.extensions());
+    let refused = headers.contains_key(header::CONTENT_ENCODING) || is_too_large(headers, bytes_max);
     let reads = [Method::GET, Method::HEAD].contains(request.method());
     if refused || reads || request.body().is_end_stream() {
         return Ok(BufferedBody::default());
     }
-    let (bytes, waited) = collect_in_time(std::mem::take(request.body_mut()), has_room).await?;
+    let (bytes, waited) = collect_in_time(std::mem::take(request.body_mut()), bytes_max, has_room).await?;
     *request.body_mut() = HttpBody::from(bytes.clone());
     Ok(BufferedBody { bytes, waited })
+}
+
+fn bytes_max_of(request: &Extensions) -> usize {
+    if request.get::<LargeBodyAllowed>().is_some() { LARGE_BODY_BYTES_MAX } else { BODY_BYTES_MAX }
 }
 
 /// Whether the declared length is above the limit.
@@ -279,9 +296,10 @@ fn is_too_large(headers: &HeaderMap, bytes_max: usize) -> bool {
 /// timer.
 async fn collect_in_time(
     body: HttpBody,
+    bytes_max: usize,
     has_room: impl FnMut(usize) -> bool,
 ) -> Result<(Bytes, bool), Problem> {
-    let mut collecting = pin!(collect(body, BODY_BYTES_MAX, has_room));
+    let mut collecting = pin!(collect(body, bytes_max, has_room));
     if let Poll::Ready(bytes) = poll!(&mut collecting) {
         return Ok((bytes?, false));
     }

@@ -299,7 +299,7 @@ async fn more_members_are_removed_than_one_command_can_remove() {
             .ok(200);
     }
 
-    let refused = directory.patch(&at, json!([set("members", json!([]))])).await;
+    let refused = directory.patch(&at, json!([set("displayName", ""), set("members", json!([]))])).await;
 
     assert!(refused.text.contains("1001 memberships have ended"), "{}", refused.text);
     assert!(directory.get(&at).await.ok(200).members().is_empty());

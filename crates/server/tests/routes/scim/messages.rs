@@ -57,7 +57,8 @@ async fn malformed_message_is_refused_on_every_route() {
             let reply = provider.call(method, &path).raw(content_type, valid_body.as_bytes()).send().await;
             reply.scim_error(415, None);
         }
-        let large = vec![b' '; BODY_BYTES_MAX + 1];
+        let may_list_members = path.starts_with("/Groups") && !path.ends_with(".search");
+        let large = vec![b' '; if may_list_members { 4 * BODY_BYTES_MAX } else { BODY_BYTES_MAX } + 1];
         provider.call(method, &path).raw("application/scim+json", &large).send().await.scim_error(413, None);
     }
     api.unchanged_since(head);
@@ -110,7 +111,6 @@ async fn value_of_wrong_type_is_refused() {
         ("active", json!(1)),
         ("active", json!("yes")),
         ("emails", json!("a@b.c")),
-        ("emails", json!([{"type": "work"}])),
         ("emails", json!([{"value": 1}])),
         ("emails", json!([{"value": "a@b.c", "primary": 1}])),
         ("name", json!("Alice")),

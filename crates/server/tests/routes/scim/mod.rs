@@ -3,8 +3,10 @@
 mod filters;
 mod groups;
 mod guards;
+mod large_groups;
 mod leavers;
 mod messages;
+mod padding;
 mod providers;
 mod users;
 

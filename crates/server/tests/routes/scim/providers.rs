@@ -89,6 +89,22 @@ async fn entra_finds_a_user_by_work_address() {
     assert!(entra.users_where(r#"emails[type eq "work"].value eq "bea@example.org""#).await.is_empty());
 }
 
+/// By default, Entra ID sends the part of the address before the `@` as `externalId`.
+#[tokio::test]
+async fn entra_is_told_to_map_the_object_id_when_a_nickname_is_taken() {
+    let api = Api::new().await;
+    let entra = Provider::delegate(&api).await;
+    let user = |name: &str, id: &str| json!({"schemas": [USER], "userName": name, "externalId": id});
+    entra.create(user("sam@example.org", "sam")).await;
+    for namesake in [user("sam@example.net", "sam"), user("ada@example.org", "ada")] {
+        let refused = entra.send("POST", "/Users", namesake).await.scim_error(409, Some("uniqueness"));
+        assert!(refused.text.contains("map `objectId` to `externalId`"), "{}", refused.text);
+    }
+    let same_name = entra.send("POST", "/Users", user("sam@example.org", DIRECTORY_ID)).await;
+    assert!(!same_name.scim_error(409, Some("uniqueness")).text.contains("objectId"));
+    entra.create(user("sam@example.net", DIRECTORY_ID)).await;
+}
+
 #[tokio::test]
 async fn authentik_filters_without_quotes() {
     let api = Api::new().await;
