@@ -27,6 +27,11 @@ const SEARCH_MEMORY: &str = "64MB";
 /// How long a step of a migration waits for others that use its tables.
 const MIGRATION_LOCK_SECONDS_MAX: u64 = 30;
 
+/// Makes each commit wait for the disk and for the synchronous standbys. Only `remote_apply` is stricter, and so is
+/// kept. Either value is set in the session, so that a reload of the database's configuration can't lower it.
+const DURABLE_COMMITS: &str = "set_config('synchronous_commit', \
+    CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, false)";
+
 /// The error for a server that accepts no writes.
 pub(crate) const STANDBY: &str = "this server is a read-only standby: use the address of the primary";
 
@@ -67,19 +72,19 @@ impl Route {
     pub(crate) fn new(url: &SecretUrl, purpose: ConnectionPurpose, access: Access) -> Self {
         // Poolers refuse `extra_float_digits` too. It only affects numbers that are sent as text.
         let options = url.options().application_name("charter").extra_float_digits(None);
-        let assignments =
-            settings(purpose, access).into_iter().map(|(name, value)| format!("SET {name} = '{value}'; "));
         Self {
             options: options.disable_statement_logging(),
-            configure: (assignments.collect::<String>() + "SELECT pg_is_in_recovery()").into(),
+            configure: configuring_statement(purpose, access).into(),
             server: url.server(),
             primary: access == Access::Server,
         }
     }
 
-    /// Returns the options for callers that connect by themselves. They call [`Self::configure`] next.
+    /// Returns the options for one connection. A caller that connects by itself calls [`Self::configure`] next.
     pub(crate) fn options(&self) -> PgConnectOptions {
-        self.options.clone()
+        // All clones of the options share the certificates that SQLx has read for the first connection. Setting the
+        // mode again gives this clone an empty cache, so renewed files count from the next connection.
+        self.options.clone().ssl_mode(self.options.get_ssl_mode())
     }
 
     /// Opens a connection. If the server can't be reached, the error names it.
@@ -103,7 +108,7 @@ impl Route {
 
     /// Opens a connection that has no time limits yet; the error does not name the server.
     pub(crate) async fn connect_without_settings(&self) -> Result<PgConnection, sqlx::Error> {
-        within(Duration::from_secs(CONNECT_SECONDS_MAX), self.options.connect()).await
+        within(Duration::from_secs(CONNECT_SECONDS_MAX), self.options().connect()).await
     }
 
     /// Applies the settings to a new connection, and refuses a standby where the primary is needed.
@@ -116,6 +121,27 @@ impl Route {
         }
         Ok(())
     }
+}
+
+/// Returns the statements that set up a session. The first column of their result says whether the server is a standby.
+fn configuring_statement(purpose: ConnectionPurpose, access: Access) -> String {
+    let assignments: Vec<String> = settings(purpose, access)
+        .into_iter()
+        .map(|(name, value)| format!("SET {name} = '{value}'; "))
+        .collect();
+    let mut columns = vec!["pg_is_in_recovery()".to_owned(), without_limit("transaction_timeout")];
+    if access == Access::Server && matches!(purpose, ConnectionPurpose::Append | ConnectionPurpose::Migration)
+    {
+        columns.push(DURABLE_COMMITS.to_owned());
+        // If the database ended the idle writer's session, the outcome of the next change would be unknown.
+        columns.push(without_limit("idle_session_timeout"));
+    }
+    format!("{}SELECT {}", assignments.concat(), columns.join(", "))
+}
+
+/// Returns an expression that turns off a time limit which only newer versions of PostgreSQL have.
+fn without_limit(name: &str) -> String {
+    format!("CASE WHEN current_setting('{name}', true) IS NOT NULL THEN set_config('{name}', '0', false) END")
 }
 
 fn settings(purpose: ConnectionPurpose, access: Access) -> Vec<(&'static str, String)> {
@@ -143,6 +169,11 @@ fn settings(purpose: ConnectionPurpose, access: Access) -> Vec<(&'static str, St
         ("tcp_keepalives_count", "3".to_owned()),
         ("tcp_user_timeout", VANISHED_MILLISECONDS_MAX.to_string()),
         ("search_path", "pg_catalog".to_owned()),
+        // The statements, and the decoding of their rows, rely on these defaults, which an operator can change.
+        ("bytea_output", "hex".to_owned()),
+        ("standard_conforming_strings", "on".to_owned()),
+        ("quote_all_identifiers", "off".to_owned()),
+        ("default_transaction_isolation", "read committed".to_owned()),
         // No statement takes long enough to benefit from compilation.
         ("jit", "off".to_owned()),
     ];

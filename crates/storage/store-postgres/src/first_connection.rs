@@ -64,6 +64,13 @@ fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
                 )
             }
             io::ErrorKind::InvalidData => tls_failed(io),
+            io::ErrorKind::NotFound if !url.is_socket() => {
+                format!("a file of `sslrootcert`, `sslcert` or `sslkey` is missing ({io}): check its path")
+            }
+            io::ErrorKind::PermissionDenied if !url.is_socket() => format!(
+                "connecting to `{server}` failed ({io}): check that this user may read the files of `sslrootcert`, \
+                 `sslcert` and `sslkey`, and check the firewall"
+            ),
             io::ErrorKind::TimedOut => {
                 format!("`{server}` does not answer ({io}): check the host, port and firewall")
             }

@@ -87,6 +87,11 @@ async fn check(url: &SecretUrl, access: Access) -> Result<(), StoreError> {
              add `sslmode=verify-full` to its address"
         );
     }
+    if url.disables_named_authority() {
+        tracing::warn!(
+            "`sslrootcert` has no effect, because `sslmode=disable` turns TLS to the database off"
+        );
+    }
     connect::close(connection).await;
     Ok(())
 }

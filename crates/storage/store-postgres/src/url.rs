@@ -7,6 +7,9 @@ use std::{fmt, net::IpAddr, str::FromStr};
 /// The longest parameter name that an error displays.
 const NAME_BYTES_MAX: usize = 30;
 
+/// The value of `sslrootcert` that stands for the public authorities, as for `psql`.
+const PUBLIC_AUTHORITIES: &str = "system";
+
 /// The accepted parameters of a URL. Others are refused, not ignored.
 const PARAMETERS: [&str; 12] = [
     "sslmode",
@@ -33,6 +36,8 @@ pub struct SecretUrl {
     /// Whether the address itself contains the role.
     names_role: bool,
     names_password: bool,
+    /// Whether the address or the environment names a certificate authority.
+    names_authority: bool,
 }
 
 /// Why a text is not the address of a database. The error never contains the text, which may include a password.
@@ -86,10 +91,19 @@ impl SecretUrl {
         let host = self.options.get_host();
         let address = host.trim_matches(['[', ']']).parse();
         let is_local = host == "localhost" || address.is_ok_and(|address: IpAddr| address.is_loopback());
-        let is_socket = self.options.get_socket().is_some() || host.starts_with('/');
         let mode = self.options.get_ssl_mode();
         let unencrypted = matches!(mode, PgSslMode::Disable | PgSslMode::Allow | PgSslMode::Prefer);
-        unencrypted && !is_local && !is_socket
+        unencrypted && !is_local && !is_socket(&self.options)
+    }
+
+    /// Whether an authority is named although `sslmode=disable` turns TLS off.
+    pub(crate) fn disables_named_authority(&self) -> bool {
+        self.names_authority && matches!(self.options.get_ssl_mode(), PgSslMode::Disable)
+    }
+
+    /// Whether the server is reached through a Unix socket.
+    pub(crate) fn is_socket(&self) -> bool {
+        is_socket(&self.options)
     }
 
     /// Returns the server's host and port, or the folder of its socket.
@@ -119,20 +133,71 @@ impl FromStr for SecretUrl {
                 return Err(error);
             }
         }
-        let (names_role, names_password) = named_credentials(text, query);
-        match text.parse() {
-            Ok(options) => Ok(Self { options, names_role, names_password }),
-            Err(sqlx::Error::Configuration(why)) => Err(UrlError::Malformed(why.to_string())),
-            Err(_) => Err(UrlError::Malformed("it can't be read".into())),
+        if names_several_hosts(text, query) {
+            let why = "it names several hosts: use one name that always leads to the primary";
+            return Err(UrlError::Malformed(why.into()));
         }
+        let options: PgConnectOptions = text.parse().map_err(|error| match error {
+            sqlx::Error::Configuration(why) => UrlError::Malformed(why.to_string()),
+            _ => UrlError::Malformed("it can't be read".into()),
+        })?;
+        let (names_role, names_password) = named_credentials(text, query);
+        let authority = named_authority(query);
+        let options = verifying(options, authority.as_deref());
+        Ok(Self { options, names_role, names_password, names_authority: authority.is_some() })
+    }
+}
+
+fn is_socket(options: &PgConnectOptions) -> bool {
+    options.get_socket().is_some() || options.get_host().starts_with('/')
+}
+
+/// Returns the value of a parameter as it is written. If the parameter is repeated, the last value counts.
+fn parameter<'a>(query: &'a str, name: &str) -> Option<&'a str> {
+    query.rsplit('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
+}
+
+/// Returns the part of an address that has the role, the password, the host and the port.
+fn role_and_server(text: &str) -> &str {
+    let after = text.split_once("://").map_or("", |(_, after)| after);
+    after.split(['/', '?']).next().unwrap_or_default()
+}
+
+fn names_several_hosts(text: &str, query: &str) -> bool {
+    let server = role_and_server(text).rsplit('@').next();
+    [server, parameter(query, "host"), parameter(query, "hostaddr")]
+        .into_iter()
+        .flatten()
+        .any(|hosts| hosts.contains(','))
+}
+
+fn named_authority(query: &str) -> Option<String> {
+    let in_address = parameter(query, "sslrootcert").map(str::to_owned);
+    in_address.or_else(|| std::env::var("PGSSLROOTCERT").ok()).filter(|name| !name.is_empty())
+}
+
+/// Makes the connection verify the server's certificate if an authority is named. `SQLx` reads `sslrootcert` only in
+/// the two modes that verify, and would otherwise accept any certificate.
+fn verifying(options: PgConnectOptions, authority: Option<&str>) -> PgConnectOptions {
+    if is_socket(&options) {
+        return options;
+    }
+    match (authority, options.get_ssl_mode()) {
+        (None, _) | (_, PgSslMode::Disable) => options,
+        // Anybody can get a certificate from a public authority, so the host's name must be verified too.
+        (Some(PUBLIC_AUTHORITIES), _) => {
+            options.ssl_root_cert_from_pem(Vec::new()).ssl_mode(PgSslMode::VerifyFull)
+        }
+        (Some(_), PgSslMode::Allow | PgSslMode::Prefer | PgSslMode::Require) => {
+            options.ssl_mode(PgSslMode::VerifyCa)
+        }
+        (Some(_), PgSslMode::VerifyCa | PgSslMode::VerifyFull) => options,
     }
 }
 
 /// Returns whether an address contains a role, and whether it contains a password.
 fn named_credentials(text: &str, query: &str) -> (bool, bool) {
-    let after = text.split_once("://").map_or("", |(_, after)| after);
-    let authority = after.split(['/', '?']).next().unwrap_or_default();
-    let (role, password) = match authority.rsplit_once('@') {
+    let (role, password) = match role_and_server(text).rsplit_once('@') {
         Some((user, _)) => user.split_once(':').unwrap_or((user, "")),
         None => ("", ""),
     };
@@ -198,6 +263,33 @@ mod tests {
         ] {
             assert_eq!(text.parse::<SecretUrl>().unwrap().may_be_unencrypted(), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn named_authority_makes_the_connection_verify() {
+        for (rest, expected) in [
+            ("db.example/charter?sslrootcert=ca.pem", "VerifyCa"),
+            ("db.example/charter?sslmode=allow&sslrootcert=ca.pem", "VerifyCa"),
+            ("db.example/charter?sslrootcert=ca.pem&sslmode=require", "VerifyCa"),
+            ("db.example/charter?sslmode=verify-full&sslrootcert=ca.pem", "VerifyFull"),
+            ("db.example/charter?sslmode=require&sslrootcert=system", "VerifyFull"),
+            ("db.example/charter?sslmode=require&sslrootcert=", "Require"),
+            ("db.example/charter?sslmode=disable&sslrootcert=ca.pem", "Disable"),
+            ("%2Frun%2Fpostgresql/charter?sslmode=prefer&sslrootcert=ca.pem", "Prefer"),
+        ] {
+            let url: SecretUrl = format!("postgres://ann@{rest}").parse().unwrap();
+            assert_eq!(format!("{:?}", url.options().get_ssl_mode()), expected, "{rest}");
+            assert_eq!(url.disables_named_authority(), expected == "Disable", "{rest}");
+        }
+    }
+
+    #[test]
+    fn several_hosts_are_refused_as_such() {
+        for rest in ["a.example:5432,b.example:5432/charter", "a.example,b.example", "db/charter?host=a,b"] {
+            let error = format!("postgres://ann:hunter2@{rest}").parse::<SecretUrl>().unwrap_err();
+            assert!(error.to_string().contains("several hosts"), "{rest}: {error}");
+        }
+        assert!("postgres://ann:a,b@db.example/charter".parse::<SecretUrl>().is_ok());
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::{
 };
 use charter_events::Head;
 use charter_store::{ConditionalAppend, ReadAhead, StoreError};
-use sqlx::{AssertSqlSafe, PgConnection, Row, postgres::PgRow, raw_sql};
+use sqlx::{AssertSqlSafe, PgConnection, postgres::PgRow, raw_sql};
 use std::time::{Duration, Instant};
 
 /// Takes the head's lock, or fails after the time limit for locks. The head it returns is the committed one, however
@@ -23,10 +23,6 @@ const BEGIN: &str = "BEGIN ISOLATION LEVEL READ COMMITTED; \
 const READ_HEAD: &str = "SELECT log_id, head, head_hash, recorded_at FROM log.log_head WHERE one";
 const MOVE_HEAD: &str = "UPDATE log.log_head SET head = $1, head_hash = $2, recorded_at = $3 \
                          WHERE one AND head = $4 AND head_hash = $5";
-/// A commit must be durable when it returns. A stricter setting is left unchanged.
-const DURABLE: &str = "SELECT CASE WHEN current_setting('synchronous_commit') = 'off' \
-                       THEN set_config('synchronous_commit', 'on', false) \
-                       ELSE current_setting('synchronous_commit') END";
 
 const BEGIN_MAX: Duration = Duration::from_secs(connect::LOCK_SECONDS_MAX + 2);
 const STEP_MAX: Duration = Duration::from_secs(connect::WRITE_SECONDS_MAX + 2);
@@ -124,13 +120,10 @@ impl WriteConnection {
     async fn connect(&mut self) -> Result<PgConnection, sqlx::Error> {
         let mut connection = self.route.connect().await?;
         let sent_at = Instant::now();
-        let query = raw_sql(DURABLE).fetch_one(&mut connection);
-        let row = within(Duration::from_secs(connect::CONNECT_SECONDS_MAX), query).await?;
+        let query = raw_sql("SELECT 1").execute(&mut connection);
+        within(Duration::from_secs(connect::CONNECT_SECONDS_MAX), query).await?;
         self.round_trip = sent_at.elapsed();
-        match row.try_get::<&str, _>(0)? {
-            "off" => Err(sqlx::Error::Configuration("`synchronous_commit` can't be turned on".into())),
-            _ => Ok(connection),
-        }
+        Ok(connection)
     }
 
     /// Executes statements in the transaction and returns how many rows the last one changed.

@@ -1,6 +1,7 @@
 //! The PostgreSQL store: conformance, privileges, opening, lost connections, damage, several servers.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "these are tests")]
 
+mod certificates;
 mod common;
 mod conformance;
 mod damage;
@@ -13,6 +14,7 @@ mod pooler;
 mod privileges;
 mod proxy;
 mod servers;
+mod settings;
 mod stale_head;
 mod standby;
 mod tables;

@@ -1,14 +1,8 @@
-//! Databases as providers run them: no superuser, a private certificate authority, and writes stopped on a full disk.
+//! Databases as providers run them: no superuser, and writes stopped on a full disk.
 
 use crate::common::{Db, append, end_connections, wait_for};
 use charter_store::{LogStore, causes};
-use charter_store_postgres::{Access, PostgresStore};
 use charter_test_services::Postgres;
-use std::{
-    fs,
-    os::unix::fs::{MetadataExt, PermissionsExt, chown},
-    path::PathBuf,
-};
 
 async fn set_read_only(db: &Db, value: &str) {
     let role = &db.database.server_role;
@@ -34,32 +28,6 @@ async fn read_only_database_gets_no_events_until_it_is_writable_again() {
     assert_eq!(store.head().await.unwrap().offset.get(), 1);
     set_read_only(&db, "off").await;
     assert_eq!(append(&*store).await.unwrap(), 2);
-}
-
-#[tokio::test]
-#[ignore = "needs PostgreSQL: make test SUITE=databases"]
-async fn private_certificate_authority_is_named_with_sslrootcert() {
-    let postgres = Postgres::start().unwrap();
-    let db = Db::on(postgres.database("charter").unwrap()).migrated().await;
-    let folder = PathBuf::from(db.sql("SHOW data_directory"));
-    let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    for (name, pem) in [("server.crt", made.cert.pem()), ("server.key", made.signing_key.serialize_pem())] {
-        let path = folder.join(name);
-        fs::write(&path, pem).unwrap();
-        fs::set_permissions(&path, fs::Permissions::from_mode(0o600)).unwrap();
-        chown(&path, Some(folder.metadata().unwrap().uid()), None).unwrap();
-    }
-    db.sql("ALTER SYSTEM SET ssl = on");
-    db.sql("SELECT pg_reload_conf()");
-    wait_for(&db, "SHOW ssl", "on").await;
-    let url = format!("{}?sslmode=verify-full", db.database.server_url);
-
-    let error = db.open_error(&url).await.to_string();
-
-    assert!(error.contains("UnknownIssuer") && error.contains("`sslrootcert=FILE`"), "{error}");
-    let url = format!("{url}&sslrootcert={}", folder.join("server.crt").display());
-    let store = PostgresStore::open(&url.parse().unwrap(), db.folder.path(), Access::Server).await.unwrap();
-    assert_eq!(append(&*store).await.unwrap(), 1);
 }
 
 #[tokio::test]

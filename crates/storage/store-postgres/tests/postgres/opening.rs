@@ -179,27 +179,6 @@ async fn snapshots_are_in_the_folder_and_read_only_store_saves_none() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: make test SUITE=databases"]
-async fn commit_is_durable_despite_role_settings() {
-    let db = Db::fresh().await;
-    // This trigger refuses a new head from a session that does not wait for the disk.
-    db.sql(&format!(
-        "ALTER ROLE {} SET synchronous_commit = off; \
-         CREATE FUNCTION log.durable() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN \
-         IF current_setting('synchronous_commit') = 'off' THEN RAISE EXCEPTION 'not durable'; END IF; \
-         RETURN NEW; END $$; \
-         CREATE TRIGGER durable BEFORE UPDATE ON log.log_head FOR EACH ROW EXECUTE FUNCTION log.durable()",
-        db.database.server_role
-    ));
-    append(&*db.server().await).await.unwrap();
-    let lazily = crate::common::run_as(&db.database.server_url, "UPDATE log.log_head SET head = head").await;
-    assert!(
-        lazily.unwrap_err().1.contains("not durable"),
-        "the trigger must refuse a session that does not wait"
-    );
-}
-
-#[tokio::test]
-#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn damaged_ends_of_the_log_stop_a_server_but_not_a_tool() {
     let db = Db::fresh().await;
     fill(&*db.server().await, 300).await;
