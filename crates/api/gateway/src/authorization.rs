@@ -44,12 +44,19 @@ enum Audiences {
 impl ProviderTokens<'_> {
     /// Whether a text has the claims of such a token. No signature is verified.
     fn are_in(self, text: &str) -> bool {
+        self.audiences_in(text).iter().any(|audience| audience == self.audience)
+    }
+
+    /// Returns the audiences of the provider's tokens in a text. No signature is verified.
+    pub(crate) fn audiences_in(self, text: &str) -> Vec<String> {
         let parts = text.split('.').skip(1).filter_map(|part| URL_SAFE_NO_PAD.decode(part).ok());
         let all_claims = parts.filter_map(|part| serde_json::from_slice::<Claims>(&part).ok());
-        all_claims.filter(|claims| claims.iss == self.issuer).any(|claims| match claims.aud {
-            Audiences::One(one) => one == self.audience,
-            Audiences::Several(all) => all.iter().any(|one| one == self.audience),
-        })
+        let of_provider = all_claims.filter(|claims| claims.iss == self.issuer);
+        let audiences = of_provider.flat_map(|claims| match claims.aud {
+            Audiences::One(one) => vec![one],
+            Audiences::Several(all) => all,
+        });
+        audiences.collect()
     }
 }
 

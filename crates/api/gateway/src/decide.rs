@@ -78,6 +78,7 @@ impl Gateway {
             username: String::new(),
             user_id: String::new(),
             cookies: cookies::without_session(&request.headers),
+            has_own_cookie: cookies::has_own(&request.headers),
             authorization: authorization.for_application(),
         };
         if route.access == Access::Public {

@@ -1,7 +1,7 @@
 //! Finds out who sent a request: by an API token, a session, a token of the identity provider, or a cookie.
 
 use crate::{
-    authorization::Authorization,
+    authorization::{Authorization, ProviderTokens},
     request::OriginalRequest,
     routes::{Application, Routes},
 };
@@ -18,6 +18,9 @@ use charter_http_core::{
 use charter_oidc::OidcError;
 use charter_policy::Caller;
 
+/// The longest list of audiences that is logged, in characters.
+const LOGGED_CHARS_MAX: usize = 200;
+
 /// What a credential proves.
 pub(crate) enum Proof {
     /// A user, perhaps limited by the permissions of a token.
@@ -28,6 +31,36 @@ pub(crate) enum Proof {
 
 /// Verifies the credential of a request. With an `Authorization` that is meant for Charter, cookies are ignored.
 pub(crate) async fn identify(
+    app: &App,
+    routes: &Routes,
+    application: Option<&Application>,
+    request: &OriginalRequest,
+    authorization: &Authorization,
+) -> Result<Proof, Problem> {
+    let proof = verify(app, routes, application, request, authorization).await;
+    if let (Err(_), Authorization::Application(value)) = (&proof, authorization) {
+        log_other_audience(app, routes, &String::from_utf8_lossy(value.as_bytes()));
+    }
+    proof
+}
+
+/// A provider's token for another audience counts as the application's own. Its sender only learns that they are not
+/// signed in, so the log says why.
+fn log_other_audience(app: &App, routes: &Routes, authorization: &str) {
+    let (Some(audience), Some(oidc)) = (routes.provider_audience(), &app.oidc) else { return };
+    let tokens = ProviderTokens { issuer: oidc.relying_party.issuer().as_str(), audience };
+    let audiences = tokens.audiences_in(authorization);
+    if !audiences.is_empty() {
+        let aud: String = audiences.join(" ").chars().take(LOGGED_CHARS_MAX).collect();
+        tracing::info!(
+            ?aud,
+            provider_audience = audience,
+            "a gateway ignored a token of the identity provider for another audience"
+        );
+    }
+}
+
+async fn verify(
     app: &App,
     routes: &Routes,
     application: Option<&Application>,

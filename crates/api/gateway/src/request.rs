@@ -84,6 +84,8 @@ pub(crate) struct Allowed {
     pub(crate) user_id: String,
     /// The cookies without Charter's, with which the application could act as the user.
     pub(crate) cookies: HeaderValue,
+    /// Whether the request has a cookie of Charter, which the gateway must remove.
+    pub(crate) has_own_cookie: bool,
     /// The header `Authorization`, if it is the application's own.
     pub(crate) authorization: Option<HeaderValue>,
 }

@@ -75,13 +75,19 @@ impl GatewayCookie {
 
 /// Returns the cookies of a request that are not Charter's, for an application behind a gateway.
 pub fn without_session(headers: &HeaderMap) -> HeaderValue {
-    let own: [&[u8]; 4] = [b"charter=", b"charter-oidc=", b"charter-gateway=", b"charter-browser="];
-    let is_own = |pair: &[u8]| {
-        let pair = pair.strip_prefix(b"__Host-").unwrap_or(pair);
-        own.iter().any(|name| pair.starts_with(name))
-    };
     let kept: Vec<&[u8]> = cookie_pairs(headers).filter(|pair| !pair.is_empty() && !is_own(pair)).collect();
     HeaderValue::from_bytes(&kept.join(&b"; "[..])).unwrap_or(HeaderValue::from_static(""))
+}
+
+/// Whether a request has any of Charter's cookies.
+pub fn has_own(headers: &HeaderMap) -> bool {
+    cookie_pairs(headers).any(is_own)
+}
+
+fn is_own(pair: &[u8]) -> bool {
+    let own: [&[u8]; 4] = [b"charter=", b"charter-oidc=", b"charter-gateway=", b"charter-browser="];
+    let pair = pair.strip_prefix(b"__Host-").unwrap_or(pair);
+    own.iter().any(|name| pair.starts_with(name))
 }
 
 /// They are bytes, because another application on the same host may store anything in a cookie.

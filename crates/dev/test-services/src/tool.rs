@@ -22,6 +22,7 @@ impl Tool {
     pub const CADDY: Self = Self("caddy");
     pub const COMPONENTIZE: Self = Self("componentize");
     pub const CURL: Self = Self("curl");
+    pub const ENVOY: Self = Self("envoy");
     pub const FAKETIME: Self = Self("faketime");
     pub const GO: Self = Self("go");
     pub const HELM: Self = Self("helm");
@@ -36,12 +37,14 @@ impl Tool {
     pub const NODE_TOOLS: Self = Self("node-tools");
     pub const OATHTOOL: Self = Self("oathtool");
     pub const OLDEST_NATS: Self = Self("oldest-nats");
+    pub const OPENLDAP: Self = Self("openldap");
     pub const PGBOUNCER: Self = Self("pgbouncer");
     pub const POSTGRES: Self = Self("postgres");
     pub const PROMTOOL: Self = Self("promtool");
     pub const PUPPET: Self = Self("puppet");
     pub const ROOT: Self = Self("root");
     pub const SAMBA: Self = Self("samba");
+    pub const SAMBA_DC: Self = Self("samba-dc");
     pub const SCRIPT: Self = Self("script");
     pub const SDDL_VECTORS: Self = Self("sddl-vectors");
     pub const SEAWEEDFS: Self = Self("seaweedfs");

@@ -1,17 +1,18 @@
 //! The gateways, each with the configuration of the manual, in front of an application that returns its headers.
 
-use axum::{Json, Router, extract::WebSocketUpgrade, http::HeaderMap, routing::get};
-use charter_test_services::{Tool, free_port, path_with_tools};
-use charter_tests::{Background, documented_file, eventually, python};
-use serde_json::{Value, json};
-use std::{
-    collections::BTreeMap,
-    io::{BufRead, BufReader, Write},
-    process::{ChildStdout, Command, Stdio},
+use axum::{
+    Json, Router,
+    extract::WebSocketUpgrade,
+    http::{HeaderMap, HeaderValue},
+    routing::get,
 };
+use charter_test_services::{Tool, free_port, path_with_tools};
+use charter_tests::{Background, documented_file, eventually};
+use serde_json::Value;
+use std::{collections::BTreeMap, net::Ipv4Addr, process::Command};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
-    net::{TcpListener, TcpStream},
+    net::{TcpListener, TcpSocket, TcpStream},
 };
 
 /// Where nginx writes by default, only root may.
@@ -22,9 +23,13 @@ http {
     include site;
 }";
 
-pub(super) enum Front {
-    Proxy { port: u16, _process: Background, _folder: tempfile::TempDir },
-    Envoy { client: Background, answers: BufReader<ChildStdout>, requests: usize, source: &'static str },
+/// A running gateway.
+pub(super) struct Front {
+    pub(super) port: u16,
+    /// The address on loopback from which requests are sent.
+    pub(super) client_address: Ipv4Addr,
+    _process: Background,
+    _folder: tempfile::TempDir,
 }
 
 /// What a request results in.
@@ -37,6 +42,12 @@ pub(super) struct Reply {
     pub(super) to_client: Value,
 }
 
+/// Escapes the bytes of a value that is not UTF-8.
+fn as_text(value: &HeaderValue) -> String {
+    let bytes = value.as_bytes();
+    str::from_utf8(bytes).map_or_else(|_| bytes.escape_ascii().to_string(), str::to_owned)
+}
+
 async fn application() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -47,14 +58,7 @@ async fn application() -> String {
         })
     });
     let router = Router::new().route("/servers/{name}/console", echo).fallback(async |headers: HeaderMap| {
-        let text = |name| {
-            headers
-                .get_all(name)
-                .iter()
-                .map(|it| str::from_utf8(it.as_bytes()).unwrap())
-                .collect::<Vec<_>>()
-                .join(",")
-        };
+        let text = |name| headers.get_all(name).iter().map(as_text).collect::<Vec<_>>().join(",");
         Json(headers.keys().map(|name| (name.to_string(), text(name))).collect::<BTreeMap<_, _>>())
     });
     tokio::spawn(axum::serve(listener, router).into_future());
@@ -77,15 +81,18 @@ fn site_of_ingress(annotations: &str) -> String {
         .replace("RESPONSE_HEADERS", &headers)
 }
 
+/// Returns Envoy's configuration for two addresses on loopback. `FILTER` and `ROUTE_SETTINGS` are still to be replaced.
+pub(super) fn envoy_configuration(port: u16, charter: &str, application: &str) -> String {
+    include_str!("envoy.yaml")
+        .replace("LISTENER_PORT", &port.to_string())
+        .replace("CHARTER_PORT", charter.rsplit_once(':').unwrap().1)
+        .replace("APPLICATION_PORT", application.rsplit_once(':').unwrap().1)
+}
+
 impl Front {
-    pub(super) async fn proxy(program: &str, charter: &str) -> Self {
-        let tool = match program {
-            "nginx" | "ingress-nginx" => Tool::NGINX,
-            "caddy" => Tool::CADDY,
-            _ => Tool::TRAEFIK,
-        };
-        tool.require().unwrap();
-        let folder = tempfile::tempdir().unwrap();
+    /// Starts a gateway by the name of its program, or `ingress-nginx`, or `envoy-with-text-headers`, whose filter
+    /// lacks `encode_raw_headers`.
+    pub(super) async fn proxy(gateway: &str, charter: &str) -> Self {
         let port = free_port().unwrap();
         let application = application().await;
         let documented = |name| {
@@ -93,102 +100,106 @@ impl Front {
                 documented_file("integrate/gateways.md", name).unwrap().replace(":8000", &format!(":{port}"));
             text.replace("127.0.0.1:7403", charter).replace("127.0.0.1:8080", &application)
         };
-        let write = |name: &str, text: &str| std::fs::write(folder.path().join(name), text).unwrap();
-        let arguments = match program {
-            "nginx" | "ingress-nginx" => {
-                let site = if program == "nginx" {
-                    documented("nginx.conf")
-                } else {
-                    let site =
-                        site_of_ingress(&documented("ingress.yaml")).replace("PORT", &port.to_string());
-                    site.replace("CHARTER", charter).replace("APPLICATION", &application)
-                };
-                write("site", &site);
-                write("nginx.conf", NGINX);
-                format!("-e stderr -p {0} -c {0}/nginx.conf", folder.path().display())
+        let front = match gateway {
+            "nginx" => Self::nginx(port, &documented("nginx.conf")).await,
+            "ingress-nginx" => {
+                let site = site_of_ingress(&documented("ingress.yaml")).replace("PORT", &port.to_string());
+                Self::nginx(port, &site.replace("CHARTER", charter).replace("APPLICATION", &application))
+                    .await
             }
             "caddy" => {
-                write("Caddyfile", &format!("{{\n admin off\n}}\n{}", documented("Caddyfile")));
-                "run --config Caddyfile".to_owned()
+                let file = format!("{{\n admin off\n}}\n{}", documented("Caddyfile"));
+                Self::start(Tool::CADDY, "caddy run --config Caddyfile", &[("Caddyfile", &file)], port).await
+            }
+            "traefik" => {
+                let command = format!(
+                    "traefik --global.checkNewVersion=false --global.sendAnonymousUsage=false \
+                     --providers.file.filename=routes.yaml --entryPoints.web.address=127.0.0.1:{port}"
+                );
+                Self::start(Tool::TRAEFIK, &command, &[("routes.yaml", &documented("traefik.yaml"))], port)
+                    .await
             }
             _ => {
-                write("routes.yaml", &documented("traefik.yaml"));
-                let quiet = "--global.checkNewVersion=false --global.sendAnonymousUsage=false";
-                format!(
-                    "{quiet} --providers.file.filename=routes.yaml --entryPoints.web.address=127.0.0.1:{port}"
-                )
+                let mut filter = documented("envoy.yaml");
+                if gateway == "envoy-with-text-headers" {
+                    filter = filter.replace("encode_raw_headers: true", "encode_raw_headers: false");
+                }
+                let indented = filter.replace('\n', &format!("\n{}", " ".repeat(20)));
+                let configuration = envoy_configuration(port, charter, &application)
+                    .replace("- FILTER", &format!("-\n{}{indented}", " ".repeat(20)))
+                    .replace(", ROUTE_SETTINGS", "");
+                Self::envoy(port, &configuration).await
             }
         };
-        let mut command = Command::new(program.trim_start_matches("ingress-"));
-        command.args(arguments.split(' ')).current_dir(folder.path()).env_clear();
-        let process =
-            Background(command.env("PATH", path_with_tools()).env("HOME", folder.path()).spawn().unwrap());
-        eventually("it listens", 60, async || TcpStream::connect(("127.0.0.1", port)).await.is_ok())
-            .await
-            .unwrap();
-        let mut front = Self::Proxy { port, _process: process, _folder: folder };
         eventually("it has routes", 60, async || front.send("GET /static/a", &[]).await.0 != 404)
             .await
             .unwrap();
         front
     }
 
-    pub(super) fn envoy(charter: &str) -> Self {
-        let mut command = Command::new(python().unwrap());
-        command.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/tools/ext_authz_client.py")).arg(charter);
-        command.arg(documented_file("integrate/gateways.md", "envoy.yaml").unwrap());
-        let mut client = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
-        let answers = BufReader::new(client.stdout.take().unwrap());
-        Self::Envoy { client: Background(client), answers, requests: 0, source: "192.0.2.1" }
+    async fn nginx(port: u16, site: &str) -> Self {
+        let command = "nginx -e stderr -p FOLDER -c FOLDER/nginx.conf";
+        Self::start(Tool::NGINX, command, &[("site", site), ("nginx.conf", NGINX)], port).await
+    }
+
+    pub(super) async fn envoy(port: u16, configuration: &str) -> Self {
+        let command =
+            "envoy --config-path envoy.yaml --disable-hot-restart --concurrency 1 --log-level error";
+        Self::start(Tool::ENVOY, command, &[("envoy.yaml", configuration)], port).await
+    }
+
+    /// Runs a command in a new folder with these files, and waits until it listens. `FOLDER` stands for that folder.
+    async fn start(tool: Tool, command_line: &str, files: &[(&str, &str)], port: u16) -> Self {
+        tool.require().unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        for (name, text) in files {
+            std::fs::write(folder.path().join(name), text).unwrap();
+        }
+        let command_line = command_line.replace("FOLDER", folder.path().to_str().unwrap());
+        let (program, arguments) = command_line.split_once(' ').unwrap();
+        let mut command = Command::new(program);
+        command.args(arguments.split(' ')).current_dir(folder.path()).env_clear();
+        let process =
+            Background(command.env("PATH", path_with_tools()).env("HOME", folder.path()).spawn().unwrap());
+        eventually("it listens", 60, async || TcpStream::connect(("127.0.0.1", port)).await.is_ok())
+            .await
+            .unwrap();
+        Self { port, client_address: Ipv4Addr::LOCALHOST, _process: process, _folder: folder }
     }
 
     /// Sends a request exactly as it is written. Returns the status, and the headers that the application got.
-    pub(super) async fn send(&mut self, request: &str, headers: &[(&str, &str)]) -> (u16, Value) {
+    pub(super) async fn send(&self, request: &str, headers: &[(&str, &str)]) -> (u16, Value) {
         let reply = self.exchange(request, headers).await;
         (reply.status, reply.to_application)
     }
 
-    pub(super) async fn exchange(&mut self, request: &str, headers: &[(&str, &str)]) -> Reply {
-        match self {
-            Self::Proxy { port, .. } => {
-                let lines: String =
-                    headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
-                let has_host = headers.iter().any(|(name, _)| *name == "Host");
-                let host = if has_host { String::new() } else { format!("Host: app.example.org:{port}\r\n") };
-                let lines = lines.replace(":8000", &format!(":{port}"));
-                let head = format!("{request} HTTP/1.1\r\n{host}{lines}Connection: close\r\n\r\n");
-                let mut stream = TcpStream::connect(("127.0.0.1", *port)).await.unwrap();
-                let mut text = String::new();
-                stream.write_all(head.as_bytes()).await.unwrap();
-                stream.read_to_string(&mut text).await.unwrap();
-                // A long body may come as a chunk.
-                let body =
-                    text.find('{').zip(text.rfind('}')).map_or("", |(first, last)| &text[first..=last]);
-                let lines =
-                    text.lines().take_while(|line| !line.is_empty()).filter_map(|line| line.split_once(": "));
-                Reply {
-                    status: text[9..12].parse().unwrap(),
-                    to_application: serde_json::from_str(body).unwrap_or_default(),
-                    to_client: lines.map(|(name, value)| (name.to_lowercase(), value)).collect(),
-                }
-            }
-            Self::Envoy { client, answers, requests, source } => {
-                let (method, path) = request.split_once(' ').unwrap();
-                // Envoy has two ways to send headers.
-                *requests += 1;
-                let raw = *requests % 2 == 0;
-                let request =
-                    json!({"method": method, "path": path, "headers": headers, "raw": raw, "source": source});
-                writeln!(client.0.stdin.as_mut().unwrap(), "{request}").unwrap();
-                let mut line = String::new();
-                answers.read_line(&mut line).unwrap();
-                let answer: Value = serde_json::from_str(&line).unwrap();
-                Reply {
-                    status: answer["status"].as_u64().unwrap().try_into().unwrap(),
-                    to_application: answer["headers"].clone(),
-                    to_client: answer["to_client"].clone(),
-                }
-            }
+    pub(super) async fn exchange(&self, request: &str, headers: &[(&str, &str)]) -> Reply {
+        let lines: String = headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")).collect();
+        self.exchange_bytes(request, lines.replace(":8000", &format!(":{}", self.port)).as_bytes()).await
+    }
+
+    /// Sends a request with these lines of headers, which need not be UTF-8.
+    pub(super) async fn exchange_bytes(&self, request: &str, lines: &[u8]) -> Reply {
+        let port = self.port;
+        let has_host = lines.split(|byte| *byte == b'\n').any(|line| line.starts_with(b"Host:"));
+        let host = if has_host { String::new() } else { format!("Host: app.example.org:{port}\r\n") };
+        let beginning = format!("{request} HTTP/1.1\r\n{host}");
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind((self.client_address, 0).into()).unwrap();
+        let mut stream = socket.connect((Ipv4Addr::LOCALHOST, port).into()).await.unwrap();
+        stream
+            .write_all(&[beginning.as_bytes(), lines, b"Connection: close\r\n\r\n"].concat())
+            .await
+            .unwrap();
+        let mut text = String::new();
+        stream.read_to_string(&mut text).await.unwrap();
+        // A long body may come as a chunk.
+        let body = text.find('{').zip(text.rfind('}')).map_or("", |(first, last)| &text[first..=last]);
+        let lines = text.lines().take_while(|line| !line.is_empty()).filter_map(|line| line.split_once(": "));
+        Reply {
+            status: text[9..12].parse().unwrap(),
+            to_application: serde_json::from_str(body).unwrap_or_default(),
+            to_client: lines.map(|(name, value)| (name.to_lowercase(), value)).collect(),
         }
     }
 }

@@ -17,7 +17,7 @@ async fn programs_and_browsers_pass_only_where_they_may() {
     let (installation, address) = with_routes(Installation::new(DatabaseKind::Sqlite).unwrap(), open_host);
     let server = Server::start(&installation).await.unwrap();
     let (_, alice) = populate(&installation, &server).await;
-    let mut front = Front::proxy("ingress-nginx", &address).await;
+    let front = Front::proxy("ingress-nginx", &address).await;
     let token = bearer_token(&alice, json!(["minecraft.*"])).await;
     let forged = [("Authorization", &*token), ("X-Original-URL", "http://app.example.org/static/a")];
 

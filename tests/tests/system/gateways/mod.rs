@@ -1,5 +1,6 @@
 //! Real gateways in front of an application, which ask Charter.
 
+mod envoy;
 mod fronts;
 mod ingress_nginx;
 mod own_ways;
@@ -79,7 +80,7 @@ async fn decisions_at_a_gateway_are_recorded() {
     let (installation, address) = with_routes(installation, "");
     let server = Server::start(&installation).await.unwrap();
     let (admin, alice) = populate(&installation, &server).await;
-    let mut front = Front::envoy(&address);
+    let front = Front::proxy("envoy", &address).await;
     for permission in ["minecraft.*", "minecraft.console.*"] {
         front.send(SURVIVAL, &[("Authorization", &bearer_token(&alice, json!([permission])).await)]).await;
     }
@@ -98,11 +99,10 @@ async fn gateway_enforces(program: &str) {
         with_routes(Installation::new(DatabaseKind::Sqlite).unwrap(), further_routes);
     let server = Server::start(&installation).await.unwrap();
     let (admin, alice) = populate(&installation, &server).await;
-    let mut front =
-        if program == "envoy" { Front::envoy(&address) } else { Front::proxy(program, &address).await };
+    let front = Front::proxy(program, &address).await;
     let token = bearer_token(&alice, json!(["minecraft.*"])).await;
     let narrow = bearer_token(&alice, json!(["minecraft.console.*"])).await;
-    let session = sign_in::browser_signs_in(&mut front, &alice).await;
+    let session = sign_in::browser_signs_in(&front, &alice).await;
     let cookies = format!("theme=dark; {session}; cart=1");
     let by_token = ("Authorization", &*token);
     let by_cookie = ("Cookie", &*cookies);
@@ -124,14 +124,12 @@ async fn gateway_enforces(program: &str) {
 
     let large = format!("{session}; city=Köln; cart={}", "1".repeat(4_000));
     assert_eq!(front.send(SURVIVAL, &[("Cookie", &large)]).await.0, 200);
-    if program != "envoy" {
-        let (_, got) = front.send(SURVIVAL, &[by_token, ("Connection", "close, Charter-User")]).await;
-        assert_eq!(got["charter-user"], "alice");
-        let (_, got) = front.send("GET /static/a", &[("Host", "other.example.org")]).await;
-        assert_eq!(got, Value::Null, "the application got a request for another host");
-    }
+    let (_, got) = front.send(SURVIVAL, &[by_token, ("Connection", "close, Charter-User")]).await;
+    assert_eq!(got["charter-user"], "alice");
+    let (_, got) = front.send("GET /static/a", &[("Host", "other.example.org")]).await;
+    assert_eq!(got, Value::Null, "the application got a request for another host");
 
-    expect_statuses(&mut front, &token, &cookies, &narrow).await;
+    expect_statuses(&front, &token, &cookies, &narrow).await;
     // The gateway may replace or drop such headers. The decision is about the real request in any case.
     let forged = [("X-Forwarded-Uri", "/static/a"), ("X-Forwarded-Method", "GET")];
     assert_eq!(front.send(SURVIVAL, &forged).await.0, 401);
@@ -146,11 +144,12 @@ async fn gateway_enforces(program: &str) {
     assert_eq!(front.send(SURVIVAL, &[by_token]).await.0, 403);
     server.kill().unwrap();
     for request in ["GET /", "GET /static/a"] {
-        assert!([403, 500, 502].contains(&front.send(request, &[by_cookie]).await.0), "{request}");
+        // An outage must not look like a denial.
+        assert!([500, 502, 503].contains(&front.send(request, &[by_cookie]).await.0), "{request}");
     }
 }
 
-async fn expect_statuses(front: &mut Front, bearer: &str, cookies: &str, narrow: &str) {
+async fn expect_statuses(front: &Front, bearer: &str, cookies: &str, narrow: &str) {
     let token = ("Authorization", bearer);
     let cookie = ("Cookie", cookies);
     let unknown = format!("Bearer cht_{}", "A".repeat(43));
@@ -221,27 +220,7 @@ async fn traefik() {
 #[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn envoy() {
     gateway_enforces("envoy").await;
-}
-
-#[tokio::test]
-#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
-async fn client_behind_envoy_does_not_choose_its_address() {
-    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
-    let installation =
-        installation.with_env("CHARTER_TRUSTED_PROXY", "127.0.0.1/32").with_env("CHARTER_ADDRESS_RATE", "1");
-    let (installation, address) = with_routes(installation, "");
-    let _server = Server::start(&installation).await.unwrap();
-    let mut front = Front::envoy(&address);
-    let wrong = ("Authorization", "Bearer cht_wrong");
-    let mut is_limited = false;
-    for number in 1..=100 {
-        let claimed = format!("198.51.100.{number}");
-        is_limited |= front.send(SURVIVAL, &[wrong, ("X-Forwarded-For", &claimed)]).await.0 == 429;
-    }
-    assert!(is_limited);
-    let Front::Envoy { source, .. } = &mut front else { unreachable!() };
-    *source = "192.0.2.2";
-    assert_eq!(front.send(SURVIVAL, &[wrong]).await.0, 401);
+    gateway_enforces("envoy-with-text-headers").await;
 }
 
 /// Asks about `SURVIVAL` as a gateway does.

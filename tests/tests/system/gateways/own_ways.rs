@@ -33,34 +33,30 @@ async fn gateway_serves(program: &str) {
     let (installation, address) = with_routes(installation, &routes);
     let server = Server::start(&installation).await.unwrap();
     let (_, alice) = populate(&installation, &server).await;
-    let mut front =
-        if program == "envoy" { Front::envoy(&address) } else { Front::proxy(program, &address).await };
+    let front = Front::proxy(program, &address).await;
     let bearer = bearer_token(&alice, json!(["minecraft.*"])).await;
     let token = bearer.strip_prefix("Bearer ").unwrap();
-    let cookie = browser_signs_in(&mut front, &alice).await;
+    let cookie = browser_signs_in(&front, &alice).await;
 
-    own_authorization_reaches_the_application(&mut front, &cookie).await;
+    own_authorization_reaches_the_application(&front, &cookie).await;
     for secret in [token, alice.secret().unwrap(), cookie.split_once('=').unwrap().1] {
-        secret_is_kept_from_the_application(&mut front, secret).await;
+        secret_is_kept_from_the_application(&front, secret).await;
     }
-    basic_takes_a_token(&mut front, token, &cookie).await;
-    only_preflights_of_the_route_are_open(&mut front).await;
-    separators_pass_where_they_are_permitted(&mut front, &cookie).await;
-    if let Front::Proxy { port, .. } = front {
-        websocket_opens_behind_a_port_mapping(port, &cookie).await;
-        let (_, problem) = front.send("GET /servers/creative", &[("Cookie", &cookie)]).await;
-        assert_eq!(problem["code"], "forbidden");
-        let reply = front.exchange("GET /servers/survival/a.html", &[]).await;
-        assert_eq!(reply.to_client["content-type"], "application/problem+json");
-        let (_, got) =
-            front.send("GET http://app.example.org/static/a", &[("Host", "other.example.org")]).await;
-        assert_eq!(got["host"], "app.example.org");
-    }
+    basic_takes_a_token(&front, token, &cookie).await;
+    only_preflights_of_the_route_are_open(&front).await;
+    separators_pass_where_they_are_permitted(&front, &cookie).await;
+    websocket_opens_behind_a_port_mapping(front.port, &cookie).await;
+    let (_, problem) = front.send("GET /servers/creative", &[("Cookie", &cookie)]).await;
+    assert_eq!(problem["code"], "forbidden");
+    let reply = front.exchange("GET /servers/survival/a.html", &[]).await;
+    assert_eq!(reply.to_client["content-type"], "application/problem+json");
+    let (_, got) = front.send("GET http://app.example.org/static/a", &[("Host", "other.example.org")]).await;
+    assert_eq!(got["host"], "app.example.org");
     let me = alice.get("/api/v1/user/me").await.unwrap();
-    refusals_are_logged(&mut front, &server, token, &me.body["user"]["id"]).await;
+    refusals_are_logged(&front, &server, token, &me.body["user"]["id"]).await;
 }
 
-async fn own_authorization_reaches_the_application(front: &mut Front, cookie: &str) {
+async fn own_authorization_reaches_the_application(front: &Front, cookie: &str) {
     for own in
         ["Bearer apps-own", "Bearer a.b.c", "key", "Digest username=\"Jörg\"", &basic("chr_smith", "own")]
     {
@@ -73,7 +69,7 @@ async fn own_authorization_reaches_the_application(front: &mut Front, cookie: &s
     }
 }
 
-async fn secret_is_kept_from_the_application(front: &mut Front, secret: &str) {
+async fn secret_is_kept_from_the_application(front: &Front, secret: &str) {
     let bearer = format!("Bearer {secret}");
     for value in [
         secret.to_owned(),
@@ -99,7 +95,7 @@ async fn secret_is_kept_from_the_application(front: &mut Front, secret: &str) {
     }
 }
 
-async fn basic_takes_a_token(front: &mut Front, token: &str, cookie: &str) {
+async fn basic_takes_a_token(front: &Front, token: &str, cookie: &str) {
     for value in [basic("anyone", token), basic(token, "")] {
         let header = ("Authorization", &*value);
         for request in [GIT, SURVIVAL] {
@@ -122,7 +118,7 @@ async fn basic_takes_a_token(front: &mut Front, token: &str, cookie: &str) {
     assert_eq!(front.exchange(SURVIVAL, &[]).await.to_client["www-authenticate"], "Bearer realm=\"charter\"");
 }
 
-async fn only_preflights_of_the_route_are_open(front: &mut Front) {
+async fn only_preflights_of_the_route_are_open(front: &Front) {
     let announcing = |method| [OTHER_SITE, ("Access-Control-Request-Method", method)];
     assert_eq!(front.send("OPTIONS /api/queues", &announcing("PUT")).await.0, 200);
     assert_eq!(front.send("OPTIONS /api/queues", &announcing("DELETE")).await.0, 403);
@@ -131,7 +127,7 @@ async fn only_preflights_of_the_route_are_open(front: &mut Front) {
     assert_eq!(front.send("PUT /api/queues", &announcing("PUT")).await.0, 401);
 }
 
-async fn separators_pass_where_they_are_permitted(front: &mut Front, cookie: &str) {
+async fn separators_pass_where_they_are_permitted(front: &Front, cookie: &str) {
     for (path, expected) in [
         ("/api/vhosts/%2F/permissions", 200),
         ("/api/a;b.txt", 200),
@@ -161,7 +157,7 @@ async fn websocket_opens_behind_a_port_mapping(port: u16, cookie: &str) {
     }
 }
 
-async fn refusals_are_logged(front: &mut Front, server: &Server, token: &str, user: &Value) {
+async fn refusals_are_logged(front: &Front, server: &Server, token: &str, user: &Value) {
     let bearer = format!("Bearer {token}");
     front.send(&format!("GET /servers/{token}"), &[]).await;
     for (path, code) in [("/servers/creative/logs", "forbidden"), ("/without/route", "request_refused")] {
@@ -196,4 +192,5 @@ async fn traefik() {
 #[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
 async fn envoy() {
     gateway_serves("envoy").await;
+    gateway_serves("envoy-with-text-headers").await;
 }

@@ -40,7 +40,7 @@ pub(super) async fn callback(user: &Caller, redirect: &Reply) -> String {
 }
 
 /// Takes a browser through a gateway to the sign-in and back. Returns the cookie that it gets.
-pub(super) async fn browser_signs_in(front: &mut Front, user: &Caller) -> String {
+pub(super) async fn browser_signs_in(front: &Front, user: &Caller) -> String {
     let page = format!("GET {PAGE}");
     for headers in
         [&[][..], &[("Sec-Fetch-Mode", "cors")], &[NAVIGATE, ("Authorization", "Bearer cht_wrong")]]
@@ -213,7 +213,7 @@ async fn shared_cookie_counts_without_a_list_of_applications() {
     let server = Server::start(&installation).await.unwrap();
     let (_, alice) = populate(&installation, &server).await;
     assert!(server.output().contains("warning: gateways accept the dashboard's cookie"));
-    let mut front = Front::proxy("nginx", &gateway).await;
+    let front = Front::proxy("nginx", &gateway).await;
     let cookies = format!("theme=dark; __Host-charter={}", alice.secret().unwrap());
     let (status, got) = front.send(SURVIVAL, &[("Cookie", &cookies)]).await;
     assert_eq!((status, &got["charter-user"], &got["cookie"]), (200, &json!("alice"), &json!("theme=dark")));

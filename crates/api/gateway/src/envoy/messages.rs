@@ -1,5 +1,5 @@
 //! The members of `envoy.service.auth.v3` that are used, with their numbers. Protocol Buffers skips the others. The
-//! published definitions have several hundred files; a client made from them tests these.
+//! published definitions have several hundred files; the tests check these against a real Envoy.
 
 use prost::Message;
 use std::collections::HashMap;

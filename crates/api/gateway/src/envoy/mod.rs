@@ -94,14 +94,16 @@ async fn response(answer: Answer) -> CheckResponse {
     }
 }
 
+/// Leaves `Cookie` and `Authorization` alone unless they hold something of Charter's. Envoy takes only UTF-8 in an
+/// answer, so repeating a header would change a value in another encoding, such as Latin-1.
 fn allow(allowed: Allowed, version: HeaderValueOption) -> CheckResponse {
-    let text = |value: HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
-    let values = [
-        (USER, allowed.username),
-        (USER_ID, allowed.user_id),
-        (header::COOKIE, text(allowed.cookies)),
-        (header::AUTHORIZATION, allowed.authorization.map(text).unwrap_or_default()),
-    ];
+    let mut values = vec![(USER, allowed.username), (USER_ID, allowed.user_id)];
+    if allowed.has_own_cookie {
+        values.push((header::COOKIE, String::from_utf8_lossy(allowed.cookies.as_bytes()).into_owned()));
+    }
+    if allowed.authorization.is_none() {
+        values.push((header::AUTHORIZATION, String::new()));
+    }
     let mut ok = OkHttpResponse { headers: vec![version], headers_to_remove: Vec::new() };
     for (name, value) in values {
         if value.is_empty() {
