@@ -242,11 +242,8 @@ fn assert_alerts_fire_and_panels_have_data(scraped: &[String]) {
         .map(|(series, value)| json!({"series": series, "values": format!("0 {value}x60")}))
         .collect();
     let dashboard: Value = serde_json::from_str(&read("escalations-dashboard.json")).unwrap();
-    let panels = dashboard["panels"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|panel| panel["targets"][0]["expr"].as_str().unwrap().replace("$__range", "3d"));
+    let panels =
+        dashboard["panels"].as_array().unwrap().iter().map(|panel| alert_rules::query_of_panel(panel, ""));
     // No event is a day old here.
     let alerts = alert_names("escalations-alerts.yaml")
         .into_iter()

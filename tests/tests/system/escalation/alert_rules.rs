@@ -20,6 +20,17 @@ pub(crate) fn assert_rules_pass(rules: &str, evaluation_interval: &str, groups: 
     assert!(Command::new("promtool").args(["test", "rules"]).arg(file.path()).status().unwrap().success());
 }
 
+/// Returns the query of a panel as Grafana sends it for a job whose targets have no further labels.
+pub(crate) fn query_of_panel(panel: &Value, job: &str) -> String {
+    let query = panel["targets"][0]["expr"].as_str().unwrap();
+    let with_defaults = query.replace(r#"=~"$namespace""#, r#"=~".*""#).replace("$__range", "3d");
+    with_defaults
+        .replace("$job", job)
+        .replace("$cluster", "")
+        .replace("$namespace", "")
+        .replace("$installation", "")
+}
+
 pub(super) fn alert_names(rules: &str) -> BTreeSet<String> {
     let text = std::fs::read_to_string(format!("{MONITORING}/{rules}")).unwrap();
     text.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).map(str::to_owned).collect()
@@ -67,7 +78,8 @@ fn alerts_name_each_scope_if_the_target_has_a_namespace() {
     });
     let alerts = scopes.map(|scope| {
         json!({
-            "exp_labels": {"severity": "critical", "user": "nina", "role": "viewer", "scope": scope},
+            "exp_labels": {"severity": "critical", "namespace": "charter-system",
+                           "user": "nina", "role": "viewer", "scope": scope},
             "exp_annotations": {"summary": format!("Break-glass was used: nina as viewer on {scope}")},
         })
     });
@@ -131,6 +143,70 @@ fn each_alert_of_servers_fires_on_its_fault_and_none_without() {
 
     assert_eq!(tested, alert_names("server-alerts.yaml"));
     assert_rules_pass("server-alerts.yaml", "1m", &groups);
+}
+
+/// Returns a group of tests in which a faulty and a healthy installation differ only in one label, and the alert fires
+/// for the faulty installation alone. Each entry of `series` has a name, the faulty values and the healthy values.
+fn only_production_fires(label: &str, series: &[[&str; 3]], alert: &str) -> Value {
+    let of = |name: &str, installation: &str, values: &str| json!({"series": format!(r#"{name}{{{label}="{installation}",instance="a"}}"#), "values": values});
+    let both = |[name, bad, good]: &[&str; 3]| [of(name, "production", bad), of(name, "staging", good)];
+    let test = json!({
+        "expr": format!("group by ({label}) (ALERTS{{alertname='{alert}', alertstate='firing'}})"),
+        "eval_time": "70m",
+        "exp_samples": [{"labels": format!(r#"{{{label}="production"}}"#), "value": 1}],
+    });
+    let series: Vec<_> = series.iter().flat_map(both).collect();
+    json!({"name": format!("{alert} by {label}"), "interval": "1m", "input_series": series, "promql_expr_test": [test]})
+}
+
+#[test]
+#[ignore = "needs promtool: make test SUITE=protocols"]
+fn healthy_installation_does_not_hide_the_fault_of_another() {
+    let backup = "charter_last_backup_timestamp_seconds";
+    let version = "charter_policy_version";
+    let mut of_servers = Vec::new();
+    let mut of_escalations = Vec::new();
+    for label in ["job", "namespace", "cluster"] {
+        let mut add =
+            |alert, series: &[[&str; 3]]| of_servers.push(only_production_fires(label, series, alert));
+        add("CharterBackupMissing", &[[backup, "0x70", "60x70"]]);
+        add("CharterBackupOld", &[[backup, "-200000+0x70", "60x70"]]);
+        add("CharterNotScraped", &[[version, "9x5 stale", "9x70"]]);
+        // The other target is down too, but it has never been a server of Charter.
+        add("CharterServerDown", &[[version, "9x5 stale", "_x70"], ["up", "1x5 0x70", "0x70"]]);
+        let agents =
+            [["charter_agents_connected", "1x70", "5x70"], ["charter_agents_enrolled", "2x70", "5x70"]];
+        add("CharterAgentDisconnected", &agents);
+    }
+    for label in ["job", "namespace", "cluster", "installation"] {
+        let unreviewed = ["charter_escalations_unreviewed", "0x65 1x5", "3x70"];
+        of_escalations.push(only_production_fires(label, &[unreviewed], "CharterBreakGlass"));
+    }
+    assert_rules_pass("server-alerts.yaml", "1m", &of_servers);
+    assert_rules_pass("escalations-alerts.yaml", "1m", &of_escalations);
+}
+
+#[test]
+fn every_rule_and_panel_keeps_installations_apart() {
+    let read = |name: &str| std::fs::read_to_string(format!("{MONITORING}/{name}")).unwrap();
+    for rules in [read("server-alerts.yaml"), read("escalations-alerts.yaml")] {
+        for merging in ["max(", "min(", "sum(", "count(", "avg(", "group(", "absent("] {
+            assert!(!rules.contains(merging), "{merging}");
+        }
+        for labels in rules.split(" by (").skip(1).chain(rules.split(" on (").skip(1)) {
+            assert!(labels.starts_with("cluster, namespace, job"), "{labels}");
+        }
+    }
+    for file in ["server-dashboard.json", "escalations-dashboard.json"] {
+        let dashboard: Value = serde_json::from_str(&read(file)).unwrap();
+        let panels = dashboard["panels"].as_array().unwrap();
+        for target in panels.iter().flat_map(|panel| panel["targets"].as_array().unwrap()) {
+            let query = target["expr"].as_str().unwrap();
+            for selected in [r#"{job="$job",cluster="$cluster","#, r#""$namespace""#] {
+                assert_eq!(query.matches(selected).count(), query.matches("charter_").count(), "{query}");
+            }
+        }
+    }
 }
 
 #[test]

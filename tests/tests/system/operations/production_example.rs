@@ -1,6 +1,7 @@
 //! Starts the files of `examples/production` on loopback, in the order of their README.
 
 use super::site::{printed, stderr, until};
+use crate::escalation::alert_rules::query_of_panel;
 use charter_test_services::{Nats, NatsSettings, Postgres, Tool, free_port};
 use charter_tests::{Background, Caller, Installation, PASSWORD};
 use serde_json::Value;
@@ -181,7 +182,7 @@ async fn example_backs_up_is_watched_and_survives_a_server() {
     let dashboard =
         fs::read(format!("{CHECKOUT}/crates/cli/deploy/monitoring/server-dashboard.json")).unwrap();
     for panel in serde_json::from_slice::<Value>(&dashboard).unwrap()["panels"].as_array().unwrap() {
-        until_result(&prometheus, panel["targets"][0]["expr"].as_str().unwrap()).await;
+        until_result(&prometheus, &query_of_panel(panel, "charter")).await;
     }
     until_result(&prometheus, "absent(ALERTS) and on () sum(charter_backups_total) == 1").await;
 
