@@ -2,16 +2,20 @@
 
 use charter_acl::{Error, Location};
 use charter_api_types::{
-    AccessSummary, CurrentUser, Grant, Group, ObjectRow, ObjectVersion, RefusedRequests, User, UserRef,
+    AccessSummary, CurrentUser, Grant, Group, Integration, List, ObjectRow, ObjectVersion, RefusedRequests,
+    User, UserRef,
 };
 use charter_client::{Client, Method, Request, Response, Rows, StatusCode, route};
-use charter_events::ObjectId;
+use charter_events::{GroupId, ObjectId};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
 /// The most rows of a list of grants, objects, roles or permissions.
 pub(crate) const ROWS_MAX: usize = 10_000;
+
+/// The name of the built-in group of all people. It can be granted to before the server lists it.
+const ALL_PEOPLE: &str = "@people";
 
 pub(crate) const BATCH_ROUTE: &str = "/grants/batch";
 
@@ -40,6 +44,12 @@ pub(crate) struct Identity {
     pub(crate) subject: String,
     /// `user:<username>` or `group:<slug>`.
     pub(crate) name: String,
+}
+
+impl Identity {
+    fn of_group(id: GroupId, slug: &str) -> Self {
+        Self { subject: format!("group:{id}"), name: format!("group:{slug}") }
+    }
 }
 
 /// An object with its grants, as they were read.
@@ -181,6 +191,9 @@ impl Api {
             (None, None) => (Some(text), Some(text)),
             prefixed => prefixed,
         };
+        if group.is_some_and(|name| name == ALL_PEOPLE || name == GroupId::ALL_PEOPLE.to_string()) {
+            return Ok(Identity::of_group(GroupId::ALL_PEOPLE, ALL_PEOPLE));
+        }
         let mut found = Vec::new();
         if let Some(name) = user
             && let Some(user) = self.find::<User>(&["users", name]).await?
@@ -188,13 +201,12 @@ impl Api {
             let name = user.username.unwrap_or_else(|| user.id.to_string());
             found.push(Identity { subject: format!("user:{}", user.id), name: format!("user:{name}") });
         }
-        if let Some(name) = group
-            && let Some(group) = self.find::<Group>(&["groups", name]).await?
-        {
-            found.push(Identity {
-                subject: format!("group:{}", group.id),
-                name: format!("group:{}", group.slug),
-            });
+        if let Some(name) = group {
+            match self.find::<Group>(&["groups", name]).await? {
+                Some(group) => found.push(Identity::of_group(group.id, &group.slug)),
+                None if found.is_empty() => found.extend(self.users_of_application(name).await?),
+                None => {}
+            }
         }
         let cause = match found.as_slice() {
             [only] => return Ok(only.clone()),
@@ -202,6 +214,28 @@ impl Api {
             _ => format!("`{text}` is both a user and a group: write `user:{text}` or `group:{text}`"),
         };
         Err(Error::invalid(location, cause))
+    }
+
+    /// Finds the built-in group of an application's users by its name or id. The server shows such a group only after
+    /// its first grant, so until then the group is derived from its application.
+    async fn users_of_application(&self, name: &str) -> Result<Option<Identity>, Error> {
+        let is_id = name.parse::<GroupId>().is_ok();
+        if !is_id && !name.starts_with('@') {
+            return Ok(None);
+        }
+        let applications = match self.get::<List<Integration>>("/integrations", &[]).await {
+            // An unknown id is far more often that of a deleted group, which needs no further permission to report.
+            Err(Error::Denied(_)) if is_id => return Ok(None),
+            listed => listed?.items,
+        };
+        let mut groups = applications.iter().map(|application| {
+            Identity::of_group(
+                GroupId::all_users_of(application.service.id),
+                &format!("@{}.users", application.name),
+            )
+        });
+        let wanted = format!("group:{name}");
+        Ok(groups.find(|group| group.name == wanted || group.subject == wanted))
     }
 }
 

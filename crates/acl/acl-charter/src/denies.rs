@@ -57,6 +57,10 @@ impl<'a> DenyChecker<'a> {
         beside: &[Entry],
     ) -> Result<Vec<String>, Error> {
         let Content::Keys(keys) = &deny.content else { return Ok(Vec::new()) };
+        // The server refuses a deny to a built-in group, and says why.
+        if name.starts_with("group:@") {
+            return Ok(Vec::new());
+        }
         let is_matching =
             |one: &&Wildcards| keys.iter().any(|key| one.patterns.iter().any(|item| item.matches(key)));
         let holders: Vec<_> =

@@ -354,7 +354,7 @@ impl Planner<'_> {
                 let entries = by_subject.get(subject.as_str()).map_or(&[][..], Vec::as_slice);
                 let found = inherited::on(self.catalog, &item.state.object, &above, entries);
                 let keys: Vec<_> = found.surplus.iter().map(|key| key.as_str()).collect();
-                let warning = if is_absent { Warning::still_inherited } else { Warning::narrowing };
+                let warning = if is_absent { Warning::still_inherited } else { Warning::narrowing_but_set };
                 if !keys.is_empty() && (is_absent || found.is_repeated) {
                     self.plan.warnings.push(warning(&path_of(&item.state.object), name, &some_of(&keys)));
                 }

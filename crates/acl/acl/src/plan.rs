@@ -133,11 +133,22 @@ pub enum WarningKind {
 }
 
 impl Warning {
-    /// Creates the warning that `identity` inherits more on `path` than is declared. `inherited` names the surplus.
+    /// Creates the warning that `identity` inherits more on `path` than is declared, so that the entry is left out.
+    /// `inherited` names the surplus.
     pub fn narrowing(path: &str, identity: &str, inherited: &str) -> Self {
         let message = format!(
             "due to inherited permissions, a narrowing permission cannot be set: {identity} keeps {inherited}. \
              Change the permission where it is inherited from, or set `inherit_parent_permissions => false`"
+        );
+        Self { kind: WarningKind::Narrowing, path: path.to_owned(), message }
+    }
+
+    /// Like [`Self::narrowing`], for an entry that is set although it narrows nothing.
+    pub fn narrowing_but_set(path: &str, identity: &str, inherited: &str) -> Self {
+        let message = format!(
+            "the entry is set, but an allow can't narrow inherited permissions: {identity} keeps {inherited}. \
+             The entry also stays when the inherited permissions end. Change the permission where it is inherited \
+             from, or set `inherit_parent_permissions => false`"
         );
         Self { kind: WarningKind::Narrowing, path: path.to_owned(), message }
     }

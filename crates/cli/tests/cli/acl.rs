@@ -73,6 +73,57 @@ fn examples_of_the_proposal_give_the_access_that_it_describes() {
     }
 }
 
+#[test]
+fn file_makes_the_first_grant_to_a_built_in_group() {
+    let data = tempfile::tempdir().unwrap();
+    let server = Server::start(data.path());
+    let home = server.set_up();
+    home.run("user create bob").done();
+    home.run("folder create handbook").done();
+    home.file(
+        "docs.yaml",
+        "namespace: docs\npermissions: [{key: docs.folder.use, object_types: [folder]}]\n",
+    );
+    home.run("application create docs --folder docs --catalog docs.yaml").done();
+    let declared = |folder: &str, identity: &str, effect: &str| {
+        let entry = format!("{{identity => '{identity}', rights => [read], type => {effect}}}");
+        format!("acl {{ 'folder:{folder}': permissions => [{entry}] }}\n")
+    };
+    for (text, cause) in [
+        (declared("handbook", "group:@people", "deny"), "can't be given a deny"),
+        (declared("docs", "group:@other.users", "allow"), "there is no user or group"),
+    ] {
+        home.file("wrong.pp", &text);
+        let refused = home.run("acl plan wrong.pp");
+        assert!(refused.code != 0 && refused.stderr.contains(cause), "{}", refused.stderr);
+    }
+
+    apply(
+        &home,
+        &(declared("handbook", "@people", "allow") + &declared("docs", "group:@docs.users", "allow")),
+    );
+
+    home.run("check bob core.folder.read folder:handbook").done();
+    assert!(home.run("acl pull folder:docs").done().stdout.contains("group:@docs.users"));
+}
+
+#[test]
+fn warning_about_a_narrowing_entry_says_that_the_entry_is_set_and_stays() {
+    let (_data, _server, home) = demo();
+    let entry = |folder: &str, rights: &str| {
+        format!("acl {{ 'folder:{folder}': permissions => [{{identity => jun, rights => [{rights}]}}] }}\n")
+    };
+    let inner = entry("guild-events", "read");
+
+    let (plan, _) = apply(&home, &(entry("guild", "modify") + &inner));
+
+    let warning = plan["warnings"][0]["message"].as_str().unwrap();
+    assert!(warning.starts_with("the entry is set") && warning.contains("also stays"), "{warning}");
+    apply(&home, &inner);
+    home.run("check jun minecraft.server.read server:tournament").done();
+    assert_ne!(home.run("check jun minecraft.server.manage server:tournament").code, 0);
+}
+
 /// A seeded linear congruential generator.
 struct Dice(u64);
 

@@ -160,33 +160,22 @@ impl PathPlanner<'_> {
                 self.plan.warnings.push(warning);
             }
         }
-        let narrowed = self.narrowed(&wanted, inherited);
+        let narrowed = narrowed(&wanted, inherited);
         let mut wanted = self.explicit(&wanted);
         // The proposal writes no entry that narrows in vain. With an inherited deny it could matter, so it is written.
         if declaration.dialect == Dialect::Arm16 && !inherited.iter().any(|ace| ace.kind.denies()) {
             wanted.retain(|entry| {
                 let is_covered = inherited.iter().any(|ace| covers(ace, &entry.effect));
-                !(narrowed.contains(&entry.effect.sid) && is_covered) || existing.contains(entry)
+                let is_narrowed = narrowed.iter().any(|narrowed| narrowed.sid == entry.effect.sid);
+                !(is_narrowed && is_covered) || existing.contains(entry)
             });
         }
-        Ok(wanted)
-    }
-
-    /// Warns of the identities that inherit all that they are allowed here and more, and returns them.
-    fn narrowed(&mut self, wanted: &[Ace], inherited: &[Ace]) -> Vec<Sid> {
-        let mut narrowed = Vec::new();
-        for sid in wanted.iter().map(|ace| ace.sid) {
-            let denies = wanted.iter().filter(|ace| ace.sid == sid && ace.kind.denies());
-            let denied = denies.fold(0, |mask, ace| mask | ace.mask);
-            let declared = allowed(wanted, sid);
-            let kept = allowed(inherited, sid) & !denied;
-            if declared != 0 && declared & !kept == 0 && declared != kept && !narrowed.contains(&sid) {
-                let surplus = access_names(kept & !declared).join(", ");
-                self.plan.warnings.push(Warning::narrowing(&self.path, &self.accounts.name(&sid), &surplus));
-                narrowed.push(sid);
-            }
+        for Narrowed { sid, surplus } in narrowed {
+            let is_set = wanted.iter().any(|entry| entry.effect.sid == sid && !entry.effect.kind.denies());
+            let warning = if is_set { Warning::narrowing_but_set } else { Warning::narrowing };
+            self.plan.warnings.push(warning(&self.path, &self.accounts.name(&sid), &surplus));
         }
-        narrowed
+        Ok(wanted)
     }
 
     fn warn_of_dialect(&mut self) {
@@ -262,4 +251,26 @@ fn covers(inherited: &Ace, explicit: &Ace) -> bool {
         && inherited.is_effective()
         && explicit.mask & !inherited.mask == 0
         && children.without(inherited.flags) == AceFlags::NONE
+}
+
+/// An identity that inherits all that a declaration allows it, and more.
+struct Narrowed {
+    sid: Sid,
+    /// The names of the inherited rights that the declaration lacks.
+    surplus: String,
+}
+
+fn narrowed(wanted: &[Ace], inherited: &[Ace]) -> Vec<Narrowed> {
+    let mut narrowed: Vec<Narrowed> = Vec::new();
+    for sid in wanted.iter().map(|ace| ace.sid) {
+        let denies = wanted.iter().filter(|ace| ace.sid == sid && ace.kind.denies());
+        let denied = denies.fold(0, |mask, ace| mask | ace.mask);
+        let declared = allowed(wanted, sid);
+        let kept = allowed(inherited, sid) & !denied;
+        let is_known = narrowed.iter().any(|known| known.sid == sid);
+        if declared != 0 && declared & !kept == 0 && declared != kept && !is_known {
+            narrowed.push(Narrowed { sid, surplus: access_names(kept & !declared).join(", ") });
+        }
+    }
+    narrowed
 }

@@ -78,6 +78,12 @@ async fn absent_and_purge_leave_inherited_entries() {
     assert!(plan.warnings[0].message.contains(r"cannot be set: LAB\tim keeps write, delete"), "{plan:?}");
     lab.assert_entries(FOLDER, inherited).await;
 
+    // The Puppet module writes such an entry, and so the warning does not claim otherwise.
+    let of_puppet = Declaration { dialect: Dialect::PuppetlabsAcl, ..acl(FOLDER, [allow("tim", &[Read])]) };
+    let plan = target.plan(&set([parent.clone(), of_puppet])).await.unwrap();
+    let warning = plan.warnings.iter().find(|warning| warning.kind == WarningKind::Narrowing).unwrap();
+    assert!(warning.message.starts_with("the entry is set") && !plan.changes.is_empty(), "{plan:?}");
+
     let wider = Declaration { purge: true, ..acl(FOLDER, [allow("tim", &[Full])]) };
     assert_eq!(apply(&mut target, &set([parent.clone(), wider])).await.0.warnings, []);
     lab.assert_entries(FOLDER, &format!("(A;OICI;FA;;;tim){inherited}")).await;
