@@ -47,6 +47,10 @@ pub struct Module {
     /// When it was installed.
     #[schema(value_type = String, format = DateTime)]
     pub installed_at: Timestamp,
+    /// Only in the response to an installation or upgrade: which of the permissions that it deprecated a ceiling or
+    /// deny names, as text for people.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 /// The program of a module that came with a server.

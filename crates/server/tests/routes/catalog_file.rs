@@ -50,6 +50,37 @@ async fn exported(docs: &Docs) -> Value {
 }
 
 #[tokio::test]
+async fn deprecating_a_capped_or_denied_permission_warns() {
+    const SHARE: &str = "docs.doc.share";
+    const RENAMED: &str = "docs.doc.export";
+    let docs = application().await;
+    let api = &docs.api;
+    apply(&docs, &file(2, &[PRINT, SHARE, "docs.doc.other"])).await.ok(200);
+    api.user("bob").await;
+    api.admin("POST", "/ceilings", json!({"slug": "no-paper", "scope": "global", "permissions": [PRINT]}))
+        .await
+        .ok(200);
+    let deny =
+        json!({"subject": "user:bob", "permissions": [SHARE], "scope": "folder:docs", "effect": "deny"});
+    api.admin("POST", "/grants", deny).await.ok(201);
+    let without_other = apply(&docs, &file(3, &[PRINT, SHARE])).await.ok(200);
+    assert_eq!(without_other.body["warnings"], Value::Null);
+
+    let planned = api.admin("PUT", "/catalog/docs?dry_run=true", file(4, &[RENAMED])).await.ok(200);
+    let applied = apply(&docs, &file(4, &[RENAMED])).await.ok(200);
+
+    for reply in [&planned, &applied] {
+        let of_ceiling = reply.body["warnings"][0].as_str().unwrap();
+        let of_deny = reply.body["warnings"][1].as_str().unwrap();
+        assert!(of_ceiling.starts_with("a ceiling caps") && of_ceiling.contains(PRINT), "{of_ceiling}");
+        assert!(of_deny.starts_with("a deny names") && of_deny.contains(SHARE), "{of_deny}");
+    }
+    // Only the administrator may see a platform-wide ceiling.
+    assert!(planned.text.contains("no-paper") && !applied.text.contains("no-paper"), "{}", applied.text);
+    assert_eq!(apply(&docs, &file(5, &[RENAMED])).await.ok(200).body["warnings"], Value::Null);
+}
+
+#[tokio::test]
 async fn dry_run_reports_what_the_file_then_changes() {
     let docs = application().await;
     let head = docs.api.head();

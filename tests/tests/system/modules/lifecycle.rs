@@ -35,7 +35,10 @@ async fn module_takes_over_a_catalog_and_runs_only_the_installed_bytes() {
     fixture.cli("check ada echo.new.key");
 
     let old = fixture.processes("");
-    fixture.cli(&format!("module upgrade echo {}", fixture.program()));
+    let ceiling = json!({"slug": "frozen", "scope": "global", "permissions": ["echo.new.key"]});
+    fixture.admin.post("/api/v1/ceilings", &ceiling).await.unwrap().expect(200).unwrap();
+    let upgraded = fixture.cli(&format!("module upgrade echo {}", fixture.program()));
+    assert!(upgraded.contains("a ceiling caps these permissions, which are being deprecated: echo.new.key"));
     fixture.until_printed("audit --events -q", "deprecated=echo.new.key").await;
     assert!(!fixture.processes("").contains(&old[0]));
 }

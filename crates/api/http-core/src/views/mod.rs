@@ -2,6 +2,7 @@
 
 mod ceilings;
 mod decisions;
+mod deprecations;
 mod evaluate;
 mod lists;
 mod resources;
@@ -10,6 +11,7 @@ pub use ceilings::{can_see_ceiling, ceiling};
 pub use decisions::{
     allowed_user, decision, decision_reason, effective_permission, permission_state, summary,
 };
+pub use deprecations::deprecation_warnings;
 pub use evaluate::{
     Checked, QuestionSubject, Questions, decision_for_stranger, decision_without_token, effective,
     question_object, question_subject, question_type, require_in_catalog,

@@ -6,7 +6,7 @@ use crate::{
     cmd::shared::{
         args::{AsOfArgs, ConfirmArgs, LimitArgs},
         lists::list,
-        names::{parse_permission, user_name, without_user_prefix},
+        names::{parse_permission, parse_permission_to_allow, user_name, without_user_prefix},
         object_names::resolve_optional,
         previews::warn_of_gains,
         table_layouts::{GRANT, grant_in_words},
@@ -61,7 +61,7 @@ pub(crate) enum Verb {
         role: Option<String>,
         /// Grant this permission. Can be repeated
         #[arg(short, long = "permission", value_name = "KEY", group = "content")]
-        #[arg(value_parser = parse_permission::<PermissionKey>)]
+        #[arg(value_parser = parse_permission_to_allow)]
         permissions: Vec<PermissionKey>,
         #[command(flatten)]
         conditions: ConditionArgs,

@@ -124,7 +124,10 @@ async fn install(app: &App, client: &Client, path: &str, confirm: ConfirmArgs) -
 /// The server limits how long a start takes.
 async fn wait_for_start(app: &App, client: &Client, mut response: ApiResponse) -> Outcome<()> {
     loop {
-        let Module { name, version, status, cause, .. } = response.parse()?;
+        let Module { name, version, status, cause, warnings, .. } = response.parse()?;
+        for warning in &warnings {
+            app.out.warn(warning);
+        }
         match status {
             ModuleStatus::Starting => tokio::time::sleep(POLL_EVERY).await,
             ModuleStatus::Running => {

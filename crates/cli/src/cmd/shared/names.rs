@@ -4,7 +4,7 @@ use crate::{
     client::Client,
     exit::{Failure, Outcome},
 };
-use charter_events::{InvalidName, Pattern, Slug};
+use charter_events::{InvalidName, Pattern, PermissionKey, Slug};
 use serde_json::Value;
 use std::str::FromStr;
 
@@ -39,7 +39,7 @@ pub(crate) fn parse_permission<T: FromStr<Err = InvalidName>>(text: &str) -> Res
             "this looks like an object; the order is USER PERMISSION OBJECT".to_owned()
         }
         _ if text.parse::<Pattern>().is_ok() => {
-            "wildcards go into roles: create one with `charter role create`, and grant it with `--role`"
+            "this command takes no wildcard: `charter application permission ls` lists the permissions"
                 .to_owned()
         }
         _ if !text.contains('.') => {
@@ -47,6 +47,16 @@ pub(crate) fn parse_permission<T: FromStr<Err = InvalidName>>(text: &str) -> Res
         }
         _ => error.to_string(),
     })
+}
+
+/// Like [`parse_permission`], for a command that can grant a role instead.
+pub(crate) fn parse_permission_to_allow(text: &str) -> Result<PermissionKey, String> {
+    if text.parse::<Pattern>().is_ok_and(|pattern| pattern.is_wildcard()) {
+        let advice =
+            "wildcards go into roles: create one with `charter role create`, and grant it with `--role`";
+        return Err(advice.to_owned());
+    }
+    parse_permission(text)
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use crate::codes;
 use charter_api_types::{self as dto, ModuleStatus};
 use charter_commands::{AbandonUninstall, InstallModule, RequestUninstall, UninstallPlan, UpgradeModule};
 use charter_control::Request;
-use charter_events::{CorePermission, GrantId, Namespace, Scope};
+use charter_events::{CorePermission, GrantId, Namespace, Offset, Scope};
 use charter_http_core::{
     body::{Body, NoBody},
     describe,
@@ -80,7 +80,7 @@ pub(crate) async fn install(
     }
     let command = InstallModule { catalog, release, host, take_over: body.value.take_over };
     let version = request.submit(command, body.hash).await?.last;
-    let module = module(&request.after_version(version).await?, &name).await?;
+    let module = registered_module(&request, &name, version).await?;
     Ok(ApiResponse::created(version, format!("/api/v1/modules/{name}"), module))
 }
 
@@ -117,7 +117,7 @@ pub(crate) async fn upgrade(
         return Err(Problem::invalid_member(codes::INVALID_MODULE, "path", detail));
     }
     let version = request.submit(UpgradeModule { catalog, release }, body.hash).await?.last;
-    Ok(ApiResponse::ok(version, module(&request.after_version(version).await?, &name).await?))
+    Ok(ApiResponse::ok(version, registered_module(&request, &name, version).await?))
 }
 
 /// Shows what the uninstallation of a module would delete and change.
@@ -245,5 +245,17 @@ async fn module(request: &AuthenticatedRequest, name: &Namespace) -> Result<dto:
         path: module.release.path.clone(),
         digest: module.release.digest.to_string(),
         installed_at: module.installed_at,
+        warnings: Vec::new(),
     })
+}
+
+/// Returns a module after a request has registered its catalog at this version.
+async fn registered_module(
+    request: &AuthenticatedRequest,
+    name: &Namespace,
+    version: Offset,
+) -> Result<dto::Module, Problem> {
+    let after = request.after_version(version).await?;
+    let warnings = views::deprecation_warnings(request, name, &request.policy, &after.policy);
+    Ok(dto::Module { warnings, ..module(&after, name).await? })
 }

@@ -124,10 +124,10 @@ async fn submit(
             let is_unchanged =
                 results.get().into_iter().flatten().any(|it| it.outcome == ItemOutcome::Unchanged);
             let before = if is_unchanged { &after.policy } else { &request.policy };
-            report::applied(file, before, &after.policy, receipt.last)
+            report::applied(request, file, before, &after.policy, receipt.last)
         }
         (Err(CommandError::Previewed), Some(preview)) => {
-            report::applied(file, &preview.before, &preview.after, preview.before.version())
+            report::applied(request, file, &preview.before, &preview.after, preview.before.version())
         }
         (Err(error), _) => return Err(error.into()),
     };

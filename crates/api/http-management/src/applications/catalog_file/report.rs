@@ -4,10 +4,12 @@ use super::export;
 use charter_api_types::{self as dto, CatalogChange, CatalogChangeKind, CatalogPart};
 use charter_commands::ApplyCatalogFile;
 use charter_events::{Offset, Pattern};
+use charter_http_core::{request_context::AuthenticatedRequest, views::deprecation_warnings};
 use charter_policy::Policy;
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn applied(
+    request: &AuthenticatedRequest,
     file: &ApplyCatalogFile,
     before: &Policy,
     after: &Policy,
@@ -21,7 +23,8 @@ pub(super) fn applied(
         let revision = present.revision.unwrap_or_default();
         vec![format!("the file changes nothing, because the application is already at revision {revision}")]
     } else {
-        kept_permissions(file, &present).into_iter().chain(kept_roles(file, &present)).collect()
+        let kept = kept_permissions(file, &present).into_iter().chain(kept_roles(file, &present));
+        kept.chain(deprecation_warnings(request, &namespace, before, after)).collect()
     };
     let changes = changes(&earlier, &present);
     dto::CatalogApplied { namespace, policy_version, revision: present.revision, outdated, changes, warnings }
