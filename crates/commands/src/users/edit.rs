@@ -2,7 +2,7 @@
 //!
 //! Refusals: `forbidden` without `core.user.edit`; `not_found`; `invalid_state` for an erased account;
 //! `token_too_narrow` for the caller's own account through a token with limited permissions; `invalid_credential` for a
-//! service with an identity; `name_taken`; `limit_exceeded`; `last_administrator`.
+//! change of the kind that keeps the identity; `name_taken`; `limit_exceeded`; `last_administrator`.
 //!
 //! `not_held` and `outlives_holder` protect other users. To change a name, an identity or the kind, the caller must
 //! permanently hold every present and future permission of the user, and for an address or an identity also
@@ -15,10 +15,10 @@
 use super::{
     find_existing_user,
     keys_first::{require_not_released, separate_names},
-    require_identity_fits, require_may_change, require_names_free_but_for,
+    require_may_change, require_names_free_but_for,
 };
 use crate::{
-    CommandEvents, Context, Guard,
+    Code, CommandEvents, Context, Guard,
     authorize::require_global,
     authorize::require_unrestricted_token,
     command::Decide,
@@ -104,8 +104,8 @@ impl EditUser {
         let loses_password = kind == UserKind::Service && user.has_password;
         if kind != user.kind {
             require_may_change_kind(policy, ctx, user.id)?;
+            require_identity_ends(&profile, relinked)?;
         }
-        require_identity_fits(kind, &profile)?;
         require_names_free_but_for(policy, ctx, user.id, &profile, names.yielding_user)?;
         if !own && (changed.contains(&ProfileField::Email) || (relinked && profile.identity.is_some())) {
             require_lasting_way_in(policy, ctx, CorePermission::UserEdit, None)?;
@@ -159,6 +159,16 @@ const fn is_unique_name(field: &ProfileField) -> bool {
         ProfileField::Username | ProfileField::LoginName | ProfileField::ExternalId => true,
         ProfileField::DisplayName | ProfileField::Email | ProfileField::Identity => false,
     }
+}
+
+/// Refuses a change of the kind that keeps the identity. The holder of a service's identity could otherwise approve and
+/// review as a person, and a person would keep a way into the service.
+fn require_identity_ends(profile: &SealedProfile, is_relinked: bool) -> Result<(), Refusal> {
+    if profile.identity.is_some() && !is_relinked {
+        let detail = "an account can't keep its identity at a provider when its kind changes";
+        return Err(Refusal::for_field(Code::InvalidCredential, "identity", detail));
+    }
+    Ok(())
 }
 
 /// A person loses their password as a service, and a service loses its tokens as a person.

@@ -125,13 +125,13 @@ fn name_taken_detail(policy: &Policy, ctx: &Context<'_>, field: &str, other: Use
     }
 }
 
-/// Requires that only persons have an identity at a provider.
+/// Requires that only a person begins with an identity at a provider. A service is linked later, by an edit.
 fn require_identity_fits(kind: UserKind, profile: &SealedProfile) -> Result<(), Refusal> {
     if kind == UserKind::Service && profile.identity.is_some() {
         return Err(Refusal::for_field(
             Code::InvalidCredential,
             "identity",
-            "a service can't have an identity at a provider",
+            "a new service can't have an identity at a provider: link the service afterwards",
         ));
     }
     Ok(())

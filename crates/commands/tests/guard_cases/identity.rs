@@ -115,7 +115,7 @@ cases! {
         w.accepts("root", link("c", Some("home")));
     }
 
-    fn service_with_identity_is_refused() {
+    fn service_is_linked_only_by_an_edit_and_no_identity_outlasts_the_kind() {
         let mut w = World::with(|h| h.service("robot").event(linked("a", "home")));
         let robot = RegisterUser {
             user: user("new"),
@@ -125,7 +125,9 @@ cases! {
         };
         w.accepts("root", RegisterUser { kind: UserKind::Person, ..robot.clone() });
         w.refused("root", robot, Code::InvalidCredential);
-        w.refused("root", link("robot", Some("other")), Code::InvalidCredential);
+        w.ok("root", link("robot", Some("other")));
+        assert_eq!(w.policy.identity_set_by(user("robot")), Some(user("root")));
+        w.refused("root", turn_into("robot", UserKind::Person), Code::InvalidCredential);
         w.refused("root", turn_into("a", UserKind::Service), Code::InvalidCredential);
         let unlinked = EditUser { kind: Some(UserKind::Service), ..link("a", None) };
         assert_eq!(names(&w.ok("root", unlinked)), ["user.profile_changed", "credential.sessions_ended"]);

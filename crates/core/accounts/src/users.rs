@@ -280,8 +280,8 @@ impl Accounts {
         directory: Option<&Issuer>,
     ) -> Result<(EditUser, Option<Precondition>), IdentityError> {
         let kind = patch.kind;
-        if kind == Some(UserKind::Service) && patch.identity.is_none() && self.is_linked(user) {
-            // A service does not sign in, so a user who becomes one loses the linked identity.
+        if kind.is_some_and(|kind| self.is_linked_as_another_kind(user, kind)) && patch.identity.is_none() {
+            // An identity belongs to a person or to a program, so it ends when the account's kind changes.
             patch.identity = Some(None);
         }
         let Some((before, key, precondition)) = self.profile_to_edit(user, &patch).await? else {
@@ -301,10 +301,11 @@ impl Accounts {
         Ok((EditUser { user, kind, profile, changed }, Some(precondition)))
     }
 
-    /// Whether a user is linked to an identity.
-    fn is_linked(&self, user: UserId) -> bool {
+    /// Whether a user is linked to an identity, and is not of this kind.
+    fn is_linked_as_another_kind(&self, user: UserId, kind: UserKind) -> bool {
         let policy = self.engine.policy();
-        policy.user(user).and_then(|user| user.profile).is_some_and(|profile| profile.identity.is_some())
+        let user = policy.user(user).filter(|user| user.kind != kind);
+        user.and_then(|user| user.profile).is_some_and(|profile| profile.identity.is_some())
     }
 
     /// Links a user to an identity at a provider, or unlinks them. Their sessions end.

@@ -63,11 +63,12 @@ impl Fold<'_> {
             if sets_address {
                 openers.address = other;
             }
-            // Users who set a person's identity or e-mail address could sign in with it, so they become keepers. A
-            // service can't sign in that way, so for a service this happens only once it is turned into a person.
+            // Users who set an identity or an e-mail address could use it as a way in, so they become keepers. The
+            // address of a service is no way in, so its setter becomes a keeper only once the service is a person.
+            let becomes_person = was_service && change.kind == UserKind::Person;
+            let identity_setter = openers.identity.filter(|_| sets_identity || becomes_person);
+            openers.add_keeper(identity_setter, Opening::Ordinary);
             if change.kind == UserKind::Person {
-                openers
-                    .add_keeper(openers.identity.filter(|_| sets_identity || was_service), Opening::Ordinary);
                 openers
                     .add_keeper(openers.address.filter(|_| sets_address || was_service), Opening::Ordinary);
             }

@@ -213,7 +213,7 @@ async fn linking_needs_same_permissions_as_password_reset() {
 }
 
 #[tokio::test]
-async fn user_who_becomes_a_service_is_unlinked() {
+async fn change_of_kind_ends_the_identity_and_a_linked_service_gets_no_session() {
     let (fixture, root) = set_up().await;
     let alice = create_user(&fixture, &root, "alice").await;
     assert_eq!(link(&fixture.control, &root, alice, Some(identity("a"))).await, "done");
@@ -221,10 +221,19 @@ async fn user_who_becomes_a_service_is_unlinked() {
     fixture.control.accounts().edit_user(root.clone(), alice, patch, meta()).await.unwrap();
     assert_eq!(fixture.control.accounts().profile(alice).await.unwrap().identity, None);
     assert_eq!(sign_in_as(&fixture.control, &identity("a")).await, Err(SignInError::Refused));
-    assert_eq!(
-        link(&fixture.control, &root, alice, Some(identity("a"))).await,
-        Code::InvalidCredential.as_str()
-    );
+
+    let accounts = fixture.control.accounts();
+    let linked_user = || accounts.user_by_identity(&fixture.control.policy(), &identity("robot"));
+    let turn_into = async |kind| {
+        let patch = ProfilePatch { kind: Some(kind), ..ProfilePatch::default() };
+        accounts.edit_user(root.clone(), alice, patch, meta()).await.unwrap();
+    };
+    assert_eq!(link(&fixture.control, &root, alice, Some(identity("robot"))).await, "done");
+    turn_into(UserKind::Service).await;
+    assert_eq!(linked_user(), Some(alice));
+    assert_eq!(sign_in_as(&fixture.control, &identity("robot")).await, Err(SignInError::Refused));
+    turn_into(UserKind::Person).await;
+    assert_eq!(linked_user(), None);
 }
 
 #[tokio::test]
