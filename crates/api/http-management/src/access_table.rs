@@ -39,11 +39,11 @@ static ROUTES: &[Route] = routes! {
     read   POST   "/api/v1/session/challenge", Public, [], proofs::sign_in_options;
     read   POST   "/api/v1/session/step-up/challenge", SignedIn, [], proofs::step_up_options + BeforeFactor;
     read   POST   "/api/v1/session/step-up", SignedIn, [], proofs::step_up + BeforeFactor;
-    read   GET    "/api/v1/session/oidc", Public, [oidc::RETURN_TO, oidc::FRESH], oidc::begin;
+    read   GET    "/api/v1/session/oidc", Public, [oidc::RETURN_TO, oidc::FRESH, oidc::RECENT], oidc::begin;
     read   GET    "/api/v1/session/oidc/callback", Public,
            [oidc::CODE, oidc::STATE, oidc::ISS, oidc::ERROR, OTHERS], oidc::callback + AtProvider;
     read   POST   "/api/v1/session/oidc/sign-out", Public, [], provider_sign_out::sign_out;
-    read   POST   "/api/v1/session/device", Public, [oidc::FRESH], oidc::begin_device + AtProvider;
+    read   POST   "/api/v1/session/device", Public, [oidc::FRESH, oidc::RECENT], oidc::begin_device + AtProvider;
     read   POST   "/api/v1/session/device/token", Public, [], oidc::finish_device + AtProvider;
     read   GET    "/api/v1/user/me", SignedIn, [], me::me + ForIntegrations + BeforeFactor;
     read   GET    "/api/v1/user/me/access", SignedIn, [LIMIT, CURSOR], me::access;

@@ -8,6 +8,7 @@ use serde_json::Value;
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default)]
 pub struct Abilities {
+    acr_values_supported: Value,
     backchannel_logout_supported: Value,
     claims_supported: Value,
     cloud_instance_name: Value,
@@ -32,6 +33,11 @@ impl Abilities {
     /// Whether the provider announces a claim. The standard allows it to send claims that it does not announce.
     pub fn announces_claim(&self, claim: &str) -> bool {
         lists(&self.claims_supported, claim)
+    }
+
+    /// Returns the classes of sign-in that the provider announces, or `None` if it has no such list.
+    pub fn announced_classes(&self) -> Option<Vec<&str>> {
+        Some(self.acr_values_supported.as_array()?.iter().filter_map(Value::as_str).collect())
     }
 
     /// Entra has several hosts, and this member on all of them.

@@ -1,6 +1,7 @@
-//! The errors of signing in with a provider. No error repeats a token, a code, or a text from the provider.
+//! The errors of signing in with a provider. No error repeats a token, a code or a secret. Only an operator's
+//! mistake is explained with a text from the provider, which is meant for the log.
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum OidcError {
     /// The provider can't be reached, or its response is invalid. A retry may succeed.
     #[error("the identity provider can't be reached: {0}")]
@@ -9,8 +10,8 @@ pub enum OidcError {
     #[error("too many requests to the identity provider are running")]
     Busy,
     /// The provider rejects this client, its secret, or its request. An operator has to correct the configuration.
-    #[error("the identity provider rejects this client: {0}")]
-    Misconfigured(&'static str),
+    #[error("the identity provider rejects this client with `{code}`: {description}")]
+    Misconfigured { code: &'static str, description: String },
     /// The code or another parameter does not belong to this flow, or was already used.
     #[error("the identity provider did not confirm the sign-in")]
     Refused,
@@ -31,8 +32,16 @@ pub enum OidcError {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ProviderFault {
-    #[error("it can't be reached")]
+    #[error("no connection to it could be made")]
     Unreachable,
+    #[error(
+        "its certificate is from an unknown authority: set `SSL_CERT_FILE` to a file with that authority"
+    )]
+    UnknownAuthority,
+    #[error("its certificate has expired, is for another host, or is otherwise not valid")]
+    InvalidCertificate,
+    #[error("no TLS connection to it could be agreed on")]
+    Tls,
     #[error("it took too long")]
     TimedOut,
     /// An unexpected status code. Redirects are not followed.
@@ -56,7 +65,7 @@ pub enum ProviderFault {
     RecentlyFailed,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TokenFault {
     /// It is malformed, or it repeats a claim.
     #[error("it can't be read")]
@@ -79,6 +88,9 @@ pub enum TokenFault {
     /// It was issued to another client.
     #[error("it is for another client (`aud`, `azp`)")]
     Audience,
+    /// An access token was issued for other applications, which the text lists.
+    #[error("its audience (`aud`) is {0}")]
+    OtherApplication(String),
     #[error("it has expired (`exp`)")]
     Expired,
     #[error("it is from the future (`iat`, `nbf`)")]

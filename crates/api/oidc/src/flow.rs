@@ -33,11 +33,15 @@ impl Flow {
 
     /// Returns the code challenge for the verifier (RFC 7636, 4.2, `S256`).
     pub(crate) fn challenge(&self) -> String {
-        URL_SAFE_NO_PAD.encode(Sha256::digest(self.verifier.expose()))
+        challenge_of(&self.verifier)
     }
 }
 
-fn random() -> Option<Secret> {
+pub(crate) fn challenge_of(verifier: &Secret) -> String {
+    URL_SAFE_NO_PAD.encode(Sha256::digest(verifier.expose()))
+}
+
+pub(crate) fn random() -> Option<Secret> {
     let mut bytes = [0; RANDOM_BYTES];
     getrandom::fill(&mut bytes).ok()?;
     Some(Secret::new(URL_SAFE_NO_PAD.encode(bytes)))

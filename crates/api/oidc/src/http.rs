@@ -6,7 +6,8 @@ use crate::{
     provider_error::ProviderErrorCode,
 };
 use reqwest::{Client, Response, Url, header};
-use std::time::Duration;
+use rustls::CertificateError;
+use std::{error::Error, io, time::Duration};
 use tokio::sync::Semaphore;
 
 /// The timeout of a connection attempt, in seconds.
@@ -90,5 +91,24 @@ async fn read(mut response: Response) -> Result<Vec<u8>, ProviderFault> {
 
 /// Returns only the kind of a failure, because its text may repeat an address.
 fn fault(error: &reqwest::Error) -> ProviderFault {
-    if error.is_timeout() { ProviderFault::TimedOut } else { ProviderFault::Unreachable }
+    match tls_error(error) {
+        Some(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)) => {
+            ProviderFault::UnknownAuthority
+        }
+        Some(rustls::Error::InvalidCertificate(_)) => ProviderFault::InvalidCertificate,
+        Some(_) => ProviderFault::Tls,
+        None if error.is_timeout() => ProviderFault::TimedOut,
+        None => ProviderFault::Unreachable,
+    }
+}
+
+/// Finds the error of TLS among the causes. The `source` of an I/O error skips the error that it wraps.
+fn tls_error<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
+    if let Some(found) = error.downcast_ref() {
+        return Some(found);
+    }
+    match error.downcast_ref::<io::Error>() {
+        Some(wrapper) => tls_error(wrapper.get_ref()?),
+        None => tls_error(error.source()?),
+    }
 }

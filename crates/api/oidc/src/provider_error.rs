@@ -1,11 +1,19 @@
 //! The provider's error codes (RFC 6749, 5.2; RFC 8628, 3.5), and the check of texts from the provider that users see.
 
-use crate::error::OidcError;
+use crate::error::{OidcError, ProviderFault};
 use serde::Deserialize;
+
+/// The longest text of the provider that is logged, in characters.
+const LOGGED_CHARS_MAX: usize = 300;
 
 #[derive(Deserialize)]
 struct Document {
     error: String,
+}
+
+#[derive(Deserialize)]
+struct Explanation {
+    error_description: String,
 }
 
 /// The meaning of a provider's error code.
@@ -59,18 +67,37 @@ impl ProviderErrorCode {
             _ => OidcError::Refused,
         }
     }
+}
 
-    /// Returns the error for a failed exchange of a code.
-    pub(crate) const fn as_exchange_error(self) -> OidcError {
-        match self {
-            Self::Denied => OidcError::Declined,
-            Self::Client(why) => OidcError::Misconfigured(why),
-            Self::Later => OidcError::Unavailable(crate::error::ProviderFault::Status(503)),
-            Self::Pending | Self::SlowDown | Self::Expired | Self::InvalidGrant | Self::Other => {
-                OidcError::Refused
-            }
+/// Returns the error for a request that the provider refused. A provider may repeat the request's secrets in its
+/// description, so they are removed.
+pub(crate) fn refusal(response: &[u8], secrets: &[&str]) -> OidcError {
+    match ProviderErrorCode::parse(response) {
+        ProviderErrorCode::Denied => OidcError::Declined,
+        ProviderErrorCode::Client(code) => {
+            let explanation = serde_json::from_slice::<Explanation>(response);
+            let text =
+                explanation.map_or_else(|_| "it gave no description".to_owned(), |it| it.error_description);
+            let without_secrets = secrets.iter().fold(text, |text, secret| text.replace(secret, "[secret]"));
+            OidcError::Misconfigured { code, description: for_log(&without_secrets) }
         }
+        ProviderErrorCode::Later => OidcError::Unavailable(ProviderFault::Status(503)),
+        ProviderErrorCode::Pending
+        | ProviderErrorCode::SlowDown
+        | ProviderErrorCode::Expired
+        | ProviderErrorCode::InvalidGrant
+        | ProviderErrorCode::Other => OidcError::Refused,
     }
+}
+
+/// Makes one short line of printable ASCII from a provider's text.
+pub(crate) fn for_log(text: &str) -> String {
+    let printable = text.chars().map(|c| if c.is_ascii_graphic() { c } else { ' ' });
+    let mut line: String = printable.take(LOGGED_CHARS_MAX).collect();
+    if text.chars().nth(LOGGED_CHARS_MAX).is_some() {
+        line.push('…');
+    }
+    line
 }
 
 /// Returns a provider's text if it is safe to display: limited in length, and without control characters.
@@ -83,6 +110,7 @@ pub(crate) fn displayable(text: String, bytes_max: usize) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn error_response_is_classified_by_its_code() {
@@ -97,6 +125,22 @@ mod tests {
             ("", ProviderErrorCode::Other),
         ] {
             assert_eq!(ProviderErrorCode::parse(text.as_bytes()), code, "{text}");
+        }
+    }
+
+    #[test]
+    fn description_is_quoted_in_one_short_line_without_secrets() {
+        let long = "x".repeat(LOGGED_CHARS_MAX);
+        for (sent, logged) in [
+            (json!("Missing parameter: code_challenge_method"), "Missing parameter: code_challenge_method"),
+            (json!("hunter2 is wrong.\r\nTrace ID: 7"), "[secret] is wrong.  Trace ID: 7"),
+            (json!(format!("{long}y")), &format!("{long}…")),
+            (json!(["a list"]), "it gave no description"),
+        ] {
+            let response = json!({"error": "invalid_request", "error_description": sent}).to_string();
+            let expected =
+                OidcError::Misconfigured { code: "invalid_request", description: logged.to_owned() };
+            assert_eq!(refusal(response.as_bytes(), &["hunter2"]), expected);
         }
     }
 

@@ -3,11 +3,11 @@
 use crate::{
     discovery::{Authentication, ProviderMetadata},
     error::{OidcError, ProviderFault, TokenFault},
-    flow::Flow,
+    flow::{self, Flow},
     http::{HttpClient, HttpResponse},
     issuer::Issuer,
     provider::Provider,
-    provider_error::{ProviderErrorCode, displayable},
+    provider_error::{ProviderErrorCode, displayable, refusal},
     requirements::{SignInAge, SignInRequirements},
     secret::Secret,
     token::{Audience, Expected, SKEW_SECONDS},
@@ -66,6 +66,14 @@ impl Client {
         })
     }
 
+    /// Returns the error for a form that the provider refused.
+    fn refusal_of(&self, form: &[(&str, &str)], response: &HttpResponse) -> OidcError {
+        let sent = form.iter().filter(|(name, _)| ["code", "device_code", "code_verifier"].contains(name));
+        let secrets: Vec<&str> =
+            sent.map(|(_, value)| *value).chain(self.secret.as_ref().map(Secret::expose)).collect();
+        refusal(&response.bytes, &secrets)
+    }
+
     /// Returns the header for HTTP Basic. Id and secret are form-encoded first (RFC 6749, 2.3.1).
     fn basic(&self, secret: &Secret) -> Option<HeaderValue> {
         let encoded = |text: &str| byte_serialize(text.as_bytes()).collect::<String>();
@@ -109,6 +117,8 @@ pub struct AuthorizationResponse<'a> {
 pub struct DeviceAuthorization {
     /// The device code, for polling the provider. It is never shown.
     pub code: Secret,
+    /// The verifier of PKCE, which goes with the device code.
+    pub verifier: Secret,
     /// The code that the user types at the provider.
     pub user_code: String,
     /// The address where the user types it.
@@ -303,14 +313,15 @@ impl RelyingParty {
             let response =
                 self.send_form(&self.client, metadata.authentication, &metadata.token, &form).await?;
             if response.status != 200 {
-                return Err(ProviderErrorCode::parse(&response.bytes).as_exchange_error());
+                return Err(self.client.refusal_of(&form, &response));
             }
             self.verified_subject(&self.client, &metadata, &response, Some(&flow.nonce), now).await
         })
         .await
     }
 
-    /// Starts a device flow.
+    /// Starts a device flow. It uses PKCE, which Keycloak can require here too. Other providers have to ignore the
+    /// parameters that they don't know (RFC 8628, 3.1).
     ///
     /// # Errors
     /// [`OidcError`].
@@ -319,28 +330,42 @@ impl RelyingParty {
             let metadata = self.provider.metadata(&self.http, now).await?;
             let at = metadata.device.clone().ok_or(OidcError::NoDeviceFlow)?;
             let required = self.requirements.device_parameters(age, &metadata.abilities);
-            let mut form = vec![("scope", self.client.scopes.as_str())];
+            let verifier = flow::random().ok_or(OidcError::NoRandomness)?;
+            let challenge = flow::challenge_of(&verifier);
+            let mut form = vec![
+                ("code_challenge", challenge.as_str()),
+                ("code_challenge_method", "S256"),
+                ("scope", self.client.scopes.as_str()),
+            ];
             form.extend(required.iter().map(|(name, value)| (*name, value.as_str())));
             let response = self.send_device_form(&metadata, &at, &form).await?;
             if response.status != 200 {
-                return Err(ProviderErrorCode::parse(&response.bytes).as_exchange_error());
+                return Err(self.device_client.refusal_of(&form, &response));
             }
-            self.parse_device(&response.bytes).ok_or_else(|| ProviderFault::Unreadable("device code").into())
+            self.parse_device(&response.bytes, verifier)
+                .ok_or_else(|| ProviderFault::Unreadable("device code").into())
         })
         .await
     }
 
-    /// Polls the provider for the state of a device flow. The caller has to keep the interval.
+    /// Polls the provider for the state of a device flow. The caller has to keep the interval. A flow that an
+    /// earlier release began has no verifier.
     ///
     /// # Errors
     /// [`OidcError`]; [`OidcError::Refused`] for a code that was used before.
-    pub async fn poll_device(&self, code: &Secret, now: i64) -> Result<DevicePoll, OidcError> {
+    pub async fn poll_device(
+        &self,
+        code: &Secret,
+        verifier: Option<&Secret>,
+        now: i64,
+    ) -> Result<DevicePoll, OidcError> {
         with_timeout(async {
             let metadata = self.provider.metadata(&self.http, now).await?;
-            let form = [
+            let mut form = vec![
                 ("grant_type", "urn:ietf:params:oauth:grant-type:device_code"),
                 ("device_code", code.expose()),
             ];
+            form.extend(verifier.map(|verifier| ("code_verifier", verifier.expose())));
             let response = self.send_device_form(&metadata, &metadata.token, &form).await?;
             if response.status == 200 {
                 return self
@@ -353,7 +378,7 @@ impl RelyingParty {
                 ProviderErrorCode::SlowDown => Ok(DevicePoll::SlowDown),
                 ProviderErrorCode::Expired => Ok(DevicePoll::Expired),
                 ProviderErrorCode::Denied => Ok(DevicePoll::Denied),
-                other => Err(other.as_exchange_error()),
+                _ => Err(self.device_client.refusal_of(&form, &response)),
             }
         })
         .await
@@ -395,8 +420,7 @@ impl RelyingParty {
         }
         if metadata.takes_secret_in_form {
             let response = self.send_form(client, Some(Authentication::Post), url, form).await?;
-            let error = ProviderErrorCode::parse(&response.bytes).as_exchange_error();
-            if error != OidcError::Misconfigured("invalid_client") {
+            if ProviderErrorCode::parse(&response.bytes) != ProviderErrorCode::Client("invalid_client") {
                 return Ok(response);
             }
         }
@@ -418,7 +442,7 @@ impl RelyingParty {
     }
 
     /// Parses the response to a device request; `None` if a part of it is invalid.
-    fn parse_device(&self, bytes: &[u8]) -> Option<DeviceAuthorization> {
+    fn parse_device(&self, bytes: &[u8], verifier: Secret) -> Option<DeviceAuthorization> {
         let read: DeviceResponse = serde_json::from_slice(bytes).ok()?;
         let code = Some(read.device_code).filter(|code| (1..=CODE_BYTES_MAX).contains(&code.len()))?;
         // Users open this address, so it must be one that the provider may name.
@@ -429,6 +453,7 @@ impl RelyingParty {
         let (usual, max) = INTERVAL_SECONDS;
         Some(DeviceAuthorization {
             code: Secret::new(code),
+            verifier,
             user_code: displayable(read.user_code, USER_CODE_BYTES_MAX)?,
             address: address(read.verification_uri.or(read.verification_url)?)?,
             complete_address: read.verification_uri_complete.and_then(address),

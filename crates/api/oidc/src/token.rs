@@ -3,6 +3,7 @@
 use crate::{
     error::TokenFault,
     keys::{ALGORITHMS, Keys},
+    provider_error::for_log,
     secret::Secret,
 };
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -177,7 +178,10 @@ fn check_audience(claims: &Claims, expected: Audience<'_>) -> Result<(), TokenFa
     let has_requested = |name: &str| claims.azp.as_ref().map_or(claims.aud.len() == 1, |party| party == name);
     let fits = match expected {
         Audience::Client(name) => is_named(name) && has_requested(name),
-        Audience::Application(name) => is_named(name),
+        Audience::Application(name) if is_named(name) => true,
+        Audience::Application(_) => {
+            return Err(TokenFault::OtherApplication(for_log(&format!("{:?}", claims.aud))));
+        }
         Audience::SignedOutClient(names) => names.into_iter().any(is_named),
     };
     if fits { Ok(()) } else { Err(TokenFault::Audience) }
@@ -455,6 +459,11 @@ mod tests {
             (&logout, Audience::SignedOutClient(["other", "other"]), Some(TokenFault::Audience)),
             (&logout, Audience::Client("charter"), Some(TokenFault::Purpose)),
             (&logout, Audience::Application("charter"), Some(TokenFault::Purpose)),
+            (
+                &logout,
+                Audience::Application("wiki"),
+                Some(TokenFault::OtherApplication(r#"["charter"]"#.into())),
+            ),
             (&without("nonce"), signed_out, Some(TokenFault::Purpose)),
             (&with("events", json!({LOGOUT_EVENT: {}})), signed_out, Some(TokenFault::Purpose)),
         ] {

@@ -33,9 +33,16 @@ pub enum IdentityError {
     CurrentPasswordRequired,
     /// The sign-in of the caller is too long ago for this operation (403).
     #[error(
-        "you signed in more than ten minutes ago: sign in again, or send your password with this request"
+        "you need a sign-in of the last ten minutes: sign in again or step up. A request for a token can include \
+         your password instead"
     )]
     RecentSignInRequired,
+    /// The same for a caller who has no password (403).
+    #[error(
+        "you signed in at the identity provider more than ten minutes ago: sign in there again, with \
+         `/api/v1/session/oidc?recent=true`, or step up"
+    )]
+    RecentSignInAtProviderRequired,
     /// The user may not have a password in this installation (409).
     #[error("this account can't have a password: sign in with the identity provider")]
     PasswordsOff,
@@ -80,7 +87,9 @@ impl IdentityError {
             Self::Invalid { code, .. } => *code,
             Self::WrongSecret { .. } => codes::WRONG_SECRET,
             Self::CurrentPasswordRequired => codes::CURRENT_PASSWORD_REQUIRED,
-            Self::RecentSignInRequired => codes::RECENT_SIGN_IN_REQUIRED,
+            Self::RecentSignInRequired | Self::RecentSignInAtProviderRequired => {
+                codes::RECENT_SIGN_IN_REQUIRED
+            }
             Self::PasswordsOff => codes::PASSWORDS_OFF,
             Self::TooManyAttempts { .. } => codes::TOO_MANY_ATTEMPTS,
             Self::WrongProof => codes::WRONG_PROOF,

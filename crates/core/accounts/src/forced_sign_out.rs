@@ -77,6 +77,18 @@ impl Accounts {
         Ok(())
     }
 
+    /// Ends the session from which a user began a step-up at the provider, so that a copy of its secret stops working.
+    /// The session of another user stays.
+    ///
+    /// # Errors
+    /// [`IdentityError`].
+    pub async fn end_replaced_session(&self, user: UserId, session: SessionId) -> Result<(), IdentityError> {
+        let rows = self.store.sessions_of(user).await?;
+        let row = rows.iter().find(|row| row.id == session.as_uuid());
+        let Some(end) = row.and_then(|row| self.end_of_running(row)) else { return Ok(()) };
+        self.end_session_with(Caller::of(user), end, RequestMeta::new(Via::System)).await.map(drop)
+    }
+
     /// An idle session counts as running: a server with another setting would accept it.
     fn end_of_running(&self, row: &CredentialRow) -> Option<EndSession> {
         let session = SessionId::new(row.id);

@@ -84,6 +84,7 @@ impl Accounts {
             returns_secret: true,
             ..Request::new(caller, command, meta)
         };
+        self.require_recent_for(&request).await?;
         Ok(IssuedToken { secret, token, receipt: self.engine.submit(request).await? })
     }
 

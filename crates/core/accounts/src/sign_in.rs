@@ -11,7 +11,7 @@ use crate::{
     secret::{SESSION_PREFIX, SecretText, hash_of, new_secret},
     signed_in::SignedIn,
 };
-use charter_commands::EndSession;
+use charter_commands::{EndSession, FRESH_PROOF_SECONDS};
 use charter_engine::{ClientKey, RequestMeta};
 use charter_events::{Identity, SessionId, Timestamp, UserId, UserKind, Via, unicode::comparable};
 use charter_policy::{Caller, Policy};
@@ -21,6 +21,9 @@ use charter_store::{
 };
 use std::sync::Arc;
 use uuid::Uuid;
+
+/// The least age of a proof that lacks the user's second factor. It has a minute to spare for the servers' clocks.
+const AGE_WITHOUT_FACTOR_MICROS: i64 = (FRESH_PROOF_SECONDS as i64 + 60) * 1_000_000;
 
 /// How many sessions a user may have. A further one ends the oldest.
 const SESSIONS_PER_USER_MAX: usize = 100;
@@ -249,15 +252,18 @@ impl Accounts {
         }
         // The session begins at this version, so unlinking the identity meanwhile ends it at once.
         let policy = self.engine.policy();
-        let user = self
-            .user_by_identity(&policy, identity)
-            .filter(|user| policy.user(*user).is_some_and(|user| user.is_active()))
-            .ok_or(SignInError::Refused)?;
-        // The provider does not know Charter's own factors, so its sign-in is no proof for a user who has one.
-        let origin = origin.map(|origin| SignInOrigin {
-            proved_at: origin.proved_at.filter(|_| !policy.has_factor(user)),
-            ..origin
-        });
+        // A service's identity counts only at gateways, so a service gets no session.
+        let may_sign_in = |user: &UserId| {
+            policy.user(*user).is_some_and(|user| user.is_active() && user.kind == UserKind::Person)
+        };
+        let user =
+            self.user_by_identity(&policy, identity).filter(may_sign_in).ok_or(SignInError::Refused)?;
+        // The provider does not know Charter's own factors. So for a user who has a factor, its sign-in counts as too
+        // old for a step-up, but may still be recent.
+        let age_micros_min = if policy.has_factor(user) { AGE_WITHOUT_FACTOR_MICROS } else { 0 };
+        let latest = self.engine.now().saturating_add_micros(-age_micros_min);
+        let origin = origin
+            .map(|origin| SignInOrigin { proved_at: origin.proved_at.map(|at| at.min(latest)), ..origin });
         self.begin_session(&policy, user, None, origin).await
     }
 

@@ -13,7 +13,7 @@ use charter_commands::{EndSession, ProofDemand};
 use charter_engine::{
     CommandError, Credential, CredentialCheck, NewCredential, Receipt, Request, RequestMeta,
 };
-use charter_events::{SessionId, Timestamp};
+use charter_events::{SessionId, Timestamp, UserId};
 use charter_store::{CredentialRef, CredentialRow, SecretWrite, SignInMethod, SignInOrigin};
 use uuid::Uuid;
 
@@ -59,18 +59,23 @@ impl Accounts {
     /// [`IdentityError::NoSession`] for a token; other [`IdentityError`]s.
     pub async fn step_up_options(&self, auth: &Authenticated) -> Result<ProofOptions, IdentityError> {
         session_of(auth)?;
-        let policy = self.engine.policy();
-        if policy.has_factor(auth.user) {
+        if self.engine.policy().has_factor(auth.user) {
             return self.factor_options(auth.user).await;
         }
-        let user = policy.user(auth.user);
+        Ok(self.first_factors(auth.user))
+    }
+
+    /// Returns whether a user can sign in with a password, and at the identity provider.
+    pub(crate) fn first_factors(&self, user: UserId) -> ProofOptions {
+        let policy = self.engine.policy();
+        let user = policy.user(user);
         let has_identity =
             user.as_ref().and_then(|user| user.profile).is_some_and(|profile| profile.identity.is_some());
-        Ok(ProofOptions {
+        ProofOptions {
             password: user.is_some_and(|user| user.has_password && self.may_use_password(&policy, &user)),
             provider: has_identity && self.config.oidc_issuer.is_some(),
             ..ProofOptions::default()
-        })
+        }
     }
 
     /// Verifies a proof, and replaces the caller's session by one that has it.

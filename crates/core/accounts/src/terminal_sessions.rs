@@ -36,7 +36,7 @@ impl Accounts {
         let is_sufficient = if needs_proof {
             check.has_fresh_proof(self.engine.now().plus_seconds(PROOF_SECONDS_LEFT_MIN))
         } else {
-            self.require_recent(Some(&check)).is_ok()
+            !self.is_old_session(&check)
         };
         if is_sufficient {
             return Ok(());

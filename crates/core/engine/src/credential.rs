@@ -19,25 +19,34 @@ pub enum Credential {
 pub struct CredentialCheck(pub Arc<CredentialRow>);
 
 impl CredentialCheck {
-    /// When the user signed in. None for a token.
-    pub fn signed_in_at(&self) -> Option<Timestamp> {
-        (self.0.kind == CredentialKind::Session).then_some(self.0.created_at)
-    }
-
     /// Whether the user has just proved who they are. Only a session can say so.
     pub fn has_fresh_proof(&self, now: Timestamp) -> bool {
-        let proved_at = self.0.origin.as_ref().and_then(|origin| origin.proved_at);
-        // Also reject a proof dated far in the future. Its time came from a wrong clock that has since been corrected.
-        let is_fresh = |at: Timestamp| {
-            now < at.plus_seconds(FRESH_PROOF_SECONDS) && at < now.plus_seconds(FRESH_PROOF_SECONDS)
-        };
-        self.0.kind == CredentialKind::Session && proved_at.is_some_and(is_fresh)
+        self.is_session() && self.proved_at().is_some_and(|at| is_within(FRESH_PROOF_SECONDS, at, now))
+    }
+
+    /// Whether this is a session whose user proved who they are more than some seconds ago. If the identity provider
+    /// stated no time, the beginning of the session is all that is known, and counts instead.
+    pub fn is_session_older_than(&self, seconds: u32, now: Timestamp) -> bool {
+        self.is_session() && !is_within(seconds, self.proved_at().unwrap_or(self.0.created_at), now)
+    }
+
+    fn is_session(&self) -> bool {
+        self.0.kind == CredentialKind::Session
+    }
+
+    fn proved_at(&self) -> Option<Timestamp> {
+        self.0.origin.as_ref()?.proved_at
     }
 
     /// Whether the credential is valid under a policy at a given time.
     pub(crate) fn is_valid(&self, policy: &Policy, now: Timestamp) -> bool {
         validate_credential(policy, &self.0, now).is_some()
     }
+}
+
+/// Also rejects a proof dated far in the future. Its time came from a wrong clock that has since been corrected.
+fn is_within(seconds: u32, proved_at: Timestamp, now: Timestamp) -> bool {
+    now < proved_at.plus_seconds(seconds) && proved_at < now.plus_seconds(seconds)
 }
 
 /// A session or token that is valid.

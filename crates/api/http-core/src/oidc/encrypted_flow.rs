@@ -6,7 +6,10 @@
 //! data. The key is derived from the installation's key for cursors by HMAC-SHA-256 with provider and client, so flows
 //! of another provider can't be decrypted.
 
-use crate::{digest::digest, oidc::return_to::ReturnTo};
+use crate::{
+    digest::digest,
+    oidc::{freshness::FlowPurpose, return_to::ReturnTo},
+};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use chacha20poly1305::{
     XChaCha20Poly1305, XNonce,
@@ -37,9 +40,8 @@ pub struct BrowserFlow {
     expires_at: i64,
     /// The invitation that the user accepts with this sign-in.
     pub invitation: Option<InvitationFlow>,
-    /// Whether the user signs in to give a fresh proof.
-    #[serde(default)]
-    pub is_for_proof: bool,
+    #[serde(flatten)]
+    pub purpose: FlowPurpose,
 }
 
 /// An invitation that is being accepted.
@@ -54,11 +56,12 @@ pub struct InvitationFlow {
 #[derive(Serialize, Deserialize)]
 pub struct DeviceFlow {
     code: String,
+    /// A flow that an earlier release began has no verifier.
+    verifier: Option<String>,
     /// The least time between two polls of the provider, in seconds.
     pub interval: u64,
-    /// Whether the user signs in to give a fresh proof.
-    #[serde(default)]
-    pub is_for_proof: bool,
+    #[serde(flatten)]
+    pub purpose: FlowPurpose,
     expires_at: i64,
 }
 
@@ -77,7 +80,7 @@ impl BrowserFlow {
             return_to,
             expires_at: expires_at.as_micros(),
             invitation,
-            is_for_proof: false,
+            purpose: FlowPurpose::default(),
         }
     }
 
@@ -110,11 +113,12 @@ impl InvitationFlow {
 
 impl DeviceFlow {
     /// Describes a flow for which the provider has issued a device code.
-    pub fn new(code: &Secret, interval: u64, expires_at: Timestamp) -> Self {
+    pub fn new(code: &Secret, verifier: &Secret, interval: u64, expires_at: Timestamp) -> Self {
         Self {
             code: code.expose().to_owned(),
+            verifier: Some(verifier.expose().to_owned()),
             interval,
-            is_for_proof: false,
+            purpose: FlowPurpose::default(),
             expires_at: expires_at.as_micros(),
         }
     }
@@ -122,6 +126,11 @@ impl DeviceFlow {
     /// Returns the device code, with which the provider is polled.
     pub fn code(&self) -> Secret {
         Secret::new(self.code.clone())
+    }
+
+    /// Returns the verifier of PKCE, which goes with the device code.
+    pub fn verifier(&self) -> Option<Secret> {
+        self.verifier.clone().map(Secret::new)
     }
 
     /// Returns when the flow expires, in seconds since 1970.
@@ -247,7 +256,7 @@ mod tests {
             cipher().decrypt::<DeviceFlow>(&text, at(0)).is_none(),
             "the flow of a browser is none of a device"
         );
-        let device = DeviceFlow::new(&Secret::new("dc"), 5, at(600));
+        let device = DeviceFlow::new(&Secret::new("dc"), &Secret::new("v"), 5, at(600));
         let device = cipher().encrypt(&device).unwrap();
         assert!(cipher().decrypt::<BrowserFlow>(&device, at(0)).is_none());
         assert!(cipher().decrypt::<DeviceFlow>(&device, at(0)).is_some());

@@ -10,7 +10,7 @@ mod return_to;
 
 pub use encrypted_flow::{BrowserFlow, DeviceFlow, InvitationFlow};
 pub use flow_store::{FlowStore, PollPermission};
-pub use freshness::why_not_fresh;
+pub use freshness::{FlowPurpose, stated_time};
 pub use return_to::ReturnTo;
 
 use crate::problem::Problem;

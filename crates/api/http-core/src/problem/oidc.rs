@@ -87,10 +87,10 @@ impl From<OidcError> for Problem {
                     "the identity provider can't be reached: try again later, or sign in with a password",
                 )
             }
-            OidcError::Misconfigured(_) => {
-                tracing::error!(error = %causes(&error), "the identity provider rejects the client id or secret");
+            OidcError::Misconfigured { .. } => {
+                tracing::error!(error = %causes(&error), "the identity provider rejects a request of this client");
                 unavailable(
-                    "the identity provider rejects this installation: an operator has to correct its client",
+                    "the identity provider rejects this installation: an operator finds the reason in the server's log",
                 )
             }
             OidcError::Busy => {

@@ -34,6 +34,7 @@ impl From<IdentityError> for Problem {
                 .with_field("secret")
                 .with_header(header::WWW_AUTHENTICATE, "Bearer realm=\"charter\""),
             IdentityError::CurrentPasswordRequired
+            | IdentityError::RecentSignInAtProviderRequired
             | IdentityError::PasswordsOff
             | IdentityError::WrongProof
             | IdentityError::NoSession

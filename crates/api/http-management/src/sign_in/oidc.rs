@@ -4,20 +4,21 @@ use super::{
     attempt::{Attempt, Claim},
     session,
 };
-use axum::http::Method;
+use axum::http::{Method, header};
 use charter_api_types as dto;
 use charter_control::{
-    IdentityError, RequestMeta, SecretText, SignInMethod, SignInOrigin, SignedIn, is_invitation_secret,
+    AuthError, ClientKey, Credential, IdentityError, RequestMeta, SecretText, SignInMethod, SignInOrigin,
+    SignedIn, is_invitation_secret,
 };
-use charter_events::{Hash, Timestamp};
+use charter_events::{Hash, Identity, SessionId, Timestamp};
 use charter_http_core::{
     body::{Body, NoBody},
     codes::error_codes,
     cookies, describe,
     digest::digest,
     oidc::{
-        BrowserFlow, DeviceFlow, InvitationFlow, OidcState, PollPermission, ReturnTo, to_identity,
-        unix_seconds, why_not_fresh,
+        BrowserFlow, DeviceFlow, FlowPurpose, InvitationFlow, OidcState, PollPermission, ReturnTo,
+        stated_time, to_identity, unix_seconds,
     },
     parameter::Parameter,
     problem::Problem,
@@ -25,7 +26,7 @@ use charter_http_core::{
     request_context::PublicRequest,
     response::{ApiResponse, ApiResult},
 };
-use charter_oidc::{AuthorizationResponse, DevicePoll, Flow, OidcError, ProviderFault, SignInAge, Subject};
+use charter_oidc::{AuthorizationResponse, DevicePoll, Flow, OidcError, ProviderFault, Subject};
 
 error_codes! {
     pub(crate) CODES under "Sign-in at an identity provider";
@@ -45,7 +46,12 @@ pub(crate) const RETURN_TO: Parameter = Parameter::text(
 );
 pub(crate) const FRESH: Parameter = Parameter::flag(
     "fresh",
-    "Whether the user has to sign in again at the identity provider, for a fresh proof",
+    "Whether the user has to sign in again at the identity provider, for a fresh proof. The new session \
+     replaces the caller's session",
+);
+pub(crate) const RECENT: Parameter = Parameter::flag(
+    "recent",
+    "Like `fresh`, after `recent_sign_in_required`. It also accepts an identity provider that states no time",
 );
 pub(crate) const CODE: Parameter =
     Parameter::text("code", "The authorization code from the identity provider");
@@ -86,8 +92,8 @@ async fn redirect_to_provider(request: &PublicRequest) -> ApiResult<()> {
     let oidc = request.app.require_oidc()?;
     cookies::require_own_site(&request.app.config, &Method::GET, &request.headers)?;
     let return_to = request.params.get(RETURN_TO)?.unwrap_or_default();
-    let (location, flow_cookie) =
-        start_flow(oidc, return_to, None, wanted_age(request)?, request.now).await?;
+    let purpose = purpose_of(request).await?;
+    let (location, flow_cookie) = start_flow(oidc, return_to, None, purpose, request.now).await?;
     let cookie = cookies::set_flow(&request.app.config, &flow_cookie, FLOW_SECONDS_MAX);
     Ok(ApiResponse::see_other(request.policy.version(), location).cookie(cookie))
 }
@@ -117,26 +123,68 @@ pub(crate) async fn begin_invitation(
     }
     let invitation = InvitationFlow::new(&secret, display_name);
     let (location, flow_cookie) =
-        start_flow(oidc, return_to, Some(invitation), SignInAge::Any, request.now).await?;
+        start_flow(oidc, return_to, Some(invitation), FlowPurpose::default(), request.now).await?;
     let cookie = cookies::set_flow(&request.app.config, &flow_cookie, FLOW_SECONDS_MAX);
     Ok(ApiResponse::ok(request.policy.version(), dto::OidcRedirect { location }).cookie(cookie))
 }
 
-fn wanted_age(request: &PublicRequest) -> Result<SignInAge, Problem> {
-    Ok(if request.params.get(FRESH)? == Some(true) { SignInAge::Fresh } else { SignInAge::Any })
+async fn purpose_of(request: &PublicRequest) -> Result<FlowPurpose, Problem> {
+    let is_fresh = request.params.get(FRESH)? == Some(true);
+    let is_recent = request.params.get(RECENT)? == Some(true);
+    if !is_fresh && !is_recent {
+        return Ok(FlowPurpose::default());
+    }
+    Ok(FlowPurpose {
+        is_for_proof: true,
+        accepts_no_time: !is_fresh,
+        replaces: running_session(request).await?,
+    })
+}
+
+/// Returns the session that a request came with. It is noted when a step-up begins, because a browser does not send
+/// its cookie when it returns from the provider's site.
+async fn running_session(request: &PublicRequest) -> Result<Option<SessionId>, Problem> {
+    let app = &request.app;
+    let secret = match request.headers.get(header::AUTHORIZATION) {
+        Some(value) => value.to_str().ok().and_then(|text| text.split_whitespace().nth(1)),
+        None => cookies::read_session(&app.config, &request.headers)?,
+    };
+    let Some(secret) = secret else { return Ok(None) };
+    let _place = app.concurrency.admit_lookup(ClientKey::address(request.client_ip))?;
+    match app.control.accounts().authenticate_without_factor(secret).await.map(|caller| caller.credential) {
+        Ok(Credential::Session(session)) => Ok(Some(session)),
+        Err(error @ AuthError::Unavailable) => Err(error.into()),
+        // A user whose session has ended can still sign in.
+        Ok(Credential::Token(_)) | Err(_) => Ok(None),
+    }
 }
 
 /// A provider may ignore the request for a new sign-in. The user then learns why, and keeps the session that they have.
-fn require_fresh(subject: &Subject, now: Timestamp) -> Result<(), Problem> {
-    let Some(cause) = why_not_fresh(subject, now) else { return Ok(()) };
+fn require_purpose_served(purpose: FlowPurpose, subject: &Subject, now: Timestamp) -> Result<(), Problem> {
+    let Some(cause) = purpose.why_not_served_by(subject, now) else { return Ok(()) };
     tracing::warn!(cause, "a sign-in at the identity provider is no fresh proof");
     Err(Problem::new(NO_PROOF_FROM_PROVIDER, format!("the identity provider gave no fresh proof: {cause}")))
 }
 
 /// The proof of a session is as old as the sign-in at the provider, whatever was asked for.
 fn origin_of(request: &PublicRequest, method: SignInMethod, subject: &Subject) -> SignInOrigin {
-    let micros = subject.signed_in_at.and_then(|seconds| seconds.checked_mul(1_000_000));
-    SignInOrigin { proved_at: micros.and_then(Timestamp::from_micros), ..request.sign_in_origin(method) }
+    SignInOrigin { proved_at: stated_time(subject, request.now), ..request.sign_in_origin(method) }
+}
+
+/// Begins the session of an identity, and ends the session that it replaces.
+async fn begin_session(
+    request: &PublicRequest,
+    identity: &Identity,
+    origin: SignInOrigin,
+    purpose: FlowPurpose,
+) -> Result<SignedIn, Problem> {
+    let accounts = request.app.control.accounts();
+    let signed_in = accounts.sign_in_with_identity_from(Some(origin), identity).await;
+    let signed_in = signed_in.map_err(Problem::from_identity_sign_in)?;
+    if let Some(replaced) = purpose.replaces {
+        accounts.end_replaced_session(signed_in.user, replaced).await?;
+    }
+    Ok(signed_in)
 }
 
 /// Starts a sign-in. Returns the URL of the identity provider and the value of the flow cookie.
@@ -144,14 +192,14 @@ async fn start_flow(
     oidc: &OidcState,
     return_to: ReturnTo,
     invitation: Option<InvitationFlow>,
-    age: SignInAge,
+    purpose: FlowPurpose,
     now: Timestamp,
 ) -> Result<(String, String), Problem> {
     let flow = Flow::new().ok_or(OidcError::NoRandomness)?;
-    let location = oidc.relying_party.authorization_url(&flow, age, unix_seconds(now)).await?;
+    let location = oidc.relying_party.authorization_url(&flow, purpose.age(), unix_seconds(now)).await?;
     let expires_at = now.saturating_add_micros(FLOW_SECONDS_MAX * 1_000_000);
     let mut browser_flow = BrowserFlow::new(&flow, return_to, expires_at, invitation);
-    browser_flow.is_for_proof = age == SignInAge::Fresh;
+    browser_flow.purpose = purpose;
     let flow_cookie = oidc.cipher.encrypt(&browser_flow);
     Ok((location, flow_cookie.ok_or_else(Problem::internal)?))
 }
@@ -196,9 +244,7 @@ async fn handle_callback(request: &PublicRequest, attempt: &mut Attempt<'_>) -> 
     let subject = oidc.relying_party.handle_callback(answer, &flow, unix_seconds(request.now)).await?;
     let identity = to_identity(&subject)?;
     attempt.claim = Claim::Identity(identity.clone());
-    if browser_flow.is_for_proof {
-        require_fresh(&subject, request.now)?;
-    }
+    require_purpose_served(browser_flow.purpose, &subject, request.now)?;
     let method =
         if browser_flow.invitation.is_some() { SignInMethod::Link } else { SignInMethod::IdentityProvider };
     if let Some(invited) = browser_flow.invitation {
@@ -207,11 +253,8 @@ async fn handle_callback(request: &PublicRequest, attempt: &mut Attempt<'_>) -> 
         let meta = begin_link_command(request, Hash::new(id))?;
         control.accounts().accept_invitation_with_identity(&secret, identity.clone(), name, meta).await?;
     }
-    let session = control
-        .accounts()
-        .sign_in_with_identity_from(Some(origin_of(request, method, &subject)), &identity)
-        .await
-        .map_err(Problem::from_identity_sign_in)?;
+    let origin = origin_of(request, method, &subject);
+    let session = begin_session(request, &identity, origin, browser_flow.purpose).await?;
     let cookie =
         cookies::set_session(&request.app.config, session.secret.expose(), control.now(), session.expires_at);
     let version = control.policy().version();
@@ -230,11 +273,12 @@ pub(crate) async fn begin_device(
     _body: NoBody,
 ) -> ApiResult<dto::DeviceAuthorization> {
     let oidc = request.app.require_oidc()?;
-    let age = wanted_age(&request)?;
-    let device = oidc.relying_party.begin_device(age, unix_seconds(request.now)).await?;
+    let purpose = purpose_of(&request).await?;
+    let device = oidc.relying_party.begin_device(purpose.age(), unix_seconds(request.now)).await?;
     let micros = i64::try_from(device.expires_in).unwrap_or(i64::MAX).saturating_mul(1_000_000);
-    let mut flow = DeviceFlow::new(&device.code, device.interval, request.now.saturating_add_micros(micros));
-    flow.is_for_proof = age == SignInAge::Fresh;
+    let expires_at = request.now.saturating_add_micros(micros);
+    let mut flow = DeviceFlow::new(&device.code, &device.verifier, device.interval, expires_at);
+    flow.purpose = purpose;
     // Encryption only fails if the device code of the provider is too long for a handle.
     let handle =
         oidc.cipher.encrypt(&flow).ok_or(OidcError::Unavailable(ProviderFault::Unreadable("device code")))?;
@@ -275,11 +319,12 @@ pub(crate) async fn finish_device(
         PollPermission::Later(seconds) => return Err(Problem::slow_down(seconds)),
         PollPermission::Ended => return Err(Problem::device_expired()),
     }
-    let polled = oidc.relying_party.poll_device(&code, unix_seconds(request.now)).await;
+    let polled =
+        oidc.relying_party.poll_device(&code, flow.verifier().as_ref(), unix_seconds(request.now)).await;
     if !matches!(
         polled,
         Ok(DevicePoll::Pending | DevicePoll::SlowDown)
-            | Err(OidcError::Unavailable(_) | OidcError::Busy | OidcError::Misconfigured(_))
+            | Err(OidcError::Unavailable(_) | OidcError::Busy | OidcError::Misconfigured { .. })
     ) {
         oidc.device_polls.end(id);
     }
@@ -306,13 +351,9 @@ async fn sign_in_by_code(
 ) -> Result<SignedIn, Problem> {
     let identity = to_identity(subject)?;
     attempt.claim = Claim::Identity(identity.clone());
-    if flow.is_for_proof {
-        require_fresh(subject, request.now)?;
-    }
+    require_purpose_served(flow.purpose, subject, request.now)?;
     let origin = origin_of(request, SignInMethod::DeviceCode, subject);
-    let accounts = request.app.control.accounts();
-    let signed_in = accounts.sign_in_with_identity_from(Some(origin), &identity).await;
-    signed_in.map_err(Problem::from_identity_sign_in)
+    begin_session(request, &identity, origin, flow.purpose).await
 }
 
 /// Begins the command of a request that is authenticated by a one-time link. It has no idempotency key: anonymous

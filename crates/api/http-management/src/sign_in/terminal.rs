@@ -17,8 +17,8 @@ const PORT_MIN: u16 = 1024;
 
 /// Lets a program on the caller's machine have a session.
 ///
-/// The dashboard calls this when the user confirms, and sends the browser to `location`. The caller must have signed
-/// in or stepped up within ten minutes. With `needs_proof`, they must have given a proof within a minute.
+/// The dashboard calls this when the user confirms, and sends the browser to `location`. The caller must have proved
+/// who they are within ten minutes. With `needs_proof`, they must have given a proof within a minute.
 #[describe(operation_id = "confirm_terminal", tag = "me",
     request_body = dto::TerminalConfirmation,
     responses((status = 200, description = "The URL to send the browser to", body = dto::TerminalRedirect)))]

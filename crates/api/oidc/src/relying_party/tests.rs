@@ -260,7 +260,11 @@ async fn responses_to_a_code_are_mapped_to_errors() {
     let flow = flow();
     for (status, body, error) in [
         (400, json!({"error": "invalid_grant"}), OidcError::Refused),
-        (401, json!({"error": "invalid_client"}), OidcError::Misconfigured("invalid_client")),
+        (
+            401,
+            json!({"error": "invalid_client", "error_description": "no"}),
+            OidcError::Misconfigured { code: "invalid_client", description: "no".to_owned() },
+        ),
         (
             400,
             json!({"error": "temporarily_unavailable"}),
@@ -417,7 +421,7 @@ async fn device_flow_starts_with_valid_codes_and_addresses() {
     }
     provider.state.lock().unwrap().device = (400, json!({"error": "unauthorized_client"}));
     let refused = party.begin_device(SignInAge::Any, NOW).await.map(drop);
-    assert_eq!(refused, Err(OidcError::Misconfigured("unauthorized_client")));
+    assert!(matches!(refused, Err(OidcError::Misconfigured { code: "unauthorized_client", .. })));
     provider.set_metadata("device_authorization_endpoint", json!(null));
     assert_eq!(
         provider.party(None).begin_device(SignInAge::Any, NOW).await.map(drop),
@@ -446,7 +450,7 @@ async fn device_flow_responses_are_mapped_to_states() {
         ((503, json!({})), Err(OidcError::Unavailable(ProviderFault::Status(503)))),
     ] {
         provider.set_token_response(status, body.clone());
-        assert_eq!(party.poll_device(&Secret::new("dc"), NOW).await, expected, "{body}");
+        assert_eq!(party.poll_device(&Secret::new("dc"), None, NOW).await, expected, "{body}");
     }
     let requests = provider.state.lock().unwrap().requests.clone();
     let polled =
@@ -470,9 +474,17 @@ impl Provider {
         self.state.lock().unwrap().requests.last().unwrap().clone()
     }
 
+    /// Returns the last request without its first two parameters, which are those of PKCE.
+    fn last_device_request(&self) -> String {
+        let request = self.last_request();
+        let (start, _) = request.split_once("code_challenge=").unwrap();
+        let (_, end) = request.split_once("&code_challenge_method=S256&").unwrap();
+        format!("{start}{end}")
+    }
+
     async fn poll(&self, party: &RelyingParty, status: u16, body: Value) -> Result<DevicePoll, OidcError> {
         self.set_token_response(status, body);
-        party.poll_device(&Secret::new("dc"), NOW).await
+        party.poll_device(&Secret::new("dc"), None, NOW).await
     }
 }
 
@@ -485,7 +497,7 @@ async fn dex_finds_id_and_secret_in_the_device_form() {
     let provider = Provider::with_device_response(200, began).await;
     let party = provider.party(Some("s"));
     party.begin_device(SignInAge::Any, NOW).await.unwrap();
-    assert_eq!(provider.last_request(), "device  scope=openid&client_id=charter&client_secret=s");
+    assert_eq!(provider.last_device_request(), "device  scope=openid&client_id=charter&client_secret=s");
     assert_eq!(
         provider.poll(&party, 401, json!({"error": "authorization_pending"})).await,
         Ok(DevicePoll::Pending)
@@ -498,7 +510,10 @@ async fn provider_that_refuses_the_secret_in_the_form_is_asked_with_basic() {
     let provider = Provider::with_device_response(401, json!({"error": "invalid_client"})).await;
     provider.party(Some("s")).begin_device(SignInAge::Any, NOW).await.unwrap_err();
     let basic = STANDARD.encode("charter:s");
-    assert_eq!(provider.last_request(), format!("device Basic {basic} scope=openid&client_id=charter"));
+    assert_eq!(
+        provider.last_device_request(),
+        format!("device Basic {basic} scope=openid&client_id=charter")
+    );
 }
 
 #[tokio::test]
@@ -510,7 +525,7 @@ async fn google_has_another_client_for_devices() {
     let provider = Provider::with_device_response(200, began).await;
     let party = provider.party(Some("s")).with_device_client("tv".to_owned(), Some(Secret::new("t")));
     party.begin_device(SignInAge::Any, NOW).await.unwrap();
-    assert_eq!(provider.last_request(), "device  scope=openid&client_id=tv&client_secret=t");
+    assert_eq!(provider.last_device_request(), "device  scope=openid&client_id=tv&client_secret=t");
     let pending = json!({"error": "authorization_pending", "error_description": "Precondition Required"});
     assert_eq!(provider.poll(&party, 428, pending).await, Ok(DevicePoll::Pending));
     let for_browsers = provider.token(NOW, None);
@@ -531,4 +546,25 @@ async fn entra_declines_with_its_own_code() {
     let provider = Provider::start().await;
     let polled = provider.poll(&provider.party(None), 400, json!({"error": "authorization_declined"})).await;
     assert_eq!(polled, Ok(DevicePoll::Denied));
+}
+
+#[tokio::test]
+async fn keycloak_gets_challenge_and_verifier_in_the_device_flow() {
+    let began = json!({
+        "device_code": "dc", "user_code": "WDJB-MJHT", "verification_uri": "https://login.example/device",
+        "expires_in": 600,
+    });
+    let provider = Provider::with_device_response(200, began).await;
+    let party = provider.party(None);
+    let device = party.begin_device(SignInAge::Any, NOW).await.unwrap();
+    let challenge =
+        format!("code_challenge={}&code_challenge_method=S256", flow::challenge_of(&device.verifier));
+    assert!(provider.last_request().contains(&challenge), "{}", provider.last_request());
+
+    let verifier = device.verifier.expose();
+    let description = format!("{verifier} is too long");
+    provider.set_token_response(400, json!({"error": "invalid_request", "error_description": description}));
+    let error = party.poll_device(&device.code, Some(&device.verifier), NOW).await.unwrap_err();
+    assert!(provider.last_request().contains(&format!("&code_verifier={verifier}&")));
+    assert!(error.to_string().ends_with("`invalid_request`: [secret] is too long"), "{error}");
 }

@@ -60,7 +60,25 @@ impl ProviderArgs {
         if given(self.oidc_require_amr.as_ref()).is_some() {
             needs("amr", "every sign-in there");
         }
+        gaps.extend(self.unknown_classes(provider));
         gaps
+    }
+
+    /// This is only a warning, because Keycloak does not announce the classes that a single client defines.
+    fn unknown_classes(&self, provider: &Abilities) -> Option<String> {
+        let announced = provider.announced_classes()?;
+        let required = given(self.oidc_require_acr.as_ref())?.replace(',', " ");
+        let (known, unknown): (Vec<&str>, Vec<&str>) =
+            required.split_whitespace().partition(|class| announced.contains(class));
+        if unknown.is_empty() {
+            return None;
+        }
+        let effect =
+            if known.is_empty() { "every sign-in there may fail" } else { "no sign-in may have them" };
+        Some(format!(
+            "the provider's `acr_values_supported` is {announced:?}, and lacks {unknown:?} of `oidc_require_acr`: \
+             {effect}"
+        ))
     }
 }
 
@@ -84,5 +102,23 @@ mod tests {
             "claims_supported": ["auth_time", "amr"],
         });
         assert_eq!(gaps(complete), "");
+    }
+
+    #[test]
+    fn required_classes_are_compared_with_the_announced_classes() {
+        let warning = |required: &str, metadata| {
+            let args = ProviderArgs {
+                oidc_issuer: None,
+                oidc_require_acr: Some(required.into()),
+                oidc_require_amr: None,
+            };
+            args.unknown_classes(&serde_json::from_value(metadata).unwrap())
+        };
+        let default_realm = || json!({"acr_values_supported": ["0", "1"]});
+        let of_gold = warning("gold", default_realm()).unwrap();
+        assert!(of_gold.contains(r#"lacks ["gold"]"#) && of_gold.contains("every sign-in"), "{of_gold}");
+        assert!(!warning("1, gold", default_realm()).unwrap().contains("every sign-in"));
+        assert_eq!(warning("0,1", default_realm()), None);
+        assert_eq!(warning("gold", json!({})), None);
     }
 }
