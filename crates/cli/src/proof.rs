@@ -3,6 +3,8 @@
 mod answers;
 pub(crate) mod browser;
 pub(crate) mod device;
+mod opener;
+mod pasted;
 
 pub(crate) use answers::{AnswerSource, CODE_VARIABLE};
 
@@ -17,6 +19,15 @@ use charter_client::{Method, Prover, Proving};
 
 /// How often a user at a terminal is asked. The server allows few wrong proofs.
 const TRIES_MAX: usize = 3;
+
+/// What the server asks of a session.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Demand {
+    /// A sign-in of the last ten minutes. An identity provider need not state its time.
+    RecentSignIn,
+    /// The proof of a step-up.
+    FreshProof,
+}
 
 /// Asks for a proof that the options allow, and sends it. At a terminal a wrong one can be typed again.
 pub(crate) async fn prove<Sent: Future<Output = Outcome<SessionStarted>>>(
@@ -39,36 +50,51 @@ pub(crate) async fn prove<Sent: Future<Output = Outcome<SessionStarted>>>(
 }
 
 /// Gives a fresh proof for the client's session, and returns the session that replaces it.
-pub(crate) async fn step_up(client: &Client, source: AnswerSource, out: Out) -> Outcome<SessionStarted> {
+pub(crate) async fn step_up(
+    client: &Client,
+    demand: Demand,
+    source: AnswerSource,
+    out: Out,
+) -> Outcome<SessionStarted> {
     let options: ProofOptions = client.send(Method::POST, "/session/step-up/challenge").await?.parse()?;
     if options.provider && !options.password {
-        return step_up_at_provider(client, out).await;
+        return step_up_at_provider(client, demand, source, out).await;
     }
     if options.passkey.is_some() && !options.code && source == AnswerSource::Terminal {
-        return step_up_in_browser(client, out).await;
+        return step_up_in_browser(client, demand, out).await;
     }
     let send = |proof: Proof| async move { client.post("/session/step-up", &proof).await?.parse() };
     prove(&options, source, out, send).await
 }
 
-async fn step_up_at_provider(client: &Client, out: Out) -> Outcome<SessionStarted> {
+async fn step_up_at_provider(
+    client: &Client,
+    demand: Demand,
+    source: AnswerSource,
+    out: Out,
+) -> Outcome<SessionStarted> {
     let anonymous = Client::new(client.server().to_owned(), None, None)?;
-    match replace_session_by(client, device::sign_in_again(&anonymous, out), out).await {
-        // Keycloak ignores the request for a new sign-in in this flow, and follows it in a browser.
-        Err(failure)
-            if ["no_proof_from_provider", "sign_in_too_weak", "no_device_flow"]
-                .iter()
-                .any(|code| failure.has_code(code)) =>
-        {
+    // Keycloak ignores the request for a new sign-in in this flow, and follows it in a browser. A provider may also
+    // have this flow turned off for the client.
+    let may_work_in_browser = |failure: &Failure| {
+        let codes = ["no_proof_from_provider", "sign_in_too_weak", "no_device_flow", "oidc_unavailable"];
+        codes.iter().any(|code| failure.has_code(code))
+    };
+    match replace_session_by(client, device::sign_in_again(&anonymous, demand, out), out).await {
+        Err(failure) if may_work_in_browser(&failure) && source == AnswerSource::Terminal => {
+            out.warn(&format!("That did not work: {}. The dashboard is another way.", failure.message));
+            step_up_in_browser(client, demand, out).await
+        }
+        Err(failure) if may_work_in_browser(&failure) => {
             Err(failure.hint("you are still signed in. Try `charter account step-up --browser`"))
         }
         result => result,
     }
 }
 
-pub(crate) async fn step_up_in_browser(client: &Client, out: Out) -> Outcome<SessionStarted> {
+pub(crate) async fn step_up_in_browser(client: &Client, demand: Demand, out: Out) -> Outcome<SessionStarted> {
     let anonymous = Client::new(client.server().to_owned(), None, None)?;
-    replace_session_by(client, browser::sign_in(&anonymous, browser::Purpose::StepUp, out), out).await
+    replace_session_by(client, browser::sign_in(&anonymous, demand, out), out).await
 }
 
 /// This is a new sign-in, and the browser may be signed in to another account than this program.
@@ -103,7 +129,7 @@ impl TerminalProver {
         let _hidden = hide_progress();
         self.out.warn("This step needs a fresh proof of who you are.");
         let client = Client::new(self.server.clone(), Some(secret), None)?;
-        let started = step_up(&client, AnswerSource::Terminal, self.out).await?;
+        let started = step_up(&client, Demand::FreshProof, AnswerSource::Terminal, self.out).await?;
         contexts::save_session(&self.context, &self.server, &started).map_err(|failure| {
             failure.hint("your session was replaced: `charter login` signs you in again")
         })?;

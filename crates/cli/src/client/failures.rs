@@ -68,6 +68,9 @@ fn hint_for(refusal: &Refusal) -> Option<&'static str> {
         (StatusCode::UNAUTHORIZED, Some("wrong_proof")) => {
             Some("each code works once: wait for the next one, or use a recovery code")
         }
+        (StatusCode::FORBIDDEN, Some("recent_sign_in_required")) => {
+            Some("run `charter account step-up` or `charter login`, then this command again")
+        }
         (StatusCode::FORBIDDEN, Some("factor_required")) => {
             Some("`charter account factor add` adds a second factor")
         }

@@ -1,33 +1,29 @@
-//! Sign-in through the dashboard, in a browser on this machine. The browser brings a code to a port on loopback, and
-//! only this program has the verifier that the code needs (RFC 7636 and RFC 8252).
+//! Sign-in through the dashboard. The browser brings a code to a port on loopback, and only this program has the
+//! verifier that the code needs (RFC 7636 and RFC 8252). A browser on another machine can't reach that port, so its
+//! user pastes the address instead.
 
+use super::{Demand, opener::open_browser, pasted::next_line};
 use crate::{
     client::Client,
     exit::{Exit, Failure, Outcome, ResultExt},
     output::Out,
-    prompts::is_at_terminal,
 };
-use axum::{Router, extract::Query, http::StatusCode, routing::get};
+use axum::{
+    Router,
+    extract::Query,
+    http::{StatusCode, Uri},
+    routing::get,
+};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use charter_api_types::{Secret, SessionStarted, TerminalSignIn};
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
-use std::{
-    net::Ipv4Addr,
-    process::{Command, Stdio},
-    time::Duration,
-};
+use std::{net::Ipv4Addr, time::Duration};
 use tokio::{net::TcpListener, sync::mpsc};
 
 const WAIT: Duration = Duration::from_secs(300);
 /// How many characters of the challenge the user compares with the page.
 const COMPARED_CHARS: usize = 6;
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Purpose {
-    SignIn,
-    StepUp,
-}
 
 /// What the browser brings.
 #[derive(Deserialize)]
@@ -37,7 +33,7 @@ struct Callback {
     code: Option<Secret>,
 }
 
-pub(crate) async fn sign_in(client: &Client, purpose: Purpose, out: Out) -> Outcome<SessionStarted> {
+pub(crate) async fn sign_in(client: &Client, demand: Demand, out: Out) -> Outcome<SessionStarted> {
     let mut random = [0; 32];
     getrandom::fill(&mut random)
         .map_err(|error| Failure::error(format!("can't get random numbers: {error}")))?;
@@ -45,27 +41,24 @@ pub(crate) async fn sign_in(client: &Client, purpose: Purpose, out: Out) -> Outc
     let challenge = URL_SAFE_NO_PAD.encode(Sha256::digest(verifier.expose()));
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.context("listen for the browser")?;
     let port = listener.local_addr().context("listen for the browser")?.port();
-    let proof = if purpose == Purpose::StepUp { "&proof=yes" } else { "" };
+    let proof = if demand == Demand::FreshProof { "&proof=yes" } else { "" };
     let address = format!("{}/#/terminal?port={port}{proof}&challenge={challenge}", client.server());
     let compared: String = challenge.chars().take(COMPARED_CHARS).collect();
-    out.warn(&format!(
-        "Open this address in a browser on this machine. Confirm if the page shows {compared}.\n{address}"
-    ));
-    if is_at_terminal() && open_browser(&address).is_err() {
+    out.warn(&format!("Open this address in a browser. Confirm if the page shows {compared}.\n{address}"));
+    out.note(
+        "If the browser is on another machine, its last page fails to load. Paste that page's address here.",
+    );
+    if open_browser(&address).is_err() {
         out.note("No browser could be started, so copy the address.");
     }
-    let code = receive_code(listener, challenge).await?;
+    let code = receive_code(listener, challenge, out).await?;
     let started = client.post("/session/terminal", &TerminalSignIn { code, verifier }).await;
     started.map_err(|failure| Failure { hints: Vec::new(), ..failure })?.parse()
 }
 
-fn open_browser(address: &str) -> std::io::Result<()> {
-    let mut opener = Command::new(if cfg!(target_os = "macos") { "open" } else { "xdg-open" });
-    opener.arg(address).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().map(drop)
-}
-
 /// Any page can send a request to this port, so a request without the right state changes nothing.
-async fn receive_code(listener: TcpListener, state: String) -> Outcome<Secret> {
+async fn receive_code(listener: TcpListener, state: String, out: Out) -> Outcome<Secret> {
+    let pasted = pasted_code(state.clone(), out);
     let (sender, mut received) = mpsc::channel(1);
     let respond = move |Query(callback): Query<Callback>| async move {
         if callback.state == state && sender.try_send(callback.code).is_ok() {
@@ -75,12 +68,62 @@ async fn receive_code(listener: TcpListener, state: String) -> Outcome<Secret> {
         }
     };
     let serving = tokio::spawn(axum::serve(listener, Router::new().route("/", get(respond))).into_future());
-    let answer = tokio::time::timeout(WAIT, received.recv()).await;
+    let first_answer = async {
+        tokio::select! {
+            code = received.recv() => code.flatten(),
+            Some(callback) = pasted => callback.code,
+        }
+    };
+    let answer = tokio::time::timeout(WAIT, first_answer).await;
     serving.abort();
     match answer {
-        Ok(code) => {
-            code.flatten().ok_or_else(|| Failure::new(Exit::NotAuthenticated, "cancelled in the browser"))
-        }
+        Ok(code) => code.ok_or_else(|| Failure::new(Exit::NotAuthenticated, "cancelled in the browser")),
         Err(_) => Err(Failure::new(Exit::NotAuthenticated, "no browser has confirmed within five minutes")),
+    }
+}
+
+/// Waits until the user pastes the address of this sign-in. Returns `None` if stdin can't be read.
+async fn pasted_code(state: String, out: Out) -> Option<Callback> {
+    loop {
+        let line = next_line().await?;
+        match callback_in(&line) {
+            Some(callback) if callback.state == state => return Some(callback),
+            Some(_) => out.warn("That address belongs to another sign-in."),
+            None if line.trim().is_empty() => {}
+            None => out.warn(
+                "Paste the whole address that the browser shows after you confirm. It has `127.0.0.1`.",
+            ),
+        }
+    }
+}
+
+/// Reads only the query, because browsers may leave the scheme out of a copied address. The address is never opened.
+fn callback_in(line: &str) -> Option<Callback> {
+    let (_, rest) = line.split_once('?')?;
+    let query = rest.split(|c: char| c.is_whitespace() || c.is_control() || "#\"'>".contains(c)).next()?;
+    let uri: Uri = format!("/?{query}").parse().ok()?;
+    Query::try_from_uri(&uri).ok().map(|Query(callback)| callback)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn address_is_read_as_people_paste_it() {
+        for line in [
+            "http://127.0.0.1:4711/?state=s&code=c",
+            "  127.0.0.1:4711/?state=s&code=c \r",
+            "'http://localhost:4711/?code=c&state=s'",
+            "<http://127.0.0.1:4711/?state=s&code=c#>",
+            "\u{1b}[200~http://127.0.0.1:4711/?state=s&code=c\u{1b}[201~",
+        ] {
+            let callback = callback_in(line).unwrap();
+            assert_eq!((callback.state.as_str(), callback.code), ("s", Some(Secret::new("c"))), "{line}");
+        }
+        assert!(callback_in("http://127.0.0.1:4711/?state=s").unwrap().code.is_none());
+        for line in ["", "yes", "https://charter.example/#/terminal?port=4711&challenge=s"] {
+            assert!(callback_in(line).is_none(), "{line}");
+        }
     }
 }

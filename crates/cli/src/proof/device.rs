@@ -1,6 +1,7 @@
 //! Sign-in at the server's identity provider with a device code: this program shows a code, and the user types it in a
 //! browser on any machine. The result is a session of the server. This program never receives a secret of the provider.
 
+use super::Demand;
 use crate::{
     client::Client,
     exit::{Exit, Failure, Outcome},
@@ -33,8 +34,12 @@ pub(crate) async fn sign_in(client: &Client, out: Out) -> Outcome<SessionStarted
 
 /// The same, but the provider has to ask who the user is, also if it knows their browser. It catches no signal, because
 /// the rest of the command could not be interrupted afterwards.
-pub(super) async fn sign_in_again(client: &Client, out: Out) -> Outcome<SessionStarted> {
-    show_code_and_wait(client, "/session/device?fresh=true", out).await
+pub(super) async fn sign_in_again(client: &Client, demand: Demand, out: Out) -> Outcome<SessionStarted> {
+    let path = match demand {
+        Demand::RecentSignIn => "/session/device?recent=true",
+        Demand::FreshProof => "/session/device?fresh=true",
+    };
+    show_code_and_wait(client, path, out).await
 }
 
 async fn show_code_and_wait(client: &Client, path: &str, out: Out) -> Outcome<SessionStarted> {

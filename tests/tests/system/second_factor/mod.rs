@@ -2,6 +2,7 @@
 
 mod app;
 pub(crate) mod authenticator;
+mod browser_elsewhere;
 mod codes;
 mod command_line;
 mod help_desk;

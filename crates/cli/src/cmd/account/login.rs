@@ -8,7 +8,7 @@ use crate::{
     contexts::{self, ContextFile},
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
-    proof::{self, AnswerSource, browser, device},
+    proof::{self, AnswerSource, Demand, browser, device},
 };
 use charter_api_types::{
     ChangePasswordRequest, CurrentUser, ProofOptions, Secret, SessionStarted, SignInChallengeRequest,
@@ -29,7 +29,7 @@ pub(crate) struct Args {
     /// Sign in at the server's identity provider, with a code that you enter in a browser on any machine
     #[arg(long, conflicts_with_all = ["username", "password_stdin"])]
     oidc: bool,
-    /// Sign in through the dashboard in a browser on this machine, such as with a passkey
+    /// Sign in through the dashboard in a browser, such as with a passkey
     #[arg(long, conflicts_with_all = ["username", "password_stdin", "oidc"])]
     browser: bool,
 }
@@ -47,7 +47,7 @@ pub(crate) struct StepUp {
     /// `CHARTER_ONE_TIME_CODE` or `CHARTER_PASSWORD`, or you are prompted
     #[arg(long)]
     stdin: bool,
-    /// Give the proof in a browser on this machine, such as with a passkey
+    /// Give the proof in a browser, such as with a passkey
     #[arg(long, conflicts_with = "stdin")]
     browser: bool,
 }
@@ -68,7 +68,7 @@ pub(crate) async fn login(app: &App, args: Args) -> Outcome {
     if args.oidc || args.browser {
         let client = Client::new(target.server.clone(), None, None)?;
         let started = if args.browser {
-            browser::sign_in(&client, browser::Purpose::SignIn, app.out).await?
+            browser::sign_in(&client, Demand::RecentSignIn, app.out).await?
         } else {
             device::sign_in(&client, app.out).await?
         };
@@ -136,9 +136,9 @@ async fn warn_of_required_factor(app: &App, client: &Client) {
 pub(crate) async fn step_up(app: &App, args: StepUp) -> Outcome {
     let target = app.target()?;
     let started = if args.browser {
-        proof::step_up_in_browser(&app.client()?, app.out).await?
+        proof::step_up_in_browser(&app.client()?, Demand::FreshProof, app.out).await?
     } else {
-        proof::step_up(&app.client()?, AnswerSource::of_flag(args.stdin), app.out).await?
+        proof::step_up(&app.client()?, Demand::FreshProof, AnswerSource::of_flag(args.stdin), app.out).await?
     };
     keep_replaced_session(app, &target, &started)?;
     app.out.note("Your proof is fresh for up to 5 minutes.");

@@ -1,15 +1,20 @@
 //! `charter account token`: manages API tokens of the caller and of services.
 
-use super::tokens_in_bulk::{self, ReplaceArgs};
+use super::{
+    login::keep_replaced_session,
+    tokens_in_bulk::{self, ReplaceArgs},
+};
 use crate::{
     app::App,
-    client::{ApiResponse, route},
+    client::{ApiResponse, Client, route},
     cmd::shared::{
         args::ConfirmArgs, names::without_user_prefix, table_layouts::TOKEN, times::parse_end,
         values::is_true,
     },
     example::example,
     exit::{Exit, Outcome},
+    prompts::is_at_terminal,
+    proof::{self, AnswerSource, Demand},
 };
 use charter_api_types::{TokenIssued, TokenRequest};
 use charter_events::{DisplayName, Pattern, Timestamp};
@@ -89,16 +94,8 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         }
         Verb::Create { owner, name, until, only } => {
             let permissions = (!only.is_empty()).then_some(only);
-            let mut body = TokenRequest { name, expires_at: until, permissions, password: None };
-            let route = owner.route(None)?;
-            let issued = match client.post(&route, &body).await {
-                Err(failure) if failure.code.as_deref() == Some("recent_sign_in_required") => {
-                    app.out.note("You signed in a while ago. Enter your password again.");
-                    body.password = Some(app.password(false, false)?);
-                    client.post(&route, &body).await
-                }
-                issued => issued,
-            }?;
+            let body = TokenRequest { name, expires_at: until, permissions, password: None };
+            let issued = issue(app, &client, &owner.route(None)?, body).await?;
             show(app, &issued)?;
             if until.is_none()
                 && let Some(end) = issued.parse::<TokenIssued>()?.token.expires_at
@@ -114,6 +111,28 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         }
     }
     Ok(Exit::Done)
+}
+
+/// Issues a token. A user whose sign-in is old proves again who they are: with their password, or else at their provider.
+async fn issue(app: &App, client: &Client, route: &str, mut body: TokenRequest) -> Outcome<ApiResponse> {
+    let refusal = match client.post(route, &body).await {
+        Err(failure) if failure.has_code("recent_sign_in_required") => failure,
+        issued => return issued,
+    };
+    if refusal.field.as_deref() == Some("password") {
+        app.out.note("You signed in a while ago. Enter your password again.");
+        body.password = Some(app.password(false, false)?);
+        return client.post(route, &body).await;
+    }
+    let target = app.target()?;
+    // A script must not wait for a user, and a secret from a variable or a file can't be replaced.
+    if !is_at_terminal() || target.is_secret_given {
+        return Err(refusal);
+    }
+    app.out.warn("You signed in a while ago, so prove again who you are.");
+    let started = proof::step_up(client, Demand::RecentSignIn, AnswerSource::Terminal, app.out).await?;
+    keep_replaced_session(app, &target, &started)?;
+    app.client()?.post(route, &body).await
 }
 
 fn show(app: &App, answer: &ApiResponse) -> Outcome<()> {
