@@ -48,6 +48,17 @@ impl Caller {
         Some(Self::ActingFor { user, service: *id, ceiling: ceiling.clone(), token: *token })
     }
 
+    /// Returns the service that acts for this caller, with the same token. Any other caller stays as they are.
+    #[must_use]
+    pub fn as_itself(&self) -> Self {
+        match self {
+            Self::ActingFor { service, ceiling, token, .. } => {
+                Self::User { id: *service, ceiling: ceiling.clone(), token: *token }
+            }
+            Self::User { .. } | Self::Module(_) | Self::System => self.clone(),
+        }
+    }
+
     /// Returns how the caller is recorded in an event's envelope.
     pub fn attribution(&self, policy: &Policy) -> Actor {
         match self {

@@ -22,6 +22,7 @@ mod lookups;
 pub mod periods;
 mod query_types;
 mod questions;
+mod recent_changes;
 mod snapshot;
 mod state;
 mod summary;
@@ -32,6 +33,7 @@ pub use caller::Caller;
 pub use diff::{Diff, DiffBounds, DiffRow, DiffScope};
 pub use error::{FoldError, SnapshotError};
 pub use features::{
+    CUSTOMER_CEILING, CUSTOMER_MEMBERS,
     access_requests::{AccessRequest, AccessRequestAnswer, AccessRequestEnd, AccessRequestState},
     access_reviews::{
         AccessReview, AccessSource, RemainingAccess, ReviewAnswer, ReviewClose, ReviewFault, ReviewOutcome,
@@ -60,6 +62,7 @@ pub use questions::{
     prepared_check::PreparedCheck,
     unregistered::{DecisionInParent, ObjectInParent},
 };
+pub use recent_changes::{ChangesSince, RECENT_CHANGES_MAX, RecentChange};
 pub use state::{
     ceilings::CeilingOrigin,
     clock_corrections::ClockCorrection,
@@ -78,6 +81,7 @@ pub use views::{
 
 use charter_events::{DisplayName, Offset, Slug, Timestamp};
 use features::Features;
+use recent_changes::RecentChanges;
 use state::{
     backups::Backups,
     catalog::Catalog,
@@ -118,6 +122,7 @@ pub struct Policy {
     skipped: Arc<BTreeSet<(Slug, Offset)>>,
     clock_corrections: Arc<Vec<ClockCorrection>>,
     backups: Arc<Backups>,
+    recent_changes: RecentChanges,
 }
 
 impl Policy {

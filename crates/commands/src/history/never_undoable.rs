@@ -76,7 +76,7 @@ pub(super) fn never_undoable(event: &Event, command_changes_access: bool) -> Opt
         | Area::Ceiling(_)
         | Area::History(_)
         | Area::Feature(FeatureEvent::Integration(
-            IntegrationEvent::Acted(_) | IntegrationEvent::ResourceAdded(_),
+            IntegrationEvent::Acted(_) | IntegrationEvent::Checked(_) | IntegrationEvent::ResourceAdded(_),
         )) => return None,
         // Requests and reviews stay as they are, but the grant, revocation or change of a role in the same command can
         // be undone.

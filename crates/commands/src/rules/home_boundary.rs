@@ -119,6 +119,7 @@ fn require_respected_by_feature(policy: &Policy, event: FeatureEvent<'_>) -> Res
         FeatureEvent::Integration(
             IntegrationEvent::ResourceAdded(_)
             | IntegrationEvent::Acted(_)
+            | IntegrationEvent::Checked(_)
             | IntegrationEvent::RemovalStarted(_)
             | IntegrationEvent::Removed(_),
         )
@@ -129,7 +130,7 @@ fn require_respected_by_feature(policy: &Policy, event: FeatureEvent<'_>) -> Res
             | AccessRequestEvent::Withdrawn(_)
             | AccessRequestEvent::Lapsed(_),
         )
-        | FeatureEvent::Home(HomeEvent::Declared(_))
+        | FeatureEvent::Home(HomeEvent::Declared(_) | HomeEvent::RuleSet(_))
         | FeatureEvent::Module(_)
         | FeatureEvent::Agent(_)
         | FeatureEvent::App(_)

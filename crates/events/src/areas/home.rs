@@ -9,3 +9,13 @@ payload! {
         folder: ObjectId,
     }
 }
+
+payload! {
+    /// An integration said whether its customer must keep an administrator.
+    HomeRuleSet {
+        /// The customer's home.
+        folder: ObjectId,
+        /// Whether a command for a user is refused if it takes away the last permanent holder of `core.grant.manage`.
+        keeps_administrator: bool,
+    }
+}

@@ -1,7 +1,7 @@
 //! Integrations: applications that run elsewhere, each with one service, one folder and one namespace. The id of its
 //! service identifies an integration, because its name can be used again.
 
-use crate::{GroupId, Namespace, ObjectId, RoleId, UserId, registry::payload};
+use crate::{GroupId, Namespace, ObjectId, PermissionKey, RoleId, UserId, registry::payload};
 use serde::{Deserialize, Serialize};
 
 payload! {
@@ -77,6 +77,19 @@ payload! {
     IntegrationActed {
         /// The integration's service.
         integration: UserId,
+    }
+}
+
+payload! {
+    /// An integration guarded this command by a check of its own, which the actor passed. The other events of the
+    /// command were decided with the integration's permissions. This event follows `integration.acted`.
+    IntegrationChecked {
+        /// The integration's service.
+        integration: UserId,
+        /// The permission that the actor had.
+        permission: PermissionKey,
+        /// The object on which the actor had the permission.
+        object: ObjectId,
     }
 }
 

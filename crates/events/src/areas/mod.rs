@@ -188,6 +188,7 @@ areas! {
             Changed = "integration.changed" v 1 IntegrationChanged;
             ResourceAdded = "integration.resource_added" v 1 IntegrationResourceAdded;
             Acted = "integration.acted" v 1 IntegrationActed;
+            Checked = "integration.checked" v 1 IntegrationChecked;
             RemovalStarted = "integration.removal_started" v 1 IntegrationRemovalStarted;
             Removed = "integration.removed" v 1 IntegrationRemoved;
         }
@@ -214,6 +215,7 @@ areas! {
         }
         Home(HomeEvent) in home {
             Declared = "home.declared" v 1 HomeDeclared;
+            RuleSet = "home.rule_set" v 1 HomeRuleSet;
         }
         Keeper(KeeperEvent) in keeper {
             Replaced = "keeper.replaced" v 1 KeeperReplaced;

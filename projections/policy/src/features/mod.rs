@@ -18,6 +18,7 @@ pub mod modules;
 
 pub use description::{Activity, AuditDetails, Operation, Target, UndoAdvice};
 pub(crate) use feature::FoldContext;
+pub use homes::{CUSTOMER_CEILING, CUSTOMER_MEMBERS};
 
 use crate::{FoldError, Policy, digest::writer::DigestWriter};
 use charter_events::FeatureEvent;

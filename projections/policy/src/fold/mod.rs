@@ -62,6 +62,7 @@ impl Fold<'_> {
         self.note_derived_from_escalations(event);
         self.policy.note_for_open_reviews(event, self.meta.offset);
         self.policy.count_for_integrations(event, self.meta.offset);
+        self.policy.note_recent_change(event, self.meta.offset);
         match event.area() {
             Area::Installation(InstallationEvent::Created(e)) => self.installation_created(e),
             Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => self.permissions_registered(e),

@@ -8,10 +8,10 @@ use super::{
     integration_callers::Standing,
 };
 use crate::{
-    Caller, MissingPermissions, Policy, RequiredDuration, containers::index::RoleOrKeys,
+    AccessControl, Caller, MissingPermissions, Policy, RequiredDuration, containers::index::RoleOrKeys,
     query_types::MISSING_ITEMS_MAX, state::entries::Entries, work,
 };
-use charter_events::{GroupId, Pattern, Reach, Scope, Timestamp, UserId};
+use charter_events::{GroupId, Pattern, PermissionKey, Reach, Scope, Timestamp, UserId};
 use smallvec::{SmallVec, smallvec};
 use std::collections::BTreeSet;
 
@@ -100,6 +100,19 @@ impl Policy {
         let Some(owner) = self.integration_of_group(group) else { return false };
         matches!(self.standing(caller, Scope::Object(owner.folder)), Standing::Service)
             && is_unlimited(caller)
+    }
+
+    /// Returns when a permission that a caller has now is due to end; `None` if no known grant ends it.
+    pub fn permission_ends_at(
+        &self,
+        caller: &Caller,
+        key: &PermissionKey,
+        scope: Scope,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
+        let principal = self.active_principal(caller.user()?)?;
+        let is_lost = |time: &Timestamp| self.at(*time).require(caller, key, scope).is_err();
+        self.later_boundaries(principal, scope, now).into_iter().find(is_lost)
     }
 
     /// Returns the later times at which what a user holds at a scope may change. Grants on other scopes have no effect

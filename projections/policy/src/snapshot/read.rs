@@ -11,6 +11,7 @@ use crate::{
         index::{GroupIx, RoleIx, UserIx},
         persistent_set::PersistentSet,
     },
+    recent_changes::RecentChanges,
     state::{
         catalog::Registration,
         credentials::TokenFacts,
@@ -35,6 +36,7 @@ impl Head {
             skipped: std::sync::Arc::new(self.skipped.into_iter().collect()),
             clock_corrections: std::sync::Arc::new(self.clock_corrections),
             backups: std::sync::Arc::new(self.backups),
+            recent_changes: RecentChanges::after(self.version),
             ..Policy::default()
         };
         keys(&mut policy, self.keys)?;

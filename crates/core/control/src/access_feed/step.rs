@@ -188,8 +188,12 @@ fn cause_of_command(question: &FeedQuestion, command: &AppliedCommand) -> FeedCa
     if !question.may_know(command) {
         return FeedCause::Outside;
     }
-    let is_bookkeeping =
-        |event: &Event| matches!(event, Event::IntegrationActed(_) | Event::IntegrationResourceAdded(_));
+    let is_bookkeeping = |event: &Event| {
+        matches!(
+            event,
+            Event::IntegrationActed(_) | Event::IntegrationChecked(_) | Event::IntegrationResourceAdded(_)
+        )
+    };
     let first = command.events.iter().find(|(_, event)| !is_bookkeeping(event));
     let actor = match command.meta.actor {
         Actor::User(user) | Actor::Service(user) => Some(user),

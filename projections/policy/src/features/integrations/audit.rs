@@ -28,6 +28,13 @@ pub(super) fn details(before: &Policy, event: IntegrationEvent<'_>) -> AuditDeta
             IntegrationResource::Role(id) => saying("added a role to").new_value("role", id.to_string()),
         },
         IntegrationEvent::Acted(_) => saying("acted through"),
+        IntegrationEvent::Checked(e) => {
+            let object = before.object(e.object).map_or("an object", |object| object.name.as_str());
+            let details = saying(&format!("passed the check for {} on {object} in", e.permission));
+            AuditDetails { object: Some(e.object), ..details }
+                .new_value("permission", e.permission.as_str())
+                .search_term(e.permission.as_str())
+        }
         IntegrationEvent::RemovalStarted(_) => saying("began to remove"),
         IntegrationEvent::Removed(_) => saying("removed"),
     }
@@ -38,6 +45,7 @@ pub(super) fn operation(before: &Policy, event: IntegrationEvent<'_>) -> Operati
         IntegrationEvent::Created(_) => Activity::Create,
         IntegrationEvent::Changed(_) | IntegrationEvent::ResourceAdded(_) => Activity::Update,
         IntegrationEvent::Acted(_) => Activity::Other("Act For User"),
+        IntegrationEvent::Checked(_) => Activity::Other("Pass Check"),
         IntegrationEvent::RemovalStarted(_) => Activity::Other("Start Removal"),
         IntegrationEvent::Removed(_) => Activity::Delete,
     };
@@ -54,6 +62,7 @@ const fn service(event: IntegrationEvent<'_>) -> UserId {
         IntegrationEvent::Changed(e) => e.integration,
         IntegrationEvent::ResourceAdded(e) => e.integration,
         IntegrationEvent::Acted(e) => e.integration,
+        IntegrationEvent::Checked(e) => e.integration,
         IntegrationEvent::RemovalStarted(e) => e.integration,
         IntegrationEvent::Removed(e) => e.integration,
     }

@@ -26,6 +26,9 @@ impl Integrations {
                 self.existing(e.integration, context)?;
                 self.last_act = Some((offset, e.integration));
             }
+            IntegrationEvent::Checked(e) => {
+                self.existing(e.integration, context)?;
+            }
             IntegrationEvent::RemovalStarted(e) => {
                 let integration = self.existing(e.integration, context)?;
                 integration.is_being_removed = true;
