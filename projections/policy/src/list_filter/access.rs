@@ -4,6 +4,7 @@ use crate::{
     Policy,
     containers::index::ObjectIx,
     questions::evaluator::{Evaluator, Principal, RequestedPermission, Target},
+    state::entries::Entry,
 };
 use charter_events::{Effect, Timestamp};
 use std::collections::BTreeSet;
@@ -34,15 +35,18 @@ impl Access<'_> {
     }
 
     /// Returns the objects with a grant of the permission to the user or a group of theirs, active or not. These are
-    /// candidates: only the evaluator says whether such a grant counts.
-    pub(super) fn objects_with(&self, effect: Effect) -> BTreeSet<ObjectIx> {
+    /// candidates: only the evaluator says whether such a grant counts. Objects outside `root` may be left out.
+    pub(super) fn objects_with(&self, effect: Effect, root: ObjectIx) -> BTreeSet<ObjectIx> {
         let evaluator = Evaluator::new(self.policy, self.now);
-        self.policy
-            .grants_of_principal(self.principal)
-            .map(|(_, grant)| grant)
-            .filter(|grant| grant.flags.effect() == effect)
-            .filter(|grant| evaluator.content_includes(grant.content, self.requested))
-            .filter_map(|grant| grant.scope.to_option())
-            .collect()
+        let candidate = |scope: ObjectIx, entry: Entry| {
+            let counts =
+                entry.flags.effect() == effect && evaluator.content_includes(entry.content, self.requested);
+            scope.to_option().filter(|_| counts)
+        };
+        if let Some(nearby) = self.policy.nearby_grants(self.principal, root) {
+            return nearby.into_iter().filter_map(|grant| candidate(grant.scope, grant.entry)).collect();
+        }
+        let all = self.policy.grants_of_principal(self.principal);
+        all.filter_map(|(subject, grant)| candidate(grant.scope, grant.entry(subject))).collect()
     }
 }

@@ -4,6 +4,7 @@
 //! same for all of them. So a filter has the size of the folders and the exceptions, not of the objects.
 
 mod access;
+mod nearby_grants;
 mod types;
 mod visibility;
 mod walk;
@@ -13,6 +14,7 @@ pub use types::{ContainerFilter, FILTER_IDS_MAX, FilterError, FilterQuery, Filte
 use crate::{
     Caller, Integration, Policy,
     containers::index::ObjectIx,
+    questions::evaluator::Principal,
     state::{ancestry::Ancestry, objects::Node},
 };
 use access::Access;
@@ -83,14 +85,26 @@ impl Policy {
             return Ok(ContainerFilter::of(empty));
         }
         let access = Access { policy, principal, requested, now };
-        let boundaries = self.grant_boundaries_after(principal, now, |scope| self.can_reach(scope, domain));
-        let valid_until = boundaries.first().copied();
+        let valid_until = self.next_boundary_in(principal, domain, now);
         if domain.root == ObjectIx::NONE && access.allows_everywhere() {
             return Ok(ContainerFilter::of(ListFilter { all: true, valid_until, ..empty }));
         }
         let visibility = Visibility::of(&of_reader, reader, query, now);
         let selection = walk::select(access, &visibility, domain, parent_types)?;
         Ok(self.filter_of_selection(selection, ListFilter { valid_until, ..empty }))
+    }
+
+    /// Returns when the next grant begins or ends that can matter for a domain.
+    fn next_boundary_in(
+        &self,
+        principal: Principal<'_>,
+        domain: Domain,
+        now: Timestamp,
+    ) -> Option<Timestamp> {
+        if let Some(grants) = self.nearby_grants(principal, domain.root) {
+            return self.next_boundary_of(&grants, now);
+        }
+        self.grant_boundaries_after(principal, now, |scope| self.can_reach(scope, domain)).first().copied()
     }
 
     fn filter_of_selection(&self, selection: Selection, empty: ListFilter) -> ContainerFilter {

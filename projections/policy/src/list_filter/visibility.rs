@@ -81,9 +81,9 @@ impl<'p> Visibility<'p> {
     }
 
     /// Returns the objects on which a deny may hide a decision that their folder shows.
-    pub(super) fn objects_with_deny(&self) -> BTreeSet<ObjectIx> {
+    pub(super) fn objects_with_deny(&self, root: ObjectIx) -> BTreeSet<ObjectIx> {
         let needed = self.read_decisions.filter(|_| !self.sees_every_decision());
-        needed.map(|access| access.objects_with(Effect::Deny)).unwrap_or_default()
+        needed.map(|access| access.objects_with(Effect::Deny, root)).unwrap_or_default()
     }
 
     const fn sees_every_decision(&self) -> bool {

@@ -70,10 +70,10 @@ pub(super) fn select(
     parent_types: Option<&[ObjectType]>,
 ) -> Result<Selection, FilterError> {
     let objects = &access.policy.objects;
-    let mut with_allow = access.objects_with(Effect::Allow);
+    let mut with_allow = access.objects_with(Effect::Allow, domain.root);
     with_allow.retain(|object| domain.contains(objects, *object));
-    let mut with_deny = access.objects_with(Effect::Deny);
-    with_deny.extend(visibility.objects_with_deny());
+    let mut with_deny = access.objects_with(Effect::Deny, domain.root);
+    with_deny.extend(visibility.objects_with_deny(domain.root));
 
     let mut walk = Walk {
         objects,
