@@ -1,14 +1,14 @@
 // Sends requests with the session cookie. The only file that calls `fetch`, besides the event stream.
 
 import { type ApiRequest, entityTag } from "./requests";
-import { askForProof } from "./stepUp";
+import { askForProof, type Demand } from "./stepUp";
 import type { Schema } from "./types";
 
 /** How long reads insist on the version of the user's last change. Other servers have it long before. */
 const OWN_CHANGE_MILLISECONDS = 10_000;
 
 /** These requests end the session of the cookie, and their response sets the next one. */
-const REPLACES_SESSION = /^POST \/api\/v1\/(session\/step-up|user\/me\/factors)$/;
+const REPLACES_SESSION = /^POST \/api\/v1\/(session\/step-up|session\/device\/token|user\/me\/factors)$/;
 
 /** A refusal of the server, or with status 0 no response at all. */
 export class ApiError extends Error {
@@ -54,17 +54,24 @@ export function readDated<Response>(request: ApiRequest<Response>, signal?: Abor
   return exchangeInSession(request, new Headers(), signal);
 }
 
+interface SendOptions {
+  reason?: string;
+  idempotencyKey?: string;
+  /** What the route means if it refuses with `insufficient_user_authentication`. */
+  demand?: Demand;
+}
+
 /** Sends a change. With the same `idempotencyKey`, a repetition after a lost response changes nothing again. */
 export async function send<Response>(
   request: ApiRequest<Response>,
-  { reason = "", idempotencyKey }: { reason?: string; idempotencyKey?: string } = {},
+  { reason = "", idempotencyKey, demand }: SendOptions = {},
 ): Promise<Receipt<Response>> {
   const headers = new Headers();
   const line = reason.replace(/[\p{Cc}\s]+/gu, " ").trim();
   // A header is a string of bytes, and the server reads them as UTF-8.
   if (line) headers.set("x-reason", Array.from(new TextEncoder().encode(line), (b) => String.fromCharCode(b)).join(""));
   if (idempotencyKey) headers.set("idempotency-key", idempotencyKey);
-  const receipt = await withProof(() => exchangeInSession(request, headers));
+  const receipt = await withProof(() => exchangeInSession(request, headers), demand);
   ownChange = { version: receipt.version, until: Date.now() + OWN_CHANGE_MILLISECONDS };
   return receipt;
 }
@@ -75,14 +82,16 @@ export async function sendAs<Response>(secret: string | undefined, request: ApiR
   return (await exchange(request, headers, undefined, "omit")).response;
 }
 
-/** If the server demands a fresh proof, the user is asked for it, and the same request is sent again. */
-export async function withProof<Result>(attempt: () => Promise<Result>): Promise<Result> {
+/** If the server demands a proof, the user is asked for it, and the same request is sent again. */
+export async function withProof<Result>(attempt: () => Promise<Result>, demand: Demand = "fresh"): Promise<Result> {
   for (let isRepeated = false; ; isRepeated = true) {
     try {
       return await attempt();
     } catch (error) {
-      const needsProof = problemOf(error)?.code === "insufficient_user_authentication";
-      if (!needsProof || !(await askForProof(isRepeated))) throw error;
+      const code = problemOf(error)?.code;
+      const needsRecent = code === "recent_sign_in_required";
+      if (!needsRecent && code !== "insufficient_user_authentication") throw error;
+      if (!(await askForProof(needsRecent ? "recent" : demand, isRepeated))) throw error;
     }
   }
 }
@@ -91,13 +100,17 @@ let sessionsReplaced = 0;
 /** Settles when no request is under way that may replace the session. */
 let replacement: Promise<unknown> = Promise.resolve();
 
+/** Makes requests that are refused with the old cookie wait for something that may replace the session. */
+export function expectNewSession(attempt: Promise<unknown>) {
+  replacement = Promise.allSettled([replacement, attempt.then(() => sessionsReplaced++)]);
+}
+
 /** A request that left with a cookie that was replaced meanwhile is sent again, so the user is not signed out. */
 async function exchangeInSession<T>(request: ApiRequest<T>, headers: Headers, signal?: AbortSignal) {
   for (;;) {
     const replacedBefore = sessionsReplaced;
     const attempt = exchange(request, headers, signal);
-    if (REPLACES_SESSION.test(`${request.method} ${request.path}`))
-      replacement = Promise.allSettled([replacement, attempt.then(() => sessionsReplaced++)]);
+    if (REPLACES_SESSION.test(`${request.method} ${request.path}`)) expectNewSession(attempt);
     try {
       return await attempt;
     } catch (error) {

@@ -2,7 +2,11 @@
 
 import { store } from "../shell/store";
 
+/** A recent sign-in is enough for a token, and an identity provider need not state its time. A step-up needs more. */
+export type Demand = "recent" | "fresh";
+
 export interface WantedProof {
+  demand: Demand;
   /** Tells this question from earlier ones, and from those of other tabs. */
   id: string;
   /** Whether the server refused again after a proof. */
@@ -17,7 +21,7 @@ export const wantedProof = store<WantedProof>();
 export const randomKey = () => crypto.getRandomValues(new Uint32Array(4)).join("-");
 
 /** Returns whether the user gave a proof. Requests that are refused at the same time share one question. */
-export function askForProof(isRepeated: boolean): Promise<boolean> {
+export function askForProof(demand: Demand, isRepeated: boolean): Promise<boolean> {
   const open = wantedProof.get();
   if (open) return open.outcome;
   const id = randomKey();
@@ -28,7 +32,7 @@ export function askForProof(isRepeated: boolean): Promise<boolean> {
     if (wantedProof.get()?.id === id) wantedProof.set(undefined);
     settle(isProved);
   };
-  wantedProof.set({ id, isRepeated, outcome, finish });
+  wantedProof.set({ demand, id, isRepeated, outcome, finish });
   return outcome;
 }
 

@@ -2,7 +2,7 @@
 
 import { useMutation } from "@tanstack/react-query";
 import { useEffect, useSyncExternalStore } from "react";
-import { read, send, urlOf } from "../api/client";
+import { expectNewSession, read, send, urlOf } from "../api/client";
 import { ME, refresh, useRead } from "../api/queries";
 import { get, post } from "../api/requests";
 import { cancelProof, type WantedProof, wantedProof } from "../api/stepUp";
@@ -64,13 +64,14 @@ function AtProvider({ wanted, user }: QuestionProps) {
               <a
                 className="btn btn--main"
                 target="_blank"
-                href={urlOf(get("/session/oidc", { query: { fresh: "true", return_to } })).href}
+                href={urlOf(get("/session/oidc", { query: { [wanted.demand]: "true", return_to } })).href}
+                onClick={() => expectNewSession(wanted.outcome)}
               >
                 {t("Continue with {provider}", { provider: oidc.name })}
               </a>
             </p>
             <p className="hint">{t("It opens in a new tab. This one continues by itself.")}</p>
-            <DeviceCode provider={oidc.name} isFresh onDone={() => goOn()} />
+            <DeviceCode provider={oidc.name} demand={wanted.demand} onDone={() => goOn()} />
           </>
         )
       }

@@ -181,6 +181,17 @@ test("a required factor is added first, its codes sign in, and an administrator 
   await hugo.sees("Add a second factor");
 });
 
+test("a token after more than ten minutes asks for the password", async ({ site, ada }) => {
+  await site.restartLater(11);
+  await ada.openAccount();
+  await ada.press("New token");
+  await ada.type("Name", "laptop");
+  await ada.press("Create");
+  await question(ada).getByLabel("Password").fill(PASSWORD);
+  await ada.page.keyboard.press("Enter");
+  await expect(ada.dialog.getByRole("textbox", { name: "Token" })).toBeVisible();
+});
+
 test.describe("with an identity provider", () => {
   test.use({ withProvider: true });
 
@@ -191,6 +202,28 @@ test.describe("with an identity provider", () => {
     ]);
     return tab;
   }
+
+  test("a user without a password is sent to the provider for a token", async ({ site, browse }) => {
+    await site.setUp();
+    await site.api("POST", "/users", { username: "grace" });
+    await site.api("PUT", "/users/grace/identity", { issuer: site.issuer, subject: "grace" });
+    const user = await browse();
+    await user.page.goto(site.url);
+    await user.follow("Continue with Example");
+    await signInAtProvider(user, "grace");
+    await user.openAccount();
+    await site.restartLater(11);
+
+    await user.press("New token");
+    await user.type("Name", "laptop");
+    await user.press("Create");
+    await expect(question(user).getByRole("link")).toHaveAttribute("href", /[?&]recent=true/);
+    await expect(user.page.getByLabel(/password/i)).toHaveCount(0);
+    // The provider's clock can't be set, so the server's clock has to be right again.
+    await site.restartLater(-11);
+    await enterLogin(await openProvider(user), "grace");
+    await expect(user.dialog.getByRole("textbox", { name: "Token" })).toBeVisible();
+  });
 
   test("only the same user's proof, in another tab or on another device, sends the form", async ({ site, browse }) => {
     await site.setUp();

@@ -32,19 +32,11 @@ export function NewToken({ user }: { user?: User }) {
               "Permission keys or wildcards, separated by spaces. Leave this empty for all of the user's permissions.",
             )}
           />
-          <Field
-            name="password"
-            type="password"
-            autoComplete="current-password"
-            label={t("Your password")}
-            hint={t("It is needed if you signed in more than ten minutes ago.")}
-          />
         </>
       }
-      request={({ name, expires_at, permissions, password }) => {
+      request={({ name, expires_at, permissions }) => {
         const body = {
           name,
-          password,
           expires_at: fromLocalInput(expires_at),
           permissions: permissions?.split(/[\s,]+/).filter(Boolean),
         };

@@ -4,6 +4,7 @@ import { useMutation } from "@tanstack/react-query";
 import { useEffect, useRef } from "react";
 import { problemOf, send } from "../../api/client";
 import { post } from "../../api/requests";
+import type { Demand } from "../../api/stepUp";
 import { ErrorText, Note } from "../../components/states";
 import { rich, t } from "../../i18n/texts";
 
@@ -11,13 +12,13 @@ const SLOW_DOWN_SECONDS = 5;
 
 interface DeviceCodeProps {
   provider: string;
-  /** Whether the provider has to ask for the user's credentials again. */
-  isFresh?: boolean;
+  /** With it, the provider has to ask for the user's credentials again. */
+  demand?: Demand;
   onDone: () => unknown;
 }
 
 /** Shows a code, and waits until the user has entered it at the provider. */
-export function DeviceCode({ provider, isFresh, onDone }: DeviceCodeProps) {
+export function DeviceCode({ provider, demand, onDone }: DeviceCodeProps) {
   const isShown = useRef(false);
   useEffect(() => {
     isShown.current = true;
@@ -44,7 +45,7 @@ export function DeviceCode({ provider, isFresh, onDone }: DeviceCodeProps) {
     },
   });
   const begin = useMutation({
-    mutationFn: () => send(post("/session/device", { query: { fresh: isFresh ? "true" : undefined } })),
+    mutationFn: () => send(post("/session/device", { query: demand ? { [demand]: "true" } : {} })),
     onSuccess: ({ response }) => poll.mutate(response),
   });
   const started = begin.data?.response;

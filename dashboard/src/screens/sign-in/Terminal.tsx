@@ -16,18 +16,18 @@ export function Terminal({ user }: { user: string }) {
   const [{ port, challenge = "", proof }] = useAddress();
   const body = { port: Number(port) || 0, challenge, needs_proof: !!proof };
   const confirm = useMutation({
-    mutationFn: () => send(post("/session/terminal/confirm", { body })),
+    mutationFn: () => send(post("/session/terminal/confirm", { body }), { demand: proof ? "fresh" : "recent" }),
     onSuccess: ({ response }) => location.replace(response.location),
     gcTime: 0,
   });
   return (
     <Entry
       title={t("Sign the command line in?")}
-      intro={t("A program on this computer will be able to do everything that you can, as {user}.", { user })}
+      intro={t("The program in your terminal will be able to do everything that you can, as {user}.", { user })}
     >
       <p>
         {rich(
-          "Confirm only if you have just run the command yourself, and your terminal shows {code}. Don't share the address that opens next.",
+          "Confirm only if you have just run the command yourself, and your terminal shows {code}. If the next page fails to load, paste its address into that terminal, and nowhere else.",
           { code: <strong className="marked">{challenge.slice(0, COMPARED_CHARS)}</strong> },
         )}
       </p>
