@@ -112,7 +112,7 @@ endef
   sdk-versions sdk-compat snippets lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
-  bench-writes release-check rolling-upgrade \
+  bench-writes release-check rolling-upgrade keycloak lint-keycloak \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   lint-python generated-clients fuzz fmt schemas docs dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
@@ -326,6 +326,10 @@ packages: programs
 charts: programs ## install the charts and run the images; TESTS="-k sqlite" selects some
 	tests/charts/run.sh $(BUILT)/debug $(TESTS)
 
+keycloak: programs ## sign in at a real Keycloak; TESTS="-k sign_out" selects some tests
+	CHARTER_TEST_BINARY=$(abspath $(BUILT))/debug/charter \
+	  python-for-charts -B -m pytest --quiet --tb=short -p no:cacheprovider tests/keycloak $(TESTS)
+
 compat: $(if $(CHARTER_TEST_RECORDS),,setup) build ## run the programs of earlier releases against this server
 	tests/compat/run.sh $(COMMITS)
 
@@ -404,7 +408,7 @@ lint-api:
 lint-shell:
 	shellcheck --external-sources .ci/run tests/*.sh tests/*/*.sh crates/cli/deploy/*.sh crates/cli/deploy/debian/* \
 	  crates/*/*/deploy/*.sh crates/*/*/deploy/debian/* crates/cli/tests/cli/transcripts/company.sh \
-	  sdks/*/*.sh examples/*/*.sh
+	  crates/cli/tests/cli/directories/*.sh sdks/*/*.sh examples/*/*.sh
 
 lint-sdks: lint-sdk-python lint-sdk-typescript lint-sdk-go ## lint the SDKs and the example, and check their types
 
@@ -427,6 +431,13 @@ lint-packaging:
 	ruff check --quiet --no-cache $(SOURCES)
 	python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy-packaging \
 	  --python-executable python-for-charts $(SOURCES)
+
+# These tests have modules with the same names as those of the charts, so mypy can't read both at once.
+lint-keycloak:
+	ruff format --quiet --no-cache --diff tests/keycloak
+	ruff check --quiet --no-cache tests/keycloak
+	python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy-keycloak \
+	  --python-executable python-for-charts tests/keycloak
 
 # Advisories change without a commit and need the network, so they are not checked here: `cargo deny check advisories`.
 lint-dependencies:

@@ -154,3 +154,10 @@ from_npm() { # folder with a lock file, and options
   works_node || { echo "this machine has no recent Node.js" >&2; return 1; }
   npm --prefix "$checkout/$1" --cache "$tools/npm" ci "${@:2}"
 }
+
+from_maven() { # group:artifact:version:type
+  needs mvn
+  mvn --batch-mode --quiet "-Dmaven.repo.local=$folder/repository" \
+    org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy "-Dartifact=$1" "-DoutputDirectory=$folder"
+  rm -rf "$folder/repository"
+}
