@@ -2,7 +2,7 @@
 
 use crate::{Code, Command, Context, EscalationAction, Refusal};
 use charter_events::{CorePermission, Effect, Scope, Timestamp};
-use charter_policy::{AccessControl, Caller, Policy};
+use charter_policy::{AccessControl, Caller, Policy, work};
 
 /// About a tenth of a second, during which no other command is decided.
 const ORDINARY_COMMAND_STEPS: u64 = 20_000_000;
@@ -59,6 +59,27 @@ impl Allowance {
     /// Returns the steps that one query may take.
     pub const fn query_steps(self) -> u64 {
         QUERY_FACTOR * self.command_steps()
+    }
+}
+
+/// A part of a command's steps, for work that may fail without failing the command.
+///
+/// The part is a fixed number. It must not depend on the steps that are left, because the server first tries each command
+/// within a much smaller limit, and a command must give the same result there.
+pub(crate) struct SharedSteps(u64);
+
+impl SharedSteps {
+    pub(crate) const fn quarter_of(allowance: Allowance) -> Self {
+        Self(allowance.command_steps() / 4)
+    }
+
+    pub(crate) const fn left(&self) -> u64 {
+        self.0
+    }
+
+    /// Takes away the steps that were taken since [`work::steps_taken`] returned `start`.
+    pub(crate) fn spend_since(&mut self, start: u64) {
+        self.0 = self.0.saturating_sub(work::steps_taken().wrapping_sub(start));
     }
 }
 

@@ -14,6 +14,7 @@ use crate::{
         active_caller::require_active_caller,
         capped_allows::require_uncapped_allows,
         confinement::{decide_confined, record_of_acting},
+        customer_administrator::require_administrators_kept,
         factor_protection::require_no_way_past_factors,
         home_boundary::require_homes_respected,
         last_administrator::require_lasting_administrator,
@@ -107,9 +108,13 @@ fn check_outcome(
     require_within_limits(&decided.events, ctx)?;
     require_lasting_administrator(policy, &decided.events, ctx)?;
     // Check ceilings only for the outer command, because a later subcommand may put the user into an excepted group.
-    if ctx.is_subcommand {
+    // A repair has already applied these rules to each difference, so that a refused difference holds up no other.
+    if ctx.is_subcommand || matches!(command, Command::RepairDifferences(_)) {
         return Ok(());
     }
+    ctx.guard(Guard::CustomerKeepsAdministrator, || {
+        require_administrators_kept(policy, &decided.events, ctx)
+    })?;
     ctx.guard(Guard::NoFolderTakenFromHome, || require_no_folder_taken(policy, decided, ctx))?;
     require_uncapped_allows(policy, command, decided, ctx)
 }

@@ -232,6 +232,14 @@ guards! {
     NoFolderTakenFromHome,
     /// A user under a folder's ceiling frees no external id there, unless they are a permanent administrator.
     AdministratorToFreeName,
+    /// The user passes the check by which an integration guards a change.
+    OwnCheckPasses,
+    /// That check holds for as long as the access that the change gives.
+    OwnCheckLasts,
+    /// A change that an integration's check guards stays in the nearest home, and touches no ceiling, home or account.
+    OwnCheckStaysInHome,
+    /// No command for a user takes away the last administrator of a customer that keeps an administrator.
+    CustomerKeepsAdministrator,
 }
 
 #[cfg(feature = "mutants")]

@@ -1,5 +1,6 @@
 //! What became of an item of a command that states goals.
 
+use crate::Refusal;
 use uuid::Uuid;
 
 /// What an item did.
@@ -19,22 +20,34 @@ pub struct ItemResult {
     pub id: Option<Uuid>,
     /// The members of the item that differed.
     pub changed: Vec<&'static str>,
+    /// Whether a removed member still has groups, allows or objects that the application has to clean up.
+    pub is_unfinished: bool,
+    /// Why a repair left the item as it was.
+    pub refusal: Option<Box<Refusal>>,
 }
 
 impl ItemResult {
-    pub(crate) const fn created(id: Option<Uuid>) -> Self {
-        Self { outcome: ItemOutcome::Created, id, changed: Vec::new() }
+    const fn of(outcome: ItemOutcome) -> Self {
+        Self { outcome, id: None, changed: Vec::new(), is_unfinished: false, refusal: None }
+    }
+
+    pub(crate) fn created(id: Option<Uuid>) -> Self {
+        Self { id, ..Self::of(ItemOutcome::Created) }
     }
 
     /// The result for what existed before. It is unchanged if no member differed.
     pub(crate) fn updated(id: Option<Uuid>, changed: Vec<&'static str>) -> Self {
         let outcome = if changed.is_empty() { ItemOutcome::Unchanged } else { ItemOutcome::Changed };
-        Self { outcome, id, changed }
+        Self { id, changed, ..Self::of(outcome) }
     }
 
     /// The result for what does not exist afterwards.
     pub(crate) const fn gone(existed: bool) -> Self {
-        let outcome = if existed { ItemOutcome::Removed } else { ItemOutcome::Unchanged };
-        Self { outcome, id: None, changed: Vec::new() }
+        Self::of(if existed { ItemOutcome::Removed } else { ItemOutcome::Unchanged })
+    }
+
+    /// The result for a difference that a repair leaves.
+    pub(crate) fn refused(refusal: Refusal) -> Self {
+        Self { refusal: Some(Box::new(refusal)), ..Self::of(ItemOutcome::Unchanged) }
     }
 }

@@ -194,5 +194,7 @@ commands! {
     "operations.rotate_keys" operations::RotateKeys;
     "history.undo" history::Undo;
     "changes.apply" changes::ApplyChanges;
+    "changes.apply_guarded" changes::ApplyGuardedChanges;
+    "changes.repair" changes::RepairDifferences;
     "several" batch::CommandBatch;
 }

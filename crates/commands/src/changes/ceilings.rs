@@ -3,13 +3,13 @@
 
 use super::{goals::CeilingGoal, staged::StagedChanges};
 use crate::{Code, Refusal, RemoveCeiling, SetCeiling, item_result::ItemResult};
-use charter_events::{CeilingId, Scope};
+use charter_events::CeilingId;
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_ceiling(&mut self, goal: &CeilingGoal) -> Result<ItemResult, Refusal> {
-        let scope = self.scope_of_ceiling(goal);
+        let scope = self.names().scope(goal.scope.as_ref());
         let earlier = self.policy().ceiling_by_slug(scope, &goal.slug);
-        let groups = |names: &Vec<String>| names.iter().map(|name| self.group_id(name)).collect();
+        let groups = |names: &Vec<String>| names.iter().map(|name| self.names().group_id(name)).collect();
         let set = SetCeiling {
             scope,
             slug: goal.slug.clone(),
@@ -30,15 +30,13 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn remove_ceiling(&mut self, goal: &CeilingGoal) -> Result<ItemResult, Refusal> {
-        let found =
-            self.policy().ceiling_by_slug(self.scope_of_ceiling(goal), &goal.slug).map(|it| it.ceiling);
+        let found = self
+            .policy()
+            .ceiling_by_slug(self.names().scope(goal.scope.as_ref()), &goal.slug)
+            .map(|it| it.ceiling);
         match self.send(RemoveCeiling { ceiling: found.unwrap_or(CeilingId::UNKNOWN) }) {
             Err(refusal) if refusal.code == Code::NotFound && found.is_none() => Ok(ItemResult::gone(false)),
             removed => removed.map(|_| ItemResult::gone(true)),
         }
-    }
-
-    fn scope_of_ceiling(&self, goal: &CeilingGoal) -> Scope {
-        goal.scope.as_ref().map_or(Scope::Global, |folder| Scope::Object(self.object_id(folder)))
     }
 }

@@ -2,8 +2,8 @@
 
 use crate::{CreateObject, EditUser, RegisterUser, ScheduleDeletion};
 use charter_events::{
-    Content, DisplayName, Effect, ExternalId, ObjectType, PermissionKey, QualifiedSlug, Reach, RoleId,
-    Sealed, Slug, Timestamp, UserId,
+    Content, DisplayName, Effect, ExternalId, ObjectType, Pattern, PermissionKey, QualifiedSlug, Reach,
+    RoleId, Sealed, Slug, Timestamp, UserId,
 };
 
 /// An object by its type and its id or external id. It is looked up when its item is decided, so an earlier item may
@@ -35,11 +35,40 @@ pub enum SubjectName {
     Group(String),
 }
 
+/// A role. A slug is looked up when its item is decided, so an earlier item may have created the role.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum RoleName {
+    Id(RoleId),
+    Slug(String),
+}
+
+impl From<RoleId> for RoleName {
+    fn from(role: RoleId) -> Self {
+        Self::Id(role)
+    }
+}
+
+/// What a grant allows or denies.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ContentName {
+    Role(RoleName),
+    Keys(Vec<PermissionKey>),
+}
+
+impl From<Content> for ContentName {
+    fn from(content: Content) -> Self {
+        match content {
+            Content::Role(role) => Self::Role(role.into()),
+            Content::Keys(keys) => Self::Keys(keys),
+        }
+    }
+}
+
 /// A grant, known by all but its times.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GrantGoal {
     pub subject: SubjectName,
-    pub content: Content,
+    pub content: ContentName,
     /// `None` is the whole platform.
     pub scope: Option<ObjectName>,
     pub effect: Effect,
@@ -54,8 +83,58 @@ pub struct AccessGoal {
     pub subject: SubjectName,
     pub object: ObjectName,
     /// The only role. Without a role, nothing is allowed.
-    pub role: Option<RoleId>,
+    pub role: Option<RoleName>,
     pub expires_at: Option<Timestamp>,
+}
+
+impl AccessGoal {
+    /// Returns the grant of the role. Without a role, no existing grant equals the result.
+    pub(super) fn to_grant(&self) -> GrantGoal {
+        GrantGoal {
+            subject: self.subject.clone(),
+            content: self.role.clone().map_or(ContentName::Keys(Vec::new()), ContentName::Role),
+            scope: Some(self.object.clone()),
+            effect: Effect::Allow,
+            reach: Reach::ALL,
+            not_before: None,
+            expires_at: self.expires_at,
+        }
+    }
+}
+
+/// A role for objects, with all its permissions.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RoleGoal {
+    pub slug: QualifiedSlug,
+    pub name: Option<DisplayName>,
+    pub permissions: Vec<Pattern>,
+    /// The revision of the application. After a higher revision, the goal changes nothing.
+    pub revision: Option<u32>,
+}
+
+/// A customer as it should be. What is `None` stays as it is.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CustomerGoal {
+    pub home: ObjectName,
+    pub name: Option<DisplayName>,
+    pub parent: Option<ObjectName>,
+    /// Counts only for a new customer, so that a repeated goal brings back no administrator who has left.
+    pub first_administrator: Option<FirstAdministrator>,
+    pub keeps_administrator: Option<bool>,
+}
+
+/// The first member of a customer, and their role on its home.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FirstAdministrator {
+    pub user: UserId,
+    pub role: RoleName,
+}
+
+/// A user among the members of a customer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CustomerMember {
+    pub home: ObjectName,
+    pub user: UserId,
 }
 
 /// A ceiling, known by its scope and slug. Its groups are ids or slugs.
@@ -144,7 +223,18 @@ pub enum Goal {
     Member(Membership),
     NoMember(Membership),
     Leaver(Leaver),
-    NoRole(RoleId),
+    Customer(CustomerGoal),
+    /// The customer is deleted, with all that it holds.
+    NoCustomer(ObjectName),
+    CustomerMember(CustomerMember),
+    /// The user is no member, and has no group, allow or object in the customer.
+    NoCustomerMember {
+        member: CustomerMember,
+        /// The new owner of their objects. Without an heir, the application keeps the objects.
+        heir: Option<UserId>,
+    },
+    Role(RoleGoal),
+    NoRole(RoleName),
     User {
         names: UserGoal,
         /// With `None`, a suspended user stays suspended and a deleted user is not restored.
@@ -157,7 +247,7 @@ pub enum Goal {
 impl Goal {
     pub(crate) fn only_removes_allows(&self) -> bool {
         match self {
-            Self::NoGrant(grant) => grant.effect == charter_events::Effect::Allow,
+            Self::NoGrant(grant) => grant.effect == Effect::Allow,
             Self::Access(access) => access.role.is_none(),
             _ => false,
         }

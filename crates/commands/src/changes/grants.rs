@@ -1,7 +1,7 @@
 //! Brings a grant to its goal. A grant is known by its subject, content, scope, effect and reach.
 
 use super::{
-    goals::{AccessGoal, GrantGoal, SubjectName},
+    goals::{AccessGoal, GrantGoal},
     staged::StagedChanges,
 };
 use crate::{
@@ -11,17 +11,44 @@ use crate::{
     item_result::{ItemOutcome, ItemResult},
     refusal::{Code, Refusal},
 };
-use charter_events::{Content, Effect, GrantId, Reach, Scope, Subject};
-use charter_policy::{Caller, GrantView, Policy, RequiredDuration};
+use charter_events::{Content, Effect, GrantId, Subject};
+use charter_policy::{GrantView, Policy, RequiredDuration};
 use uuid::Uuid;
 
 /// How the grants that exist differ from a goal.
-struct Comparison {
+pub(super) struct GrantDifference {
     /// The grant that is as the goal says.
-    existing: Option<Uuid>,
+    pub(super) existing: Option<Uuid>,
     /// The grants that differ only in their times.
-    replaced: Vec<GrantId>,
-    changed: Vec<&'static str>,
+    pub(super) replaced: Vec<GrantId>,
+    pub(super) changed: Vec<&'static str>,
+}
+
+impl GrantDifference {
+    pub(super) fn of(policy: &Policy, issue: &IssueGrant) -> Self {
+        let candidates = policy.grants_at_for(issue.scope, issue.subject);
+        let alike = candidates.filter(|grant| issue.has_terms_of(grant, &issue.content));
+        let (same, mut others): (Vec<_>, Vec<_>) =
+            alike.partition(|grant| issue.is_same_grant(grant, &issue.content));
+        // Never replace the grant of an escalation, because the escalation decides when that grant ends.
+        others.retain(|grant| !policy.is_escalation_grant(grant.id));
+        let mut changed = Vec::new();
+        if others.iter().any(|grant| grant.not_before != issue.not_before) {
+            changed.push("not_before");
+        }
+        if others.iter().any(|grant| grant.expires_at != issue.expires_at) {
+            changed.push("expires_at");
+        }
+        let existing = same.first().map(|grant| grant.id.as_uuid());
+        Self { existing, replaced: others.iter().map(|grant| grant.id).collect(), changed }
+    }
+}
+
+/// Whether a grant is an allow that an `access` item replaces.
+pub(super) fn is_other_share(policy: &Policy, grant: &GrantView<'_>, like: &IssueGrant) -> bool {
+    let is_share =
+        grant.effect == Effect::Allow && !grant.is_owner_grant && !policy.is_escalation_grant(grant.id);
+    is_share && !like.has_terms_of(grant, &like.content)
 }
 
 impl StagedChanges<'_, '_> {
@@ -31,8 +58,8 @@ impl StagedChanges<'_, '_> {
         if goal.expires_at.is_some_and(|end| end <= self.ctx.now) {
             return self.end_grant(goal);
         }
-        let issue = self.to_command(goal);
-        let Comparison { existing, replaced, changed } = self.compare(&issue);
+        let issue = self.names().issue_of(goal);
+        let GrantDifference { existing, replaced, changed } = GrantDifference::of(self.policy(), &issue);
         // Run `IssueGrant` for an existing grant too, so that its guards hide the grant from callers who could not
         // issue it.
         let id = match self.send(issue) {
@@ -60,22 +87,6 @@ impl StagedChanges<'_, '_> {
         Ok(ItemResult::updated(None, changed))
     }
 
-    fn compare(&self, issue: &IssueGrant) -> Comparison {
-        let (same, mut others): (Vec<_>, Vec<_>) =
-            self.grants_like(issue).into_iter().partition(|grant| issue.is_same_grant(grant, &issue.content));
-        // Never replace the grant of an escalation, because the escalation decides when that grant ends.
-        others.retain(|grant| !self.policy().is_escalation_grant(grant.id));
-        let mut changed = Vec::new();
-        if others.iter().any(|grant| grant.not_before != issue.not_before) {
-            changed.push("not_before");
-        }
-        if others.iter().any(|grant| grant.expires_at != issue.expires_at) {
-            changed.push("expires_at");
-        }
-        let existing = same.first().map(|grant| grant.id.as_uuid());
-        Comparison { existing, replaced: others.iter().map(|grant| grant.id).collect(), changed }
-    }
-
     pub(super) fn remove_grant(&mut self, goal: &GrantGoal) -> Result<ItemResult, Refusal> {
         self.revoke_selected(goal, |_, grant, like| like.has_terms_of(grant, &like.content))
             .map(ItemResult::gone)
@@ -83,24 +94,10 @@ impl StagedChanges<'_, '_> {
 
     /// Gives the role first: a user who lowers their own role may no longer share afterwards.
     pub(super) fn ensure_access(&mut self, access: &AccessGoal) -> Result<ItemResult, Refusal> {
-        let goal = GrantGoal {
-            subject: access.subject.clone(),
-            content: access.role.map_or(Content::Keys(Vec::new()), Content::Role),
-            scope: Some(access.object.clone()),
-            effect: Effect::Allow,
-            reach: Reach::ALL,
-            not_before: None,
-            expires_at: access.expires_at,
-        };
+        let goal = access.to_grant();
         let mut result = match access.role {
             Some(_) => Some(self.ensure_grant(&goal)?),
             None => None,
-        };
-        let is_other_share = |policy: &Policy, grant: &GrantView<'_>, like: &IssueGrant| {
-            let is_share = grant.effect == Effect::Allow
-                && !grant.is_owner_grant
-                && !policy.is_escalation_grant(grant.id);
-            is_share && !like.has_terms_of(grant, &like.content)
         };
         let had_other_shares = self.revoke_selected(&goal, is_other_share)?;
         if let Some(result) = result.as_mut().filter(|_| had_other_shares) {
@@ -117,19 +114,12 @@ impl StagedChanges<'_, '_> {
         goal: &GrantGoal,
         selects: impl Fn(&Policy, &GrantView<'_>, &IssueGrant) -> bool,
     ) -> Result<bool, Refusal> {
-        if let Some(name) = goal.scope.as_ref().filter(|name| self.find_object(name).is_none()) {
+        if let Some(name) = goal.scope.as_ref().filter(|name| self.names().find_object(name).is_none()) {
             self.require_may_know_missing(&name.object_type, "scope")?;
             return Ok(false);
         }
-        let mut issue = self.to_command(goal);
-        // If the caller can't resolve the group's name, resolve it as the system. A grant must stay revocable when the
-        // caller can't read its group, or when an integration may no longer name the group.
-        if let SubjectName::Group(name) = &goal.subject
-            && let Some(group) =
-                [self.ctx.caller, &Caller::System].iter().find_map(|it| self.policy().group_by_name(it, name))
-        {
-            issue.subject = Subject::Group(group);
-        }
+        let subject = self.names().subject_to_revoke(&goal.subject);
+        let issue = IssueGrant { subject, ..self.names().issue_of(goal) };
         let candidates = self.policy().grants_at_for(issue.scope, issue.subject);
         let selected = candidates.filter(|grant| selects(self.policy(), grant, &issue));
         let alike: Vec<GrantId> = selected.map(|grant| grant.id).collect();
@@ -142,7 +132,7 @@ impl StagedChanges<'_, '_> {
             require_manage_over(self.policy(), self.ctx, issue.scope, goal.reach, RequiredDuration::Now)?;
         }
         if !existed {
-            self.require_known_content(&goal.content)?;
+            self.require_known_content(&issue.content)?;
         }
         self.revoke(alike)?;
         Ok(existed)
@@ -188,32 +178,5 @@ impl StagedChanges<'_, '_> {
                 None => Ok(()),
             },
         }
-    }
-
-    fn to_command(&self, goal: &GrantGoal) -> IssueGrant {
-        let mut content = goal.content.clone();
-        if let Content::Keys(keys) = &mut content {
-            keys.sort();
-            keys.dedup();
-        }
-        IssueGrant {
-            subject: match &goal.subject {
-                SubjectName::User(user) => Subject::User(*user),
-                SubjectName::Group(name) => Subject::Group(self.group_id(name)),
-            },
-            content,
-            scope: goal.scope.as_ref().map_or(Scope::Global, |name| Scope::Object(self.object_id(name))),
-            effect: goal.effect,
-            not_before: goal.not_before,
-            expires_at: goal.expires_at,
-            affects: goal.reach.affects,
-            child_types: goal.reach.child_types,
-        }
-    }
-
-    /// Returns the grants that differ from the command's in nothing but their times.
-    fn grants_like(&self, issue: &IssueGrant) -> Vec<GrantView<'_>> {
-        let candidates = self.policy().grants_at_for(issue.scope, issue.subject);
-        candidates.filter(|grant| issue.has_terms_of(grant, &issue.content)).collect()
     }
 }

@@ -25,7 +25,7 @@ impl StagedChanges<'_, '_> {
         let slug = &self.slug_to_store(slug)?;
         let mut result = self.ensure_named_group(slug, name)?;
         let Some(members) = members else { return Ok(result) };
-        let members_differed = self.set_members(self.own_group_id(slug), members)?;
+        let members_differed = self.set_members(self.names().own_group_id(slug), members)?;
         if members_differed && result.outcome != ItemOutcome::Created {
             result.changed.push("members");
             result.outcome = ItemOutcome::Changed;
@@ -55,7 +55,7 @@ impl StagedChanges<'_, '_> {
     }
 
     fn ensure_named_group(&mut self, slug: &Slug, name: Option<&DisplayName>) -> Result<ItemResult, Refusal> {
-        let group = self.own_group_id(slug);
+        let group = self.names().own_group_id(slug);
         let exists = self.policy().group(group).is_some();
         let local = SlugInHome::parse(slug.as_str()).map_or(slug.as_str(), |slug| slug.local);
         let new_name = name.cloned().map_or_else(|| parse_constant(local), Ok)?;
@@ -77,7 +77,7 @@ impl StagedChanges<'_, '_> {
         if self.is_missing_in_home(&slug.to_string(), CorePermission::GroupDelete)? {
             return Ok(ItemResult::gone(false));
         }
-        let group = self.own_group_id(&self.slug_to_store(slug)?);
+        let group = self.names().own_group_id(&self.slug_to_store(slug)?);
         let exists = self.policy().group(group).is_some();
         match self.send(DeleteGroup { group }) {
             Err(refusal) if refusal.code == Code::NotFound && !exists => Ok(ItemResult::gone(false)),
@@ -89,7 +89,7 @@ impl StagedChanges<'_, '_> {
         if self.is_missing_in_home(&membership.group, CorePermission::GroupManage)? {
             return Err(Refusal::not_found("group"));
         }
-        let group = self.group_id(&membership.group);
+        let group = self.names().group_id(&membership.group);
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
         self.send(AddMember { group, user })?;
@@ -105,7 +105,7 @@ impl StagedChanges<'_, '_> {
         if self.is_missing_in_home(&membership.group, CorePermission::GroupManage)? {
             return Ok(ItemResult::gone(false));
         }
-        let group = self.group_id(&membership.group);
+        let group = self.names().group_id(&membership.group);
         let user = membership.user;
         let was_member = self.policy().is_member(group, user);
         let is_group_missing = self.policy().group(group).is_none();
@@ -120,7 +120,7 @@ impl StagedChanges<'_, '_> {
         }
     }
 
-    fn slug_to_store(&self, name: &QualifiedSlug) -> Result<Slug, Refusal> {
+    pub(super) fn slug_to_store(&self, name: &QualifiedSlug) -> Result<Slug, Refusal> {
         let stored = self.policy().slug_to_store(self.ctx.caller, name);
         stored.map_err(|fault| Refusal::for_field(Code::LimitExceeded, "slug", fault.to_string()))
     }
@@ -131,7 +131,7 @@ impl StagedChanges<'_, '_> {
         let policy = self.policy();
         let home = SlugInHome::parse(&policy.slug_to_look_up(self.ctx.caller, name)).map(|slug| slug.home);
         let names_home = home.is_some() || name.contains('/');
-        if !names_home || self.group_id(name) != GroupId::UNKNOWN {
+        if !names_home || self.names().group_id(name) != GroupId::UNKNOWN {
             return Ok(false);
         }
         if home.and_then(|home| policy.object(home)).is_none()

@@ -2,12 +2,65 @@
 //! do their memberships that a ceiling binds. Their eligibilities stay too, because an integration can neither give nor
 //! withdraw those.
 
-use super::{ItemResult, Leaver, staged::StagedChanges};
+use super::{ItemResult, Leaver, objects::role_on, staged::StagedChanges};
 use crate::{
-    Code, Command, Refusal, RemoveMember, RevokeGrant, TransferObject, authorize::require_unrestricted_token,
+    Code, Refusal, RemoveMember, RevokeGrant, TransferObject,
+    authorize::{require_token_permission, require_unrestricted_token},
 };
-use charter_events::{Effect, GroupId, ObjectId, Scope, Subject, UserId};
-use charter_policy::Policy;
+use charter_events::{
+    Actor, CorePermission, Effect, EndedBy, Event, GrantEnded, GrantId, GroupId, ObjectId, ObjectTransferred,
+    Scope, Subject, UserId,
+};
+use charter_policy::{ContentView, GrantView, Policy};
+
+/// Something that a user who leaves a home still has there.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Remnant {
+    Object(ObjectId),
+    /// The role that the user got by creating an object that is now private. Without a successor in that role, the
+    /// customer could no longer reach the object.
+    CreatorRole(GrantId),
+    Allow(GrantId),
+    Membership(GroupId),
+}
+
+impl Remnant {
+    pub(super) fn all_of(policy: &Policy, user: UserId, home: ObjectId) -> Vec<Self> {
+        let is_inside = |scope| policy.is_within(scope, Scope::Object(home));
+        let objects = policy.owned_objects(user).filter(|object| is_inside(Scope::Object(*object)));
+        let allows = policy
+            .grants_of(Subject::User(user))
+            .filter(|grant| grant.effect == Effect::Allow && !grant.is_owner_grant && is_inside(grant.scope));
+        let groups = groups_within(policy, user, home).filter(|group| {
+            !policy.is_bound_by_ceiling(*group) || policy.customer_with_members(*group).is_some()
+        });
+        let of_allow = |grant: GrantView<'_>| {
+            if is_private_creator_role(policy, &grant) {
+                Self::CreatorRole(grant.id)
+            } else {
+                Self::Allow(grant.id)
+            }
+        };
+        objects.map(Self::Object).chain(allows.map(of_allow)).chain(groups.map(Self::Membership)).collect()
+    }
+
+    pub(super) const fn goes_to_heir(&self) -> bool {
+        matches!(self, Self::Object(_) | Self::CreatorRole(_))
+    }
+}
+
+/// Whether a grant is the role that a user got by creating an object, and the grants on the object's home don't reach
+/// that object.
+pub(super) fn is_private_creator_role(policy: &Policy, grant: &GrantView<'_>) -> bool {
+    let Subject::User(user) = grant.subject else { return false };
+    let Some(object) = grant.scope.object().and_then(|id| policy.object(id)) else { return false };
+    let is_from_creation = object.owner.is_none()
+        && grant.issued_at == object.created_at
+        && *grant.issued_by == Actor::User(user);
+    let upwards = std::iter::once(object.id).chain(policy.ancestors(object.id));
+    let mut below_home = upwards.take_while(|id| !policy.is_home(*id)).filter_map(|id| policy.object(id));
+    grant.effect == Effect::Allow && is_from_creation && below_home.any(|it| !it.inherits)
+}
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_has_left(&mut self, leaver: &Leaver) -> Result<ItemResult, Refusal> {
@@ -18,31 +71,100 @@ impl StagedChanges<'_, '_> {
             return Err(Refusal::new(Code::IntegrationBoundary, detail));
         }
         require_unrestricted_token(self.ctx)?;
-        let home = self.object_id(&leaver.home);
+        let home = self.names().object_id(&leaver.home);
         if !self.policy().is_home(home) {
             return Err(Refusal::not_found("home"));
         }
-        let subcommands = subcommands_of(self.policy(), leaver, home);
-        self.count_following_changes("user", subcommands.len())?;
-        let had_anything = !subcommands.is_empty();
-        for subcommand in subcommands {
-            match &subcommand {
-                Command::TransferObject(_) if leaver.heir == leaver.user => {
+        let remnants = Remnant::all_of(self.policy(), leaver.user, home);
+        self.count_following_changes("user", remnants.len())?;
+        let had_anything = !remnants.is_empty();
+        for remnant in remnants {
+            match remnant {
+                Remnant::Object(_) if leaver.heir == leaver.user => {
                     return Err(Refusal::for_field(
                         Code::InvalidState,
                         "heir",
                         "the heir must be another user",
                     ));
                 }
-                Command::TransferObject(_) => self.send_for("heir", subcommand)?,
-                // Skip a grant that is already gone. An earlier command of this loop may have ended an escalation,
-                // which also revokes the grants that depend on the escalation.
-                Command::RevokeGrant(it) if self.policy().grant(it.grant).is_none() => {}
-                _ => self.send_for("user", subcommand)?,
+                Remnant::Object(object) => {
+                    self.send_for("heir", TransferObject { object, owner: leaver.heir })?
+                }
+                _ => self.clear(remnant, leaver.user, Some(leaver.heir))?,
             }
         }
         let had_bound_access = self.end_access_through_bound_groups(leaver.user, home)?;
         Ok(ItemResult::gone(had_anything || had_bound_access))
+    }
+
+    /// Takes one remnant from a user. The caller is the application itself.
+    pub(super) fn clear(
+        &mut self,
+        remnant: Remnant,
+        user: UserId,
+        heir: Option<UserId>,
+    ) -> Result<(), Refusal> {
+        let heir = heir.filter(|heir| *heir != user);
+        match remnant {
+            Remnant::Object(object) => {
+                match heir.filter(|heir| self.can_inherit(*heir, Scope::Object(object))) {
+                    Some(owner) => self.send_for("heir", TransferObject { object, owner }),
+                    None => self.keep_for_customer(object),
+                }
+            }
+            // Skip a grant that is already gone. An earlier revocation may have ended an escalation, which also revokes
+            // the grants that depend on the escalation.
+            Remnant::CreatorRole(grant) | Remnant::Allow(grant) if self.policy().grant(grant).is_none() => {
+                Ok(())
+            }
+            Remnant::CreatorRole(grant) => {
+                heir.map_or(Ok(()), |heir| self.pass_on_role(grant, heir))?;
+                self.send_for("user", RevokeGrant { grant })
+            }
+            Remnant::Allow(grant) => self.send_for("user", RevokeGrant { grant }),
+            Remnant::Membership(group) => self.send_for("user", RemoveMember { group, user }),
+        }
+    }
+
+    /// Whether a user is active, is known to the application, and is not shut out of a scope.
+    pub(super) fn can_inherit(&self, heir: UserId, scope: Scope) -> bool {
+        let policy = self.policy();
+        policy.user(heir).is_some_and(|user| user.is_active())
+            && policy.integration_of_caller(self.ctx.caller).is_some_and(|it| policy.may_act_for(it, heir))
+            && !policy.is_shut_out(heir, scope)
+    }
+
+    /// Gives the heir the role of a grant, unless that would give them nothing.
+    pub(super) fn pass_on_role(&mut self, grant: GrantId, heir: UserId) -> Result<(), Refusal> {
+        let policy = self.policy();
+        let Some(grant) = policy.grant(grant) else { return Ok(()) };
+        let (ContentView::Role(role), Scope::Object(object)) = (&grant.content, grant.scope) else {
+            return Ok(());
+        };
+        let content = policy.grant_content(grant.id);
+        let is_capped = policy.is_wholly_capped(Subject::User(heir), &content, grant.scope, self.ctx.now);
+        if grant.has_ended(self.ctx.now) || is_capped || !self.can_inherit(heir, grant.scope) {
+            return Ok(());
+        }
+        let issue = role_on(object, heir, *role, grant.expires_at);
+        match self.send_for("heir", issue) {
+            Err(refusal) if refusal.code == Code::AlreadyGranted => Ok(()),
+            issued => issued,
+        }
+    }
+
+    /// Makes the application the owner of an object that no user inherits. No event takes an owner away without naming
+    /// another, and the application's service gets no grant, so every other user's access stays as it is.
+    pub(super) fn keep_for_customer(&mut self, object: ObjectId) -> Result<(), Refusal> {
+        require_token_permission(self.ctx, CorePermission::ObjectTransfer.key())?;
+        let policy = self.policy();
+        let application =
+            policy.integration_served_by(self.ctx.caller).filter(|it| policy.lies_in(it, object));
+        let owner = application.ok_or_else(|| Refusal::not_found("object"))?.service;
+        let owner_grant = policy.object(object).and_then(|object| object.owner_grant);
+        let ended = owner_grant.map(|grant| Event::from(GrantEnded { grant, by: EndedBy::Transfer(object) }));
+        let events = ended.into_iter().chain([ObjectTransferred { object, owner }.into()]).collect();
+        self.staged.add(events, self.ctx)
     }
 
     /// A home may have no ceiling that shuts the leaver out. They must then also leave the bound groups that give them
@@ -63,24 +185,6 @@ impl StagedChanges<'_, '_> {
         }
         Ok(!groups.is_empty())
     }
-}
-
-fn subcommands_of(policy: &Policy, leaver: &Leaver, home: ObjectId) -> Vec<Command> {
-    let user = leaver.user;
-    let is_inside = |scope| policy.is_within(scope, Scope::Object(home));
-    let objects = policy.owned_objects(user).filter(|object| is_inside(Scope::Object(*object)));
-    let allows = policy
-        .grants_of(Subject::User(user))
-        .filter(|grant| grant.effect == Effect::Allow && !grant.is_owner_grant && is_inside(grant.scope));
-    let groups = groups_within(policy, user, home).filter(|group| {
-        !policy.is_bound_by_ceiling(*group) || policy.customer_with_members(*group).is_some()
-    });
-
-    let mut subcommands: Vec<Command> = Vec::new();
-    subcommands.extend(objects.map(|object| TransferObject { object, owner: leaver.heir }.into()));
-    subcommands.extend(allows.map(|grant| RevokeGrant { grant: grant.id }.into()));
-    subcommands.extend(groups.map(|group| RemoveMember { group, user }.into()));
-    subcommands
 }
 
 fn groups_within(policy: &Policy, user: UserId, home: ObjectId) -> impl Iterator<Item = GroupId> {

@@ -1,4 +1,4 @@
-//! Brings users, groups, members, objects and grants to a stated goal: all items or none.
+//! Brings users, customers, groups, roles, objects and grants to a stated goal: all items or none.
 //!
 //! Each item is compared with the state that the items before it left. What differs is changed by the ordinary
 //! commands, with all their guards, so there is no second set of rules. What is already so writes no event.
@@ -8,20 +8,28 @@
 //! they would delay other requests.
 
 mod ceilings;
+pub mod comparison;
+mod customer_members;
+mod customers;
 mod goals;
 mod grants;
 mod groups;
+mod guarded;
 mod leavers;
+mod names;
 mod objects;
 mod roles;
 mod staged;
 mod users;
 
 pub use crate::item_result::{ItemOutcome, ItemResult};
+pub use comparison::RepairDifferences;
 pub use goals::{
-    AccessGoal, CeilingGoal, Goal, GrantGoal, Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects,
-    SubjectName, UserGoal, UserRemoval,
+    AccessGoal, CeilingGoal, ContentName, CustomerGoal, CustomerMember, FirstAdministrator, Goal, GrantGoal,
+    Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal, RoleName, SubjectName, UserGoal,
+    UserRemoval,
 };
+pub use guarded::ApplyGuardedChanges;
 
 use crate::{
     CommandEvents, Context,
@@ -45,12 +53,7 @@ pub struct ApplyChanges {
 
 impl Decide for ApplyChanges {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        if self.items.is_empty() {
-            return Err(Refusal::for_field(Code::Empty, "changes", "the request contains no changes"));
-        }
-        if self.items.len() > CHANGES_MAX {
-            return Err(Refusal::limit("changes", "changes in one request", CHANGES_MAX));
-        }
+        require_item_count(&self.items)?;
         let mut staged = StagedChanges::new(policy, ctx);
         let mut items = Vec::with_capacity(self.items.len());
         for (index, goal) in self.items.iter().enumerate() {
@@ -62,6 +65,16 @@ impl Decide for ApplyChanges {
         };
         Ok(CommandEvents { events: staged.into_events(), created, items, ..CommandEvents::default() })
     }
+}
+
+fn require_item_count(items: &[Goal]) -> Result<(), Refusal> {
+    if items.is_empty() {
+        return Err(Refusal::for_field(Code::Empty, "changes", "the request contains no changes"));
+    }
+    if items.len() > CHANGES_MAX {
+        return Err(Refusal::limit("changes", "changes in one request", CHANGES_MAX));
+    }
+    Ok(())
 }
 
 fn reach(staged: &mut StagedChanges<'_, '_>, goal: &Goal) -> Result<ItemResult, Refusal> {
@@ -79,7 +92,12 @@ fn reach(staged: &mut StagedChanges<'_, '_>, goal: &Goal) -> Result<ItemResult, 
         Goal::Member(membership) => staged.ensure_member(membership),
         Goal::NoMember(membership) => staged.remove_member(membership),
         Goal::Leaver(leaver) => staged.ensure_has_left(leaver),
-        Goal::NoRole(role) => staged.remove_role(*role),
+        Goal::Customer(goal) => staged.ensure_customer(goal),
+        Goal::NoCustomer(home) => staged.remove_customer(home),
+        Goal::CustomerMember(member) => staged.admit_member(member),
+        Goal::NoCustomerMember { member, heir } => staged.dismiss_member(member, *heir),
+        Goal::Role(goal) => staged.ensure_role(goal),
+        Goal::NoRole(role) => staged.remove_role(role),
         Goal::User { names, active } => staged.ensure_user(names, *active),
         Goal::NoUser(removal) => staged.remove_user(removal),
     }

@@ -14,15 +14,42 @@ use crate::{
 };
 use charter_events::{
     Affects, ChildTypes, Content, DisplayName, Effect, EndedBy, Event, GrantId, ObjectCreated, ObjectId,
-    RoleId, Scope, Subject, UserId,
+    RoleId, Scope, Subject, Timestamp, UserId,
 };
 use charter_policy::{Caller, ObjectView, UserStatus};
+
+/// A creation that the guards have accepted, and that is not part of the request yet.
+pub(super) struct Trial {
+    staged: StagedPolicy,
+    object: ObjectId,
+    pub(super) role_ends_at: Option<Timestamp>,
+}
+
+/// Returns the command that gives a user a role on an object and on all that the object holds.
+pub(super) const fn role_on(
+    object: ObjectId,
+    user: UserId,
+    role: RoleId,
+    expires_at: Option<Timestamp>,
+) -> IssueGrant {
+    IssueGrant {
+        subject: Subject::User(user),
+        content: Content::Role(role),
+        scope: Scope::Object(object),
+        effect: Effect::Allow,
+        not_before: None,
+        expires_at,
+        affects: Affects::All,
+        child_types: ChildTypes::All,
+    }
+}
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_object(&mut self, goal: &ObjectGoal) -> Result<ItemResult, Refusal> {
         // Treat an object that the caller can't see as missing. The attempt to create it then gets the same refusal as
         // a plain `CreateObject`, and reveals nothing more.
-        let found = self.find_object(&goal.object).filter(|object| can_see(self.policy(), self.ctx, object));
+        let found =
+            self.names().find_object(&goal.object).filter(|object| can_see(self.policy(), self.ctx, object));
         let Some(object) = found else { return self.create_object(goal) };
         require_unchanged(self.ctx, object.changed_at)?;
         let id = object.id;
@@ -35,7 +62,7 @@ impl StagedChanges<'_, '_> {
     }
 
     pub(super) fn remove_object(&mut self, name: &ObjectName) -> Result<ItemResult, Refusal> {
-        let Some(object) = self.find_object(name).map(|object| object.id) else {
+        let Some(object) = self.names().find_object(name).map(|object| object.id) else {
             self.require_may_know_missing(&name.object_type, "object")?;
             return Ok(ItemResult::gone(false));
         };
@@ -54,7 +81,11 @@ impl StagedChanges<'_, '_> {
             object_type: object_type.clone(),
             external_id: Some(key.clone()),
             name: goal.name.clone().unwrap_or_else(default_name),
-            parent: goal.parent.as_ref().and_then(Option::as_ref).map(|folder| self.object_id(folder)),
+            parent: goal
+                .parent
+                .as_ref()
+                .and_then(Option::as_ref)
+                .map(|folder| self.names().object_id(folder)),
         })?;
         let object = created.map_or(ObjectId::UNKNOWN, ObjectId::new);
         if goal.inherits == Some(false) {
@@ -72,32 +103,13 @@ impl StagedChanges<'_, '_> {
         Ok(ItemResult::created(created))
     }
 
-    /// The guards judge this as if the user created the object and gave themselves the role. The log gets no owner.
+    /// The log gets no owner.
     pub(super) fn create_without_owner(
         &mut self,
         create: &CreateObject,
         role: RoleId,
     ) -> Result<ItemResult, Refusal> {
-        let &Caller::ActingFor { user, .. } = self.ctx.caller else {
-            let detail = "`creator_role` is for an integration that acts for a user";
-            return Err(Refusal::for_field(Code::IntegrationBoundary, "creator_role", detail));
-        };
-        let mut trial = StagedPolicy::new(self.policy());
-        let created = trial.decide_next(&create.clone().into(), self.ctx)?;
-        let object = created.map_or(ObjectId::UNKNOWN, ObjectId::new);
-        let own_role = IssueGrant {
-            subject: Subject::User(user),
-            content: Content::Role(role),
-            scope: Scope::Object(object),
-            effect: Effect::Allow,
-            not_before: None,
-            expires_at: None,
-            affects: Affects::All,
-            child_types: ChildTypes::All,
-        };
-        let named = |refusal| Refusal { field: Some("creator_role".to_owned()), ..refusal };
-        trial.decide_next(&own_role.into(), self.ctx).map_err(named)?;
-
+        let Trial { staged: trial, object, .. } = self.try_creation(create, Some(role))?;
         let owner_grant = trial.policy().object(object).and_then(|object| object.owner_grant);
         let without_owner = trial.events.into_iter().filter_map(|event| match event {
             Event::ObjectCreated(e) => Some(ObjectCreated { owner: None, ..e }.into()),
@@ -105,7 +117,34 @@ impl StagedChanges<'_, '_> {
             other => Some(other),
         });
         self.staged.add(without_owner.collect(), self.ctx)?;
-        Ok(ItemResult::created(created))
+        Ok(ItemResult::created(Some(object.as_uuid())))
+    }
+
+    /// Lets the guards judge, on a copy, that the user who is acted for creates an object and gives themselves a role.
+    /// The role ends with their right to create, so that temporary access leaves nothing behind.
+    pub(super) fn try_creation(
+        &mut self,
+        create: &CreateObject,
+        role: Option<RoleId>,
+    ) -> Result<Trial, Refusal> {
+        let &Caller::ActingFor { user, .. } = self.ctx.caller else {
+            let detail = "`creator_role` is for an integration that acts for a user";
+            return Err(Refusal::for_field(Code::IntegrationBoundary, "creator_role", detail));
+        };
+        let mut staged = StagedPolicy::new(self.policy());
+        let created = staged.decide_next(&create.clone().into(), self.ctx)?;
+        let object = created.map_or(ObjectId::UNKNOWN, ObjectId::new);
+        let policy = self.policy();
+        let parent = create.parent.map_or(Scope::Global, Scope::Object);
+        let role_ends_at = policy.object_type(create.object_type.as_str()).and_then(|known| {
+            policy.permission_ends_at(self.ctx.caller, &known.definition.create, parent, self.ctx.now)
+        });
+        if let Some(role) = role {
+            let own_role = role_on(object, user, role, role_ends_at);
+            let named = |refusal| Refusal { field: Some("creator_role".to_owned()), ..refusal };
+            staged.decide_next(&own_role.into(), self.ctx).map_err(named)?;
+        }
+        Ok(Trial { staged, object, role_ends_at })
     }
 
     /// An application also mirrors the objects of its suspended users. It may reactivate and suspend those users, so
@@ -123,7 +162,11 @@ impl StagedChanges<'_, '_> {
     /// Returns the members that differed. Inheritance goes off before a move and on after it, so that the object never
     /// takes grants that it has neither before nor afterwards. The transfer comes last, as it may end the caller's
     /// access.
-    fn update_object(&mut self, object: ObjectId, goal: &ObjectGoal) -> Result<Vec<&'static str>, Refusal> {
+    pub(super) fn update_object(
+        &mut self,
+        object: ObjectId,
+        goal: &ObjectGoal,
+    ) -> Result<Vec<&'static str>, Refusal> {
         let before = self.existing(object)?;
         let name = goal.name.clone().filter(|name| name != before.name);
         let inherits = goal.inherits.filter(|inherits| *inherits != before.inherits);
@@ -167,7 +210,8 @@ impl StagedChanges<'_, '_> {
             has_permission(policy, self.ctx, create, Scope::Object(folder.id))
                 || can_see(policy, self.ctx, folder)
         };
-        let folder = self.find_object(name).filter(may_know).ok_or_else(|| Refusal::not_found("parent"))?;
+        let folder =
+            self.names().find_object(name).filter(may_know).ok_or_else(|| Refusal::not_found("parent"))?;
         Ok(Some(Some(folder.id)))
     }
 

@@ -1,25 +1,33 @@
-//! The state after the items so far, and the look-ups in it.
+//! The state after the items so far.
 
-use super::{FOLLOWING_CHANGES_MAX, goals::ObjectName};
+use super::{FOLLOWING_CHANGES_MAX, names::Names};
 use crate::{
     Command, Context,
+    allowance::{Allowance, SharedSteps},
     authorize::has_permission,
     batch::StagedPolicy,
     refusal::{Code, Refusal},
 };
-use charter_events::{Event, GroupId, ObjectId, ObjectType, Scope, Slug, SlugInHome};
-use charter_policy::{ObjectView, Policy};
+use charter_events::{Event, ObjectType, Scope};
+use charter_policy::Policy;
 use uuid::Uuid;
 
 pub(super) struct StagedChanges<'a, 'c> {
     pub(super) staged: StagedPolicy,
     pub(super) ctx: &'a mut Context<'c>,
     following_changes: usize,
+    /// What the clean-ups after removed members may still take.
+    pub(super) clean_up_steps: SharedSteps,
 }
 
 impl<'a, 'c> StagedChanges<'a, 'c> {
     pub(super) fn new(policy: &Policy, ctx: &'a mut Context<'c>) -> Self {
-        Self { staged: StagedPolicy::new(policy), ctx, following_changes: 0 }
+        Self {
+            staged: StagedPolicy::new(policy),
+            ctx,
+            following_changes: 0,
+            clean_up_steps: SharedSteps::quarter_of(Allowance::Ordinary),
+        }
     }
 
     pub(super) fn into_events(self) -> Vec<Event> {
@@ -51,33 +59,30 @@ impl<'a, 'c> StagedChanges<'a, 'c> {
         Ok(())
     }
 
-    /// Finds an object by the caller's name for it, whether or not they may see it. Its own id comes first.
-    pub(super) fn find_object(&self, name: &ObjectName) -> Option<ObjectView<'_>> {
-        let policy = self.policy();
-        policy.object(policy.object_by_key(self.ctx.caller, name.object_type.as_str(), name.key.as_str())?)
+    pub(super) const fn names(&self) -> Names<'_> {
+        Names { policy: self.policy(), caller: self.ctx.caller, now: self.ctx.now }
     }
 
-    /// Returns the id of an object. For a missing one it is an id that commands report as a hidden one is.
-    pub(super) fn object_id(&self, name: &ObjectName) -> ObjectId {
-        self.find_object(name).map_or(ObjectId::UNKNOWN, |object| object.id)
+    /// Returns how many more changes may follow from the items of this request.
+    pub(super) const fn following_changes_left(&self, maximum: usize) -> usize {
+        maximum.saturating_sub(self.following_changes)
     }
 
-    /// Returns the id of a group, as [`Self::object_id`] does.
-    pub(super) fn group_id(&self, name: &str) -> GroupId {
-        let found = self.policy().group_by_name(self.ctx.caller, name);
-        let is_shown =
-            |group: &GroupId| !self.policy().is_group_hidden(self.ctx.caller, *group, self.ctx.now);
-        found.filter(is_shown).unwrap_or(GroupId::UNKNOWN)
-    }
-
-    /// Returns the id of the group that the caller would create with this slug. An integration can name others too.
-    pub(super) fn own_group_id(&self, slug: &Slug) -> GroupId {
-        match self.policy().integration_of_caller(self.ctx.caller) {
-            Some(integration) if SlugInHome::parse(slug.as_str()).is_none() => {
-                self.group_id(&integration.stored_slug(slug.as_str()))
-            }
-            _ => self.group_id(slug.as_str()),
-        }
+    /// Makes changes with the permissions of the integration that sent the request, also if it acts for a user. If
+    /// `change` fails or is stopped, none of its changes count.
+    pub(super) fn as_application<T>(
+        &mut self,
+        change: impl FnOnce(&mut StagedChanges<'_, '_>) -> Result<T, Refusal>,
+    ) -> Result<T, Refusal> {
+        let application = self.ctx.caller.as_itself();
+        let mut ctx = self.ctx.for_next_command();
+        ctx.caller = &application;
+        let mut own = StagedChanges::new(self.staged.policy(), &mut ctx);
+        own.following_changes = self.following_changes;
+        let result = change(&mut own)?;
+        self.following_changes = own.following_changes;
+        self.staged.adopt(own.staged);
+        Ok(result)
     }
 
     /// Requires that the caller may learn that no object has a key. Those who choose the keys of a type learn that

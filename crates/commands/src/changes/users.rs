@@ -2,6 +2,7 @@
 
 use super::{
     goals::{OwnedObjects, UserGoal, UserRemoval},
+    leavers::is_private_creator_role,
     staged::StagedChanges,
 };
 use crate::{
@@ -11,7 +12,7 @@ use crate::{
     refusal::{Code, Refusal},
     users::{find_existing_user, has_released_names, invalid_state, with_released_names},
 };
-use charter_events::{CorePermission, ObjectId, ProfileField, Sealed, UserId};
+use charter_events::{CorePermission, GrantId, ObjectId, ProfileField, Scope, Sealed, Subject, UserId};
 use charter_policy::UserStatus;
 use std::cmp::Reverse;
 
@@ -60,15 +61,7 @@ impl StagedChanges<'_, '_> {
     fn edit_names(&mut self, edit: Option<&EditUser>) -> Result<Vec<&'static str>, Refusal> {
         let Some(edit) = edit else { return Ok(Vec::new()) };
         self.send(edit.clone())?;
-        let member = |field: &ProfileField| match field {
-            ProfileField::Username => "username",
-            ProfileField::DisplayName => "display_name",
-            ProfileField::Email => "email",
-            ProfileField::LoginName => "login_name",
-            ProfileField::ExternalId => "external_id",
-            ProfileField::Identity => "identity",
-        };
-        Ok(edit.changed.iter().map(member).collect())
+        Ok(edited_members(edit))
     }
 
     /// Returns whether the status differed.
@@ -123,20 +116,50 @@ impl StagedChanges<'_, '_> {
         Ok(ItemResult::gone(true))
     }
 
-    /// A folder that still holds an object of another user is not deleted, and the whole request is refused.
+    /// Objects in a home stay there: without an heir who has access, the application keeps them. A folder that still
+    /// holds an object of another user is not deleted, and the whole request is refused.
     fn hand_over_objects(&mut self, user: UserId, objects: OwnedObjects) -> Result<(), Refusal> {
         let mut owned: Vec<ObjectId> = self.policy().owned_objects(user).collect();
         self.count_following_changes("objects", owned.len())?;
         owned.sort_by_cached_key(|object| Reverse(self.policy().ancestors(*object).count()));
         for object in owned {
+            let is_in_home = self.is_in_applications_home(object);
             match objects {
+                OwnedObjects::Delete if is_in_home => self.keep_for_customer(object)?,
                 OwnedObjects::Delete => self.send_for("objects", DeleteObject { object })?,
+                OwnedObjects::TransferTo(heir) if is_in_home && self.is_known_outsider(heir, object) => {
+                    self.keep_for_customer(object)?;
+                }
                 OwnedObjects::TransferTo(owner) => {
                     self.send_for("objects", TransferObject { object, owner })?
                 }
             }
         }
-        Ok(())
+        let OwnedObjects::TransferTo(heir) = objects else { return Ok(()) };
+        let policy = self.policy();
+        let roles =
+            policy.grants_of(Subject::User(user)).filter(|grant| is_private_creator_role(policy, grant));
+        let roles: Vec<GrantId> = roles.map(|grant| grant.id).collect();
+        self.count_following_changes("objects", roles.len())?;
+        roles.into_iter().try_for_each(|grant| self.pass_on_role(grant, heir))
+    }
+
+    /// A home around the application's whole folder is a department, and not one of its customers.
+    fn is_in_applications_home(&self, object: ObjectId) -> bool {
+        let policy = self.policy();
+        let folder = policy.integration_of_caller(self.ctx.caller).map(|integration| integration.folder);
+        policy
+            .homes_around(object)
+            .next()
+            .zip(folder)
+            .is_some_and(|(home, folder)| policy.is_below(home, folder))
+    }
+
+    /// Whether the application knows a user, and a ceiling shuts the user out of an object.
+    fn is_known_outsider(&self, user: UserId, object: ObjectId) -> bool {
+        let policy = self.policy();
+        policy.integration_of_caller(self.ctx.caller).is_some_and(|it| policy.may_act_for(it, user))
+            && policy.is_shut_out(user, Scope::Object(object))
     }
 
     /// The server erases the account in its next round. The names are released now, so that the same key can sign up
@@ -162,4 +185,17 @@ impl StagedChanges<'_, '_> {
     fn status_of(&self, user: UserId) -> Option<UserStatus> {
         self.policy().user(user).map(|account| account.status)
     }
+}
+
+/// Returns the members of an item that an edit changes.
+pub(super) fn edited_members(edit: &EditUser) -> Vec<&'static str> {
+    let member = |field: &ProfileField| match field {
+        ProfileField::Username => "username",
+        ProfileField::DisplayName => "display_name",
+        ProfileField::Email => "email",
+        ProfileField::LoginName => "login_name",
+        ProfileField::ExternalId => "external_id",
+        ProfileField::Identity => "identity",
+    };
+    edit.changed.iter().map(member).collect()
 }

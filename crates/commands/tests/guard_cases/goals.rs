@@ -33,7 +33,7 @@ pub(crate) fn inside(folder: &str, reference: &str) -> ObjectGoal {
 pub(crate) fn reader(subject: SubjectName, scope: &str) -> GrantGoal {
     GrantGoal {
         subject,
-        content: Content::Keys(vec![key(READ)]),
+        content: ContentName::Keys(vec![key(READ)]),
         scope: Some(named(scope)),
         effect: Effect::Allow,
         reach: Reach::ALL,
@@ -209,8 +209,11 @@ fn item_that_changes_nothing_still_takes_its_permission() {
 #[test]
 fn mistyped_content_does_not_read_as_a_removed_grant() {
     let mut w = World::with(server_of_b);
-    let removal = |content| {
-        changes([Goal::NoGrant(GrantGoal { content, ..reader(SubjectName::User(user("c")), "server:o") })])
+    let removal = |content: Content| {
+        changes([Goal::NoGrant(GrantGoal {
+            content: content.into(),
+            ..reader(SubjectName::User(user("c")), "server:o")
+        })])
     };
     w.refused("b", removal(Content::Role(ids::role("typo"))), Code::NotFound);
     w.refused("b", removal(Content::Keys(vec![key("srv.server.typo")])), Code::UnknownPermission);

@@ -14,7 +14,7 @@ use charter_events::{Content, Event, Scope};
 use charter_testkit::{history::parsed, ids};
 
 fn reads(subject: SubjectName, scope: &str) -> GrantGoal {
-    GrantGoal { content: Content::Keys(vec![key(READ)]), ..reader(subject, scope) }
+    GrantGoal { content: Content::Keys(vec![key(READ)]).into(), ..reader(subject, scope) }
 }
 
 /// The installation has a folder `other` and a group `staff` too.
@@ -89,7 +89,7 @@ fn goals_for_a_user_pass_their_guards_and_name_the_integration_once() {
     let expires_at = Some(w.now.plus_seconds(2));
     w.ok("docs", IssueGrant { expires_at, ..docs.make_editor("bob") });
     let stays = GrantGoal {
-        content: Content::Role(docs.editor),
+        content: Content::Role(docs.editor).into(),
         ..reads(SubjectName::User(user("bob")), "doc:plan")
     };
     w.refused_as(&through_docs("bob"), changes([Goal::Grant(stays)]), Code::OutlivesHolder);

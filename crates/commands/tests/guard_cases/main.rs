@@ -18,6 +18,7 @@ mod catalog;
 mod ceilings;
 mod ceilings_and_names;
 mod commands;
+mod customers;
 mod escalation;
 mod escalation_below_folder;
 mod escalation_clusters;
@@ -76,6 +77,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         catalog::CASES,
         ceilings::CASES,
         ceilings_and_names::CASES,
+        customers::CASES,
         removals::CASES,
         homes::CASES,
         expiry::CASES,

@@ -95,6 +95,16 @@ fn random_commands_detect_the_guards_of_integrations() {
 }
 
 #[test]
+fn random_commands_detect_the_guards_of_an_applications_own_check() {
+    use crate::no_escalation::integrations::{FIRST_WORLD_WITH_CUSTOMERS, run_worlds};
+    let guards = [(Guard::OwnCheckPasses, 0), (Guard::OwnCheckLasts, 6), (Guard::OwnCheckStaysInHome, 1)];
+    for (guard, seed) in guards {
+        let exposes = |seed| run_worlds(std::iter::once(FIRST_WORLD_WITH_CUSTOMERS + seed)).is_err();
+        assert!(exposing_seed(guard, seed, exposes).is_some(), "nothing was found without {guard:?}");
+    }
+}
+
+#[test]
 fn random_commands_detect_the_guards_of_ceilings() {
     use crate::no_escalation::{ceiling_turns::FIRST_WORLD_WITH_CEILINGS, run_worlds};
     let guards = [

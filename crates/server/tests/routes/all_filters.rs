@@ -34,6 +34,7 @@ const MISSPELT: &[(&str, &str, &str, u16)] = &[
     ("/permissions", "object_type", "servr", 404),
     ("/permissions", "scope", "objekt", 400),
     ("/ceilings", "scope", "folder:ue", 404),
+    ("/customers", "integration", "dcos", 404),
     ("/groups", "home", "folder:ue", 404),
     ("/roles", "home", "folder:ue", 404),
     ("/roles", "scope", "globl", 400),

@@ -181,7 +181,7 @@ async fn existing_and_missing_id_in_path_get_the_same_response() {
 }
 
 /// Query parameters that name a resource, with an existing and a missing one.
-const NAMING_PARAMETERS: [(&str, &str, &str); 13] = [
+const NAMING_PARAMETERS: [(&str, &str, &str); 14] = [
     ("caller", "olga", "ghost"),
     ("approvers", "night-shift", "ghost"),
     ("subject", "user:olga", "user:ghost"),
@@ -195,6 +195,7 @@ const NAMING_PARAMETERS: [(&str, &str, &str); 13] = [
     ("object", "server:s1", "server:ghost"),
     ("actor", "olga", "ghost"),
     ("group", "night-shift", "ghost"),
+    ("integration", "docs", "ghost"),
 ];
 /// Query parameters that name no resource, or one that every permitted caller knows.
 const OTHER_PARAMETERS: &[&str] = &[
@@ -262,6 +263,7 @@ const OTHER_PARAMETERS: &[&str] = &[
 async fn existing_and_missing_id_in_query_get_the_same_response() {
     let mut fixture = RouteFixture::new().await;
     fixture.api.admin("POST", "/groups", json!({"slug": "night-shift"})).await.ok(201);
+    crate::integrations::create_in_fixture(&fixture, "docs").await;
     let callers = unprivileged_callers(&fixture).await;
     let mut tried = 0;
     for row in access_table() {

@@ -1,4 +1,4 @@
-//! The requests that the SDKs send for customers. No customer takes from another, no guest removes an administrator,
+//! The requests that the SDKs of release 0.4.0 send for customers. No customer takes from another, no guest removes an administrator,
 //! and no member blocks the administrator's everyday work.
 
 use crate::{
@@ -14,7 +14,7 @@ fn membership(user: &str) -> Value {
     json!({"group": "acme/members", "user": user})
 }
 
-fn on_acme(user: &str, permissions: &[&str]) -> Value {
+pub(crate) fn on_acme(user: &str, permissions: &[&str]) -> Value {
     json!({"subject": format!("user:{user}"), "permissions": permissions, "scope": "folder:acme"})
 }
 
@@ -31,7 +31,7 @@ fn structure(key: &str) -> Value {
     ])
 }
 
-async fn change_for(docs: &Docs, actor: &str, item: Value) -> Reply {
+pub(crate) async fn change_for(docs: &Docs, actor: &str, item: Value) -> Reply {
     docs.send_for(actor, "POST", "/changes", json!({"changes": [item]})).await
 }
 
@@ -44,13 +44,13 @@ async fn clean_up_after(docs: &Docs, user: &str) -> Vec<String> {
     docs.apply(json!([{"leaver": {"home": "folder:acme", "user": user, "heir": "acme0"}}])).await
 }
 
-async fn can(docs: &Docs, user: &str, permission: &str, object: &str) -> bool {
+pub(crate) async fn can(docs: &Docs, user: &str, permission: &str, object: &str) -> bool {
     let check = json!({"user": user, "permission": permission, "object": object});
     docs.send("POST", "/check", check).await.ok(200).body["allowed"] == true
 }
 
 /// `acme1` owns the private `doc:diary`. Alice manages the members, but can't move objects.
-async fn acme_with_a_diary() -> Docs {
+pub(crate) async fn acme_with_a_diary() -> Docs {
     let docs = Docs::with_acme().await;
     let manager = [&TEAMS[..], &["core.grant.manage", "docs.doc.create"]].concat();
     let diary = json!({

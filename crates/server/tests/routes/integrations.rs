@@ -24,7 +24,7 @@ async fn create_empty_in_session(api: &Api, session: &str, name: &str) -> String
 }
 
 /// The administrator of the fixture has a token, which can't issue another one.
-async fn create_in_fixture(fixture: &RouteFixture, name: &str) -> String {
+pub(crate) async fn create_in_fixture(fixture: &RouteFixture, name: &str) -> String {
     create_empty_in_session(&fixture.api, &fixture.new_session("ada").await.0, name).await
 }
 
@@ -262,8 +262,10 @@ async fn no_route_lets_an_integration_change_what_is_not_its_own() {
         .filter(is_quick)
     {
         let prepared = fixture.prepare(row, ADMIN).await;
-        let is_own =
-            matches!((row.method, row.path), ("POST", "/api/v1/groups" | "/api/v1/user/me/tokens/renew"));
+        let is_own = matches!(
+            (row.method, row.path),
+            ("POST", "/api/v1/comparisons" | "/api/v1/groups" | "/api/v1/user/me/tokens/renew")
+        );
         if is_own {
             continue;
         }

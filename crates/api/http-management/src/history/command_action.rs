@@ -48,6 +48,7 @@ const CONSEQUENCES: &[&str] = &[
     "group.built_in_created",
     "integration.resource_added",
     "integration.acted",
+    "integration.checked",
     "history.undone",
     "history.set_applied",
 ];

@@ -19,7 +19,7 @@ use charter_policy::Position;
 use charter_store::Filter;
 
 /// The other areas, such as reviews and escalations, have readers of their own.
-const AREAS: [&str; 6] = ["ceiling.", "grant.", "group.", "home.", "object.", "role."];
+const AREAS: [&str; 7] = ["ceiling.", "grant.", "group.", "home.", "integration.checked", "object.", "role."];
 
 /// One page of a list. Each page shows the newest policy version, which the header `Policy-Version` contains.
 #[derive(serde::Serialize, utoipa::ToSchema)]

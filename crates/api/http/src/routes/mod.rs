@@ -5,6 +5,8 @@ mod access_feed;
 mod changes;
 mod check_batches;
 mod check_bodies;
+mod comparisons;
+mod customers;
 mod decisions;
 mod filter;
 pub(crate) mod grants;
@@ -81,6 +83,9 @@ pub(crate) static ROUTES: &[Route] = routes! {
     write  DELETE "/api/v1/grants/{id}", SignedIn, [], grants::revoke + ForUsers + Names("grant");
 
     write  POST   "/api/v1/changes", SignedIn, [], changes::apply + ForUsers + Restartable;
+    write  POST   "/api/v1/comparisons", SignedIn, [], comparisons::compare + ForIntegrations + Restartable + LargeBody;
+    read   GET    "/api/v1/customers", SignedIn, [LIMIT, CURSOR, customers::INTEGRATION, customers::DETAILS],
+           customers::list + ForUsers;
 
     check  POST   "/api/v1/check", SignedIn, [AS_OF], decisions::check + ForUsers + RecordsCaller;
     check  POST   "/api/v1/check/batch", SignedIn, [AS_OF], check_batches::decisions + ForUsers + RecordsCaller;

@@ -160,6 +160,10 @@ fn require_may_move(policy: &Policy, moved: &ObjectMoved, ctx: &Context<'_>) -> 
             let detail = format!("the integration made the ceiling `{}` there: remove the ceiling first", ceiling.slug);
             return Err(Refusal::for_field(Code::InUse, "object", detail));
         }
+        if with_subtree(policy, moved.object).any(|id| policy.object(id).and_then(|it| it.owner) == Some(integration.service)) {
+            let detail = "the integration owns this object, or an object in it: transfer such objects first";
+            return Err(Refusal::for_field(Code::InUse, "object", detail));
+        }
         let mut grants = with_subtree(policy, moved.object).flat_map(|id| policy.grants_at(Scope::Object(id)));
         let Some(grant) = grants.find(|grant| names_resource(policy, grant)) else { return Ok(()) };
         let detail = format!(

@@ -64,7 +64,7 @@ impl CommandGenerator {
             "escalation" => self.escalation_command(name, caller),
             "history" if name == "history.undo" => return self.undo(log).unwrap_or_else(|| self.batch()),
             "ceiling" => self.ceiling_command(name),
-            "changes" => Some(self.goals().into()),
+            "changes" => self.changes_command(name),
             "several" => Some(self.batch()),
             area => features::command(self, area, name),
         };

@@ -2,10 +2,10 @@
 
 use crate::random_commands::CommandGenerator;
 use charter_commands::{
-    ApplyChanges, ScheduleDeletion,
+    ApplyChanges, ApplyGuardedChanges, Command, RepairDifferences, ScheduleDeletion,
     changes::{
-        AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, SubjectName,
-        UserRemoval,
+        AccessGoal, ContentName, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal,
+        SubjectName, UserRemoval,
     },
 };
 use charter_events::{Content, ObjectId, Reach, Scope, Subject, UserId};
@@ -23,7 +23,7 @@ impl CommandGenerator {
         }
         let membership = Membership { group: self.any_group().to_string(), user: self.person() };
         let object = self.object();
-        items.push(match self.rng.below(14) {
+        items.push(match self.rng.below(15) {
             0..=2 => Goal::Object(self.new_object_goal()),
             3 | 4 => Goal::Object(self.changed_object_goal(object)),
             5 => Goal::Grant(self.grant_goal()),
@@ -33,16 +33,43 @@ impl CommandGenerator {
             9 => Goal::NoObject(self.name_of(object)),
             10 | 11 => Goal::Access(self.access_goal(object)),
             12 => self.members_goal(&membership),
+            13 => Goal::Role(self.role_goal()),
             _ => Goal::NoUser(self.removal_of(membership.user)),
         });
         ApplyChanges { items }
     }
 
+    /// Generates the same goals for one of the three commands that take goals.
+    pub(super) fn changes_command(&mut self, name: &str) -> Option<Command> {
+        let items = self.goals().items;
+        Some(match name {
+            "changes.apply" => ApplyChanges { items }.into(),
+            "changes.repair" => RepairDifferences { since: self.world.policy.version(), items }.into(),
+            "changes.apply_guarded" => {
+                let object = self.object();
+                ApplyGuardedChanges {
+                    permission: parsed("srv.server.read"),
+                    object: self.name_of(object),
+                    items,
+                }
+                .into()
+            }
+            _ => return None,
+        })
+    }
+
+    /// States a new role, or other permissions for an existing role.
+    fn role_goal(&mut self) -> RoleGoal {
+        let existing: Vec<_> = self.world.policy.roles().map(|role| role.slug.to_string()).collect();
+        let slug = if self.rng.percent(60) { self.rng.pick(&existing).clone() } else { self.name() };
+        RoleGoal { slug: parsed(&slug), name: None, permissions: self.items(), revision: None }
+    }
+
     fn access_goal(&mut self, object: ObjectId) -> AccessGoal {
         let grant = self.grant_goal();
         let role = match grant.content {
-            Content::Role(role) => Some(role),
-            Content::Keys(_) => None,
+            ContentName::Role(role) => Some(role),
+            ContentName::Keys(_) => None,
         };
         let object = grant.scope.unwrap_or_else(|| self.name_of(object));
         AccessGoal { subject: grant.subject, object, role, expires_at: grant.expires_at }
@@ -122,7 +149,7 @@ impl CommandGenerator {
                 Subject::User(user) => SubjectName::User(user),
                 Subject::Group(group) => SubjectName::Group(group.to_string()),
             },
-            content: grant.content,
+            content: grant.content.into(),
             scope: match grant.scope {
                 Scope::Global => None,
                 Scope::Object(object) => Some(self.name_of(object)),

@@ -51,8 +51,9 @@ use turns::Turn;
 
 /// The number of commands in each world.
 const COMMANDS_PER_WORLD: usize = 100;
-/// No user may send this command. The search of `integrations` has a caller who may.
-const SENT_BY_INTEGRATION: &str = "integration.state_revision";
+/// No user may send these commands. The search of `integrations` has a caller who may.
+const SENT_BY_INTEGRATION: [&str; 3] =
+    ["changes.apply_guarded", "changes.repair", "integration.state_revision"];
 
 #[derive(Default, Clone, Copy)]
 struct Count {
@@ -138,7 +139,7 @@ fn random_commands_never_escalate_permissions() {
     let count = |name: &str| all.by_command.get(name).copied().unwrap_or_default();
     let rare: Vec<_> = Command::NAMES.iter().filter(|name| count(name).sent < 200).collect();
     assert!(rare.is_empty(), "commands that occurred too rarely: {rare:?}");
-    let is_expected = |name: &&&str| !SENT_BY_OPERATOR.contains(name) && **name != SENT_BY_INTEGRATION;
+    let is_expected = |name: &&&str| !SENT_BY_OPERATOR.contains(name) && !SENT_BY_INTEGRATION.contains(name);
     let seldom = Command::NAMES.iter().filter(is_expected).filter(|name| count(name).accepted < 3);
     assert_eq!(seldom.collect::<Vec<_>>(), Vec::<&&str>::new(), "commands that were hardly ever accepted");
 }

@@ -77,7 +77,12 @@ fn routes() -> Vec<&'static RouteRule> {
     let for_users = access_table().iter().filter(|row| row.has(Mark::ForUsers));
     let is_creation =
         |row: &RouteRule| row.writes && !row.path.contains('{') && !row.path.contains("requests");
-    for_users.flat_map(|row| vec![row; if is_creation(row) { 3 } else { 1 }]).collect()
+    let repeats = |row: &RouteRule| match row.path {
+        "/api/v1/changes" => 12,
+        _ if is_creation(row) => 3,
+        _ => 1,
+    };
+    for_users.flat_map(|row| vec![row; repeats(row)]).collect()
 }
 
 /// 4 pairs of worlds, and 40 pairs with `CHARTER_TEST_FULL=1`.

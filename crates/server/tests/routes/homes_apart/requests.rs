@@ -91,7 +91,7 @@ impl Requests {
     fn item(&mut self) -> Value {
         let remove = self.rng.percent(30);
         let own_doc = format!("doc:{}", self.own_key());
-        match self.rng.below(7) {
+        match self.rng.below(11) {
             0 => json!({"group": {"slug": self.slug()}, "remove": remove}),
             1 => json!({"member": {"group": self.name("groups"), "user": self.member()}}),
             2 => json!({"member": {"group": self.name("groups"), "user": self.user()}, "remove": true}),
@@ -100,8 +100,28 @@ impl Requests {
             5 => {
                 json!({"access": {"subject": self.subject(), "scope": own_doc, "role": self.role()}, "remove": remove})
             }
+            6 => json!({"member": {"customer": self.folder(), "user": self.member()}}),
+            7 => {
+                let leaver = format!("{}{}", self.customer(), 1 + self.rng.below(2));
+                json!({"member": {"customer": self.folder(), "user": leaver, "heir": self.user()}, "remove": true})
+            }
+            8 => json!({"role": {"slug": self.slug(), "permissions": [READ]}}),
+            9 => {
+                json!({"customer": {"external_id": format!("{}-branch", self.own), "parent": self.folder()}})
+            }
             _ => json!({"grant": self.grant()}),
         }
+    }
+
+    /// Guards an item by a check. Such a request may name any user of the application, so it gives only to members.
+    fn guarded_changes(&mut self) -> Value {
+        let mut item = self.item();
+        for kind in ["grant", "access"] {
+            if item[kind]["subject"].as_str().is_some_and(|subject| subject.starts_with("user:")) {
+                item[kind]["subject"] = json!(format!("user:{}", self.member()));
+            }
+        }
+        json!({"check": {"permission": READ, "object": self.folder()}, "changes": [item]})
     }
 
     pub(super) fn for_route(&mut self, method: &'static str, route: &str) -> Request {
@@ -167,6 +187,7 @@ impl Requests {
             "/objects/{type}/{id}/inheritance" => json!({"inherits": self.rng.percent(50)}),
             "/grants" => self.grant(),
             "/grants/batch" => json!({"issue": [self.grant()]}),
+            "/changes" if self.rng.percent(40) => self.guarded_changes(),
             "/changes" => json!({"changes": [self.item()]}),
             "/check" | "/explain" => self.question(),
             "/check/batch" | "/check/batch/short" => {

@@ -1,9 +1,12 @@
-//! Converts the items of a request to goals. Users and roles are looked up here. The command looks up objects and
-//! groups, because it knows those that earlier items create.
+//! Converts the items of a request to goals. Users are looked up here. The command looks up objects, groups and
+//! new roles, because it knows those that earlier items create.
 
 use super::{
-    items::{AccessItem, ChangeItem, GroupItem, LeaverItem, ObjectItem, RoleItem, UserItem},
-    problems::kinds_of,
+    items::{
+        AccessItem, ChangeItem, CustomerItem, GroupItem, LeaverItem, MemberItem, ObjectItem, RoleItem,
+        UserItem,
+    },
+    problems::{in_item, kinds_of},
 };
 use crate::{
     routes::{grants::content, references::named_member},
@@ -11,14 +14,15 @@ use crate::{
 };
 use charter_api_types as dto;
 use charter_commands::{
-    ApplyChanges, Code, ScheduleDeletion,
+    Code, ScheduleDeletion,
     changes::{
-        AccessGoal, CeilingGoal, Goal, GrantGoal, Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects,
+        AccessGoal, CHANGES_MAX, CeilingGoal, ContentName, CustomerGoal, CustomerMember, FirstAdministrator,
+        Goal, GrantGoal, Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal, RoleName,
         SubjectName, UserRemoval,
     },
 };
-use charter_control::{Request, RequestMeta, WantedUser};
-use charter_events::{CorePermission, ObjectReference, Reach, RoleId, SubjectReference, UserId};
+use charter_control::WantedUser;
+use charter_events::{CorePermission, InvalidName, ObjectReference, Reach, SubjectReference, UserId};
 use charter_http_core::{
     codes,
     config::DELETION_GRACE_MICROSECONDS,
@@ -29,37 +33,47 @@ use charter_http_core::{
 use charter_store::SecretWrite;
 use std::collections::HashMap;
 
-/// The goals of the items so far.
-pub(super) struct Goals<'a> {
+/// The goal of one item.
+pub(crate) struct PlannedGoal {
+    pub(crate) goal: Goal,
+    /// The encryption key of a new user.
+    pub(crate) key: Option<SecretWrite>,
+}
+
+/// Converts the items of one request, in their order.
+pub(crate) struct Goals<'a> {
     request: &'a AuthenticatedRequest,
-    items: Vec<Goal>,
     /// The users of earlier items.
     users_by_key: HashMap<String, UserId>,
     users_by_username: HashMap<String, UserId>,
-    /// The encryption keys of new users.
-    keys: Vec<SecretWrite>,
 }
 
 impl<'a> Goals<'a> {
     pub(super) fn new(request: &'a AuthenticatedRequest) -> Self {
-        Self {
-            request,
-            items: Vec::new(),
-            users_by_key: HashMap::new(),
-            users_by_username: HashMap::new(),
-            keys: Vec::new(),
+        Self { request, users_by_key: HashMap::new(), users_by_username: HashMap::new() }
+    }
+
+    /// Converts all items of a request.
+    pub(crate) async fn plan(
+        request: &'a AuthenticatedRequest,
+        items: &[ChangeItem],
+    ) -> Result<Vec<PlannedGoal>, Problem> {
+        if items.len() > CHANGES_MAX {
+            let detail = format!("must have at most {CHANGES_MAX} items");
+            return Err(Problem::invalid_member(Code::LimitExceeded, "changes", detail));
         }
+        let mut goals = Self::new(request);
+        let mut planned = Vec::with_capacity(items.len());
+        for (index, item) in items.iter().enumerate() {
+            planned.push(goals.plan_item(item).await.map_err(|problem| in_item(problem, index, item))?);
+        }
+        Ok(planned)
     }
 
-    pub(super) fn into_request(self, meta: RequestMeta) -> Request {
-        let command = ApplyChanges { items: self.items };
-        Request { secrets: self.keys, ..Request::new(self.request.caller.clone(), command.into(), meta) }
-    }
-
-    pub(super) async fn add(&mut self, item: &ChangeItem) -> Result<(), Problem> {
+    async fn plan_item(&mut self, item: &ChangeItem) -> Result<PlannedGoal, Problem> {
         let not_one = || {
             let detail = "must have exactly one of `user`, `group`, `member`, `object`, `grant`, `access`, \
-                          `ceiling`, `leaver` and `role`";
+                          `ceiling`, `customer`, `leaver` and `role`";
             Problem::invalid_member(codes::INVALID_VALUE, "", detail)
         };
         if kinds_of(item).len() > 1 {
@@ -70,12 +84,12 @@ impl<'a> Goals<'a> {
             return Err(AuthenticatedRequest::boundary_problem(detail));
         }
         let goal = match item {
-            ChangeItem { user: Some(user), remove: false, .. } => self.user(user).await?,
+            ChangeItem { user: Some(user), remove: false, .. } => return self.user(user).await,
             ChangeItem { user: Some(user), .. } => self.no_user(user)?,
             ChangeItem { group: Some(group), remove: false, .. } => self.group(group)?,
             ChangeItem { group: Some(group), .. } => Goal::NoGroup(group.slug.clone()),
-            ChangeItem { member: Some(member), remove: false, .. } => Goal::Member(self.member(member)?),
-            ChangeItem { member: Some(member), .. } => self.no_member(member)?,
+            ChangeItem { member: Some(member), remove, .. } => self.member(member, *remove)?,
+            ChangeItem { customer: Some(customer), remove, .. } => self.customer(customer, *remove)?,
             ChangeItem { object: Some(object), remove: false, .. } => Goal::Object(self.object(object)?),
             ChangeItem { object: Some(object), .. } => self.no_object(object).await?,
             ChangeItem { grant: Some(grant), remove: false, .. } => Goal::Grant(self.grant(grant)?),
@@ -84,11 +98,11 @@ impl<'a> Goals<'a> {
             ChangeItem { ceiling: Some(terms), remove: false, .. } => Goal::Ceiling(self.ceiling(terms)?),
             ChangeItem { ceiling: Some(terms), .. } => Goal::NoCeiling(self.ceiling(terms)?),
             ChangeItem { leaver: Some(leaver), remove, .. } => self.leaver(leaver, *remove)?,
-            ChangeItem { role: Some(role), remove, .. } => self.no_role(role, *remove)?,
+            ChangeItem { role: Some(role), remove: false, .. } => Goal::Role(role_goal(role)?),
+            ChangeItem { role: Some(role), .. } => Goal::NoRole(self.role_name(&role.slug)),
             _ => return Err(not_one()),
         };
-        self.items.push(goal);
-        Ok(())
+        Ok(PlannedGoal { goal, key: None })
     }
 
     pub(super) fn object(&self, item: &ObjectItem) -> Result<ObjectGoal, Problem> {
@@ -120,7 +134,7 @@ impl<'a> Goals<'a> {
         Ok(Goal::NoObject(self.name_of(item)))
     }
 
-    async fn user(&mut self, item: &UserItem) -> Result<Goal, Problem> {
+    async fn user(&mut self, item: &UserItem) -> Result<PlannedGoal, Problem> {
         // Names are read and compared next, which a caller without the permission must not cause.
         self.request.require_for_directory(CorePermission::UserCreate)?;
         if item.objects.is_some() || item.erase {
@@ -150,8 +164,7 @@ impl<'a> Goals<'a> {
         accounts.require_key_to_return(planned.user, item.active).await?;
         self.users_by_key.insert(item.external_id.to_string(), planned.user);
         self.users_by_username.extend(username.map(|username| (username, planned.user)));
-        self.keys.extend(planned.key);
-        Ok(Goal::User { names: planned.goal, active: item.active })
+        Ok(PlannedGoal { goal: Goal::User { names: planned.goal, active: item.active }, key: planned.key })
     }
 
     fn no_user(&self, item: &UserItem) -> Result<Goal, Problem> {
@@ -191,8 +204,67 @@ impl<'a> Goals<'a> {
         })
     }
 
-    fn member(&self, item: &dto::MemberItem) -> Result<Membership, Problem> {
-        Ok(Membership { group: item.group.clone(), user: self.member_id(&item.group, &item.user, "user")? })
+    fn member(&self, item: &MemberItem, remove: bool) -> Result<Goal, Problem> {
+        if item.heir.is_some() && !(remove && item.customer.is_some()) {
+            let detail = "is only for an item with `customer` and `remove`";
+            return Err(Problem::invalid_member(codes::INVALID_VALUE, "heir", detail));
+        }
+        match (&item.group, &item.customer) {
+            (Some(group), None) => self.group_member(group, &item.user, remove),
+            (None, Some(customer)) => {
+                let home = self.object_name(customer, "customer")?;
+                if !remove {
+                    return Ok(Goal::CustomerMember(CustomerMember { home, user: self.user_id(&item.user) }));
+                }
+                let member = CustomerMember { home, user: self.user_to_remove(&item.user) };
+                Ok(Goal::NoCustomerMember {
+                    member,
+                    heir: item.heir.as_deref().map(|heir| self.user_id(heir)),
+                })
+            }
+            (None, None) => {
+                Err(Problem::invalid_member(codes::MISSING_MEMBER, "group", "is required without `customer`"))
+            }
+            (Some(_), Some(_)) => Err(Problem::invalid_member(
+                codes::INVALID_VALUE,
+                "customer",
+                "can't be combined with `group`",
+            )),
+        }
+    }
+
+    fn group_member(&self, group: &str, user: &str, remove: bool) -> Result<Goal, Problem> {
+        let stated = Membership { group: group.to_owned(), user: self.member_id(group, user, "user")? };
+        if remove {
+            return Ok(Goal::NoMember(Membership { user: self.user_to_remove(user), ..stated }));
+        }
+        Ok(Goal::Member(stated))
+    }
+
+    fn customer(&self, item: &CustomerItem, remove: bool) -> Result<Goal, Problem> {
+        let home = ObjectName {
+            object_type: self.request.stored_type(&item.object_type),
+            key: item.external_id.clone(),
+        };
+        if remove {
+            return Ok(Goal::NoCustomer(home));
+        }
+        let missing = |member, detail| Err(Problem::invalid_member(codes::MISSING_MEMBER, member, detail));
+        let first_administrator = match (&item.administrator, &item.role) {
+            (Some(user), Some(role)) => {
+                Some(FirstAdministrator { user: self.user_id(user), role: self.role_name(role) })
+            }
+            (Some(_), None) => return missing("role", "is required with `administrator`"),
+            (None, Some(_)) => return missing("administrator", "is required with `role`"),
+            (None, None) => None,
+        };
+        Ok(Goal::Customer(CustomerGoal {
+            home,
+            name: item.name.clone().and_then(|typed| typed.0),
+            parent: item.parent.as_deref().map(|text| self.object_name(text, "parent")).transpose()?,
+            first_administrator,
+            keeps_administrator: item.keep_administrator,
+        }))
     }
 
     fn member_id(&self, group: &str, name: &str, field: &str) -> Result<UserId, Problem> {
@@ -200,11 +272,6 @@ impl<'a> Goals<'a> {
             Some(user) => Ok(user),
             None => Ok(named_member(self.request, group, name, field)?.unwrap_or(UserId::UNKNOWN)),
         }
-    }
-
-    fn no_member(&self, item: &dto::MemberItem) -> Result<Goal, Problem> {
-        let stated = self.member(item)?;
-        Ok(Goal::NoMember(Membership { user: self.user_to_remove(&item.user), ..stated }))
     }
 
     fn leaver(&self, item: &LeaverItem, remove: bool) -> Result<Goal, Problem> {
@@ -223,12 +290,9 @@ impl<'a> Goals<'a> {
         }))
     }
 
-    fn no_role(&self, item: &RoleItem, remove: bool) -> Result<Goal, Problem> {
-        if !remove {
-            let detail = "needs `remove`: a role is created with `POST /api/v1/roles`";
-            return Err(Problem::invalid_member(codes::INVALID_VALUE, "role", detail));
-        }
-        Ok(Goal::NoRole(self.request.resolve_role(&item.slug).unwrap_or(RoleId::UNKNOWN)))
+    /// A name that finds no role yet is left to the command, because an earlier item may create the role.
+    fn role_name(&self, text: &str) -> RoleName {
+        self.request.resolve_role(text).map_or_else(|| RoleName::Slug(text.to_owned()), RoleName::Id)
     }
 
     fn no_grant(&self, item: &dto::GrantCreate) -> Result<Goal, Problem> {
@@ -243,8 +307,7 @@ impl<'a> Goals<'a> {
         }
         let missing =
             || Problem::invalid_member(codes::MISSING_MEMBER, "role", "is required, except with `remove`");
-        let role =
-            self.request.resolve_role(item.role.as_deref().ok_or_else(missing)?).unwrap_or(RoleId::UNKNOWN);
+        let role = self.role_name(item.role.as_deref().ok_or_else(missing)?);
         let subject = self.subject(&item.subject)?;
         Ok(Goal::Access(AccessGoal { subject, object, role: Some(role), expires_at: item.expires_at }))
     }
@@ -270,9 +333,14 @@ impl<'a> Goals<'a> {
     }
 
     fn grant(&self, item: &dto::GrantCreate) -> Result<GrantGoal, Problem> {
+        let subject = self.subject(&item.subject)?;
+        let content = content(self.request, item)?;
         Ok(GrantGoal {
-            subject: self.subject(&item.subject)?,
-            content: content(self.request, item)?,
+            subject,
+            content: item
+                .role
+                .as_deref()
+                .map_or_else(|| content.into(), |role| ContentName::Role(self.role_name(role))),
             scope: self.scope(&item.scope)?,
             effect: item.effect.unwrap_or_default(),
             reach: Reach {
@@ -310,7 +378,7 @@ impl<'a> Goals<'a> {
         ObjectName { object_type: self.request.stored_type(&item.object_type), key: item.external_id.clone() }
     }
 
-    fn object_name(&self, text: &str, field: &str) -> Result<ObjectName, Problem> {
+    pub(super) fn object_name(&self, text: &str, field: &str) -> Result<ObjectName, Problem> {
         let parsed = ObjectReference::parse(text).and_then(|ObjectReference { object_type, name: key }| {
             Some(ObjectName {
                 object_type: self.request.stored_type(&object_type.parse().ok()?),
@@ -319,4 +387,17 @@ impl<'a> Goals<'a> {
         });
         parsed.ok_or_else(|| Problem::invalid_reference(field))
     }
+}
+
+fn role_goal(item: &RoleItem) -> Result<RoleGoal, Problem> {
+    let invalid =
+        |fault: InvalidName| Problem::invalid_member(codes::INVALID_VALUE, "slug", fault.to_string());
+    let missing =
+        || Problem::invalid_member(codes::INVALID_VALUE, "role", "needs `permissions`, or `remove`");
+    Ok(RoleGoal {
+        permissions: item.permissions.clone().ok_or_else(missing)?,
+        slug: item.slug.parse().map_err(invalid)?,
+        name: item.name.clone().and_then(|typed| typed.0),
+        revision: item.revision,
+    })
 }

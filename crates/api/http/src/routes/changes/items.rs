@@ -4,7 +4,9 @@
 //! they can't gain a member.
 
 use charter_api_types::{self as dto, required};
-use charter_events::{DisplayName, ExternalId, ObjectType, QualifiedSlug, Slug, Timestamp};
+use charter_events::{
+    DisplayName, ExternalId, ObjectType, Pattern, PermissionKey, QualifiedSlug, Slug, Timestamp,
+};
 use serde::{Deserialize, Deserializer, de::Error};
 use utoipa::ToSchema;
 
@@ -18,19 +20,35 @@ pub(crate) struct ChangesRequest {
     /// Whether to say only what each item would do.
     #[serde(default)]
     pub(super) dry_run: bool,
+    /// For an integration that acts for a user: the check by which it guards the items.
+    pub(super) check: Option<GuardingCheck>,
+}
+
+/// A check that takes the place of Charter's guards. If the user who is acted for passes it, the items are decided with
+/// the integration's own permissions. They stay in the object's nearest home, and change no ceiling, home or user. The
+/// check must hold for as long as the access that the items give.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct GuardingCheck {
+    /// The permission that the user must have.
+    #[schema(value_type = String, example = "docs.team.lead")]
+    pub(super) permission: PermissionKey,
+    /// The object on which they must have the permission, as `<type>:<id or external id>`.
+    #[schema(example = "team:7")]
+    pub(super) object: String,
 }
 
 /// One thing that should exist as described, or with `remove` should not exist. It has exactly one of `user`, `group`,
-/// `member`, `object`, `grant`, `access`, `ceiling`, `leaver` and `role`.
+/// `member`, `object`, `grant`, `access`, `ceiling`, `customer`, `leaver` and `role`.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(super) struct ChangeItem {
+pub(crate) struct ChangeItem {
     /// A person, known by their external id.
     pub(super) user: Option<UserItem>,
     /// A group, known by its slug.
     pub(super) group: Option<GroupItem>,
-    /// A user in a group.
-    pub(super) member: Option<dto::MemberItem>,
+    /// A user in a group, or among the members of a customer.
+    pub(super) member: Option<MemberItem>,
     /// An object, known by its type and external id.
     pub(super) object: Option<ObjectItem>,
     /// A grant, known by all of its members but its times.
@@ -39,9 +57,11 @@ pub(super) struct ChangeItem {
     pub(super) access: Option<AccessItem>,
     /// A ceiling, known by its scope and slug.
     pub(super) ceiling: Option<dto::CeilingTerms>,
+    /// A customer of an integration, known by the type and external id of its container.
+    pub(super) customer: Option<CustomerItem>,
     /// A user who has no group, allow or object left at or below a home.
     pub(super) leaver: Option<LeaverItem>,
-    /// A role that is to be deleted. The item needs `remove`.
+    /// A role for objects, known by its slug.
     pub(super) role: Option<RoleItem>,
     /// Whether it should not exist.
     #[serde(default)]
@@ -87,6 +107,48 @@ pub(super) struct GroupItem {
     #[serde(default, deserialize_with = "required")]
     #[schema(nullable = false)]
     pub(super) members: Option<Vec<String>>,
+}
+
+/// A membership among the changes of a request. It has either `group` or `customer`.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct MemberItem {
+    /// The id or slug of the group.
+    pub(super) group: Option<String>,
+    /// The customer, as `<type>:<id or external id>`. With `remove`, the user also loses their groups, allows and
+    /// objects there.
+    pub(super) customer: Option<String>,
+    /// The id, username or external id of the user.
+    pub(super) user: String,
+    /// With `customer` and `remove`: the member who gets the user's objects. Without an heir, the integration keeps them.
+    pub(super) heir: Option<String>,
+}
+
+/// A customer: a container that is a home, its group `members`, and a ceiling that shuts out all other users. An absent
+/// member stays as it is. With `remove`, the customer is deleted with all that it holds.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct CustomerItem {
+    /// The type of the container. The default is `folder`.
+    #[serde(rename = "type", default = "ObjectType::folder")]
+    #[schema(value_type = String, required = false, example = "folder")]
+    pub(super) object_type: ObjectType,
+    /// The key of the customer in your application.
+    #[schema(value_type = String, max_length = 256, example = "acme")]
+    pub(super) external_id: ExternalId,
+    /// The display name. The default is the external id.
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub(super) name: Option<TypedName>,
+    /// The container that holds the customer, as `<type>:<id or external id>`. A new customer needs it.
+    #[schema(example = "folder:docs")]
+    pub(super) parent: Option<String>,
+    /// The first member, who gets `role` on the customer. Both count only if the customer is new.
+    pub(super) administrator: Option<String>,
+    /// The id or slug of the first member's role.
+    pub(super) role: Option<String>,
+    /// Whether a change for a user is refused if it takes away the last permanent holder of `core.grant.manage`. The
+    /// default is false.
+    pub(super) keep_administrator: Option<bool>,
 }
 
 /// An object among the changes of a request. An absent member stays as it is, or gets its default in a new object.
@@ -158,8 +220,16 @@ pub(super) struct AccessItem {
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RoleItem {
-    /// The id or slug of the role.
+    /// The slug of the role, or `<folder>/<slug>` in a home. With `remove`, the role's id works too.
     pub(super) slug: String,
+    /// The display name. The default is the slug.
+    #[schema(value_type = Option<String>, max_length = 128)]
+    pub(super) name: Option<TypedName>,
+    /// All permissions of the role. They are required, except with `remove`.
+    #[schema(value_type = Option<Vec<String>>)]
+    pub(super) permissions: Option<Vec<Pattern>>,
+    /// The revision of the application. After a higher revision, the item changes nothing.
+    pub(super) revision: Option<u32>,
 }
 
 /// A display name as a person has typed it into an application. It is `None` if it is empty. A stray space must not

@@ -3,13 +3,19 @@
 mod goals;
 mod items;
 mod problems;
+mod results;
+
+pub(super) use goals::{Goals, PlannedGoal};
+pub(super) use items::ChangeItem;
+pub(super) use problems::{in_item, named_in};
+pub(super) use results::to_outcome;
 
 use super::objects::object_after;
-use crate::views::access::overruled;
+use crate::views::access::{overruled, unserved};
 use charter_api_types as dto;
 use charter_commands::{
-    ApplyChanges, Code,
-    changes::{CHANGES_MAX, Goal, ItemOutcome, ItemResult},
+    ApplyChanges, ApplyGuardedChanges, Command,
+    changes::{Goal, ItemOutcome},
 };
 use charter_control::{CommandError, PreviewSlot, Request, RequestMeta};
 use charter_events::{GrantId, ObjectId};
@@ -20,44 +26,43 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
 };
-use goals::Goals;
-use items::{ChangeItem, ChangesRequest, ObjectItem, TypedName};
-use problems::{in_item, named_in};
+use items::{ChangesRequest, GuardingCheck, ObjectItem, TypedName};
+use results::ChangesResponse;
 use std::sync::{Arc, OnceLock};
 
-/// Makes users, groups, members, objects and grants as described.
+/// Makes users, customers, groups, members, roles, objects and grants as described.
 ///
-/// The items are applied in order: all of them, or none. Each needs the permissions of the single changes that it
-/// comes to. An item that is already so writes no event, so the same request can be sent again. A refusal names the
-/// item and its member in `field`, such as `changes[3].object.parent`.
+/// The items are applied in order: all of them, or none. An item needs the same permissions as the route that makes
+/// that change alone. An item that changes nothing writes no event, so the same request can be sent again. A refusal
+/// names the item and its member in `field`, such as `changes[3].object.parent`.
 #[describe(operation_id = "apply_changes", tag = "objects",
     request_body(content = ChangesRequest, example = json!({"changes": [
         {"user": {"external_id": "u-17"}},
-        {"object": {"type": "folder", "external_id": "acme", "owner": "u-17"}}]})),
-    responses((status = 200, description = "What became of each item", body = dto::ChangesResponse)))]
+        {"object": {"type": "folder", "external_id": "acme", "parent": "folder:docs", "owner": "u-17"}}]})),
+    responses((status = 200, description = "What became of each item", body = ChangesResponse)))]
 pub(crate) async fn apply(
     request: AuthenticatedRequest,
     body: Body<ChangesRequest>,
-) -> ApiResult<dto::ChangesResponse> {
-    let ChangesRequest { changes, dry_run } = &body.value;
-    if changes.len() > CHANGES_MAX {
-        let detail = format!("must have at most {CHANGES_MAX} items");
-        return Err(Problem::invalid_member(Code::LimitExceeded, "changes", detail));
-    }
-    let mut goals = Goals::new(&request);
-    for (index, item) in changes.iter().enumerate() {
-        goals.add(item).await.map_err(|problem| in_item(problem, index, item))?;
-    }
+) -> ApiResult<ChangesResponse> {
+    let ChangesRequest { changes, dry_run, check } = &body.value;
+    let planned = Goals::plan(&request, changes).await?;
+    let (items, keys): (Vec<_>, Vec<_>) = planned.into_iter().map(|it| (it.goal, it.key)).unzip();
+    let command = to_command(&request, items, check.as_ref())?;
     let results = Arc::new(OnceLock::new());
     let meta = request.begin_command(body.hash).await?;
     let mut meta = RequestMeta { if_match: None, item_results: Some(Arc::clone(&results)), ..meta };
     let own_preview = (*dry_run && meta.preview.is_none()).then(PreviewSlot::default);
     meta.preview = meta.preview.or_else(|| own_preview.clone());
-    let submitted = request.app.control.submit(goals.into_request(meta)).await;
+    let secrets = keys.into_iter().flatten().collect();
+    let submitted = request
+        .app
+        .control
+        .submit(Request { secrets, ..Request::new(request.caller.clone(), command, meta) })
+        .await;
     let policy_version = match (submitted, own_preview.as_ref().and_then(PreviewSlot::get)) {
         (Ok(receipt), _) => receipt.last,
         (Err(CommandError::Previewed), Some(preview)) => preview.before.version(),
-        (Err(error), _) => return Err(to_problem(error, changes)),
+        (Err(error), _) => return Err(to_problem(error, &body.value)),
     };
     let after = match own_preview.as_ref().and_then(PreviewSlot::get) {
         Some(preview) => request.with_policy(Arc::clone(&preview.after), preview.now),
@@ -65,13 +70,23 @@ pub(crate) async fn apply(
     };
     let changed = results.get().into_iter().flatten().filter(|it| it.outcome != ItemOutcome::Unchanged);
     let changed: Vec<GrantId> = changed.filter_map(|result| result.id.map(GrantId::new)).collect();
-    let warnings = Vec::from_iter(overruled::warning(&after, &changed).await);
-    let repeated = dto::ItemResult { outcome: dto::ItemOutcome::Repeated, id: None, changed: Vec::new() };
-    let results = match results.get() {
-        Some(results) => results.iter().map(|result| to_result(result, *dry_run)).collect(),
-        None => vec![repeated; changes.len()],
+    let mut warnings = Vec::from_iter(overruled::warning(&after, &changed).await);
+    warnings.extend(unserved::warnings(&after, &changed).await);
+    let response = match results.get() {
+        Some(results) => ChangesResponse::of(results, *dry_run, policy_version, warnings),
+        None => ChangesResponse::repeated(changes, policy_version),
     };
-    Ok(ApiResponse::ok(policy_version, dto::ChangesResponse { results, policy_version, warnings }))
+    Ok(ApiResponse::ok(policy_version, response))
+}
+
+fn to_command(
+    request: &AuthenticatedRequest,
+    items: Vec<Goal>,
+    check: Option<&GuardingCheck>,
+) -> Result<Command, Problem> {
+    let Some(check) = check else { return Ok(ApplyChanges { items }.into()) };
+    let object = Goals::new(request).object_name(&check.object, "check.object")?;
+    Ok(ApplyGuardedChanges { permission: check.permission.clone(), object, items }.into())
 }
 
 /// Creates an object, or makes it as described.
@@ -119,26 +134,16 @@ pub(crate) async fn put_object(
     Ok(response.etag(changed_at))
 }
 
-fn to_problem(error: CommandError, changes: &[ChangeItem]) -> Problem {
+fn to_problem(error: CommandError, sent: &ChangesRequest) -> Problem {
     let index = match &error {
         CommandError::Refused(refusal) => refusal.item.map(usize::from),
         _ => None,
     };
-    match index.and_then(|index| Some((index, changes.get(index)?))) {
+    match index.and_then(|index| Some((index, sent.changes.get(index)?))) {
         Some((index, item)) => in_item(named_in(error.into(), item), index, item),
-        None => error.into(),
-    }
-}
-
-fn to_result(result: &ItemResult, dry_run: bool) -> dto::ItemResult {
-    dto::ItemResult {
-        outcome: match result.outcome {
-            ItemOutcome::Created => dto::ItemOutcome::Created,
-            ItemOutcome::Changed => dto::ItemOutcome::Changed,
-            ItemOutcome::Removed => dto::ItemOutcome::Removed,
-            ItemOutcome::Unchanged => dto::ItemOutcome::Unchanged,
-        },
-        id: result.id.filter(|_| !dry_run),
-        changed: result.changed.iter().map(|member| (*member).to_owned()).collect(),
+        None => {
+            let checked = sent.check.as_ref().map(|check| check.object.as_str());
+            Problem::from(error).naming("check.object", "object", checked.unwrap_or_default())
+        }
     }
 }

@@ -14,6 +14,7 @@ pub(super) fn kinds_of(item: &ChangeItem) -> Vec<&'static str> {
         ("grant", item.grant.is_some()),
         ("access", item.access.is_some()),
         ("ceiling", item.ceiling.is_some()),
+        ("customer", item.customer.is_some()),
         ("leaver", item.leaver.is_some()),
         ("role", item.role.is_some()),
     ];
@@ -21,7 +22,7 @@ pub(super) fn kinds_of(item: &ChangeItem) -> Vec<&'static str> {
 }
 
 /// Puts the place of an item before the field of a problem: `parent` becomes `changes[3].object.parent`.
-pub(super) fn in_item(problem: Problem, index: usize, item: &ChangeItem) -> Problem {
+pub(crate) fn in_item(problem: Problem, index: usize, item: &ChangeItem) -> Problem {
     let field = match (kinds_of(item).as_slice(), problem.field()) {
         ([kind], Some(member)) if member != *kind => format!("changes[{index}].{kind}.{member}"),
         ([kind], _) => format!("changes[{index}].{kind}"),
@@ -31,7 +32,7 @@ pub(super) fn in_item(problem: Problem, index: usize, item: &ChangeItem) -> Prob
 }
 
 /// Repeats the name by which an item refers to something that is missing.
-pub(super) fn named_in(mut problem: Problem, item: &ChangeItem) -> Problem {
+pub(crate) fn named_in(mut problem: Problem, item: &ChangeItem) -> Problem {
     if let Some(object) = &item.object {
         let parent = object.parent.as_ref().and_then(Option::as_deref).unwrap_or_default();
         problem = problem
@@ -46,7 +47,19 @@ pub(super) fn named_in(mut problem: Problem, item: &ChangeItem) -> Problem {
         problem = problem.naming("home", "home", &leaver.home).naming("heir", "user", &leaver.heir);
     }
     if let Some(member) = &item.member {
-        problem = problem.naming("group", "group", &member.group).naming("user", "user", &member.user);
+        problem = problem
+            .naming("group", "group", member.group.as_deref().unwrap_or_default())
+            .naming("customer", "object", member.customer.as_deref().unwrap_or_default())
+            .naming("user", "user", &member.user);
+    }
+    if let Some(customer) = &item.customer {
+        problem = problem
+            .naming("parent", "object", customer.parent.as_deref().unwrap_or_default())
+            .naming("administrator", "user", customer.administrator.as_deref().unwrap_or_default())
+            .naming("role", "role", customer.role.as_deref().unwrap_or_default());
+    }
+    if let Some(slug) = item.role.as_ref().and_then(|role| role.slug.parse().ok()) {
+        problem = naming_home(problem, &slug);
     }
     if let Some(heir) = item.user.as_ref().and_then(|user| user.objects.as_ref()?.strip_prefix("user:")) {
         problem = problem.naming("objects", "user", heir);

@@ -1,6 +1,8 @@
 //! The search for escalations through an integration. Its service, the users that it acts for, other users and the
 //! administrator send commands of every kind, while time passes. [`oracle`] says what must hold after each.
 
+mod customer_oracle;
+mod customer_turns;
 mod oracle;
 mod turns;
 
@@ -23,6 +25,7 @@ use charter_policy::{Caller, Policy};
 use charter_testkit::model::{Columns, Integration, World};
 
 const COMMANDS_PER_WORLD: usize = 100;
+pub(crate) const FIRST_WORLD_WITH_CUSTOMERS: u64 = 3_000_000;
 
 /// How many commands were accepted.
 #[derive(Debug, Default)]
@@ -31,6 +34,9 @@ pub(crate) struct Accepted {
     for_users: usize,
     goals: usize,
     grants_to_all_users: usize,
+    guarded: usize,
+    repairs: usize,
+    customer_items_for_users: usize,
 }
 
 impl Accepted {
@@ -45,6 +51,10 @@ impl Accepted {
         self.goals +=
             usize::from((is_of_service || is_for_user) && matches!(command, Command::ApplyChanges(_)));
         self.grants_to_all_users += events.iter().filter(is_to_all_users).count();
+        self.guarded += usize::from(matches!(command, Command::ApplyGuardedChanges(_)));
+        self.repairs += usize::from(matches!(command, Command::RepairDifferences(_)));
+        self.customer_items_for_users +=
+            usize::from(is_for_user && customer_oracle::customer_item(command).is_some());
     }
 }
 
@@ -56,9 +66,24 @@ fn no_integration_reaches_beyond_its_folder_and_no_user_gains_through_one() {
     let accepted = run_worlds((0..worlds).chain(FIRST_WORLD_WITH_HOMES..FIRST_WORLD_WITH_HOMES + worlds))
         .unwrap_or_else(|violation| panic!("{violation}"));
     println!("{accepted:?}");
-    let Accepted { of_service, for_users, goals, grants_to_all_users } = accepted;
+    let Accepted { of_service, for_users, goals, grants_to_all_users, .. } = accepted;
     assert!(
         of_service >= 500 && for_users >= 200 && goals >= 100 && grants_to_all_users >= 20,
+        "too few to be conclusive: {accepted:?}"
+    );
+}
+
+/// 10,000 commands, and 200,000 with `CHARTER_TEST_FULL=1`.
+#[test]
+#[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
+fn no_user_gains_through_a_customer_or_beyond_the_check_of_an_application() {
+    let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 2_000 } else { 100 };
+    let accepted = run_worlds(FIRST_WORLD_WITH_CUSTOMERS..FIRST_WORLD_WITH_CUSTOMERS + worlds)
+        .unwrap_or_else(|violation| panic!("{violation}"));
+    println!("{accepted:?}");
+    let Accepted { guarded, repairs, customer_items_for_users, .. } = accepted;
+    assert!(
+        guarded >= 100 && repairs >= 100 && customer_items_for_users >= 50,
         "too few to be conclusive: {accepted:?}"
     );
 }
@@ -82,17 +107,26 @@ pub(crate) fn run_worlds(seeds: impl Iterator<Item = u64>) -> Result<Accepted, S
 fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
     let mut generator = CommandGenerator::with_integration(seed);
     let has_homes = seed >= FIRST_WORLD_WITH_HOMES;
+    let has_customers = seed >= FIRST_WORLD_WITH_CUSTOMERS;
     if has_homes {
         generator.add_home("inner");
         generator.add_home("f3");
+    }
+    if has_customers {
+        generator.add_customers();
     }
     let mut columns = Columns::new(keys(&generator.world.policy));
     let mut before = World::of(generator.world.log());
     let mut origins = Origins::of(&generator.world);
     let mut log = Vec::new();
     for _ in 0..COMMANDS_PER_WORLD {
-        let (caller, command) = generator.turn_beside_integration(&log, has_homes);
+        let (caller, command) = if has_customers && generator.rng.percent(65) {
+            generator.customer_turn()
+        } else {
+            generator.turn_beside_integration(&log, has_homes)
+        };
         let Ok(decided) = generator.world.decide(&caller, command.clone()) else { continue };
+        customer_oracle::require_comparison_agrees(&generator.world, &caller, &command, &decided)?;
         let events = decided.events;
         if events.is_empty() {
             continue;
@@ -104,7 +138,7 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
         else {
             return Ok(());
         };
-        let integration = integration.with_homes(&after);
+        let integration = integration.with_homes(&before).with_homes(&after);
         let act = AcceptedCommand {
             before: &before,
             after: &after,
@@ -113,16 +147,7 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
             events: &events,
             now: generator.world.now,
         };
-        let violation = oracle::violation(&integration, &act, &mut columns)
-            .or_else(|| {
-                if caller.user() == Some(turns::service()) {
-                    act.use_outside_home()
-                } else {
-                    act.home_violation()
-                }
-            })
-            .or_else(|| refusal_without_integration(&mut generator, &caller, &command, &events));
-        if let Some(violation) = violation {
+        if let Some(violation) = judge(&mut generator, &integration, &act, &command, &mut columns) {
             let given = format_events(generator.world.log());
             return Err(format!(
                 "{violation}\ngiven\n{given}when {caller:?} sends\n  {command:?}\nthen\n{}",
@@ -141,6 +166,24 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+fn judge(
+    generator: &mut CommandGenerator,
+    integration: &Integration,
+    act: &AcceptedCommand<'_>,
+    command: &Command,
+    columns: &mut Columns,
+) -> Option<String> {
+    if customer_oracle::uses_power_of_application(act.caller, command) {
+        return oracle::violation_of_any_caller(integration, act)
+            .or_else(|| act.use_outside_home())
+            .or_else(|| customer_oracle::violation(&generator.world, integration, act, command, columns));
+    }
+    let is_of_service = act.caller.user() == Some(turns::service());
+    oracle::violation(integration, act, columns)
+        .or_else(|| if is_of_service { act.use_outside_home() } else { act.home_violation() })
+        .or_else(|| refusal_without_integration(generator, act.caller, command, act.events))
 }
 
 /// What is accepted for a user is accepted from the user too. Only the external ids are the integration's choice.

@@ -15,11 +15,7 @@ pub(super) fn violation(
     act: &AcceptedCommand<'_>,
     columns: &mut Columns,
 ) -> Option<String> {
-    let of_all_callers = resource_outside(integration, act)
-        .or_else(|| credential_or_service(integration, act))
-        .or_else(|| crossing(integration, act))
-        .or_else(|| broken_rule_of_built_in_group(integration, act));
-    of_all_callers.or_else(|| match act.caller {
+    violation_of_any_caller(integration, act).or_else(|| match act.caller {
         Caller::ActingFor { user, .. } if !integration.may_act_for(act.before, *user) => {
             Some(format!("the integration acts for {user}"))
         }
@@ -31,22 +27,36 @@ pub(super) fn violation(
     })
 }
 
+pub(super) fn violation_of_any_caller(
+    integration: &Integration,
+    act: &AcceptedCommand<'_>,
+) -> Option<String> {
+    resource_outside(integration, act)
+        .or_else(|| credential_or_service(integration, act))
+        .or_else(|| crossing(integration, act))
+        .or_else(|| broken_rule_of_built_in_group(integration, act))
+}
+
 /// No user gains what the acting one does not hold, even without their platform-wide wildcards.
 fn gain_without_administration(act: &AcceptedCommand<'_>, columns: &mut Columns) -> Option<String> {
-    let reduced = |world: &World| {
-        let has_wildcard = |content: &Content| {
-            let mut roles = world.roles.iter().filter(|role| *content == Content::Role(role.id));
-            roles.any(|role| role.permissions.iter().any(|item| item.is_wildcard()))
-        };
-        let mut rest = world.clone();
-        rest.grants.retain(|grant| {
-            grant.scope != Scope::Global
-                || !has_wildcard(&grant.content)
-                || grant.subject == Subject::User(user("root"))
-        });
-        rest
+    let before = without_administration(act.before);
+    let after = without_administration(act.after);
+    AcceptedCommand { before: &before, after: &after, ..*act }.violation(columns)
+}
+
+/// Returns a world in which only `root` has a platform-wide wildcard.
+pub(super) fn without_administration(world: &World) -> World {
+    let has_wildcard = |content: &Content| {
+        let mut roles = world.roles.iter().filter(|role| *content == Content::Role(role.id));
+        roles.any(|role| role.permissions.iter().any(|item| item.is_wildcard()))
     };
-    AcceptedCommand { before: &reduced(act.before), after: &reduced(act.after), ..*act }.violation(columns)
+    let mut rest = world.clone();
+    rest.grants.retain(|grant| {
+        grant.scope != Scope::Global
+            || !has_wildcard(&grant.content)
+            || grant.subject == Subject::User(user("root"))
+    });
+    rest
 }
 
 fn broken_rule_of_built_in_group(integration: &Integration, act: &AcceptedCommand<'_>) -> Option<String> {
@@ -85,7 +95,7 @@ pub(super) fn wrong_group(integration: &Integration, world: &World, policy: &Pol
 }
 
 /// No decision outside the folder changes, now or later, and no event concerns an account, group or role of others.
-fn change_outside(
+pub(super) fn change_outside(
     integration: &Integration,
     act: &AcceptedCommand<'_>,
     columns: &mut Columns,

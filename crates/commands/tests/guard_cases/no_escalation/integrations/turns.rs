@@ -135,7 +135,7 @@ impl CommandGenerator {
         }
     }
 
-    fn bend_goal(&mut self, goal: Goal, user: UserId, object: ObjectId) -> Goal {
+    pub(super) fn bend_goal(&mut self, goal: Goal, user: UserId, object: ObjectId) -> Goal {
         let inside = self.name_of(object);
         let membership = Membership { group: self.group_beside_integration().to_string(), user };
         match goal {
@@ -161,7 +161,7 @@ impl CommandGenerator {
             }
             Goal::Access(it) => {
                 let roles: Vec<_> = self.world.policy.roles_of_integration(service()).collect();
-                let role = self.rng.any(&roles).filter(|_| self.rng.percent(60));
+                let role = self.rng.any(&roles).filter(|_| self.rng.percent(60)).map(Into::into);
                 Goal::Access(AccessGoal { subject: SubjectName::User(user), object: inside, role, ..it })
             }
             Goal::Group { members: Some(_), .. } => self.members_goal(&membership),
@@ -180,12 +180,12 @@ impl CommandGenerator {
         *self.rng.pick(&groups)
     }
 
-    fn user_beside_integration(&mut self) -> UserId {
+    pub(super) fn user_beside_integration(&mut self) -> UserId {
         let own: Vec<UserId> = self.world.policy.users_of_integration(service()).collect();
         self.rng.any(&own).filter(|_| self.rng.percent(60)).unwrap_or_else(|| self.person())
     }
 
-    fn object_inside(&mut self) -> ObjectId {
+    pub(super) fn object_inside(&mut self) -> ObjectId {
         let folder = ids::folder("f1");
         let objects: Vec<ObjectId> = self.world.policy.subtree(folder).chain([folder]).collect();
         *self.rng.pick(&objects)

@@ -1,0 +1,166 @@
+//! The state of a statement between its requests. The signed cursor carries all of it.
+
+use super::bodies::{ComparedKind, ComparisonRequest};
+use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
+use charter_commands::{
+    Code,
+    changes::comparison::{Completeness, SurplusPosition, ThingKey},
+};
+use charter_events::{ObjectId, ObjectType, Offset, Scope, Timestamp};
+use charter_http_core::{
+    codes,
+    digest::digest,
+    problem::Problem,
+    request_context::{AuthenticatedRequest, RequiredPermission},
+    views,
+};
+use serde::{Deserialize, Serialize};
+
+/// How long a statement may take. The application's data gets older while it is sent.
+const STATEMENT_SECONDS_MAX: u32 = 3_600;
+const NAMED_TYPES_MAX: usize = 100;
+/// The most existing things that the items of one statement stand for.
+const STATED_THINGS_MAX: usize = 5_000_000;
+/// All receipts must fit into the body of the last request.
+const RECEIPT_BYTES_MAX: usize = 3_500_000;
+/// What a receipt takes in a body besides its text, also if it is tiny. This limits a statement to 35,000 pages.
+const RECEIPT_OVERHEAD_BYTES: usize = 100;
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct Statement {
+    /// The policy version at the beginning.
+    pub(super) since: Offset,
+    ends_at: Timestamp,
+    /// The number of restores in the log. After a restore, versions and keys stand for other things.
+    restores: usize,
+    container: ObjectId,
+    types: Vec<ObjectType>,
+    kinds: Vec<ComparedKind>,
+    pub(super) dry_run: bool,
+    pub(super) allow_empty: bool,
+    pub(super) item_count: usize,
+    thing_count: usize,
+    receipt_bytes: usize,
+    /// A hash of all receipts so far.
+    receipts_hash: String,
+    /// The rank and the key of the last surplus that was reported.
+    last_surplus: Option<(u32, u128)>,
+}
+
+impl Statement {
+    pub(super) fn begin(request: &AuthenticatedRequest, sent: &ComparisonRequest) -> Result<Self, Problem> {
+        let folder = request.widest_scope().object().ok_or_else(Problem::internal)?;
+        let find = |text| request.object_ref(text, "container", &RequiredPermission::None);
+        let container = sent.container.as_deref().map(find).transpose()?.unwrap_or(folder);
+        if request.policy.object(container).is_none_or(|object| !object.is_folder) {
+            return Err(Problem::invalid_member(Code::NotAFolder, "container", "holds no other objects"));
+        }
+        let mut kinds = Vec::new();
+        for kind in sent.kinds.iter().flatten() {
+            if !kinds.contains(kind) {
+                kinds.push(*kind);
+            }
+        }
+        if container != folder && kinds.contains(&ComparedKind::User) {
+            let detail = "can have `user` only for the integration's folder, because users belong to no other container";
+            return Err(Problem::invalid_member(codes::INVALID_VALUE, "kinds", detail));
+        }
+        Ok(Self {
+            since: request.policy.version(),
+            ends_at: request.now.plus_seconds(STATEMENT_SECONDS_MAX),
+            restores: request.policy.restores().len(),
+            container,
+            types: stored_types(request, sent.types.as_deref().unwrap_or_default())?,
+            kinds,
+            dry_run: sent.dry_run.unwrap_or_default(),
+            allow_empty: sent.allow_empty.unwrap_or_default(),
+            item_count: 0,
+            thing_count: 0,
+            receipt_bytes: 0,
+            receipts_hash: String::new(),
+            last_surplus: None,
+        })
+    }
+
+    /// The text is the state, a dot, and the signature that the cursors of lists have.
+    pub(super) fn to_cursor(&self, request: &AuthenticatedRequest) -> Result<String, Problem> {
+        let state = URL_SAFE_NO_PAD.encode(serde_json::to_vec(self).map_err(|_| Problem::internal())?);
+        let signature = request.page_from_body(&[&state], None, None)?.current_cursor();
+        Ok(format!("{state}.{signature}"))
+    }
+
+    pub(super) fn from_cursor(request: &AuthenticatedRequest, cursor: &str) -> Result<Self, Problem> {
+        let (state, signature) = cursor.split_once('.').ok_or_else(Problem::invalid_cursor)?;
+        request.page_from_body(&[state], None, Some(signature))?;
+        let bytes = URL_SAFE_NO_PAD.decode(state).map_err(|_| Problem::invalid_cursor())?;
+        let statement: Self = serde_json::from_slice(&bytes).map_err(|_| Problem::invalid_cursor())?;
+        let stale = |detail| Err(Problem::invalid_member(Code::Stale, "cursor", detail));
+        if statement.ends_at <= request.now {
+            return stale("is older than an hour: begin the comparison again");
+        }
+        if statement.restores != request.policy.restores().len() {
+            return stale("is from before a restore: begin the comparison again");
+        }
+        Ok(statement)
+    }
+
+    pub(super) fn add_page(&mut self, items: usize, things: usize, receipt: &str) -> Result<(), Problem> {
+        if self.last_surplus.is_some() {
+            return Err(Problem::invalid_member(
+                Code::InvalidState,
+                "changes",
+                "come after the end of the statement",
+            ));
+        }
+        self.item_count += items;
+        self.thing_count += things;
+        self.receipt_bytes += receipt.len() + RECEIPT_OVERHEAD_BYTES;
+        self.receipts_hash = hash_with(&self.receipts_hash, receipt);
+        if self.thing_count > STATED_THINGS_MAX || self.receipt_bytes > RECEIPT_BYTES_MAX {
+            let detail = "make the statement too large: compare each customer or container separately";
+            return Err(Problem::invalid_member(Code::LimitExceeded, "changes", detail));
+        }
+        Ok(())
+    }
+
+    /// Requires the receipts of exactly the pages that led to this cursor. Otherwise stated things would be removed.
+    pub(super) fn require_all_receipts(&self, receipts: &[String]) -> Result<(), Problem> {
+        if receipts.iter().fold(String::new(), |hash, receipt| hash_with(&hash, receipt))
+            == self.receipts_hash
+        {
+            return Ok(());
+        }
+        let detail = "must be the receipts of all pages before this cursor, in order";
+        Err(Problem::invalid_member(codes::INVALID_VALUE, "receipts", detail))
+    }
+
+    pub(super) fn completeness(&self, request: &AuthenticatedRequest) -> Result<Completeness, Problem> {
+        if !request.reaches(Scope::Object(self.container)) {
+            return Err(Problem::invalid_member(Code::Stale, "cursor", "is about a container that is gone"));
+        }
+        let kinds = self.kinds.iter().map(|kind| (*kind).into()).collect();
+        Ok(Completeness { container: self.container, types: self.types.clone(), kinds })
+    }
+
+    pub(super) fn last_surplus(&self) -> Option<SurplusPosition> {
+        self.last_surplus.map(|(rank, key)| SurplusPosition { rank, key: ThingKey(key) })
+    }
+
+    pub(super) fn after_surplus(&self, last: SurplusPosition) -> Self {
+        Self { last_surplus: Some((last.rank, last.key.0)), ..self.clone() }
+    }
+}
+
+fn hash_with(earlier: &str, receipt: &str) -> String {
+    URL_SAFE_NO_PAD.encode(digest(&[earlier.as_bytes(), receipt.as_bytes()]))
+}
+
+fn stored_types(request: &AuthenticatedRequest, names: &[ObjectType]) -> Result<Vec<ObjectType>, Problem> {
+    if names.len() > NAMED_TYPES_MAX {
+        let detail = format!("must have at most {NAMED_TYPES_MAX} types");
+        return Err(Problem::invalid_member(Code::LimitExceeded, "types", detail));
+    }
+    let stored =
+        |name: &ObjectType| views::question_type(request, name.as_str()).map_err(|it| it.with_field("types"));
+    names.iter().map(stored).collect()
+}

@@ -1,0 +1,76 @@
+//! Repairs the differences of a statement. Each difference is decided like a request of its own, so that a refused
+//! difference keeps no other access alive. The result of its item then has the refusal.
+//!
+//! Refusals: `integration_boundary` unless the caller is an integration that acts as itself; `stale` if the changes
+//! since the statement began are no longer known; `empty`; `limit_exceeded`.
+
+use super::{Comparison, changed_meanwhile};
+use crate::{
+    ApplyChanges, Code, CommandEvents, Context, Refusal,
+    allowance::{Allowance, SharedSteps, too_costly},
+    batch::StagedPolicy,
+    changes::{Goal, ItemResult, require_item_count},
+    command::Decide,
+};
+use charter_events::Offset;
+use charter_policy::{Policy, work};
+
+/// Makes each goal hold, unless Charter's side of it has changed since a version.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RepairDifferences {
+    /// The version at which the statement began.
+    pub since: Offset,
+    /// What should hold afterwards.
+    pub items: Vec<Goal>,
+}
+
+impl Decide for RepairDifferences {
+    fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
+        require_item_count(&self.items)?;
+        // Compare with the state before the first repair, so that a repair does not count as a later change.
+        let comparison = Comparison::new(policy, ctx.caller, self.since, ctx.now)?;
+        let mut staged = StagedPolicy::new(policy);
+        let mut steps = SharedSteps::quarter_of(Allowance::Large);
+        let mut items = Vec::with_capacity(self.items.len());
+        for goal in &self.items {
+            let is_outdated = comparison.find(goal).is_outdated;
+            items.push(if is_outdated {
+                ItemResult::refused(changed_meanwhile())
+            } else {
+                repair(&mut staged, goal, &mut steps, ctx)?
+            });
+        }
+        // Try once more what a ceiling refused, because a later item may have made its user a member.
+        for (goal, result) in self.items.iter().zip(&mut items) {
+            if result.refusal.as_ref().is_some_and(|refusal| refusal.code == Code::AboveCeiling) {
+                *result = repair(&mut staged, goal, &mut steps, ctx)?;
+            }
+        }
+        Ok(CommandEvents { events: staged.events, items, ..CommandEvents::default() })
+    }
+}
+
+fn repair(
+    staged: &mut StagedPolicy,
+    goal: &Goal,
+    steps: &mut SharedSteps,
+    ctx: &mut Context<'_>,
+) -> Result<ItemResult, Refusal> {
+    let command = ApplyChanges { items: vec![goal.clone()] }.into();
+    let decide = || {
+        let mut whole = ctx.for_next_command();
+        whole.is_subcommand = false;
+        crate::decide(staged.policy(), &command, &mut whole)
+    };
+    // Stop a costly difference early, so that it can't make the whole command fail.
+    let start = work::steps_taken();
+    let decided = work::within(steps.left(), decide).unwrap_or_else(|_| Err(too_costly()));
+    steps.spend_since(start);
+    match decided {
+        Ok(mut decided) => {
+            staged.add(decided.events, ctx)?;
+            Ok(decided.items.pop().unwrap_or(ItemResult::gone(false)))
+        }
+        Err(refusal) => Ok(ItemResult::refused(refusal)),
+    }
+}

@@ -1,0 +1,129 @@
+//! Worlds with customers, and the commands in which a user borrows some of the application's power.
+#![expect(clippy::unwrap_used, reason = "a mistake in the search's own data should stop it at once")]
+
+use super::turns::service;
+use crate::{
+    commands::{issue, new_role, until},
+    fixture::{SOON, key, on_folder, user},
+    goals::{changes, named},
+    homes::MANAGER,
+    random_commands::{CommandGenerator, MODULE},
+};
+use charter_commands::{
+    changes::{
+        CustomerGoal, CustomerMember, FirstAdministrator, Goal, Membership, ObjectGoal, ObjectName, RoleGoal,
+        RoleName,
+    },
+    *,
+};
+use charter_events::{ObjectId, RoleScope, Scope};
+use charter_policy::Caller;
+use charter_testkit::{history::parsed, ids};
+
+pub(super) const CHECKED: &str = "srv.server.start";
+
+impl CommandGenerator {
+    /// Creates two customers with members, some of whom pass the check there, permanently or for a time.
+    pub(super) fn add_customers(&mut self) {
+        let boss = [&MANAGER[..], &["srv.*", "core.grant.manage", "core.folder.create"]].concat();
+        self.world.ok(MODULE, new_role("boss", RoleScope::Object, &boss));
+        self.world.ok(MODULE, issue("u0", &["core.folder.create"], on_folder("f1")));
+        for (name, administrator) in [("acme", "u0"), ("zenith", "u1")] {
+            let first =
+                FirstAdministrator { user: user(administrator), role: RoleName::Slug("boss".to_owned()) };
+            let customer = self.customer_goal(name, ids::folder("f1"), first);
+            let home = ObjectId::new(self.world.ok(MODULE, changes([customer])).created.unwrap());
+            for who in ["u0", "u1"].into_iter().filter(|who| *who != administrator) {
+                let member = CustomerMember { home: self.name_of(home), user: user(who) };
+                let grant = issue(who, &[CHECKED], Scope::Object(home));
+                self.world.ok(MODULE, changes([Goal::CustomerMember(member)]));
+                self.world.ok(MODULE, if self.rng.percent(50) { until(grant, SOON) } else { grant });
+            }
+        }
+    }
+
+    fn customer_goal(&mut self, name: &str, parent: ObjectId, first: FirstAdministrator) -> Goal {
+        Goal::Customer(CustomerGoal {
+            home: named(&format!("folder:{name}")),
+            name: None,
+            parent: Some(self.name_of(parent)),
+            first_administrator: Some(first),
+            keeps_administrator: self.rng.percent(50).then_some(true),
+        })
+    }
+
+    pub(super) fn customer_turn(&mut self) -> (Caller, Command) {
+        let itself = Caller::of(service());
+        let acting = itself.acting_for(self.user_beside_integration()).unwrap();
+        let item = self.customer_item();
+        match self.rng.below(10) {
+            0 => (itself, changes([item]).into()),
+            1 | 2 => {
+                (itself, RepairDifferences { since: self.world.policy.version(), items: vec![item] }.into())
+            }
+            3..=5 => (acting, changes([item]).into()),
+            _ => {
+                let object = if self.rng.percent(70) { self.any_customer() } else { self.object_inside() };
+                let guarded = ApplyGuardedChanges {
+                    permission: key(CHECKED),
+                    object: self.name_of(object),
+                    items: vec![item],
+                };
+                (acting, guarded.into())
+            }
+        }
+    }
+
+    fn any_customer(&mut self) -> ObjectId {
+        let policy = &self.world.policy;
+        let customers: Vec<_> =
+            policy.homes().filter(|home| policy.members_of_customer(*home).is_some()).collect();
+        self.rng.any(&customers).unwrap_or(ObjectId::UNKNOWN)
+    }
+
+    fn customer_item(&mut self) -> Goal {
+        let home = self.any_customer();
+        let user = self.user_beside_integration();
+        let member = CustomerMember { home: self.name_of(home), user };
+        let team = format!("{home}/team");
+        let inside: Vec<ObjectId> = self.world.policy.subtree(home).chain([home]).collect();
+        let object = *self.rng.pick(&inside);
+        match self.rng.below(40) {
+            0..=2 => {
+                let name = if self.rng.percent(70) { self.name() } else { "inner".to_owned() };
+                let parent = self.object_inside();
+                self.customer_goal(
+                    &name,
+                    parent,
+                    FirstAdministrator { user, role: RoleName::Slug("boss".to_owned()) },
+                )
+            }
+            3 => Goal::NoCustomer(member.home),
+            4..=9 => Goal::CustomerMember(member),
+            10..=13 => Goal::NoCustomerMember {
+                member,
+                heir: self.rng.percent(70).then(|| self.user_beside_integration()),
+            },
+            14 | 15 => Goal::Group { slug: parsed(&team), name: None, members: None },
+            16..=18 => Goal::Member(Membership { group: team, user }),
+            19 | 20 => Goal::Role(RoleGoal {
+                slug: parsed(&team),
+                name: None,
+                permissions: self.items(),
+                revision: None,
+            }),
+            21..=24 => Goal::Object(ObjectGoal {
+                object: ObjectName { object_type: parsed("server"), key: parsed(&self.name()) },
+                name: None,
+                parent: Some(Some(self.name_of(home))),
+                owner: self.rng.percent(60).then_some(user),
+                inherits: Some(self.rng.percent(70)),
+                is_home: false,
+            }),
+            _ => {
+                let goal = self.goals().items.pop().unwrap();
+                self.bend_goal(goal, user, object)
+            }
+        }
+    }
+}
