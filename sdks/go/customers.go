@@ -92,8 +92,7 @@ func (c *Client) RemoveMember(ctx context.Context, customer, user, heir string) 
 	change := Change{Member: &MemberItem{Customer: home, User: user, Heir: heir}, Remove: true}
 	application := &Client{transport: c.transport}
 	results, err := c.Apply(ctx, change)
-	// The result of a repeated request does not say whether the first attempt finished the clean-up.
-	for err == nil && (results[0].Unfinished || results[0].Outcome == Repeated) {
+	for err == nil && results[0].Unfinished {
 		results, err = application.Apply(ctx, change)
 	}
 	return err
