@@ -113,7 +113,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     Ok(Exit::Done)
 }
 
-/// Issues a token. A user whose sign-in is old proves again who they are: with their password, or else at their provider.
+/// Issues a token. A user whose sign-in is old proves again who they are, by password or else at their provider.
 async fn issue(app: &App, client: &Client, route: &str, mut body: TokenRequest) -> Outcome<ApiResponse> {
     let refusal = match client.post(route, &body).await {
         Err(failure) if failure.has_code("recent_sign_in_required") => failure,
