@@ -1,38 +1,113 @@
-//! The last check and the last refusal of each integration, so that a developer sees their first call arrive. They are
+//! The last checks and the last refusal of each integration, so that a developer sees their calls arrive. They are
 //! only in this server's memory, whether or not decisions are recorded.
 
 use charter_api_types::LastRefusal;
-use charter_events::{PermissionKey, Scope, Timestamp, UserId};
+use charter_events::{GrantId, ObjectId, PermissionKey, Scope, Timestamp, UserId};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, VecDeque},
     sync::{Mutex, MutexGuard, PoisonError},
 };
 
 /// A refusal that follows another so soon is probably its consequence, and the first refusal explains more.
 const CONSEQUENCE_SECONDS: u32 = 1;
 
-/// A check that was answered.
+/// The most checks that are remembered of one integration.
+const CHECKS_MAX: usize = 50;
+
+/// A check that an integration has sent.
 #[derive(Debug, Clone)]
 pub struct Check {
     /// When it arrived.
     pub at: Timestamp,
-    /// `None` for a user that does not exist.
-    pub user: Option<UserId>,
     /// What was asked for.
     pub permission: PermissionKey,
-    /// Where it was asked for.
+    pub outcome: Outcome,
+}
+
+#[derive(Debug, Clone)]
+pub enum Outcome {
+    Answered(Answer),
+    Refused(Box<RefusedCheck>),
+}
+
+#[derive(Debug, Clone)]
+pub struct Answer {
+    /// `None` for a user that the integration does not know.
+    pub user: Option<UserId>,
+    /// The object, or the parent of an unregistered object.
     pub scope: Scope,
-    /// The answer.
-    pub allowed: bool,
+    /// The object as the integration named it, if it is not registered.
+    pub unregistered: Option<String>,
+    /// Why the answer was no; `None` for a yes.
+    pub cause: Option<Cause>,
+}
+
+/// Why a check got a no. This may say more than the integration was told.
+#[derive(Debug, Clone)]
+pub enum Cause {
+    /// No account has this name.
+    UnknownUser(String),
+    /// The name belongs to an account that the integration does not serve.
+    NotServed(UserId),
+    Inactive(UserId),
+    /// The first of the denies that decided.
+    Denied(GrantId),
+    /// The object belongs to a customer of which the user is no member.
+    OutsideCustomer {
+        user: UserId,
+        customer: ObjectId,
+    },
+    Ceiling(UserId),
+    NotSet,
+}
+
+/// A check that got an error. The user and the object are the texts of the request.
+#[derive(Debug, Clone)]
+pub struct RefusedCheck {
+    pub user: Option<String>,
+    pub object: Option<String>,
+    pub code: &'static str,
+    pub detail: String,
+}
+
+impl Check {
+    /// Returns the answer, unless the check got an error.
+    pub const fn answer(&self) -> Option<&Answer> {
+        match &self.outcome {
+            Outcome::Answered(answer) => Some(answer),
+            Outcome::Refused(_) => None,
+        }
+    }
 }
 
 /// What is remembered of one integration.
 #[derive(Debug, Clone, Default)]
 pub struct Calls {
-    /// Its last check.
-    pub check: Option<Check>,
-    /// A refusal after that check.
+    /// Its last checks, the newest first.
+    pub checks: VecDeque<Check>,
+    /// The newest answered check that no longer fits into the list.
+    earlier_answered: Option<Check>,
+    /// A refusal after the last answered check.
     pub refusal: Option<LastRefusal>,
+}
+
+impl Calls {
+    /// Returns the last check that was answered, however many errors have followed it.
+    pub fn last_answered(&self) -> Option<&Check> {
+        self.checks.iter().find(|check| check.answer().is_some()).or(self.earlier_answered.as_ref())
+    }
+
+    fn add(&mut self, check: Check) {
+        if check.answer().is_some() {
+            self.refusal = None;
+        }
+        if self.checks.len() == CHECKS_MAX
+            && let Some(oldest) = self.checks.pop_back().filter(|oldest| oldest.answer().is_some())
+        {
+            self.earlier_answered = Some(oldest);
+        }
+        self.checks.push_front(check);
+    }
 }
 
 /// What is remembered of all integrations.
@@ -53,7 +128,7 @@ impl LastCalls {
     }
 
     pub(crate) fn remember_check(&self, service: UserId, check: Check) {
-        self.lock().insert(service, Calls { check: Some(check), refusal: None });
+        self.lock().entry(service).or_default().add(check);
     }
 
     pub(crate) fn remember_refusal(&self, service: UserId, refusal: LastRefusal) {

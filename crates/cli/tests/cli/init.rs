@@ -36,6 +36,21 @@ fn printed_example_sends_the_check_that_init_waits_for() {
 }
 
 #[test]
+fn share_that_the_application_would_not_honour_warns_with_a_command_that_cures_it() {
+    let terminal = after_setup();
+    let run = |line: &str| terminal.run(line, terminal.folder());
+    run("charter init docs --type doc --no-wait");
+
+    let warned = run("charter grant allow ada --role docs.viewer --on folder:docs");
+    let (_, cure) = warned.split_once("to change that, run `").expect(&warned);
+    run(cure.split('`').next().unwrap());
+
+    assert!(warned.contains("the application `docs` does not serve `ada`"), "{warned}");
+    let cured = run("charter grant allow ada --role docs.editor --on folder:docs");
+    assert!(!cured.contains("does not serve") && !cured.contains("[exit"), "{cured}");
+}
+
+#[test]
 fn second_run_resumes_and_no_file_is_overwritten() {
     let terminal = after_setup();
     let run = |line: &str| terminal.run(line, terminal.folder());

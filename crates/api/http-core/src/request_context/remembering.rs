@@ -1,32 +1,9 @@
-//! Remembers the last calls of integrations. The calls of other callers are ignored.
+//! Remembers the last refusal of each integration. The refusals of other callers are ignored.
 
-use super::{AuthenticatedRequest, RequestContext};
-use crate::{last_calls::Check, problem::Problem};
+use super::RequestContext;
+use crate::problem::Problem;
 use charter_api_types::LastRefusal;
-use charter_events::{PermissionKey, Scope, UserId};
-use charter_policy::Decision;
-
-impl AuthenticatedRequest {
-    /// Remembers a check about a user.
-    pub fn remember_check(
-        &self,
-        user: Option<UserId>,
-        permission: &PermissionKey,
-        scope: Scope,
-        decision: &Decision,
-    ) {
-        if let Some(integration) = self.integration() {
-            let check = Check {
-                at: self.now,
-                user,
-                permission: permission.clone(),
-                scope,
-                allowed: decision.allowed(),
-            };
-            self.app.last_calls.remember_check(integration.service, check);
-        }
-    }
-}
+use charter_events::UserId;
 
 impl RequestContext {
     /// Remembers that this request was refused. `sender` is the account of its credential.

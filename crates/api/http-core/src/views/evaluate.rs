@@ -4,6 +4,7 @@
 //! If callers ask about themselves, the permissions of their token apply: a permission that the token does not allow is
 //! denied.
 
+mod remembering;
 mod with_parent;
 
 pub use with_parent::Checked;

@@ -1,6 +1,9 @@
 //! The route that shows how an application connects, and what has arrived from it.
 
-use super::snippets::Example;
+use super::{
+    recent_checks::{self, RecentCheck},
+    snippets::{Example, install_commands},
+};
 use charter_api_types as dto;
 use charter_events::{CorePermission, Scope};
 use charter_http_core::{
@@ -11,34 +14,51 @@ use charter_http_core::{
     views::{UserNames, scope_ref},
 };
 use charter_policy::{Caller, Integration};
+use std::collections::BTreeMap;
 
 /// A refusal repeats what the application has sent, which may name any of its objects and users.
 const NEEDED_PERMISSIONS: [CorePermission; 3] =
     [CorePermission::ModuleRead, CorePermission::AuditRead, CorePermission::UserRead];
 
-/// Returns the last check and the last refusal of an integration, and programs that send a first check.
+/// What one server has seen of an application, with its recent checks.
+#[derive(serde::Serialize, utoipa::ToSchema)]
+pub(crate) struct ConnectionWithChecks {
+    #[serde(flatten)]
+    connection: dto::ApplicationConnection,
+    /// The last 50 checks, the newest first. A batch contributes its first check, and the check that it was refused for.
+    recent_checks: Vec<RecentCheck>,
+    /// For each language of the snippets that has an SDK: shell commands that install the SDK from `CHARTER_URL`.
+    install_commands: BTreeMap<String, String>,
+}
+
+/// Returns the last checks and the last refusal of an integration, and programs that send a first check.
 ///
 /// Each server remembers only the calls that it has answered since its start. The caller also needs `core.audit.read`
 /// and `core.user.read`.
 #[describe(operation_id = "get_integration_connection", tag = "integrations",
     params(("name" = String, Path, description = "The integration's name")),
-    responses((status = 200, description = "What this server has seen", body = dto::ApplicationConnection)))]
-pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ApplicationConnection> {
+    responses((status = 200, description = "What this server has seen", body = ConnectionWithChecks)))]
+pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<ConnectionWithChecks> {
     for key in NEEDED_PERMISSIONS {
         request.require(key, Scope::Global)?;
     }
     let integration =
         request.policy.integration(request.path_param("name")).ok_or_else(Problem::not_found)?;
     let calls = request.app.last_calls.of(integration.service);
-    let asked_about = calls.check.as_ref().and_then(|check| check.user);
-    let names = UserNames::of(&request, [request.user, asked_about.unwrap_or(request.user)]).await;
-    let last_check = calls.check.map(|check| dto::LastCheck {
-        at: check.at,
-        user: check.user.map(|user| names.user(user)),
-        permission: check.permission,
-        scope: scope_ref(&request, check.scope),
-        allowed: check.allowed,
+    let users = calls.checks.iter().chain(calls.last_answered()).filter_map(recent_checks::user_of);
+    let users: Vec<_> = users.chain([request.user]).collect();
+    let names = UserNames::of(&request, users).await;
+    let last_check = calls.last_answered().and_then(|check| {
+        let answer = check.answer()?;
+        Some(dto::LastCheck {
+            at: check.at,
+            user: answer.user.map(|user| names.user(user)),
+            permission: check.permission.clone(),
+            scope: scope_ref(&request, answer.scope),
+            allowed: answer.cause.is_none(),
+        })
     });
+    let recent_checks = calls.checks.iter().map(|check| RecentCheck::of(&request, check, &names)).collect();
     let connection = dto::ApplicationConnection {
         watched_since: request.app.last_calls.since,
         last_check,
@@ -47,7 +67,8 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Applica
             .map(|example| example.snippets())
             .unwrap_or_default(),
     };
-    Ok(ApiResponse::ok(request.policy.version(), connection))
+    let response = ConnectionWithChecks { connection, recent_checks, install_commands: install_commands() };
+    Ok(ApiResponse::ok(request.policy.version(), response))
 }
 
 fn example(request: &AuthenticatedRequest, integration: &Integration, names: &UserNames) -> Option<Example> {

@@ -2,4 +2,5 @@
 
 pub(crate) mod connection;
 pub(crate) mod draft;
+mod recent_checks;
 mod snippets;

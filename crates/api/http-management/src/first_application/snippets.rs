@@ -2,6 +2,7 @@
 //! object, so that they do no harm to an application that is already in use.
 
 use charter_api_types::Snippet;
+use std::collections::BTreeMap;
 
 const EXAMPLE_USER: &str = "alice";
 
@@ -82,6 +83,30 @@ func main() {
     fmt.Println(allowed)
 }
 "#;
+
+/// The manual of each server has the sources of the SDKs of its release, so no registry has to have them.
+const INSTALL_COMMANDS: [(&str, &str); 3] = [
+    ("python", r#"pip install "$CHARTER_URL/docs/sdks/charter-python.tar.gz""#),
+    (
+        "typescript",
+        r#"curl -fsS "$CHARTER_URL/docs/sdks/charter-typescript.tar.gz" | tar -xz &&
+  npm pack ./charter-typescript && npm install ./charter-sdk-<version>.tgz"#,
+    ),
+    (
+        "go",
+        r#"curl -fsS "$CHARTER_URL/docs/sdks/charter-go.tar.gz" | tar -xz &&
+  go mod edit -require charter.example/charter@v<version> -replace charter.example/charter=./charter-go"#,
+    ),
+];
+
+/// Returns the commands that install each SDK into the project in the current folder, by language.
+pub(super) fn install_commands() -> BTreeMap<String, String> {
+    let with_version = |command: &str| command.replace("<version>", env!("CARGO_PKG_VERSION"));
+    INSTALL_COMMANDS
+        .into_iter()
+        .map(|(language, command)| (language.to_owned(), with_version(command)))
+        .collect()
+}
 
 /// The names in the programs. None of them has a character that a string would have to escape.
 pub(super) struct Example {

@@ -19,7 +19,9 @@ use charter_http::{
     handler_parts::PreviewRouter,
     views::{
         BeforeAndAfter,
-        access::{ceiling_warnings, keeper_warnings, overruled, reviews, warnings},
+        access::{
+            ceiling_warnings, keeper_warnings, overruled, reviews, unserved::UnservedSubject, warnings,
+        },
     },
 };
 use charter_http_core::{
@@ -40,6 +42,17 @@ const PREVIEW_CHANGES_DEFAULT: usize = 1_000;
 const PREVIEW_EVENTS_MAX: usize = 1_000;
 const STEPS_TO_DECODE_EVENT: u64 = 500;
 
+/// What a command would do, and which of its grants an application would not honour.
+#[derive(serde::Serialize, utoipa::ToSchema)]
+pub(crate) struct PreviewWithUnserved {
+    #[serde(flatten)]
+    preview: dto::PreviewResponse,
+    /// The subjects of the first 20 new grants that an application does not serve. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    unserved: Vec<UnservedSubject>,
+}
+
 /// Returns what a command would do, without doing it.
 ///
 /// The body describes the request that would send the command. The response has the events that the command would
@@ -53,7 +66,7 @@ const STEPS_TO_DECODE_EVENT: u64 = 500;
 /// `complete` is `false`.
 #[describe(operation_id = "preview", tag = "what-if",
     request_body = dto::PreviewRequest,
-    responses((status = 200, description = "The effects of the command", body = dto::PreviewResponse)))]
+    responses((status = 200, description = "The effects of the command", body = PreviewWithUnserved)))]
 pub(crate) async fn preview(
     request: AuthenticatedRequest,
     commands: Option<Extension<PreviewRouter>>,
@@ -159,7 +172,7 @@ async fn to_preview_response(
     request: &AuthenticatedRequest,
     preview: &Preview,
     options: PreviewOptions,
-) -> ApiResult<dto::PreviewResponse> {
+) -> ApiResult<PreviewWithUnserved> {
     let sides = Arc::new(BeforeAndAfter {
         before: request.with_policy(Arc::clone(&preview.before), preview.now),
         after: request.with_policy(Arc::clone(&preview.after), preview.now),
@@ -208,7 +221,8 @@ async fn to_preview_response(
         let filter = if others_hidden { own_filter } else { options.filter };
         add_rows(&mut answer, &sides, later_starts, filter, options.rows_max).await?;
     }
-    Ok(ApiResponse::ok(version, answer))
+    let unserved = warnings::unserved_in_preview(&sides.after, &all).await;
+    Ok(ApiResponse::ok(version, PreviewWithUnserved { preview: answer, unserved }))
 }
 
 /// A summary that is not complete may have missed a deny, so the new grants are then examined by themselves.

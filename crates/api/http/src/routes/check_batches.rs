@@ -102,19 +102,15 @@ fn evaluate(
     let is_unknown_object = |problem: &Problem| {
         problem.code() == "not_found" && matches!(problem.field(), Some("object" | "parent"))
     };
-    match questions.check(item.permission, item.object, item.parent) {
-        Ok(checked) => {
-            if index == 0 {
-                request.remember_check(
-                    checked.subject.user,
-                    item.permission,
-                    checked.scope,
-                    &checked.decision,
-                );
-            }
-            Ok(Some(checked))
-        }
-        Err(problem) if batch.deny_unknown_objects && is_unknown_object(&problem) => {
+    let result = questions.check(item.permission, item.object, item.parent);
+    let refuses_batch = |problem: &Problem| !(batch.deny_unknown_objects && is_unknown_object(problem));
+    // Remember only the first check and the error, because one batch would displace all other checks.
+    if index == 0 || result.as_ref().is_err_and(refuses_batch) {
+        questions.remember(item.permission, item.object, &result);
+    }
+    match result {
+        Ok(checked) => Ok(Some(checked)),
+        Err(problem) if !refuses_batch(&problem) => {
             if index == 0 {
                 request.remember_refusal(request.authenticated.user, &problem);
             }

@@ -39,9 +39,9 @@ pub(crate) async fn check(request: AuthenticatedRequest, body: JsonBytes) -> Api
         request.policy.preload_references_of_check(user, object);
     }
     let questions = Questions::about(&request, user);
-    let checked = questions.check(permission, object, parent)?;
-    request.remember_check(checked.subject.user, permission, checked.scope, &checked.decision);
-    let decision = questions.response_to(&checked, permission);
+    let result = questions.check(permission, object, parent);
+    questions.remember(permission, object, &result);
+    let decision = questions.response_to(&result?, permission);
     Ok(ApiResponse::ok(request.policy.version(), decision_json(&decision)?))
 }
 

@@ -13,6 +13,7 @@ pub(crate) mod question_details;
 pub mod reach;
 pub mod reviews;
 pub mod subject_access;
+pub mod unserved;
 pub mod warnings;
 pub(crate) mod who_can_details;
 pub(super) mod why_not_set;

@@ -19,11 +19,7 @@ pub fn evaluated_scopes(request: &AuthenticatedRequest, scope: Scope) -> Vec<dto
 }
 
 /// Returns the grants to a subject, and to the groups of a user, that reach a scope, whether or not they are active.
-pub(super) fn grants_reaching(
-    request: &AuthenticatedRequest,
-    subject: Subject,
-    scope: Scope,
-) -> Vec<GrantView<'_>> {
+pub fn grants_reaching(request: &AuthenticatedRequest, subject: Subject, scope: Scope) -> Vec<GrantView<'_>> {
     let policy = &request.policy;
     let object = match scope {
         Scope::Global => None,

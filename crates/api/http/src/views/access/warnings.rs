@@ -4,6 +4,7 @@
 use super::{
     keeper_warnings,
     reach::{grants_reaching, matches_key},
+    unserved::{self, UnservedSubject},
 };
 use crate::views::{UserNames, can_see_grant};
 use charter_events::{
@@ -66,6 +67,7 @@ async fn for_grant(request: &AuthenticatedRequest, grant: &GrantView<'_>, subjec
     let mut warnings = Vec::from_iter(
         keys.is_empty().then(|| "the grant gives nothing: no permission of the role applies here".to_owned()),
     );
+    warnings.extend(unserved::among(request, &[grant.id]).await.into_iter().map(|it| it.warning));
     warnings.extend(super::ceiling_warnings::for_grant(request, grant));
     warnings.extend(longer_grant(request, grant, &keys));
     warnings.extend(subject.strip_prefix("group:").and_then(|slug| renamed_group(request, slug)));
@@ -108,6 +110,16 @@ pub async fn for_preview(after: &AuthenticatedRequest, events: &[Event]) -> Vec<
     }
     warnings.dedup();
     warnings
+}
+
+/// Returns the subjects that [`for_preview`] warns about, because an application does not serve them.
+pub async fn unserved_in_preview(after: &AuthenticatedRequest, events: &[Event]) -> Vec<UnservedSubject> {
+    let issued = events.iter().filter_map(|event| match event {
+        Event::GrantIssued(e) => after.policy.grant(e.grant).filter(|it| !it.is_owner_grant),
+        _ => None,
+    });
+    let checked: Vec<GrantId> = issued.take(PREVIEWED_GRANTS_MAX).map(|grant| grant.id).collect();
+    unserved::among(after, &checked).await
 }
 
 fn wildcard_beats_denies(policy: &Policy, grant: &GrantView<'_>) -> Option<String> {
