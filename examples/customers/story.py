@@ -49,7 +49,7 @@ def tell(tracker: Tracker) -> None:
         print(f"{reader['user']['external_id']} reads the plan.")
     for change in ann.history("1"):
         if change["type"] == "group.member_removed":
-            actor = change["actor"]["user"].get("external_id", "The application")
+            actor = change["actor"]["user"]["external_id"]
             print(f"{actor} removed {change['user']['external_id']} from {change['group']['name']}.")
 
     # Acme ends its contract.
