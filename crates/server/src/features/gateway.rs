@@ -82,6 +82,12 @@ impl GatewayListener {
                  the routes. If only programs use them, write `applications: []`.",
             );
         }
+        if self.routes.provider_audience() == Some("account") {
+            reporter.warn(
+                "warning: Keycloak gives the audience `account` to the tokens of all its clients, so gateways accept \
+                 them all. Add an audience mapper to the application's client, and name it in `provider_audience`.",
+            );
+        }
         // A catalog can change while the server runs, so it is no reason to refuse the next start.
         for fault in self.routes.faults(&control.policy()) {
             reporter.warn(&format!("warning: gateway {fault}. It refuses every request."));
