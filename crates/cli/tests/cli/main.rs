@@ -10,6 +10,7 @@
 mod acl;
 mod acl_plans;
 mod acl_windows;
+mod api_examples;
 mod as_of;
 mod audit;
 mod backups;
@@ -34,6 +35,7 @@ mod offline;
 mod open_files;
 mod periods;
 mod quickstart;
+mod real_directories;
 mod reviews;
 mod startup_errors;
 mod stream;

@@ -3,11 +3,8 @@
 
 const RESULTS_MAX = 20;
 const EXCERPT_CHARS = 170;
-/** Words of a question that say nothing about its subject. */
-const FILLERS = new Set("a an and are can do does for how i in is it my of on the to what".split(" "));
-/** A guide comes before a page of these folders that matches as well. */
-const FOLDER_WEIGHTS = { reference: 0.7, source: 0.5, api: 0.3 };
 
+const { passagesOf, patternsOf, rank } = window.manualRanking;
 const root = new URL("..", document.currentScript.src);
 const search = document.querySelector(".search");
 const field = search.querySelector("input");
@@ -35,38 +32,14 @@ function loadPassages() {
   return loading;
 }
 
-function passagesOf({ address, title, passages }) {
-  const weight = FOLDER_WEIGHTS[address.split("/")[0]] ?? 1;
-  return passages.map(([anchor, heading, text]) => ({ link: `${address}#${anchor}`, title, heading, text, weight }));
-}
-
-/** Returns a pattern for each word. It ignores the word's ending, so that "revoking" finds "revoked". */
-function patternsOf(query) {
-  const words = query.match(/[\p{L}\p{N}_]+([./-][\p{L}\p{N}_]+)*/gu) ?? [];
-  const telling = words.filter((word) => !FILLERS.has(word));
-  const stems = (telling.length > 0 ? telling : words).map((word) => word.replace(/(?<=.{4})(ing|e[sd]?|s)$/, ""));
-  return stems.map((stem) => new RegExp(`(?<![a-z])${stem.replaceAll(".", "\\.")}[a-z]*`, "gi"));
-}
-
-function rate(passage, query, patterns) {
-  const { title, heading, text, weight } = passage;
-  const points = patterns.map((pattern) => {
-    const count = text.match(pattern)?.length ?? 0;
-    const density = count / (count + 1 + text.length / 1000);
-    return (heading.match(pattern) ? 4 : 0) + (title.match(pattern) ? 2 : 0) + 5 * density;
-  });
-  const bonus = (heading.toLowerCase() === query ? 6 : 0) + (text.toLowerCase().includes(query) ? 2 : 0);
-  return { passage, words: points.filter(Boolean).length, score: weight * points.reduce((a, b) => a + b, bonus) };
-}
-
-function resultItem({ link, title, heading, text }, patterns) {
+function resultItem({ address, anchor, title, heading, text }, patterns) {
   const anyWord = new RegExp(`(${patterns.map((pattern) => pattern.source).join("|")})`, "i");
   const start = text.lastIndexOf(" ", text.search(anyWord) - EXCERPT_CHARS / 4) + 1;
   const end = start + EXCERPT_CHARS;
   const excerpt = (start > 1 ? "…" : "") + text.slice(start, end) + (end < text.length ? "…" : "");
   const parts = excerpt.split(anyWord).map((part, index) => (index % 2 ? element("mark", {}, part) : part));
   const name = element("b", {}, heading === title ? title : `${title} › ${heading}`);
-  return element("li", {}, element("a", { href: new URL(link, root) }, name, ...parts));
+  return element("li", {}, element("a", { href: new URL(`${address}#${anchor}`, root) }, name, ...parts));
 }
 
 async function showResults() {
@@ -75,13 +48,12 @@ async function showResults() {
   const passages = await loadPassages();
   const query = field.value.trim().toLowerCase();
   const patterns = patternsOf(query);
-  const rated = (passages ?? []).map((passage) => rate(passage, query, patterns));
-  const mostWords = Math.max(1, ...rated.map(({ words }) => words));
-  const found = rated.filter(({ words }) => words === mostWords).sort((a, b) => b.score - a.score);
+  const found = rank(passages ?? [], query);
+  const hasAllWords = found.some((result) => result.hasAllWords);
   list.replaceChildren(...found.slice(0, RESULTS_MAX).map(({ passage }) => resultItem(passage, patterns)));
   if (!passages) summary.textContent = "The search could not be loaded. Try again in a moment.";
   else if (found.length === 0) summary.textContent = "Nothing was found.";
-  else if (mostWords < patterns.length) summary.textContent = "No section has all these words. These have some.";
+  else if (!hasAllWords) summary.textContent = "No section has all these words. These have some.";
   else if (found.length > RESULTS_MAX) summary.textContent = `The best ${RESULTS_MAX} of ${found.length} results`;
   else summary.textContent = found.length === 1 ? "1 result" : `${found.length} results`;
 }

@@ -6,10 +6,14 @@
 
 mod addresses;
 mod api;
+pub mod api_examples;
+mod code_blocks;
+mod highlight;
 mod layout;
 mod markdown;
 mod navigation;
 mod schemas;
+mod sdk_archives;
 mod sources;
 #[cfg(test)]
 mod tests;
@@ -25,9 +29,11 @@ use std::{
     sync::OnceLock,
 };
 
-const ASSETS: [(&str, &[u8]); 3] = [
+const ASSETS: [(&str, &[u8]); 5] = [
+    ("assets/copy.js", include_bytes!("../assets/copy.js")),
     ("assets/icon.svg", include_bytes!("../../../../dashboard/public/assets/icon.svg")),
     ("assets/manual.css", include_bytes!("../assets/manual.css")),
+    ("assets/ranking.js", include_bytes!("../assets/ranking.js")),
     ("assets/search.js", include_bytes!("../assets/search.js")),
 ];
 
@@ -66,6 +72,12 @@ fn render() -> BTreeMap<String, File> {
         add(&page.address, layout::document(page, &sections).into_bytes().into());
     }
     add("assets/search-index.js", search_index(&pages).into_bytes().into());
+    for language in sdk_archives::LANGUAGES {
+        // Writing to memory fails only for an invalid name in the archive, which a test rules out.
+        if let Ok(archive) = sdk_archives::archive(language) {
+            add(&format!("sdks/charter-{language}.tar.gz"), archive.into());
+        }
+    }
     for (address, bytes) in ASSETS {
         add(address, bytes.into());
     }
@@ -88,6 +100,7 @@ fn file(address: &str, bytes: Cow<'static, [u8]>) -> File {
         Some("css") => "text/css; charset=utf-8",
         Some("js") => "text/javascript; charset=utf-8",
         Some("svg") => "image/svg+xml",
+        Some("gz") => "application/gzip",
         Some("png") => "image/png",
         _ => "text/plain; charset=utf-8",
     };

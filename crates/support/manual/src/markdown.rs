@@ -1,11 +1,11 @@
 //! Renders one page of Markdown, and collects its text for the search.
 
-use crate::addresses::{address_of, resolve, root_from, slug};
+use crate::{
+    addresses::{address_of, resolve, root_from, slug},
+    code_blocks,
+};
 use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Options, Parser, Tag, TagEnd, html};
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Endings of a command that are there only because the example runs as a test.
-const SCAFFOLDING: [&str; 3] = [" || true", " > /dev/null 2>&1", " > /dev/null"];
 
 /// What a page can link to.
 #[derive(Default)]
@@ -177,19 +177,16 @@ impl Renderer<'_> {
     }
 
     fn block(&mut self, kind: &CodeBlockKind<'_>, text: &str) -> String {
-        let is_console = matches!(kind, CodeBlockKind::Fenced(language) if &**language == "console");
-        let mut html = String::new();
-        let mut is_continued = false;
-        for line in text.lines() {
-            let is_command = is_console && (is_continued || line.starts_with("$ "));
-            is_continued = is_command && line.ends_with('\\');
-            let hidden = SCAFFOLDING.iter().filter(|_| is_command);
-            let line = hidden.fold(line, |line, end| line.strip_suffix(end).unwrap_or(line));
+        let language = match kind {
+            CodeBlockKind::Fenced(language) => language.as_ref(),
+            CodeBlockKind::Indented => "",
+        };
+        let block = code_blocks::render(language, text);
+        for line in block.text.lines() {
             self.index(line.trim());
             self.index(" ");
-            html += &if is_command { format!("<b>{}</b>\n", escape(line)) } else { escape(line) + "\n" };
         }
-        format!("<pre tabindex=\"0\"><code>{html}</code></pre>\n")
+        block.html
     }
 
     fn picture(&self, link: &str, description: &str) -> String {

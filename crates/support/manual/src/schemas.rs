@@ -15,7 +15,7 @@ const LIMITS: [(&str, &str); 6] = [
 
 pub(crate) fn describe(schema: &Value) -> String {
     if schema.get("properties").is_some() {
-        return members(schema);
+        return members(schema) + &example(schema);
     }
     if schema.get("oneOf").is_none() {
         return format!("Type: {}\n\n", type_of(schema));
@@ -27,7 +27,7 @@ pub(crate) fn describe(schema: &Value) -> String {
     markdown
 }
 
-/// Returns the table of an object's members, followed by the object's example.
+/// Returns the table of an object's members.
 pub(crate) fn members(schema: &Value) -> String {
     let mut markdown = String::new();
     for (name, property) in entries(schema, "properties") {
@@ -48,7 +48,7 @@ pub(crate) fn members(schema: &Value) -> String {
             cell(&meaning)
         );
     }
-    markdown + "\n" + &example(schema)
+    markdown + "\n"
 }
 
 pub(crate) fn example(value: &Value) -> String {
@@ -109,4 +109,10 @@ pub(crate) fn items<'a>(value: &'a Value, name: &str) -> impl Iterator<Item = &'
 
 pub(crate) fn entries<'a>(value: &'a Value, name: &str) -> impl Iterator<Item = (&'a String, &'a Value)> {
     member(value, name).as_object().into_iter().flatten()
+}
+
+/// Returns what a reference points to, or the value itself if it is no reference.
+pub(crate) fn resolved<'a>(document: &'a Value, value: &'a Value) -> &'a Value {
+    let target = text(value, "$ref").strip_prefix('#').and_then(|pointer| document.pointer(pointer));
+    target.unwrap_or(value)
 }

@@ -7,6 +7,7 @@ pub(crate) struct Source {
 }
 
 pub(crate) static SOURCES: &[Source] = include!(concat!(env!("OUT_DIR"), "/sources.rs"));
+pub(crate) static SDK_SOURCES: &[Source] = include!(concat!(env!("OUT_DIR"), "/sdk_sources.rs"));
 
 pub(crate) fn text(path: &str) -> &'static str {
     let source = SOURCES.iter().find(|source| source.path == path);

@@ -1,6 +1,8 @@
 //! Tests the rendered site, and the links that lead into it from the dashboard.
 
-use crate::{addresses::resolve, markdown, navigation, schemas, site, sources};
+mod terms;
+
+use crate::{addresses::resolve, api, api_examples, highlight, markdown, navigation, schemas, site, sources};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -74,7 +76,13 @@ fn navigation_has_the_links_of_lists() {
 #[test]
 fn scaffolding_is_hidden_only_in_commands_of_transcripts() {
     let html = html_of("```console\n$ a \\\n b > /dev/null || true\nc || true\n```\n```sh\nd || true\n```\n");
-    assert!(html.contains("<b> b</b>\nc || true\n") && html.contains("d || true"), "{html}");
+    assert!(html.contains("<kbd>a \\\n b</kbd>\nc || true\n") && html.contains("d || true"), "{html}");
+}
+
+#[test]
+fn body_of_several_lines_is_part_of_its_command() {
+    let html = html_of("```console\n$ a --json '{\n  }'\n200\n```\n");
+    assert!(html.contains("}'</span></kbd>\n200\n"), "{html}");
 }
 
 #[test]
@@ -100,4 +108,70 @@ fn type_is_written_in_words() {
     let schema =
         serde_json::json!({ "type": ["array", "null"], "items": { "$ref": "#/a/User" }, "maxItems": 5 });
     assert_eq!(schemas::type_of(&schema), "list of [User](types.md#user) or null, at most 5 items");
+}
+
+#[test]
+fn archive_of_each_sdk_has_its_code_and_no_tests() {
+    for (language, needed) in [
+        ("go", ["go.mod", "client.go", "LICENSE"]),
+        ("python", ["pyproject.toml", "src/charter_sdk/client.py", "LICENSE"]),
+        ("typescript", ["package.json", "src/client.ts", "LICENSE"]),
+    ] {
+        let file = &site()[&format!("sdks/charter-{language}.tar.gz")];
+        let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(&file.bytes[..]));
+        let entries = archive.entries().unwrap();
+        let names: Vec<_> =
+            entries.map(|entry| entry.unwrap().path().unwrap().display().to_string()).collect();
+        for name in needed {
+            assert!(names.contains(&format!("charter-{language}/{name}")), "{names:?}");
+        }
+        assert!(!names.iter().any(|name| name.contains("/tests/") || name.contains("/e2e/")), "{names:?}");
+    }
+}
+
+#[test]
+fn every_operation_has_an_example() {
+    let document: Value = serde_json::from_str(sources::text("crates/server/openapi.json")).unwrap();
+    let examples = api_examples::parse(api::EXAMPLES, &document).unwrap();
+    let shown = examples.iter().filter(|example| !example.is_preparation);
+    let mut missing = api::describe(&document).routes;
+    let surplus: Vec<_> =
+        shown.map(|it| &it.route).filter(|route| missing.remove(*route).is_none()).collect();
+    let missing: Vec<_> = missing.keys().collect();
+    assert!(
+        missing.is_empty() && surplus.is_empty(),
+        "api-examples.txt lacks {missing:#?}, and has {surplus:#?}"
+    );
+    let unexplained: Vec<_> =
+        examples.iter().filter(|it| it.refusal.is_some() && it.note.is_empty()).collect();
+    assert!(unexplained.is_empty(), "{unexplained:#?}");
+}
+
+#[test]
+fn example_has_the_documented_body_and_the_values_of_its_path() {
+    let content = serde_json::json!({"application/json": {"example": {"name": "Jo's"}}});
+    let document = serde_json::json!({"paths": {"/a/{id}": {"put": {"requestBody": {"content": content}}}}});
+    let examples = api_examples::parse("PUT /a/{id=7}?b=c\n  as T\n", &document).unwrap();
+    let lines = [
+        r#"curl -X PUT "$CHARTER_SERVER/a/7?b=c""#,
+        r#"-H "Authorization: Bearer $T""#,
+        "-H 'Content-Type: application/json'",
+        r#"-d '{"name":"Jo'\''s"}'"#,
+    ];
+    assert_eq!(examples[0].route, "PUT /a/{id}");
+    assert_eq!(examples[0].command, lines.join(" \\\n  "));
+    assert!(api_examples::parse("GET /a\n  sav A /id\n", &document).unwrap_err().contains("sav A /id"));
+}
+
+#[test]
+fn code_is_highlighted_by_its_language() {
+    let marked =
+        |language, code| highlight::html(language, code).replace("span class=", "").replace("span", "");
+    assert_eq!(marked("yaml", "on: a:b # <é>"), r#"<"name">on</>: a:b <"comment"># &lt;é&gt;</>"#);
+    assert_eq!(
+        marked("sh", "curl a#b $X 'c #'"),
+        r#"<"keyword">curl</> a#b <"name">$X</> <"string">'c #'</>"#
+    );
+    assert_eq!(marked("python", r"'a\'' 12 it's"), r#"<"string">'a\''</> <"number">12</> it's"#);
+    assert_eq!(marked("text", "if <a>"), "if &lt;a&gt;");
 }
