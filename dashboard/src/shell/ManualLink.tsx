@@ -7,8 +7,10 @@ import SECTIONS from "./manual.json";
 
 export function ManualLink() {
   const path = usePath();
-  // A screen without an entry has the section of the nearest screen above it.
-  const nearest = Object.entries(SECTIONS).findLast(([screen]) => `${path}/`.startsWith(`${screen}/`));
+  // A screen without an entry has the section of the nearest screen above it. Of several entries, the last counts.
+  const nearest = Object.entries(SECTIONS).findLast(([screen]) =>
+    new RegExp(`^${screen.replace(":id", "[^/]+")}/`).test(`${path}/`),
+  );
   return (
     <a className="manual" href={`docs/${nearest?.[1] ?? ""}`} target="_blank" aria-label={t("Help for this screen")}>
       <Icon name="help" />

@@ -20,6 +20,8 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await expect(noor.dialog.getByRole("radio").first()).toHaveAccessibleName("Only this Restart a server");
   await noor.type("Why you need it", "Players are stuck on the loading screen.");
   await noor.inspect("ask");
+  await noor.page.setViewportSize({ width: 1440, height: 720 });
+  if (process.env.PICTURES) await noor.page.screenshot({ path: `${process.env.PICTURES}/asking.png` });
   await noor.confirm("Ask");
   await noor.sees(/^Noor Haddad asks for Restart a server on Europe \/ Staging \/ Survival \/ .* for 4 hours$/);
 
@@ -30,6 +32,9 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await expect(mia.main.getByRole("button", { name: "Approve" })).toBeInViewport();
   await mia.select("For how long", "1 hour");
   await mia.seesPreview({ gains: "Noor Haddad" });
+  await mia.page.setViewportSize({ width: 1440, height: 720 });
+  if (process.env.PICTURES) await mia.page.screenshot({ path: `${process.env.PICTURES}/approving.png` });
+  await mia.page.setViewportSize(PHONE.viewport);
   await mia.press("Approve");
   await expect(mia.main).toContainText("Approved by Mia Novák");
 
