@@ -86,6 +86,22 @@ test("a screen leads to its section of the manual", async ({ site, ada }) => {
   await expect(manual.getByRole("heading", { level: 1 })).toHaveText(/ceiling/i);
 });
 
+test("requesters, approvers and reviewers are led to their short pages", async ({ ada }) => {
+  const id = "019b0000-0000-7000-8000-000000000001";
+  const pages = {
+    "/requests": "use/asking",
+    [`/requests/${id}`]: "use/approving",
+    "/requests/eligibilities": "administer/escalation",
+    [`/reviews/${id}`]: "use/reviewing",
+  };
+  const help = ada.page.getByRole("link", { name: "Help for this screen" });
+
+  for (const [screen, page] of Object.entries(pages)) {
+    await ada.open(screen);
+    await expect(help).toHaveAttribute("href", `docs/${page}.html`);
+  }
+});
+
 test("an error leads to the row of its code", async ({ site, browse }) => {
   await site.setUp();
   const visitor = await browse();
