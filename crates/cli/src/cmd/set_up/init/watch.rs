@@ -28,16 +28,15 @@ pub(super) async fn print_snippet(app: &App, client: &Client, name: &str, langua
         app.out.warn("There is no example to run, because the catalog has no object type.");
         return Ok(());
     };
-    if language != "curl" {
-        app.out.note(&format!(
-            "The example needs the SDK. sdks/{language}/README.md in Charter's source installs it."
-        ));
-    }
     app.out.note("\nIn another terminal in this folder, set these variables and run the example:\n");
     app.out.note(&format!(
         "export CHARTER_URL='{}' APPLICATION_TOKEN=\"$(cat {name}.token)\"\n",
         client.server()
     ));
+    let install = response.body.get("install_commands").and_then(|commands| commands.get(language)?.as_str());
+    if let Some(install) = install {
+        app.out.note(&format!("The example needs the SDK. This installs it in your project:\n\n{install}\n"));
+    }
     app.out.value(&response.body, || snippet.code)
 }
 
