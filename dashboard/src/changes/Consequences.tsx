@@ -15,8 +15,9 @@ import { OverruledNote } from "./Overruling";
 import { RefusedRequests } from "./RefusedRequests";
 import { SummaryLines } from "./Summary";
 import { numbers } from "./summaryWords";
+import { UnservedNote } from "./Unserved";
 
-type Preview = Schema<"PreviewResponse">;
+type Preview = Schema<"PreviewWithUnserved">;
 
 export const previewQuery = (request: ApiRequest) => ({ ...queryOf(preview(request)), gcTime: 0, staleTime: 1_000 });
 
@@ -74,11 +75,16 @@ export function Consequences(props: {
   // Refused requests are a warning. That there are none must not push who gains out of sight.
   const refusesRequests = !!refused?.requests;
   const overruled = result?.summary?.overruled;
-  const warnings = result?.warnings?.filter((warning) => warning !== overruled?.warning);
+  const unserved = result?.unserved ?? [];
+  const shownAsNotes = [overruled, ...unserved].map((it) => it?.warning);
+  const warnings = result?.warnings?.filter((warning) => !shownAsNotes.includes(warning));
   return (
     <div className="consequences" aria-live="polite" aria-busy={isChecking}>
       {isChecking && <p className="quiet">{t("Checking who gains and who loses…")}</p>}
       {overruled && <OverruledNote overruled={overruled} />}
+      {unserved.map((it) => (
+        <UnservedNote key={JSON.stringify([it.application, it.subject])} unserved={it} />
+      ))}
       {warnings?.map((warning) => (
         <p key={warning}>
           <strong className="marked">{asSentence(warning)}</strong>

@@ -60,6 +60,8 @@ const SENTENCES: Partial<Record<string, Text>> = {
   "group.built_in_created": "{actor} first shared something with {group}",
   "group.slug_changed": "{actor} renamed {group}",
   "home.declared": "{actor} made {scope} a home",
+  "home.rule_set": "{actor} no longer requires the customer {scope} to keep an administrator",
+  "integration.checked": "{actor} passed the application's check for {content} on {scope}",
   "keeper.replaced": "{actor} accepted the account of {user}",
   "installation.created": "{actor} created the installation",
   "object.created": "{actor} created {scope}",
@@ -166,6 +168,7 @@ function sentenceOf(entry: AuditEntry, hasActor: boolean): Text | undefined {
   if (isAboutApp(entry) && !hasActor) return "{actor} found another version of {app} in the bucket";
   // A direct escalation has no role of Charter's, and perhaps no user, so its summary says more.
   if (after.direct === true) return undefined;
+  if (after.keeps_administrator === true) return "{actor} required the customer {scope} to keep an administrator";
   if (after.handover === true) return "{actor} handed over the account of {user}";
   if (after.untrusted_keeper === true)
     return "{actor} opened the account of {user} with a limited token or without a fresh proof";
@@ -204,7 +207,7 @@ export function Sentence({ entry, describe, otherUsers: count = 0 }: SentencePro
   const actor = <Author entry={entry} />;
   const sentence = sentenceOf(entry, authorOf(entry) !== undefined);
   if (sentence) {
-    const { permissions, kind }: Members = { ...entry.old, ...after };
+    const { permission, permissions = permission && [permission], kind }: Members = { ...entry.old, ...after };
     const keys = Array.isArray(permissions) ? permissions.map((key) => `“${describe(String(key))}”`).join(", ") : "";
     return rich(sentence, {
       actor,
@@ -272,6 +275,7 @@ export function Values({ entry }: { entry: AuditEntry }) {
     if (isAboutApp(entry)) return name === "summary" || name === "app";
     if (entry.type.startsWith("operations.backup") && (name === "hash" || name === "digest")) return true;
     if (entry.type.startsWith("factor.")) return name === "summary" || name === "kind";
+    if (entry.type === "home.rule_set" || entry.type === "integration.checked") return true;
     if (after.handover === true) return name === "summary" || name === "handover";
     if (name === "summary") return !SENTENCES[entry.type];
     return entry.type.startsWith("grant.") && (name === "effect" || name === "permissions");

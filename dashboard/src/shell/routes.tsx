@@ -5,7 +5,8 @@ import { Heading } from "../components/layout";
 import { t } from "../i18n/texts";
 import { AskPage } from "../screens/access-requests/AskPage";
 import { Account } from "../screens/Account";
-import { ApplicationPage, Applications } from "../screens/applications/Applications";
+import { ApplicationPage } from "../screens/applications/ApplicationPage";
+import { Applications } from "../screens/applications/Applications";
 import { NewApplication } from "../screens/applications/NewApplication";
 import { AppPage } from "../screens/apps/AppPage";
 import { Apps } from "../screens/apps/Apps";
@@ -108,7 +109,7 @@ const SCREENS = [
   screen("/requests/:id", <RequestPage />),
   screen("/applications", <Applications />),
   screen("/applications/new", <NewApplication />, present("core.module.install")),
-  screen("/applications/:name", <ApplicationPage />, present("core.module.read")),
+  screen("/applications/:name/:tab?", <ApplicationPage />, present("core.module.read")),
   screen("/system/agents", <Agents />, present("core.agent.read")),
   screen("/system/deploys", <Apps />, present()),
   screen("/system/deploys/:tenant/:app", <AppPage />, present()),

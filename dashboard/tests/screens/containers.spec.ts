@@ -44,7 +44,7 @@ test("containers open in the tree, take new and moved objects, become homes, and
   await ada.follow("Settings");
   await ada.change("Make it a home");
   await expect(ada.main).toContainText("it has groups and roles of its own");
-  await ada.go("Applications");
+  await ada.open("/applications/tasks/permissions");
   expect(await ada.download("Download tasks.yaml")).toContain("slug: member");
 
   await site.recordDecisions();

@@ -42,7 +42,7 @@ test("the address in the banner leads to an answered check, with the snippet as 
   await ada.inspect("first-stuck");
   expect(await paste(site, variables, snippet)).toContain('"allowed":true');
   await ada.sees("Your application asked its first question");
-  await expect(ada.main).toContainText(/alice: “Read a document” on docs \/ welcomeYes\. Allowed/);
+  await expect(ada.main).toContainText(/Yes.*alice: “Read a document” on docs \/ welcome/);
   await ada.inspect("first-asked");
   expect(await paste(site, variables, snippet.replace("document.read", "document.comment"))).toContain(
     '"allowed":true',
@@ -53,6 +53,8 @@ test("the address in the banner leads to an answered check, with the snippet as 
   await ada.go("Home");
   await expect(ada.section("Applications")).toContainText("docsasked");
   await ada.follow("docs", ada.section("Applications"));
+  await ada.sees("Docs");
+  await ada.follow("Example code");
   await expect(ada.page.getByLabel("Variables")).toHaveValue(/TOKEN=$/);
 });
 

@@ -1,17 +1,14 @@
 // Everything that asks Charter or brings permissions: applications, modules and services.
 
-import { useRead } from "../../api/queries";
-import { get } from "../../api/requests";
-import { Heading, Resource } from "../../components/layout";
+import { Heading } from "../../components/layout";
 import { t } from "../../i18n/texts";
-import { Link, useMoment, useSegments } from "../../shell/address";
+import { Link, useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { Gate } from "../../shell/Gate";
 import { Services } from "../people/Users";
 import { Catalog } from "./Catalog";
-import { Connect } from "./Connect";
 import { Integrations } from "./Integrations";
-import { ModulePage, Modules } from "./Modules";
+import { Modules } from "./Modules";
 
 export function Applications() {
   const caller = useCaller();
@@ -33,17 +30,5 @@ export function Applications() {
       {showsServices && <Services />}
       {caller.canRead("core.permission.read") && <Catalog />}
     </Gate>
-  );
-}
-
-export function ApplicationPage() {
-  const { name = "" } = useSegments();
-  return (
-    <Resource title={name} query={useRead(get("/integrations"))}>
-      {({ items }) => {
-        const application = items.find((it) => it.name === name);
-        return application ? <Connect key={name} application={application} /> : <ModulePage />;
-      }}
-    </Resource>
   );
 }

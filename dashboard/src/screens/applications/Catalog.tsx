@@ -12,6 +12,7 @@ import { Section, Table } from "../../components/layout";
 import { PermissionKey } from "../../components/names";
 import { Failure, Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
+import { useMoment } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { CATALOG_FILE_FIELD, readCatalog, useYaml } from "./catalogFile";
 import { useModules } from "../operations/status";
@@ -56,14 +57,14 @@ function DownloadFile({ namespace }: { namespace: string }) {
 
 export function Catalog() {
   const caller = useCaller();
+  const isPast = useMoment() !== undefined;
   const { query, tree } = useCatalog();
   const [showsCore, setShowsCore] = useState(false);
   const modules = useModules().data?.items;
   const applications = useRead(caller.can("core.module.read") && get("/integrations")).data?.items;
+  const hasOwnPage = (namespace: string) => !isPast && !!applications?.some((it) => it.name === namespace);
   const isRemovable = (namespace: string) =>
-    caller.can("core.module.uninstall") &&
-    namespace !== "core" &&
-    ![...(modules ?? []), ...(applications ?? [])].some((it) => it.name === namespace);
+    caller.can("core.module.uninstall") && namespace !== "core" && !modules?.some((it) => it.name === namespace);
   return (
     <>
       <Section title={t("Permissions")} actions={caller.can("core.module.install") && <ApplyFile />}>
@@ -75,7 +76,7 @@ export function Catalog() {
       <Loaded query={query}>
         {() =>
           tree
-            .filter(({ namespace }) => showsCore || namespace !== "core")
+            .filter(({ namespace }) => (showsCore || namespace !== "core") && !hasOwnPage(namespace))
             .map(({ namespace, resources }) => (
               <Section
                 key={namespace}

@@ -48,7 +48,7 @@ export function ChooseUsers({ draft, onBack }: { draft: Draft; onBack: () => voi
       await refresh();
       await cache.query(queryOf(get("/integrations")));
       newToken.set(secret);
-      goTo(applicationPage(draft.name));
+      goTo(applicationPage(draft.name, "connect"));
     },
   });
   const name = shownName(draft.name);

@@ -51,7 +51,7 @@ function Kinds({ form }: { form: Form }) {
             name={`kind${row}`}
             label={t("Kind of thing")}
             isNeeded={row === 0}
-            hint={row === 0 && t("In the singular, such as document, order or server.")}
+            hint={row === 0 && t("In the singular, such as doc, order or server.")}
           />
           <Field
             name={`actions${row}`}
@@ -86,9 +86,7 @@ function CatalogFile({ draft }: { draft: Draft }) {
           {t("Download {file}", { file })}
         </button>
       </p>
-      <p className="hint">
-        {t("Keep this catalog file with your code. To add a kind or an action later, you change it and apply it.")}
-      </p>
+      <p className="hint">{t("You can change this catalog later on the application's page, and download it there.")}</p>
     </Section>
   );
 }

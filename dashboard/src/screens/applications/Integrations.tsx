@@ -32,17 +32,7 @@ const KINDS: [kind: Kind, name: string][] = [
   ["grants", t("Grants")],
 ];
 
-const ACTS_FOR_FIELD = (
-  <Field
-    name="acts_for"
-    label={t("Also acts for the members of")}
-    hint={t("Slugs of groups, separated by commas. It always acts for its own users.")}
-  />
-);
-
-const slugs = (text = "") => text.split(/[\s,]+/).filter(Boolean);
-
-function Edit({ integration: { name, acts_for, quota, changed_at } }: { integration: Integration }) {
+function Edit({ integration: { name, quota, changed_at } }: { integration: Integration }) {
   const present = Object.fromEntries(KINDS.map(([kind]) => [kind, String(quota[kind])]));
   return (
     <Change
@@ -53,21 +43,15 @@ function Edit({ integration: { name, acts_for, quota, changed_at } }: { integrat
       done={t("The application is changed.")}
       preview="none"
       required={KINDS.map(([kind]) => kind)}
-      initial={{ ...present, acts_for: acts_for.map((group) => group.slug).join(", ") }}
-      fields={
-        <>
-          {ACTS_FOR_FIELD}
-          {KINDS.map(([kind, label]) => (
-            <Field key={kind} name={kind} label={t("Quota: {kind}", { kind: label })} type="number" min={0} />
-          ))}
-        </>
-      }
+      initial={present}
+      fields={KINDS.map(([kind, label]) => (
+        <Field key={kind} name={kind} label={t("Quota: {kind}", { kind: label })} type="number" min={0} />
+      ))}
       request={(values) =>
         patch("/integrations/{name}", {
           path: { name },
           version: changed_at,
           body: {
-            acts_for: slugs(values.acts_for),
             quota: Object.fromEntries(KINDS.map(([kind]) => [kind, Number(values[kind])])),
           },
         })

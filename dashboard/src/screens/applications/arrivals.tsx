@@ -1,17 +1,12 @@
-// What has arrived from an application: nothing yet, a call that was refused, or a check.
+// What the server says while no check of an application has been answered: nothing has arrived, or a call was refused.
 
-import { useRead } from "../../api/queries";
-import { scopeReference } from "../../api/references";
-import { post } from "../../api/requests";
 import type { Schema } from "../../api/types";
 import { few } from "../../changes/summaryWords";
 import { usePermissions } from "../../components/catalog";
-import { Option, Section } from "../../components/layout";
-import { objectPage, scopeName, userName } from "../../components/names";
-import { asSentence, Failure, Note } from "../../components/states";
+import { Section } from "../../components/layout";
+import { asSentence, Note } from "../../components/states";
 import { exactTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
-import { address, Link } from "../../shell/address";
 
 interface Props {
   application: Schema<"Integration">;
@@ -61,43 +56,5 @@ export function Refused({ application, refusal }: Props & { refusal: Schema<"Las
         time: exactTime(refusal.at),
       })}
     </Note>
-  );
-}
-
-export function Answered({ application: { folder }, check }: Props & { check: Schema<"LastCheck"> }) {
-  const { describe } = usePermissions();
-  const { user, permission, scope, allowed } = check;
-  const question = user && scope.kind === "object" && { user: user.id, permission, object: scopeReference(scope) };
-  const { data: now, error } = useRead(question && post("/explain", { body: question }));
-  const asked = {
-    user: user ? userName(user) : t("A user whom the application has not added"),
-    action: describe(permission),
-    object: scopeName(scope),
-  };
-  return (
-    <Section title={t("Its last check, {time}", { time: exactTime(check.at) })}>
-      <p>{t("{user}: “{action}” on {object}", asked)}</p>
-      <p className="because">
-        <strong className={allowed ? "allow" : "deny"}>{allowed ? t("Yes.") : t("No.")}</strong>{" "}
-        {now?.decision.allowed === allowed && asSentence(now.summary)}
-      </p>
-      {error && <Failure error={error} />}
-      <ul className="options">
-        {question && (
-          <Option title={t("See how it is decided")} about={t("Choose another permission there to see a refusal.")}>
-            <Link className="btn" to={address("/why", question)}>
-              {t("Ask why")}
-            </Link>
-          </Option>
-        )}
-        {folder.kind === "object" && (
-          <Option title={t("Share its folder")} about={t("A grant on a folder also applies to what is in it.")}>
-            <Link className="btn" to={objectPage(folder.object)}>
-              {t("Open the folder")}
-            </Link>
-          </Option>
-        )}
-      </ul>
-    </Section>
   );
 }

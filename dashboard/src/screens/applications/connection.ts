@@ -7,9 +7,11 @@ import { capitalized } from "../../components/catalog";
 import { useCaller } from "../../shell/caller";
 import { store } from "../../shell/store";
 
-const NEEDED_PERMISSIONS = ["core.module.read", "core.audit.read", "core.user.read"];
+export const WATCHING_PERMISSIONS = ["core.module.read", "core.audit.read", "core.user.read"];
 
-export const applicationPage = (name: string) => `/applications/${name}`;
+type Tab = "permissions" | "customers" | "connect";
+
+export const applicationPage = (name: string, tab?: Tab) => `/applications/${name}${tab ? `/${tab}` : ""}`;
 
 /** The address at which this browser reaches Charter, for a shell. */
 export const quotedServerUrl = () => `'${urlOf({ path: "/" }).href.replace(/\/$/, "").replaceAll("'", "%27")}'`;
@@ -19,11 +21,13 @@ export const newToken = store<string>();
 
 export function useMayWatch(): boolean {
   const caller = useCaller();
-  return NEEDED_PERMISSIONS.every((key) => caller.can(key));
+  return WATCHING_PERMISSIONS.every((key) => caller.can(key));
 }
 
+/** Reads nothing for a caller who may not watch the application. */
 export function useConnection(name: string, everyMilliseconds: number) {
-  return useRead(get("/integrations/{name}/connection", { path: { name } }), { every: everyMilliseconds });
+  const request = useMayWatch() && get("/integrations/{name}/connection", { path: { name } });
+  return useRead(request, { every: everyMilliseconds });
 }
 
 /** Turns `recipe-box` into `Recipe box`, as the names of its roles have it. */
