@@ -104,7 +104,11 @@ fn gainer(
     act.before.users.iter().map(|user| user.id).filter(|user| Some(*user) != apart).find(|user| {
         let before = act.before.answer_matrix(columns, *user, time);
         let after = act.after.answer_matrix(columns, *user, time);
-        targets.iter().any(|target| after.at(*target) & !before.at(*target) != 0)
+        // A matrix reads only grants. A leaver sheds the denies of their groups, and gains nothing under the ceiling.
+        targets.iter().any(|target| {
+            let mut gained = Columns::set(after.at(*target) & !before.at(*target));
+            gained.any(|column| act.after.ceilings_capping(*user, columns.key(column), *target).is_empty())
+        })
     })
 }
 
