@@ -79,7 +79,7 @@ enum Part {
     Feed,
     /// Adding a member to a group with many grants; at the first size only
     Members,
-    /// An application with 10,000 customers, each under a ceiling; at the first size only
+    /// An application with 10,000 customers, and comparisons with its database; at the first size only
     Customers,
     /// Other requests while two users send their costliest ones; at the first size only
     Hostile,

@@ -2,9 +2,11 @@
 //! shuts all others out. The servers have the default limits.
 
 use super::{
-    application::{FOLDER, READ, start_server},
+    application::{READ, send_items, start_server},
     checks::CONNECTIONS,
     client::{Client, request},
+    comparisons::{self, Statement},
+    customer_items::{ADMINISTRATOR_ROLE, Customer},
     load::Requests,
     server::Server,
 };
@@ -14,16 +16,23 @@ use crate::{
     world::World,
 };
 use anyhow::ensure;
-use serde_json::{Value, json};
-use std::time::{Duration, Instant};
+use serde_json::json;
+use std::{
+    collections::BTreeSet,
+    time::{Duration, Instant},
+};
 
 const MANY: usize = 10_000;
 const FEW: usize = 100;
 const PAIRS: usize = 9;
 const SECONDS: f64 = 1.5;
 const SINGLE_REQUESTS: usize = 200;
-/// A customer takes six requests, and a token may send 1,000 requests a second.
-const PACE_OF_RATE_LIMIT: Duration = Duration::from_millis(6);
+const SHARES_WITH_ALL_USERS: usize = 20_000;
+/// A customer or a comparison takes three requests, and a token may send 1,000 requests a second.
+const PACE_OF_RATE_LIMIT: Duration = Duration::from_millis(3);
+
+/// Sends what one row measures for a number, and returns its nanoseconds.
+type Measurement = fn(&Application, &mut Client, usize) -> anyhow::Result<f64>;
 
 /// A server with some customers.
 struct Application {
@@ -35,11 +44,21 @@ struct Application {
 impl Application {
     fn start(world: &World<'_>, customers: usize, has_ceilings: bool) -> anyhow::Result<Self> {
         let server = start_server(world)?;
+        let manages = [READ, "core.group.read", "core.group.manage", "core.grant.manage"];
+        send_items(
+            &server,
+            &[json!({"role": {"slug": ADMINISTRATOR_ROLE, "permissions": manages}})],
+            "created",
+        )?;
         let mut client = Client::connect(server.port())?;
         let started = Instant::now();
         for number in 0..customers {
-            for step in steps_of_customer(&server.service_token, number, has_ceilings) {
-                client.ask(&step)?;
+            for items in Customer::new(number).steps(has_ceilings) {
+                client.ask(&request(
+                    "/api/v1/changes",
+                    &server.service_token,
+                    Some(&json!({"changes": items})),
+                ))?;
             }
             std::thread::sleep(
                 (PACE_OF_RATE_LIMIT * u32::try_from(number)?).saturating_sub(started.elapsed()),
@@ -83,58 +102,52 @@ impl Application {
         String::from_utf8_lossy(&as_application).replacen("\r\n", &header, 1).into_bytes()
     }
 
-    fn filter(&self, number: usize) -> Vec<u8> {
-        let body =
-            json!({"user": format!("u{}-0", self.customer(number)), "permission": READ, "type": "doc"});
+    /// Takes back what [`Self::new_member`] has added, so that each customer is as their statement says.
+    fn remove_new_members(&self) -> anyhow::Result<()> {
+        let customers: BTreeSet<usize> = (0..SINGLE_REQUESTS).map(|number| self.customer(number)).collect();
+        let emptied = |customer| json!({"group": {"slug": format!("c{customer}/sales"), "members": []}});
+        send_items(&self.server, &customers.into_iter().map(emptied).collect::<Vec<_>>(), "changed")?;
+        self.server.wait_for_tables()?;
+        self.server.wait_until_idle()
+    }
+
+    /// Adds a further customer, who shares many documents with all users of the application.
+    fn add_sharing_customer(&self) -> anyhow::Result<()> {
+        let customer = Customer::new(self.customers);
+        let mut items = [customer.accounts(), vec![customer.creation()]].concat();
+        for number in 0..SHARES_WITH_ALL_USERS {
+            let key = format!("shared-{number}");
+            items.push(json!({"object": {"type": "doc", "external_id": key, "parent": customer.folder}}));
+            items.push(json!({"grant": {"subject": "group:@users", "permissions": [READ], "scope": format!("doc:{key}")}}));
+        }
+        send_items(&self.server, &items, "created")?;
+        self.server.wait_for_tables()?;
+        self.server.wait_until_idle()
+    }
+
+    fn filter(&self, number: usize, is_within_customer: bool) -> Vec<u8> {
+        let customer = Customer::new(self.customer(number));
+        let within = is_within_customer.then_some(&customer.folder);
+        let body = json!({"user": customer.users[0], "permission": READ, "type": "doc", "within": within});
         request("/api/v1/filter", &self.server.service_token, Some(&body))
+    }
+
+    fn time_comparison(&self, client: &mut Client, number: usize) -> anyhow::Result<f64> {
+        let customer = Customer::new(self.customer(number));
+        let statement = Statement {
+            container: &customer.folder,
+            kinds: &["group", "member", "role", "grant", "ceiling"],
+            items: &customer.statement(),
+            is_dry_run: false,
+        };
+        statement.time(client, &self.server.service_token)
     }
 }
 
-/// Returns the requests that an application sends for a new customer. The second and third are `create_customer`.
-fn steps_of_customer(token: &str, number: usize, has_ceiling: bool) -> Vec<Vec<u8>> {
-    let key = format!("c{number}");
-    let folder = format!("folder:{key}");
-    let members = format!("{key}/members");
-    let users = [0, 1, 2, 3, 4].map(|user| format!("u{number}-{user}"));
-    let changes = |items: &[Value], dry_run: bool| {
-        request("/api/v1/changes", token, Some(&json!({"changes": items, "dry_run": dry_run})))
-    };
-    let role = |slug: &str| {
-        let body = json!({"slug": format!("{key}/{slug}"), "scope": "object", "permissions": [READ]});
-        request("/api/v1/roles", token, Some(&body))
-    };
-    let mut structure = vec![
-        json!({"object": {"type": "folder", "external_id": key, "parent": FOLDER, "home": true}}),
-        json!({"group": {"slug": members}}),
-    ];
-    structure.extend(
-        has_ceiling.then(|| json!({"ceiling": {"slug": "only", "scope": folder, "excepts": [members]}})),
-    );
-    let manages = [READ, "core.group.read", "core.group.manage", "core.grant.manage"];
-    let administrator = [
-        json!({"member": {"group": members, "user": users[0]}}),
-        json!({"grant": {"subject": format!("user:{}", users[0]), "permissions": manages, "scope": folder}}),
-    ];
-    let content = [
-        json!({"group": {"slug": members, "members": users}}),
-        json!({"group": {"slug": format!("{key}/design"), "members": [users[1], users[2]]}}),
-        json!({"group": {"slug": format!("{key}/sales")}}),
-        json!({"grant": {"subject": format!("group:{key}/sales"), "role": format!("{key}/reader"), "scope": folder}}),
-        json!({"object": {"type": "doc", "external_id": format!("d{number}"), "parent": folder}}),
-    ];
-    vec![
-        changes(&users.map(|user| json!({"user": {"external_id": user}})), false),
-        changes(&structure, true),
-        changes(&[structure.as_slice(), &administrator].concat(), false),
-        role("reader"),
-        role("reviewer"),
-        changes(&content, false),
-    ]
-}
-
 pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> {
-    let many = Application::start(world, MANY, true)?;
     report.section("Many customers");
+    comparisons::run_beside_mirroring(report, world)?;
+    let many = Application::start(world, MANY, true)?;
     let seconds = many.seconds_to_create;
     report.goal(
         "creating 10,000 customers, one by one",
@@ -144,12 +157,34 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     );
     compare_checks(report, world, &many, &Application::start(world, MANY, false)?)?;
     let few = Application::start(world, FEW, true)?;
-    report.head(&["one request", "10,000 customers", "100 customers", "ratio"]);
-    compare_single(report, "a filter", [&many, &few], Application::filter)?;
-    compare_single(report, "a check", [&many, &few], Application::check)?;
-    compare_single(report, "adding a member", [&many, &few], Application::new_member)?;
+
+    let sides = Sides { many: &many, few: &few, name: "10,000 customers" };
+    sides.head(report);
+    sides.require(report, "a check", |it, client, number| client.time(&it.check(number)))?;
+    sides.require(report, "adding a member", |it, client, number| client.time(&it.new_member(number)))?;
+    many.remove_new_members()?;
+    few.remove_new_members()?;
+    sides.require(report, "a filter without `within`", filter_everywhere)?;
+    sides.require(report, "a filter within the customer", filter_within)?;
+    sides.require(report, "comparing the customer", Application::time_comparison)?;
+    report.paragraph("");
+
+    many.add_sharing_customer()?;
+    let sides = Sides { name: "10,000 customers and another's 20,000 shares with all users", ..sides };
+    sides.head(report);
+    sides.measure(report, "a filter without `within`", filter_everywhere)?;
+    sides.require(report, "a filter within the customer", filter_within)?;
+    sides.require(report, "comparing the customer", Application::time_comparison)?;
     report.paragraph("");
     Ok(())
+}
+
+fn filter_everywhere(application: &Application, client: &mut Client, number: usize) -> anyhow::Result<f64> {
+    client.time(&application.filter(number, false))
+}
+
+fn filter_within(application: &Application, client: &mut Client, number: usize) -> anyhow::Result<f64> {
+    client.time(&application.filter(number, true))
 }
 
 fn compare_checks(
@@ -177,22 +212,45 @@ fn compare_checks(
     Ok(())
 }
 
-fn compare_single(
-    report: &mut Report,
-    what: &str,
-    [many, few]: [&Application; 2],
-    request_of: fn(&Application, usize) -> Vec<u8>,
-) -> anyhow::Result<()> {
-    let mut to_many = Client::connect(many.server.port())?;
-    let mut to_few = Client::connect(few.server.port())?;
-    let mut times = Vec::new();
-    let mut limits = Vec::new();
-    for number in 0..SINGLE_REQUESTS {
-        limits.push(to_few.time(&request_of(few, number))?);
-        times.push(to_many.time(&request_of(many, number))?);
+/// The two servers that get a customer's requests in turns.
+struct Sides<'a> {
+    many: &'a Application,
+    few: &'a Application,
+    /// What the server with many customers has.
+    name: &'a str,
+}
+
+impl Sides<'_> {
+    fn head(&self, report: &mut Report) {
+        report.head(&["for one customer", self.name, "100 customers", "ratio"]);
     }
-    let share = Spread::of_ratios(&times, &limits);
-    report.row(&[what.to_owned(), shown(Spread::of(times)), shown(Spread::of(limits)), share.text(ratio)]);
-    report.at_most(&format!("{what} with 10,000 customers"), 2.0, "with 100 customers", share);
-    Ok(())
+
+    /// Adds a row, and the goal that many customers at most double the time.
+    fn require(&self, report: &mut Report, what: &str, measurement: Measurement) -> anyhow::Result<()> {
+        let share = self.measure(report, what, measurement)?;
+        report.at_most(&format!("{what} with {}", self.name), 2.0, "with 100 customers", share);
+        Ok(())
+    }
+
+    /// Adds a row with both times and their ratio, and returns the ratio.
+    fn measure(&self, report: &mut Report, what: &str, measurement: Measurement) -> anyhow::Result<Spread> {
+        let mut to_many = Client::connect(self.many.server.port())?;
+        let mut to_few = Client::connect(self.few.server.port())?;
+        let mut times = Vec::new();
+        let mut limits = Vec::new();
+        for number in 0..SINGLE_REQUESTS {
+            limits.push(measurement(self.few, &mut to_few, number)?);
+            times.push(measurement(self.many, &mut to_many, number)?);
+        }
+        // The pause lets both rate limits recover before the next row.
+        std::thread::sleep(PACE_OF_RATE_LIMIT * u32::try_from(SINGLE_REQUESTS)?);
+        let share = Spread::of_ratios(&times, &limits);
+        report.row(&[
+            what.to_owned(),
+            shown(Spread::of(times)),
+            shown(Spread::of(limits)),
+            share.text(ratio),
+        ]);
+        Ok(share)
+    }
 }

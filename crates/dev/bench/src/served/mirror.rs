@@ -57,7 +57,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     Ok(())
 }
 
-fn items() -> Vec<Value> {
+pub(super) fn items() -> Vec<Value> {
     let user = |number: usize| format!("mirrored-{}", number % USERS);
     let folder = |number: usize| format!("mirrored-{}", number % FOLDERS);
     let users = (0..USERS).map(|number| json!({"user": {"external_id": user(number)}}));

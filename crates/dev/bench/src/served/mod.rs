@@ -26,6 +26,8 @@ pub(crate) mod writer_alone;
 mod application;
 mod bare;
 mod client;
+mod comparisons;
+mod customer_items;
 mod distant;
 mod fleet;
 mod grants;
