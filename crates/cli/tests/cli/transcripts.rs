@@ -111,17 +111,20 @@ impl Terminal {
         masked(&ran.stdout.replace(&self.server.url, "http://127.0.0.1:7400")) + &exit
     }
 
-    /// Runs a transcript in a folder, and returns it with the actual output.
+    /// Runs the commands of a text in a folder, and returns the text with the actual output.
+    pub(crate) fn replay(&self, text: &str, folder: &Path) -> String {
+        let with_output = |line| match line {
+            Line::Text(text) => format!("{text}\n"),
+            Line::Output => String::new(),
+            Line::Command(command) => format!("$ {command}\n{}", self.run(&command, folder)),
+        };
+        lines(text).into_iter().map(with_output).collect()
+    }
+
+    /// Like [`Self::replay`] for a file, whose output must be as the file has it.
     pub(crate) fn check(&self, file: &Path, folder: &Path) -> String {
         let expected = fs::read_to_string(file).unwrap();
-        let actual: String = lines(&expected)
-            .into_iter()
-            .map(|line| match line {
-                Line::Text(text) => format!("{text}\n"),
-                Line::Output => String::new(),
-                Line::Command(command) => format!("$ {command}\n{}", self.run(&command, folder)),
-            })
-            .collect();
+        let actual = self.replay(&expected, folder);
         if std::env::var_os("BLESS").is_some() {
             fs::write(file, &actual).unwrap();
             return actual;
@@ -182,6 +185,40 @@ fn exports_of_directories_are_imported_as_they_come() {
 }
 
 #[test]
+fn imports_tell_users_and_groups_apart_by_their_ids() {
+    let terminal = Terminal::new();
+    let folder = terminal.folder();
+    terminal
+        .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
+    terminal.check(&Path::new(FOLDER).join("who_is_who.md"), folder);
+}
+
+#[test]
+fn what_is_exported_is_imported_unchanged_into_another_installation() {
+    let [first, second] = [Terminal::new(), Terminal::new()];
+    let export = "charter export users; charter export groups";
+    let setup = "echo 'correct horse battery staple' | charter -q setup --username ada --password-stdin
+        charter -q folder create eu; charter -q folder make-home eu";
+    let fill = r#"set -e
+        charter user create jo --name $'Jo\xc2\xa0 Do\xc2\xade' --email +jo@example.net --external-id "X'4a'" \
+            --login-name 'jo_example.net#EXT#@example.org'
+        charter user create 007 --name '=1+1;"a", b' --kind service --external-id=-7
+        charter user create user --name status; charter user suspend user
+        charter group create eu/on-call --name '@night  shift'; charter group add eu/on-call jo user
+        charter group create group --name 12; charter group add group 007; charter group create empty
+        for kind in users groups; do charter export $kind >$kind.csv; charter export $kind -o json >$kind.json; done"#;
+    first.run(setup, first.folder());
+    let filled = first.run(fill, first.folder());
+    assert!(!filled.contains("[exit "), "{filled}");
+    second.run(setup, first.folder());
+    second.run("charter import users users.csv; charter import groups groups.csv", first.folder());
+    assert_eq!(second.run(export, first.folder()), first.run(export, first.folder()));
+    let again = "for file in {users,groups}.{csv,json}; do charter import ${file%.*} $file >rows; done";
+    let unchanged = "users: 4 unchanged.\n".repeat(2) + &"groups: 3 unchanged.\n".repeat(2);
+    assert_eq!(second.run(again, first.folder()), unchanged);
+}
+
+#[test]
 fn messages_leave_nothing_out() {
     in_company("messages.md");
 }
@@ -216,45 +253,27 @@ fn only_a_yes_exits_with_0() {
     in_company("exit_codes.md");
 }
 
-/// Runs a page of the manual and a transcript of its special cases, each on a new installation. Returns the page.
-fn page_and_transcript(page: &str, transcript: &str) -> String {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(page);
-    let [page, _] = [page, Path::new(FOLDER).join(transcript)].map(|file| {
-        let terminal = Terminal::new();
-        let folder = terminal.home.folder.path();
-        terminal.run(
-            "echo 'correct horse battery staple' | charter setup --username ada --password-stdin",
-            folder,
-        );
-        terminal.check(&file, folder)
-    });
-    page
+/// Runs a transcript on a new installation, and returns it.
+fn on_new_installation(file: &Path) -> String {
+    let terminal = crate::manual::after_setup();
+    terminal.check(file, terminal.folder())
 }
 
 #[test]
 #[ignore = "takes long: make test SUITE=slow"]
 fn access_is_kept_in_files() {
-    page_and_transcript("acl/acl.md", "acl.md");
+    on_new_installation(&Path::new(FOLDER).join("acl.md"));
     let page = crate::manual::read_page("reference/acl-language.md");
     assert!(page.contains(include_str!("../../../acl/acl-charter/src/default_mapping.yaml")));
 }
 
 #[test]
-fn previews_say_who_gains_and_who_loses() {
-    let terminal = Terminal::new();
-    let folder = terminal.home.folder.path();
-    terminal
-        .run("echo 'correct horse battery staple' | charter setup --username ada --password-stdin", folder);
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/administer/who-gains-and-loses.md");
-    let page = terminal.check(&page, folder);
-    assert!(!page.contains("[exit "), "{page}");
-}
-
-#[test]
 #[ignore = "takes long: make test SUITE=slow"]
 fn nodes_apply_files_of_access() {
-    let page = page_and_transcript("acl/acl-nodes.md", "acl_nodes.md");
+    let page =
+        on_new_installation(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/acl/acl-nodes.md"));
     assert!(!page.contains("[exit "), "{page}");
+    on_new_installation(&Path::new(FOLDER).join("acl_nodes.md"));
 }
 
 #[test]
@@ -268,23 +287,18 @@ fn walkthroughs_work_as_printed() {
         let built = Path::new(env!("CARGO_BIN_EXE_charter")).with_file_name(name);
         std::os::unix::fs::symlink(built, runtimes.path().join(name)).unwrap();
     }
-    let printed = [
-        "docs/modules/minetest.md",
-        "docs/modules/agents.md",
-        "docs/administer/escalation.md",
-        "docs/modules/writing-modules.md",
-    ]
-    .map(|page| {
-        let mut terminal = Terminal::new();
-        terminal.variables.push(("CHARTER_AGENT_RUNTIMES", runtimes.path().to_owned()));
-        let folder = terminal.home.folder.path();
-        terminal.run(
-            "echo 'correct horse battery staple' | charter setup --username ada --password-stdin",
-            folder,
-        );
-        terminal.check(&root.join(page), folder)
-    })
-    .concat();
+    let printed = ["docs/modules/minetest.md", "docs/modules/agents.md", "docs/modules/writing-modules.md"]
+        .map(|page| {
+            let mut terminal = Terminal::new();
+            terminal.variables.push(("CHARTER_AGENT_RUNTIMES", runtimes.path().to_owned()));
+            let folder = terminal.home.folder.path();
+            terminal.run(
+                "echo 'correct horse battery staple' | charter setup --username ada --password-stdin",
+                folder,
+            );
+            terminal.check(&root.join(page), folder)
+        })
+        .concat();
     assert!(!printed.contains("[exit "), "{printed}");
     assert!(printed.contains(include_str!("../../../modules/module-sdk/example/notes.rs")));
 }
