@@ -347,7 +347,12 @@ fn preferred_email(values: Vec<Value>) -> Result<(Option<String>, bool), Problem
         let mut entry = json_object::object("emails", value)?;
         let Some(address) = json_object::text("emails.value", entry.take("value").unwrap_or_default())?
         else {
-            continue;
+            // An address under another name would be lost without a word.
+            let is_known = |name: &str| ["type", "primary", "display"].contains(&name);
+            if entry.into_rest().iter().all(|(name, _)| is_known(name)) {
+                continue;
+            }
+            return Err(bad_request(ErrorType::Value, "an e-mail address needs a `value`"));
         };
         let primary = match entry.take("primary").map(json_object::blank_as_null) {
             None | Some(Value::Null) => false,

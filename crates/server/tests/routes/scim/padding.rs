@@ -32,7 +32,7 @@ async fn blank_attributes_of_a_user_are_absent() {
         }
         assert_eq!(created["active"], true);
         let head = api.head();
-        let at = format!("/Users/{}", created["id"].as_str().unwrap());
+        let at = format!("Users/{}", created["id"].as_str().unwrap());
         provider.send("PUT", &at, user).await.ok(200);
         for path in ["displayName", "externalId", "name", "emails", "emails[type eq \"work\"].value"] {
             provider.patch(&at, replace(path, blank)).await.ok(200);
@@ -53,7 +53,7 @@ async fn blank_value_removes_an_attribute_and_hides_no_other_value() {
     });
     let created = provider.send("POST", "/Users", user).await.ok(201).body;
     assert_eq!(created["displayName"], "Cher");
-    let at = format!("/Users/{}", created["id"].as_str().unwrap());
+    let at = format!("Users/{}", created["id"].as_str().unwrap());
     let added = provider.patch(&at, json!([{"op": "add", "path": "emails", "value": [{"value": ""}]}])).await;
     assert_eq!(added.ok(200).body["emails"][0]["value"], "cher@example.org");
 
@@ -92,7 +92,7 @@ async fn padded_user_is_stored_trimmed_and_found_as_it_was_sent() {
         assert_eq!(found(&provider, "Users", filter).await, [id], "{filter}");
     }
     let head = api.head();
-    provider.send("PUT", &format!("/Users/{id}"), user).await.ok(200);
+    provider.send("PUT", &format!("Users/{id}"), user).await.ok(200);
     api.unchanged_since(head);
 }
 
@@ -107,7 +107,7 @@ async fn external_id_that_is_stored_with_spaces_still_identifies_its_user() {
     let user = |name: &str| json!({"schemas": [USER], "userName": name, "externalId": "b-1 "});
     let head = api.head();
 
-    provider.send("PUT", &format!("/Users/{id}"), user("bea")).await.ok(200);
+    provider.send("PUT", &format!("Users/{id}"), user("bea")).await.ok(200);
     provider.send("POST", "/Users", user("beatrice")).await.scim_error(409, Some("uniqueness"));
 
     api.unchanged_since(head);
