@@ -157,6 +157,7 @@ fn type_names_are_unique_and_have_area_and_past_tense() {
         "eligibility_given",
         "eligibility_withdrawn",
         "rolled_back",
+        "rule_set",
         "set",
         "terms_set",
         "ceilings_listed",

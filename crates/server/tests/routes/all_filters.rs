@@ -100,6 +100,7 @@ const OTHER_PARAMETERS: &[&str] = &[
     "digest",
     "offset",
     "request",
+    "details",
 ];
 
 #[tokio::test]

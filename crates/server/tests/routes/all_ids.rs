@@ -247,6 +247,7 @@ const OTHER_PARAMETERS: &[&str] = &[
     "format",
     "return_to",
     "fresh",
+    "recent",
     "revision",
     "dry_run",
     // The routes of gateways are compared with it, and nothing is looked up.

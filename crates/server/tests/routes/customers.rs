@@ -1,5 +1,5 @@
-//! The requests that the SDKs of release 0.4.0 send for customers. No customer takes from another, no guest removes an administrator,
-//! and no member blocks the administrator's everyday work.
+//! The requests that the SDKs of release 0.4.0 send for customers. No customer takes from another, no guest removes an
+//! administrator, and no member blocks the administrator's everyday work.
 
 use crate::{
     integrations::{Docs, READ},

@@ -295,8 +295,12 @@ async fn assert_preview_of_fixture_agrees(row: &charter_http::RouteRule) {
     assert_preview_agrees(&fixture.api, secret, row.method, path.trim_start_matches("/api/v1"), body).await;
 }
 
-/// Previewed in the tests of projections, because it needs a projection that has stopped.
-const TESTED_ELSEWHERE: [&str; 1] = ["/api/v1/projections/{name}/skip"];
+const TESTED_ELSEWHERE: [&str; 2] = [
+    // The tests of projections preview it, because it needs a projection that has stopped.
+    "/api/v1/projections/{name}/skip",
+    // Only an integration compares, and an integration previews nothing. A comparison has a dry run instead.
+    "/api/v1/comparisons",
+];
 
 #[tokio::test]
 async fn preview_of_refused_change_has_the_same_refusal() {

@@ -533,6 +533,10 @@ impl RouteFixture {
             ("POST", "/objects/{type}/{id}/transfer") => json!({"owner": "ada"}),
             ("POST", "/objects/{type}/{id}/move") => json!({"parent": null}),
             ("POST", "/objects/{type}/{id}/inheritance") => json!({"inherits": false}),
+            ("POST", "/changes") => json!({"changes": [
+                {"user": {"external_id": "u-17"}},
+                {"object": {"type": "folder", "external_id": "acme", "owner": "u-17"}},
+            ]}),
             ("POST", "/grants") => grant,
             ("POST", "/grants/batch") => json!({"issue": [grant]}),
             ("POST", "/check" | "/explain" | "/who-can") => check,

@@ -88,8 +88,10 @@ impl Resources {
             (_, "revoke" | "remove" | "unchanged" | "mask" | "excludedAttributes" | "object_types") => {
                 return None;
             }
+            // These need a statement that has begun. The tests of comparisons send a statement of many pages.
+            ("/comparisons", "receipts" | "types") => return None,
             // These have a few fixed values, or are ignored.
-            (_, "schemas" | "keys" | "groups") => return None,
+            (_, "schemas" | "keys" | "groups" | "kinds") => return None,
             _ => panic!("the longest `{member}` of {path} is not known"),
         })
     }
