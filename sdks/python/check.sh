@@ -26,8 +26,8 @@ lint)
   sources=(sdks/python sdks/cases examples/{customers,documents} crates/cli/deploy)
   ruff format --quiet --no-cache --config sdks/ruff.toml --diff "${sources[@]}"
   ruff check --quiet --no-cache --config sdks/ruff.toml "${sources[@]}"
-  check_types --exclude '/test_' sdks/python/{src,tests/{driver,public_items,random_application,typed_keys}.py} sdks/cases \
-    examples/{customers,documents} crates/cli/deploy
+  check_types --exclude '/test_' sdks/python/{src,tests/{driver,public_items,random_application,typed_keys}.py} \
+    sdks/cases examples/{customers,documents} crates/cli/deploy
   compare_with_earlier_releases
   ;;
 compat) compare_with_earlier_releases ;;

@@ -64,8 +64,8 @@ impl Allowance {
 
 /// A part of a command's steps, for work that may fail without failing the command.
 ///
-/// The part is a fixed number. It must not depend on the steps that are left, because the server first tries each command
-/// within a much smaller limit, and a command must give the same result there.
+/// The part is a fixed number. It must not depend on the steps that are left, because the server first tries each
+/// command within a much smaller limit, and a command must give the same result there.
 pub(crate) struct SharedSteps(u64);
 
 impl SharedSteps {

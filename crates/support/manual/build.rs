@@ -1,5 +1,6 @@
 //! Lists the files that the manual is made from: `docs/`, the top-level pages, and the files that a reader is sent to,
-//! such as an SDK's README or an event's schema. It also lists the sources of the SDKs, which the site offers as archives.
+//! such as an SDK's README or an event's schema. It also lists the sources of the SDKs, which the site offers as
+//! archives.
 
 use std::{
     collections::BTreeSet,

@@ -202,7 +202,8 @@ pub struct CatalogApplied {
     /// What the file changed or, in a dry run, would change.
     #[serde(default)]
     pub changes: Vec<CatalogChange>,
-    /// What stays different from the file, and which deprecated permissions a ceiling or deny names, as text for people.
+    /// What stays different from the file, and which deprecated permissions a ceiling or deny names, as text for
+    /// people.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }

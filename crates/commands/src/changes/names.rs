@@ -64,8 +64,9 @@ impl<'a> Names<'a> {
         }
     }
 
-    /// Returns the home of a customer. Any other container counts as missing. For the application itself, a customer that
-    /// has lost its ceiling still counts, so that its members can be removed. The guards for users need the ceiling.
+    /// Returns the home of a customer. Any other container counts as missing. For the application itself, a customer
+    /// that has lost its ceiling still counts, so that its members can be removed. The guards for users need the
+    /// ceiling.
     pub(super) fn customer_id(self, name: &ObjectName) -> ObjectId {
         let home = self.object_id(name);
         let members = match self.caller {

@@ -1,5 +1,5 @@
-//! Brings a role to its goal. The command is sent even where nothing has to change, so that only a caller who could make
-//! the change learns that.
+//! Brings a role to its goal. The command is sent even where nothing has to change, so that only a caller who could
+//! make the change learns that.
 
 use super::{ItemResult, RoleGoal, RoleName, staged::StagedChanges};
 use crate::{

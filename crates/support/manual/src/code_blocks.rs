@@ -1,6 +1,6 @@
 //! Renders a block of code, or a transcript of commands with their output.
 
-use crate::{highlight, markdown::escape};
+use crate::{escape::escape, highlight};
 
 /// Endings of a command that are there only because the example runs as a test.
 const SCAFFOLDING: [&str; 3] = [" || true", " > /dev/null 2>&1", " > /dev/null"];

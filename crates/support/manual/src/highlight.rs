@@ -1,7 +1,7 @@
 //! Marks the comments, strings, numbers and keywords of a code block. It knows only the words and quotes of each
 //! language, and no grammar, which is enough for the manual's short examples.
 
-use crate::markdown::escape;
+use crate::escape::escape;
 
 struct Language {
     names: &'static [&'static str],

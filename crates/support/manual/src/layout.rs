@@ -1,10 +1,6 @@
 //! What surrounds the text of a page: the search, the navigation and the page's outline.
 
-use crate::{
-    addresses::root_from,
-    markdown::{Page, escape},
-    navigation::Section,
-};
+use crate::{addresses::root_from, escape::escape, markdown::Page, navigation::Section};
 use pulldown_cmark::HeadingLevel;
 
 pub(crate) fn document(page: &Page, sections: &[Section]) -> String {

@@ -8,6 +8,7 @@ mod addresses;
 mod api;
 pub mod api_examples;
 mod code_blocks;
+mod escape;
 mod highlight;
 mod layout;
 mod markdown;

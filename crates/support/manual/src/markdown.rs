@@ -3,6 +3,7 @@
 use crate::{
     addresses::{address_of, resolve, root_from, slug},
     code_blocks,
+    escape::escape,
 };
 use pulldown_cmark::{CodeBlockKind, Event, HeadingLevel, Options, Parser, Tag, TagEnd, html};
 use std::collections::{BTreeMap, BTreeSet};
@@ -55,10 +56,6 @@ pub(crate) fn render(path: &str, markdown: &str, targets: &Targets<'_>) -> Page 
         .replace("<th style=\"text-align: ", "<th class=\"")
         .replace("<table>", "<table tabindex=\"0\">");
     Page { address, html, passages: renderer.passages }
-}
-
-pub(crate) fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }
 
 /// Apart from comments and line breaks, what looks like HTML is a placeholder such as `<name>`.

@@ -25,7 +25,8 @@ const NEEDED_PERMISSIONS: [CorePermission; 3] =
 pub(crate) struct ConnectionWithChecks {
     #[serde(flatten)]
     connection: dto::ApplicationConnection,
-    /// The last 50 checks, the newest first. A batch contributes its first check, and the check that it was refused for.
+    /// The last 50 checks, the newest first. A batch contributes its first check, and the check that it was refused
+    /// for.
     recent_checks: Vec<RecentCheck>,
     /// For each language of the snippets that has an SDK: shell commands that install the SDK from `CHARTER_URL`.
     install_commands: BTreeMap<String, String>,

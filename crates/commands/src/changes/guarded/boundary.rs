@@ -12,7 +12,8 @@ use charter_policy::{Integration, Policy};
 
 pub(super) struct Boundary {
     container: ObjectId,
-    /// Whether the container is the application's folder. Only then may items change the groups and roles outside homes.
+    /// Whether the container is the application's folder. Only then may items change the groups and roles outside
+    /// homes.
     is_whole_application: bool,
 }
 

@@ -160,7 +160,8 @@ fn require_may_move(policy: &Policy, moved: &ObjectMoved, ctx: &Context<'_>) -> 
             let detail = format!("the integration made the ceiling `{}` there: remove the ceiling first", ceiling.slug);
             return Err(Refusal::for_field(Code::InUse, "object", detail));
         }
-        if with_subtree(policy, moved.object).any(|id| policy.object(id).and_then(|it| it.owner) == Some(integration.service)) {
+        let is_its_own = |id| policy.object(id).and_then(|it| it.owner) == Some(integration.service);
+        if with_subtree(policy, moved.object).any(is_its_own) {
             let detail = "the integration owns this object, or an object in it: transfer such objects first";
             return Err(Refusal::for_field(Code::InUse, "object", detail));
         }

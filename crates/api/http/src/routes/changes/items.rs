@@ -120,7 +120,8 @@ pub(super) struct MemberItem {
     pub(super) customer: Option<String>,
     /// The id, username or external id of the user.
     pub(super) user: String,
-    /// With `customer` and `remove`: the member who gets the user's objects. Without an heir, the integration keeps them.
+    /// With `customer` and `remove`: the member who gets the user's objects. Without an heir, the integration keeps
+    /// them.
     pub(super) heir: Option<String>,
 }
 

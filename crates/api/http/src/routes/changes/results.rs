@@ -29,8 +29,8 @@ pub(crate) struct ChangesResponse {
 struct ItemResult {
     /// What the item did.
     outcome: dto::ItemOutcome,
-    /// The id of the user, group, role, object or grant. Absent for a membership, after a removal, in a repeated request
-    /// and in a dry run.
+    /// The id of the user, group, role, object or grant. Absent for a membership, after a removal, in a repeated
+    /// request and in a dry run.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     id: Option<Uuid>,

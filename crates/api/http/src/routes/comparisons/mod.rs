@@ -33,9 +33,9 @@ use surplus_items::SurplusItems;
 
 /// Compares a container with what an application says it should hold, and repairs the differences.
 ///
-/// Only an integration can call this, as itself and with an unlimited token. First begin a statement, and only then read
-/// your database. Send its items in pages, each with the newest `cursor`. Then send the `receipts` of all pages, and
-/// repeat that request while the response has a cursor. Only this last step removes what no item stood for.
+/// Only an integration can call this, as itself and with an unlimited token. First begin a statement, and only then
+/// read your database. Send its items in pages, each with the newest `cursor`. Then send the `receipts` of all pages,
+/// and repeat that request while the response has a cursor. Only this last step removes what no item stood for.
 ///
 /// Each difference is repaired separately. What has changed in Charter since the beginning is left alone. Every request
 /// can be sent again, so `Idempotency-Key` has no effect.
