@@ -1,13 +1,48 @@
-//! Runs the examples of the manual's first pages for each reader as printed.
+//! Runs the README, the tutorial and the guides as printed. A new guide with `console` blocks joins by itself.
 
 use crate::transcripts::Terminal;
 use std::{fs, path::Path};
 
 const DOCS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs");
 
-/// Runs a page on a new installation, in a folder with the page's files. Returns the page.
-fn run_page(name: &str) -> String {
-    run_page_in(&after_setup(), name)
+const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+const TUTORIAL: &str = "concepts/tutorial.md";
+const FIRST_APP: &str = "integrate/first-app.md";
+
+/// The pages with commands that the tests of this file leave out.
+const LEFT_OUT: [&str; 18] = [
+    // These pages start a temporary server of their own. `manual_first_app.rs` and the Python SDK's tests run them.
+    FIRST_APP,
+    "integrate/mirroring.md",
+    "integrate/lists-in-sql.md",
+    "integrate/example-app.md",
+    // These pages need further programs, and the suites of their features run them.
+    "kubernetes.md",
+    "kubernetes/direct.md",
+    "acl/acl-windows.md",
+    "acl/acl-nodes.md",
+    "modules/writing-modules.md",
+    "modules/agents.md",
+    "modules/minetest.md",
+    "deploys/deploys.md",
+    // The commands of these pages need a gateway, a mail server or a provider, or show a broken installation.
+    "integrate/gateways.md",
+    "administer/accounts.md",
+    "administer/sign-in.md",
+    "operate/lost-events.md",
+    "operate/clocks.md",
+    // The tutorial comes first, whatever its place in the list.
+    TUTORIAL,
+];
+
+/// Returns the guides that have commands, in the order of the manual's first page.
+fn guides() -> Vec<String> {
+    let contents = read_page("README.md");
+    let links =
+        contents.lines().filter_map(|line| line.strip_prefix("- [")?.split_once("](")?.1.strip_suffix(')'));
+    let guides = links.filter(|name| !name.starts_with("reference/") && !name.starts_with("../"));
+    let with_commands = guides.filter(|name| read_page(name).contains("```console\n"));
+    with_commands.filter(|name| !LEFT_OUT.contains(name)).map(str::to_owned).collect()
 }
 
 pub(crate) fn after_setup() -> Terminal {
@@ -43,114 +78,74 @@ pub(crate) fn save_files(page: &str, folder: &Path) {
     }
 }
 
-#[test]
-fn decisions_are_made_as_printed() {
-    assert!(run_page("concepts/decisions.md").contains("\n$ charter application test "));
-}
+/// What a page must have printed, so that rewritten output can't hide a lost point.
+const POINTS: [(&str, &str); 16] = [
+    ("concepts/guards.md", "(not_held)"),
+    ("concepts/log.md", "As of version "),
+    ("integrate/connect.md", "\n\"allowed\":true\n"),
+    ("integrate/integrations.md", "\ndocs:alice, through docs\n"),
+    ("integrate/plain-service.md", "\n\"complete\":true\n"),
+    ("integrate/queries.md", "\"results\":"),
+    ("integrate/testing.md", "\nexit code 1\n"),
+    ("administer/all-people.md", "\nyes"),
+    ("administer/access-requests.md", "approved"),
+    ("administer/ceilings.md", "denied: a ceiling caps"),
+    ("administer/homes.md", "only on that folder and below it"),
+    ("administer/signing-out.md", "All sessions of noor ended"),
+    ("administer/importing.md", "\nusers: 2 created.\n"),
+    ("administer/directory-exports.md", "members: lena.lind"),
+    ("audit/investigating.md", "\nThe event given is at offset "),
+    ("audit/access-reviews.md", "The evidence is complete"),
+];
 
-#[test]
-fn container_passes_a_grant_on_as_printed() {
-    run_page("concepts/containers.md");
-}
-
-#[test]
-fn guards_refuse_as_printed() {
-    assert!(run_page("concepts/guards.md").contains("(not_held)"));
-}
-
-#[test]
-#[ignore = "needs curl: make test"]
-fn plain_service_asks_as_printed() {
-    assert!(run_page("integrate/plain-service.md").contains("\n\"complete\":true\n"));
-}
-
-#[test]
-fn users_are_signed_out_as_printed() {
-    assert!(run_page("administer/signing-out.md").contains("All other sessions ended"));
-}
-
-#[test]
-fn access_is_requested_as_printed() {
-    assert!(run_page("administer/access-requests.md").contains("approved"));
-}
-
-#[test]
-fn access_is_reviewed_as_printed() {
-    assert!(run_page("audit/access-reviews.md").contains("The evidence is complete"));
-}
-
-#[test]
-fn access_is_managed_as_printed() {
-    run_page("administer/access.md");
+fn require_point(name: &str, printed: &str) {
+    assert!(!printed.contains("[exit "), "{name}:\n{printed}");
+    for (_, point) in POINTS.iter().filter(|(page, _)| *page == name) {
+        assert!(printed.contains(point), "{name} does not print {point:?}:\n{printed}");
+    }
 }
 
 #[test]
 #[ignore = "needs curl: make test"]
-fn question_leads_to_evidence_as_printed() {
-    assert!(run_page("audit/investigating.md").contains("\n$ charter system replay check-proof "));
+fn guides_work_as_printed_in_reading_order_on_one_installation() {
+    charter_test_services::Tool::CURL.require().unwrap();
+    let terminal = Terminal::new();
+    let root = Path::new(ROOT);
+    let readme = terminal.check(&root.join("README.md"), root);
+    assert!(readme.contains("\n\"allowed\":true\n") && !readme.contains("[exit "), "{readme}");
+    // The README opens with a preview of a change to what the quickstart has created.
+    let (_, opening) = readme.split_once("```text\n$ ").unwrap();
+    let (command, preview) = opening.split_once("```").unwrap().0.split_once('\n').unwrap();
+    assert_eq!(terminal.run(command, root), preview);
+    require_point(TUTORIAL, &terminal.check(&Path::new(DOCS).join(TUTORIAL), root));
+
+    let guides = guides();
+    assert!(POINTS.iter().all(|(page, _)| guides.iter().any(|name| name == page)), "{guides:?}");
+    for name in guides {
+        if name == "integrate/integrations.md" {
+            save_files(&read_page(FIRST_APP), terminal.folder());
+        }
+        require_point(&name, &run_page_in(&terminal, &name));
+    }
 }
 
+/// The output differs from the manual here, because the log has other events.
 #[test]
-fn configuration_and_restore_work_as_printed() {
-    assert!(run_page("operate/production.md").contains("\n$ charter system restore "));
-}
-
-#[test]
-fn consumer_gets_its_token_as_printed() {
-    run_page("integrate/stream.md");
-}
-
-#[test]
-fn earlier_version_answers_as_printed() {
-    assert!(run_page("concepts/log.md").contains("As of version "));
-}
-
-#[test]
-fn catalog_is_applied_as_printed() {
-    assert!(run_page("integrate/catalog.md").contains("Registered shop"));
-}
-
-#[test]
-#[ignore = "needs curl: make test"]
-fn queries_are_answered_as_printed() {
-    assert!(run_page("integrate/queries.md").contains("\"results\":"));
-}
-
-#[test]
-fn scenario_passes_and_fails_as_printed() {
-    assert!(run_page("integrate/testing.md").contains("\nexit code 1\n"));
-}
-
-#[test]
-fn users_are_imported_as_printed() {
-    assert!(run_page("administer/importing.md").contains("\nusers: 2 created.\n"));
-    assert!(run_page("administer/directory-exports.md").contains("members: lena.lind"));
-}
-
-#[test]
-fn later_person_gets_what_all_people_have_as_printed() {
-    assert!(run_page("administer/all-people.md").contains("\nyes"));
-}
-
-#[test]
-fn ceiling_beats_a_nearer_grant_as_documented() {
-    assert!(run_page("administer/ceilings.md").contains("denied: a ceiling caps"));
-}
-
-#[test]
-fn group_of_a_home_stays_in_its_folder_as_documented() {
-    assert!(run_page("administer/homes.md").contains("only on that folder and below it"));
-}
-
-#[test]
-#[ignore = "needs curl: make test"]
-fn integration_shares_for_its_users_as_printed() {
+#[ignore = "takes long: make test SUITE=slow"]
+fn no_guide_needs_an_earlier_guide_but_the_tutorial() {
     let terminal = after_setup();
-    save_files(&read_page("integrate/first-app.md"), terminal.folder());
-    assert!(run_page_in(&terminal, "integrate/integrations.md").contains("\ndocs:alice, through docs\n"));
-}
-
-#[test]
-fn application_is_connected_as_printed() {
-    assert!(run_page("integrate/connect.md").contains("\n\"allowed\":true\n"));
+    require_point(TUTORIAL, &terminal.replay(&read_page(TUTORIAL), Path::new(ROOT)));
+    let mut guides = guides();
+    guides.reverse();
+    // `charter init` overwrites no file, and other guides save a `docs.yaml`.
+    guides.sort_by_key(|name| name != "integrate/connect.md");
+    // This guide ends a session that other guides use.
+    guides.sort_by_key(|name| name == "administer/signing-out.md");
+    for name in guides {
+        if name == "integrate/integrations.md" {
+            save_files(&read_page(FIRST_APP), terminal.folder());
+        }
+        save_files(&read_page(&name), terminal.folder());
+        require_point(&name, &terminal.replay(&read_page(&name), terminal.folder()));
+    }
 }

@@ -1,30 +1,64 @@
-//! Runs README.md and the manual's tutorial as printed against a real server: every `console` block, command by
-//! command, and its output.
+//! The ways to meet Charter for the first time use one catalog, and work in any order on one installation.
 
-use crate::{support::Home, transcripts::Terminal};
+use crate::{
+    manual::{after_setup, read_page},
+    support::Home,
+    transcripts::Terminal,
+};
 use std::{fs, path::Path};
 
-const README: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../README.md");
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
-#[test]
-fn quickstart_works_as_printed() {
-    let terminal = Terminal::new();
-    let printed = terminal.check(Path::new(README), Path::new(ROOT));
-    assert!(printed.contains("\n$ charter why ") && !printed.contains("[exit "), "{printed}");
+/// Each introduction returns what it printed.
+const INTRODUCTIONS: [fn(&Terminal) -> String; 5] = [readme, guided_start, init, tutorial, example];
 
-    // The README opens with a preview of a change to what the quickstart has created.
-    let (_, opening) = printed.split_once("```text\n$ ").unwrap();
-    let (preview, _) = opening.split_once("```").unwrap();
-    let (command, output) = preview.split_once('\n').unwrap();
-    assert_eq!(terminal.run(command, Path::new(ROOT)), output);
+fn readme(terminal: &Terminal) -> String {
+    let text = fs::read_to_string(format!("{ROOT}/README.md")).unwrap();
+    let (_, after_setup) = text.split_once("Register an application's permissions").unwrap();
+    terminal.replay(after_setup, Path::new(ROOT))
 }
 
+/// The dashboard sends the same requests as `charter init`, and keeps the token elsewhere.
+fn guided_start(terminal: &Terminal) -> String {
+    terminal.run("mkdir guided && cd guided && charter init Docs --type doc --no-wait", terminal.folder())
+}
+
+fn init(terminal: &Terminal) -> String {
+    let printed = terminal.replay(&read_page("integrate/connect.md"), terminal.folder());
+    assert!(printed.contains("\n\"allowed\":true\n"), "{printed}");
+    printed
+}
+
+fn tutorial(terminal: &Terminal) -> String {
+    terminal.replay(&read_page("concepts/tutorial.md"), Path::new(ROOT))
+}
+
+fn example(terminal: &Terminal) -> String {
+    let init = format!("charter init docs --catalog '{ROOT}/examples/documents/catalog.yaml' --no-wait");
+    terminal.run(&format!("mkdir example && cd example && {init}"), terminal.folder())
+}
+
+/// Each introduction comes once before and once after each other introduction, and is the first in one order.
 #[test]
-fn tutorial_works_as_printed() {
-    let terminal = Terminal::new();
-    let printed = terminal.check(&Path::new(ROOT).join("docs/concepts/tutorial.md"), Path::new(ROOT));
-    assert!(printed.matches("\n$ ").count() > 15 && !printed.contains("[exit "), "{printed}");
+#[ignore = "takes long: make test SUITE=slow"]
+fn introductions_work_in_any_order_and_agree_on_the_catalog() {
+    charter_test_services::Tool::CURL.require().unwrap();
+    for first in 0..INTRODUCTIONS.len() {
+        let terminal = after_setup();
+        for introduction in INTRODUCTIONS.iter().cycle().skip(first).take(INTRODUCTIONS.len()) {
+            let printed = introduction(&terminal);
+            assert!(
+                !printed.contains("[exit ") && !printed.contains("eprecated"),
+                "order {first}:\n{printed}"
+            );
+            let keys =
+                terminal.run("charter application permission ls --namespace docs -o name", terminal.folder());
+            assert_eq!(
+                keys, "docs.doc.create\ndocs.doc.edit\ndocs.doc.manage\ndocs.doc.read\n",
+                "order {first}"
+            );
+        }
+    }
 }
 
 #[test]

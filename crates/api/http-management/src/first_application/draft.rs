@@ -38,21 +38,25 @@ pub(crate) async fn propose(
 ) -> ApiResult<dto::ApplicationDraft> {
     request.require(CorePermission::ModuleInstall, Scope::Global)?;
     let draft = draft(body.value)?;
-    require_unused(&request, &draft.name)?;
+    require_unused(&request, &draft)?;
     Ok(ApiResponse::ok(request.policy.version(), draft))
 }
 
 /// A new integration takes over the namespace and the folder of its name. The guided steps have no preview, so they
-/// would replace a catalog, or give the folder's owner all of the application, unnoticed.
-fn require_unused(request: &AuthenticatedRequest, name: &str) -> Result<(), Problem> {
+/// would replace a catalog, or give the folder's owner all of the application, unnoticed. A catalog that the draft
+/// contains completely loses nothing, as after the README's quickstart.
+fn require_unused(request: &AuthenticatedRequest, draft: &dto::ApplicationDraft) -> Result<(), Problem> {
     let policy = &request.policy;
-    let has_namespace = policy.permissions().any(|known| known.key.as_str().split('.').next() == Some(name));
+    let name = draft.name.as_str();
+    let is_drafted = |key: &PermissionKey| draft.catalog.permissions.iter().any(|it| it.key == *key);
+    let has_other_catalog =
+        policy.permissions().any(|known| known.namespace == name && !is_drafted(known.key));
     let has_folder = request.resolve_object_of("folder", name).is_some();
     let is_resumed = policy.integration(name).is_some();
-    if is_resumed || !(has_namespace || has_folder) {
+    if is_resumed || !(has_other_catalog || has_folder) {
         return Ok(());
     }
-    let what = if has_namespace { "catalog" } else { "folder" };
+    let what = if has_other_catalog { "catalog" } else { "folder" };
     let detail =
         format!("a {what} `{name}` exists: choose another name, or adopt it by `charter application create`");
     Err(Problem::new(Code::NameTaken, detail).with_field("name"))
@@ -94,7 +98,7 @@ fn role_of_file(role: dto::CatalogRole) -> dto::RoleCreate {
 
 fn catalog_of(namespace: &str, types: &[dto::TypeDescription]) -> Result<dto::CatalogDocument, Problem> {
     if types.is_empty() {
-        return Err(invalid("types", "name at least one kind of thing, such as `document`"));
+        return Err(invalid("types", "name at least one kind of thing, such as `doc`"));
     }
     if types.len() > TYPES_MAX || types.iter().any(|described| described.actions.len() > ACTIONS_MAX) {
         let detail =

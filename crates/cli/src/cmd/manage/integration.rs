@@ -18,7 +18,7 @@ use std::path::PathBuf;
 
 const INTEGRATION: TableLayout = TableLayout {
     columns: &[
-        column("INTEGRATION", "/name"),
+        column("APPLICATION", "/name").csv("integration"),
         column("STATUS", "/status"),
         column("FOLDER", "/folder/object/external_id"),
         column("USERS", "/usage/users"),

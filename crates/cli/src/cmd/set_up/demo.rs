@@ -1,4 +1,4 @@
-//! `charter demo`: fills an empty installation with an example through the public API, and prints questions to try. The
+//! `charter demo`: adds an example to a small installation through the public API, and prints questions to try. The
 //! example itself is data: `examples/demo.yaml` and two catalogs. With `--company`, the server describes a large one.
 
 use super::demo_company;
@@ -23,6 +23,8 @@ const CATALOGS: [(&str, &str); 2] = [
     ("minecraft.yaml", include_str!("../../../examples/minecraft.yaml")),
     ("factorio.yaml", include_str!("../../../examples/factorio.yaml")),
 ];
+/// An installation with more users is probably in real use, and the example would stay in its log for good.
+const OTHER_USERS_MAX: usize = 20;
 const DEMO: &str = include_str!("../../../examples/demo.yaml");
 
 #[derive(Debug, clap::Args)]
@@ -106,14 +108,15 @@ struct Question {
 
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let client = app.client()?;
-    refuse_unless_empty(&client).await?;
     if args.company {
+        refuse_unless_empty(&client).await?;
         demo_company::create(app, &client).await?;
         print_questions(app, &company_questions())?;
         return Ok(Exit::Done);
     }
     let demo: Demo = serde_norway::from_str(DEMO)
         .map_err(|error| Failure::error(format!("the example can't be read: {error}")))?;
+    refuse_unless_room(&client, &demo).await?;
     for (name, text) in CATALOGS {
         catalog::apply(&client, &catalog::parse(Path::new(name), text)?).await?;
     }
@@ -155,25 +158,48 @@ fn company_questions() -> [Question; 3] {
 }
 
 async fn refuse_unless_empty(client: &Client) -> Outcome<()> {
-    for (path, query) in [
-        ("/groups", vec![]),
-        ("/objects", vec![]),
-        ("/permissions", vec![("namespace", "minecraft".to_owned())]),
-    ] {
-        let found = match client.list(path, &query, 1).await {
-            // A server may report that there is no such namespace.
-            Err(failure) if failure.status == Some(404) => continue,
-            found => found?,
-        };
-        if !found.rows.is_empty() {
-            return Err(Failure::new(
-                Exit::Conflict,
-                "this installation is not empty, and the example needs a new one",
-            )
-            .hint("start one with `charter serve --data NEW_FOLDER --listen 127.0.0.1:7401`"));
+    let has_content = !client.list("/groups", &[], 1).await?.rows.is_empty()
+        || !client.list("/objects", &[], 1).await?.rows.is_empty()
+        || has_namespace(client, "minecraft").await?;
+    if has_content { Err(not_empty("the example needs a new one")) } else { Ok(()) }
+}
+
+/// The small example fits beside what a reader has tried so far, as long as it takes over nothing.
+async fn refuse_unless_room(client: &Client, demo: &Demo) -> Outcome<()> {
+    if client.list("/users", &[], OTHER_USERS_MAX + 1).await?.rows.len() > OTHER_USERS_MAX {
+        return Err(not_empty(&format!("has more than {OTHER_USERS_MAX} users")));
+    }
+    for namespace in ["minecraft", "factorio"] {
+        if has_namespace(client, namespace).await? {
+            return Err(not_empty(&format!("already has the example's catalog `{namespace}`")));
+        }
+    }
+    let users = demo.users.iter().map(|user| vec!["users", user.username.as_str()]);
+    let groups = demo.groups.iter().map(|group| vec!["groups", group.slug.as_str()]);
+    let roles = demo.roles.iter().map(|role| vec!["roles", role.slug.as_str()]);
+    let objects =
+        demo.objects.iter().map(|object| vec!["objects", object.object_type.as_str(), object.id.as_str()]);
+    for path in users.chain(groups).chain(roles).chain(objects) {
+        match client.get(&route(&path)?, &[]).await {
+            Err(failure) if failure.status == Some(404) => {}
+            Err(failure) => return Err(failure),
+            Ok(_) => return Err(not_empty(&format!("already has the example's `{}`", path.join("/")))),
         }
     }
     Ok(())
+}
+
+async fn has_namespace(client: &Client, namespace: &str) -> Outcome<bool> {
+    match client.list("/permissions", &[("namespace", namespace.to_owned())], 1).await {
+        // A server may report that there is no such namespace.
+        Err(failure) if failure.status == Some(404) => Ok(false),
+        found => Ok(!found?.rows.is_empty()),
+    }
+}
+
+fn not_empty(reason: &str) -> Failure {
+    Failure::new(Exit::Conflict, format!("this installation is not empty, and {reason}"))
+        .hint("start a new one with `charter serve --data NEW_FOLDER --listen 127.0.0.1:7401`")
 }
 
 async fn create_users_and_groups(

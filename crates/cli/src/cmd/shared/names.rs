@@ -36,7 +36,7 @@ pub(crate) fn parse_permission<T: FromStr<Err = InvalidName>>(text: &str) -> Res
     text.parse().map_err(|error: InvalidName| match text {
         _ if text.contains(',') => "repeat `-p` for each permission".to_owned(),
         _ if text.contains(':') => {
-            "this looks like an object; the order is USER PERMISSION OBJECT".to_owned()
+            "this looks like an object, and the permission comes before the object".to_owned()
         }
         _ if text.parse::<Pattern>().is_ok() => {
             "this command takes no wildcard: `charter application permission ls` lists the permissions"

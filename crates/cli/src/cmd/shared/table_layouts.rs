@@ -10,7 +10,7 @@ pub(crate) const USER: TableLayout = TableLayout {
         column("USERNAME", "/username /id"),
         column("NAME", "/display_name"),
         column("LOGIN NAME", "/login_name").if_set(),
-        column("INTEGRATION", "/integration").if_set(),
+        column("APPLICATION", "/integration").if_set(),
         column("KIND", "/kind"),
         column("STATUS", "/status"),
         column("HAS LEFT", "/has_left").if_set(),

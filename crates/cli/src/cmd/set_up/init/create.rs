@@ -6,7 +6,7 @@ use crate::{
     client::{Client, route},
     exit::{Exit, Failure, Outcome, ResultExt},
 };
-use charter_api_types::{CurrentUser, Integration, IntegrationCreated};
+use charter_api_types::{CurrentUser, Integration, IntegrationCreated, TokenIssued};
 use serde_json::json;
 use std::{
     fs::{self, File},
@@ -32,14 +32,14 @@ pub(super) async fn create_or_resume(app: &App, client: &Client, plan: &Plan) ->
             app.out.note(&format!("The application {name} exists already, and keeps its catalog."));
             found.parse()?
         }
-        Ok(_) => {
-            return Err(Failure::new(
-                Exit::Conflict,
-                format!("the application {name} exists, but `{token_file}` is missing"),
-            )
-            .hint(format!(
-                "`charter account token create init --user {name}` prints a token for that file"
-            )));
+        Ok(found) => {
+            let application = found.parse()?;
+            issue_token(client, &application, &token_file).await?;
+            app.out.note(&format!(
+                "The application {name} exists already, and keeps its catalog and its other tokens. A new token is in \
+                 {token_file}: keep that file secret."
+            ));
+            application
         }
         Err(failure) if !failure.has_code("not_found") => return Err(failure),
         Err(_) if has_token_file => return Err(in_the_way(&token_file)),
@@ -64,17 +64,41 @@ fn in_the_way(file: &str) -> Failure {
 }
 
 async fn create(client: &Client, plan: &Plan, token_file: &str) -> Outcome<Integration> {
-    let writing = format!("write `{token_file}`");
-    // The token is shown only once, so its file is opened first. Only its owner can read a temporary file.
-    let mut file = NamedTempFile::new_in(".").context(&writing)?;
+    let file = TokenFile::open(token_file)?;
     let acts_for = Vec::from_iter((plan.users == Users::People).then_some("@people"));
     let draft = &plan.draft;
     let new =
         json!({"name": draft.name, "folder": draft.name, "catalog": draft.catalog, "acts_for": acts_for});
     let created: IntegrationCreated = client.post("/integrations", &new).await?.parse()?;
-    writeln!(file, "{}", created.secret.expose()).context(&writing)?;
-    file.persist_noclobber(token_file).context(&writing)?;
+    file.write(created.secret.expose())?;
     Ok(created.integration)
+}
+
+/// Continues an application that was created elsewhere, such as in the dashboard.
+async fn issue_token(client: &Client, application: &Integration, token_file: &str) -> Outcome<()> {
+    let file = TokenFile::open(token_file)?;
+    let tokens = route(&["users", &application.service.id.to_string(), "tokens"])?;
+    let issued: TokenIssued = client.post(&tokens, &json!({"name": "charter init"})).await?.parse()?;
+    file.write(issued.secret.expose())
+}
+
+/// A token is shown only once, so its file is opened first. Only its owner can read a temporary file.
+struct TokenFile<'a> {
+    name: &'a str,
+    temporary: NamedTempFile,
+}
+
+impl<'a> TokenFile<'a> {
+    fn open(name: &'a str) -> Outcome<Self> {
+        Ok(Self { name, temporary: NamedTempFile::new_in(".").context(format_args!("write `{name}`"))? })
+    }
+
+    fn write(mut self, secret: &str) -> Outcome<()> {
+        let writing = format!("write `{}`", self.name);
+        writeln!(self.temporary, "{secret}").context(&writing)?;
+        self.temporary.persist_noclobber(self.name).context(&writing)?;
+        Ok(())
+    }
 }
 
 /// A role belongs to the application only if it is created with the application's token.

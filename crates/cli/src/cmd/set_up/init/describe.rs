@@ -81,7 +81,7 @@ fn parse_type(text: &str) -> TypeDescription {
 
 fn ask_for_types(app: &App) -> Outcome<Vec<TypeDescription>> {
     let names =
-        app.text_or_prompt(None, "Kinds of things that it protects, such as `document, template`", "--type")?;
+        app.text_or_prompt(None, "Kinds of things that it protects, such as `doc, template`", "--type")?;
     let with_actions = |name: String| {
         let question = format!("Actions on each {name} besides read, create and manage, with commas");
         Ok(TypeDescription { actions: items(&ask(app, &question, USUAL_ACTIONS)?), name })
