@@ -1020,6 +1020,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/home.declared.v1'
+  home.rule_set:
+    address: charter.{log}.home.rule_set
+    title: home.rule_set
+    description: "An integration said whether its customer must keep an administrator."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/home.rule_set.v1'
   installation.created:
     address: charter.{log}.installation.created
     title: installation.created
@@ -1056,6 +1068,18 @@ channels:
     messages:
       v1:
         $ref: '#/components/messages/integration.changed.v1'
+  integration.checked:
+    address: charter.{log}.integration.checked
+    title: integration.checked
+    description: "An integration guarded this command by a check of its own, which the actor passed. The other events of the command were decided with the integration's permissions. This event follows `integration.acted`."
+    servers:
+      - $ref: '#/servers/nats'
+    parameters:
+      log:
+        $ref: '#/components/parameters/log'
+    messages:
+      v1:
+        $ref: '#/components/messages/integration.checked.v1'
   integration.created:
     address: charter.{log}.integration.created
     title: integration.created
@@ -2185,6 +2209,14 @@ operations:
       $ref: '#/channels/home.declared'
     messages:
       - $ref: '#/channels/home.declared/messages/v1'
+  home.rule_set:
+    action: send
+    summary: Charter publishes each `home.rule_set`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/home.rule_set'
+    messages:
+      - $ref: '#/channels/home.rule_set/messages/v1'
   installation.created:
     action: send
     summary: Charter publishes each `installation.created`.
@@ -2209,6 +2241,14 @@ operations:
       $ref: '#/channels/integration.changed'
     messages:
       - $ref: '#/channels/integration.changed/messages/v1'
+  integration.checked:
+    action: send
+    summary: Charter publishes each `integration.checked`.
+    description: In the order of the log, each once, when it is durable.
+    channel:
+      $ref: '#/channels/integration.checked'
+    messages:
+      - $ref: '#/channels/integration.checked/messages/v1'
   integration.created:
     action: send
     summary: Charter publishes each `integration.created`.
@@ -5690,6 +5730,45 @@ components:
             charter-hash: "1cdc288264e0c0fdf3b2dd0cb33bb42c8cdb427bb2cdc8e0f5e4b90e5fbf1596"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"home.declared","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"folder":"019b0000-0000-7000-8000-0000000000f9"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"1cdc288264e0c0fdf3b2dd0cb33bb42c8cdb427bb2cdc8e0f5e4b90e5fbf1596"}
+    home.rule_set.v1:
+      name: home.rule_set.v1
+      title: home.rule_set, version 1
+      summary: "An integration said whether its customer must keep an administrator."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.home.rule_set.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: home.rule_set
+              schema:
+                const: 1
+              payload:
+                $ref: './home.rule_set.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.home.rule_set.v1"
+            charter-hash: "6610042bafde727e34562119cc538132dd963590b0f4d12ebaa167ca657e0531"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"home.rule_set","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"folder":"019b0000-0000-7000-8000-0000000000f9","keeps_administrator":true},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"6610042bafde727e34562119cc538132dd963590b0f4d12ebaa167ca657e0531"}
     installation.created.v1:
       name: installation.created.v1
       title: installation.created, version 1
@@ -5807,6 +5886,45 @@ components:
             charter-hash: "ca7f80f9d787bbcd878604b09bb0ede6e88e8d0f01af8efe45d5e562c7dc3a67"
             charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
           payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.changed","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","acts_for":["0195a3c0-7e10-7000-8000-0000000057af"],"quota":{"users":1000000,"groups":100000,"roles":1000,"objects":2000000,"grants":5000000}},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"ca7f80f9d787bbcd878604b09bb0ede6e88e8d0f01af8efe45d5e562c7dc3a67"}
+    integration.checked.v1:
+      name: integration.checked.v1
+      title: integration.checked, version 1
+      summary: "An integration guarded this command by a check of its own, which the actor passed. The other events of the command were decided with the integration's permissions. This event follows `integration.acted`."
+      contentType: application/json
+      headers:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/headers'
+          - properties:
+              ce-type:
+                const: charter.integration.checked.v1
+      payload:
+        type: object
+        allOf:
+          - $ref: '#/components/schemas/envelope'
+          - properties:
+              type:
+                const: integration.checked
+              schema:
+                const: 1
+              payload:
+                $ref: './integration.checked.v1.json'
+      examples:
+        - name: example
+          summary: The first event of a log, by a user.
+          headers:
+            Nats-Expected-Last-Sequence: "0"
+            Nats-Msg-Id: "01935f3a-7c00-7000-8000-000000000001:1"
+            ce-datacontenttype: "application/json"
+            ce-id: "01935f3a-7c00-7000-8000-000000000002"
+            ce-sequence: "00000000000000000001"
+            ce-source: "urn:charter:01935f3a-7c00-7000-8000-000000000001"
+            ce-specversion: "1.0"
+            ce-time: "2026-03-01T12:00:00Z"
+            ce-type: "charter.integration.checked.v1"
+            charter-hash: "083b5638f3b9c96ccaa205747ccd613082c03110b6a556ba50444fe1f07a6767"
+            charter-prev-hash: "0000000000000000000000000000000000000000000000000000000000000000"
+          payload: {"offset":1,"event_id":"01935f3a-7c00-7000-8000-000000000002","command_id":"01935f3a-7c00-7000-8000-000000000003","command_index":0,"command_size":1,"type":"integration.checked","schema":1,"recorded_at":"2026-03-01T12:00:00Z","actor":{"kind":"user","id":"01935f3a-7c00-7000-8000-000000000004"},"via":"api","request_id":"req-1","reason":"an example","payload":{"integration":"0195a3c0-7e10-7000-8000-00000000d0c5","permission":"docs.team.lead","object":"019b0000-0000-7000-8000-0000000000f9"},"prev_hash":"0000000000000000000000000000000000000000000000000000000000000000","hash":"083b5638f3b9c96ccaa205747ccd613082c03110b6a556ba50444fe1f07a6767"}
     integration.created.v1:
       name: integration.created.v1
       title: integration.created, version 1
