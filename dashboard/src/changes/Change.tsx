@@ -19,8 +19,8 @@ export interface ChangeProps<Response, Required extends string> {
   /** The text of the button that saves. */
   submit: string;
   /** The notice afterwards. */
-  done: string;
-  /** What the notice names; by default the title. */
+  done: string | ((response: Response) => string);
+  /** What the notice names; by default the title, unless `done` is a function, whose sentence names it. */
   subject?: string;
   about?: ReactNode;
   required?: Required[];
@@ -115,8 +115,9 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
     if (shownOnce) setSecret(shownOnce);
     else closeDialog();
     notice.set({
-      message: props.done,
-      subject: props.subject ?? title,
+      ...(typeof props.done === "string"
+        ? { message: props.done, subject: props.subject ?? title }
+        : { message: props.done(receipt.response), subject: props.subject }),
       receipt,
       inverse: props.inverse?.(receipt.response),
     });

@@ -67,8 +67,10 @@ export function Consequences(props: {
   result?: Preview;
   isChecking: boolean;
   object?: CharterObject;
+  /** Whether the change approves a request. Its page names an overruled deny itself, and no one is expected to lose. */
+  isApproval?: boolean;
 }) {
-  const { request, result, isChecking, object } = props;
+  const { request, result, isChecking, object, isApproval } = props;
   const { describe } = usePermissions(object);
   const refused = result?.summary?.refused_requests;
   const lastWeek = refused && <RefusedRequests refused={refused} describe={describe} />;
@@ -81,7 +83,7 @@ export function Consequences(props: {
   return (
     <div className="consequences" aria-live="polite" aria-busy={isChecking}>
       {isChecking && <p className="quiet">{t("Checking who gains and who loses…")}</p>}
-      {overruled && <OverruledNote overruled={overruled} />}
+      {overruled && !isApproval && <OverruledNote overruled={overruled} />}
       {unserved.map((it) => (
         <UnservedNote key={JSON.stringify([it.application, it.subject])} unserved={it} />
       ))}
@@ -98,6 +100,7 @@ export function Consequences(props: {
           summary={result.summary}
           request={request && ((page) => preview(request, page))}
           describe={describe}
+          expectsNoLoss={isApproval}
         />
       )}
       {request && !!result?.summary?.line_count && (!object || isContainer(object)) && (

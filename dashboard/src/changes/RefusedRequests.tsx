@@ -46,13 +46,13 @@ function Numbers({ requests: count, users, complete, only_own, coverage }: Props
       ? t("None of the checks recorded since {time} would now be refused.", { time })
       : t("None of the checks that were tried would now be refused.");
   }
-  const people = t("{count} person|{count} people", { count: users });
   return (
     <strong className="marked">
-      {t(
-        "Of the checks recorded since {time}, {count} by {people} would now be refused.|Of the checks recorded since {time}, {count} by {people} would now be refused.",
-        { count, people, time },
-      )}
+      {t("One check since {time} would now be refused.|{count} checks since {time} would now be refused.", {
+        count,
+        time,
+      })}{" "}
+      {t("This affects one person.|This affects {count} people.", { count: users })}
     </strong>
   );
 }

@@ -92,7 +92,7 @@ function Lines({ title, isOf, empty, summary, ...shared }: Omit<LineProps, "line
           <p>{words.what(line, shared.describe)}</p>
           <p className="small">{words.where(line)}</p>
           {words.when(line) && <p>{words.when(line)}</p>}
-          {words.exceptionCount(line) > 0 && <p className="small">{words.exceptions(line, shared.describe)}</p>}
+          {words.hasExceptions(line) && <p className="small">{words.exceptions(line, shared.describe)}</p>}
           <LineDetails line={line} index={index} {...shared} />
         </div>
       ))}
@@ -116,8 +116,16 @@ export function Limits({ summary }: { summary: Summary }) {
   ));
 }
 
+interface SummaryProps {
+  summary: Summary;
+  request?: PageRequest;
+  describe: Describe;
+  /** Whether the side of the losses is left out if it is certain that no one loses. */
+  expectsNoLoss?: boolean;
+}
+
 /** The content of an element of the class `consequences`. */
-export function SummaryLines(props: { summary: Summary; request?: PageRequest; describe: Describe }) {
+export function SummaryLines(props: SummaryProps) {
   const { summary, button } = useMoreLines(props.summary, props.request);
   const shared = { summary, request: props.request, describe: props.describe };
   const headline = words.headline(summary);
@@ -127,6 +135,8 @@ export function SummaryLines(props: { summary: Summary; request?: PageRequest; d
       return t("{count} user, in lines that are not shown|{count} users, in lines that are not shown", { count });
     return summary.exact ? t("No one") : t("Not known");
   };
+  const omitsLosses = props.expectsNoLoss && summary.exact && summary.losing === 0;
+  const withoutLosses = omitsLosses ? undefined : without(summary.losing);
   const isOf = (isEligibility: boolean, change: Line["change"]) => (line: Line) =>
     (line.kind === "eligibility") === isEligibility && line.change === change;
   return (
@@ -141,7 +151,7 @@ export function SummaryLines(props: { summary: Summary; request?: PageRequest; d
       {!hasAccessLines && summary.exact && <p>{t("No one gains or loses access.")}</p>}
       {hasAccessLines && (
         <>
-          <Lines title={t("Who loses")} isOf={isOf(false, "lost")} empty={without(summary.losing)} {...shared} />
+          <Lines title={t("Who loses")} isOf={isOf(false, "lost")} empty={withoutLosses} {...shared} />
           <Lines title={t("Who gains")} isOf={isOf(false, "gained")} empty={without(summary.gaining)} {...shared} />
         </>
       )}

@@ -110,7 +110,15 @@ export function when({ from, until, kind, invited }: Line): string {
   return parts.flat().join(" ");
 }
 
-export const exceptionCount = (line: Line) => line.places.reduce((sum, it) => sum + it.exception_count, 0);
+const exceptionCount = (line: Line) => line.places.reduce((sum, it) => sum + it.exception_count, 0);
+
+/** A user whose account ends keeps nothing. Places where they had no access would read as kept, so none is named. */
+export function hasExceptions(line: Line): boolean {
+  const endsAccounts = line.change === "lost" && line.causes.length > 0 && line.causes.every(isOfAccount);
+  return !endsAccounts && exceptionCount(line) > 0;
+}
+
+const isOfAccount = ({ kind }: Line["causes"][number]) => kind === "account";
 
 export function exceptions(line: Line, describe: Describe, max = 3): string {
   const text = ({ scope, users: some, permissions }: Schema<"SummaryException">) => {
@@ -119,7 +127,8 @@ export function exceptions(line: Line, describe: Describe, max = 3): string {
     return details ? `${scopeName(scope)} (${details})` : scopeName(scope);
   };
   const texts = line.places.flatMap((it) => it.exceptions).map(text);
-  return texts.length === 0 ? "" : t("Unchanged: {places}", { places: few(texts, exceptionCount(line), max, "; ") });
+  if (texts.length === 0 || !hasExceptions(line)) return "";
+  return t("Unchanged: {places}", { places: few(texts, exceptionCount(line), max, "; ") });
 }
 
 /** For each kind of cause: if its grant decides only before, and if only afterwards. */

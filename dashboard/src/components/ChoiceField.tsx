@@ -12,7 +12,7 @@ export interface Described {
 }
 
 /** The most permissions that are named beside a role. */
-const NAMED_MAX = 4;
+export const NAMED_MAX = 4;
 
 /** Names some permissions, and counts the others. */
 export function permissionsText(names: string[]): string {

@@ -76,7 +76,7 @@ export function useUsers(text: string, object?: CharterObject): Choices {
   const shared = useSharingOptions(mayRead ? undefined : object, text);
   if (mayRead) return search.result(all, userChoice);
   // A caller who can't search still knows usernames.
-  if (!object) return { choices: text ? [{ id: text, name: text }] : [] };
+  if (!object) return { choices: text ? [{ id: text, name: text, hint: t("if this is their exact username") }] : [] };
   return { choices: (shared.data?.users ?? []).map(userChoice), isLoading: shared.isFetching, error: shared.error };
 }
 

@@ -4,9 +4,12 @@ import { duration, fromLocalInput, fullTime } from "../i18n/format";
 import { t } from "../i18n/texts";
 import { Field, SelectField, type Values } from "./form";
 
-const HOUR = 3_600;
+const MINUTE = 60;
+const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
 const USUAL_SECONDS = [HOUR, 4 * HOUR, DAY, 7 * DAY, 30 * DAY, 90 * DAY];
+/** These lengths are offered too if the longest is at most a day. */
+const SHORT_SECONDS = [15 * MINUTE, 30 * MINUTE];
 
 export const NO_END = "none";
 const UNTIL = "until";
@@ -38,7 +41,8 @@ interface Props {
 }
 
 export function LengthFields({ values, start, longest, startsLater }: Props) {
-  const lengths = longest === undefined ? USUAL_SECONDS : [...USUAL_SECONDS.filter((it) => it < longest), longest];
+  const usual = longest !== undefined && longest <= DAY ? [...SHORT_SECONDS, ...USUAL_SECONDS] : USUAL_SECONDS;
+  const lengths = longest === undefined ? usual : [...usual.filter((it) => it < longest), longest];
   const options = {
     ...Object.fromEntries(lengths.map((seconds) => [seconds, duration(seconds)])),
     ...(startsLater ? {} : { [UNTIL]: t("Until a time…") }),

@@ -16,11 +16,20 @@ export const userName = (user: AnyUser) =>
 /** Whether a group's members follow from the accounts, so that it can't be changed. No slug begins with `@`. */
 export const isBuiltIn = (group: { slug: string }) => group.slug.startsWith("@");
 
-/** The server names the built-in groups in English. */
-export function groupName({ slug, name }: Omit<AnyGroup, "id">): string {
+/** Returns the name of a group without its home. The server names the built-in groups in English. */
+export function ownGroupName({ slug, name }: Omit<AnyGroup, "id">): string {
   if (slug === "@people") return t("All people");
   const integration = /^@(.+)\.users$/.exec(slug)?.[1];
   return integration ? t("All users of {integration}", { integration }) : name;
+}
+
+/**
+ * Returns the name of a group with its home, because groups of different homes may have the same name.
+ * If the server sent no folder, the home is named as the beginning of the group's slug names it.
+ */
+export function groupName(group: Omit<AnyGroup, "id"> & { home?: ObjectRef }): string {
+  const home = group.home ? objectName(group.home) : /^(.+)\/[^/]+$/.exec(group.slug)?.[1];
+  return home ? `${group.name} (${home})` : ownGroupName(group);
 }
 
 export const subjectName = ({ user, group }: SubjectRef) => (user ? userName(user) : group ? groupName(group) : "");

@@ -126,11 +126,11 @@ test("self-service is a choice, alarms come first, and an approver sees what the
   await expect(lena.row(/^See a server/, lena.main.getByRole("table", { name: /^Not new/ }))).toBeVisible();
   await expect(lena.section("Other requests of Dev Patel")).toContainText("no others that you may see");
   await lena.inspect("company-request");
-  await lena.type("Shorten to, in minutes", "45");
+  await lena.select("For how long", "30 minutes");
   await lena.press(/^Approve until/);
   await expect(lena.notice).toContainText(/You approved the request.*Dev Patel/);
   expect(await site.allows("dev.patel", "minecraft.server.manage", "server:eu-production-lobbies-1")).toBe(true);
-  expect(await site.api("GET", "/escalations?user=dev.patel")).toMatchObject({ items: [{ seconds: 45 * 60 }] });
+  expect(await site.api("GET", "/escalations?user=dev.patel")).toMatchObject({ items: [{ seconds: 30 * 60 }] });
 });
 
 test("edits outlast a new sign-in of the same user, and never reach another", async ({ site, company: ada }) => {

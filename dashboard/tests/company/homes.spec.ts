@@ -36,9 +36,23 @@ test("the manager of a folder gives it a group and a role", async ({ site, compa
   await carl.confirm("Revoke");
   await carl.press("Add members");
   await carl.pick("People", "newcomer");
+  // A manager who can't list users finds a colleague by name.
+  await carl.pick("People", "Sam Okafor");
+  await carl.inspect("home-members");
   await carl.confirm("Add");
   await expect(carl.row(/newcomer/)).toBeVisible();
+  await expect(carl.row(/Sam Okafor/)).toBeVisible();
   await carl.inspect("home-group");
+
+  // The company has a group of the same name.
+  await carl.open("/objects/folder/eu-staging");
+  await carl.press("Share");
+  await carl.type("People or groups", "On call");
+  const found = carl.page.locator("[role=listbox][aria-busy=false]");
+  await found.getByRole("option", { name: "On call (eu-staging)", exact: true }).click();
+  await carl.inspect("home-share");
+  await carl.confirm(/^Share/);
+  await expect(carl.notice).toContainText("Shared Staging with On call (eu-staging).");
 
   await carl.open("/objects/folder/eu-staging/groups-and-roles");
   await carl.press("New role");

@@ -147,3 +147,21 @@ test("an owner who shares reads how many users have access, and nothing about re
   await expect(noah.dialog).not.toContainText("recorded");
   await noah.inspect("share-over-deny");
 });
+
+test("an owner learns where the deny lies that an approval would overrule", async ({ site, useCompany, browse }) => {
+  await useCompany();
+  await site.api("POST", "/objects/folder/eu-staging/transfer", { owner: "mia.novak" });
+  await site.givePassword("carl.jensen");
+  const wanted = { object: LOBBY, permissions: [STOP], reason: "It hangs", seconds: 3_600 };
+  const { id } = await site.api("POST", "/access-requests", wanted, await site.signIn("carl.jensen"));
+
+  const mia = await browse("mia.novak");
+  await mia.open(`/requests/${id}`);
+
+  await expect(mia.main).toContainText("This overrules a deny. The access is denied on Europe.");
+  await expect(mia.main).toContainText("Ask an administrator, or the owner");
+  await expect(mia.main.getByRole("list", { name: "Times" })).toContainText("Lapses if nothing happens");
+  await expect(mia.main.getByRole("group", { name: "Who gains" })).toBeVisible();
+  await expect(mia.main.getByRole("group", { name: "Who loses" })).toHaveCount(0);
+  await mia.inspect("owner-over-deny");
+});

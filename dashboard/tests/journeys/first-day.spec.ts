@@ -31,11 +31,11 @@ test("a colleague is refused, asks, is granted, and sees it end", async ({ site,
   await mia.page.setViewportSize(PHONE.viewport);
   await expect(mia.main.getByRole("button", { name: "Approve" })).toBeInViewport();
   await mia.select("For how long", "1 hour");
-  await mia.seesPreview({ gains: "Noor Haddad" });
+  await expect(mia.main.getByRole("group", { name: "Who gains" })).toContainText("Noor Haddad");
   await mia.page.setViewportSize({ width: 1440, height: 720 });
   if (process.env.PICTURES) await mia.page.screenshot({ path: `${process.env.PICTURES}/approving.png` });
   await mia.page.setViewportSize(PHONE.viewport);
-  await mia.press("Approve");
+  await mia.press(/^Approve until/);
   await expect(mia.main).toContainText("Approved by Mia Novák");
 
   await noor.go("Home");

@@ -65,7 +65,7 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   if (process.env.PICTURES) await noah.page.screenshot({ path: `${process.env.PICTURES}/review.png` });
   await noah.press("Preview and revoke");
   await noah.type("Note, kept in the evidence", "Moved to another team");
-  await expect(noah.dialog).toContainText(/recorded since .*, 1 by 1 person would now be refused/);
+  await expect(noah.dialog).toContainText(/One check since .* would now be refused. This affects one person/);
   await expect(noah.dialog).not.toContainText("Show the checks");
   await expect(noah.dialog).toContainText("keeps some of this access");
   await noah.inspect("review-revoke");

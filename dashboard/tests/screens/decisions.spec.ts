@@ -35,7 +35,7 @@ test("recorded decisions are listed, tried in a preview, and explained after the
 
   await ada.open("/people/emeka");
   await ada.press(/^Revoke: Emeka Eze, Game operator/);
-  await expect(ada.dialog).toContainText(/recorded since .*, 3 by 1 person would now be refused/);
+  await expect(ada.dialog).toContainText(/3 checks since .* would now be refused. This affects one person/);
   await ada.activate(ada.dialog.getByText("Show the checks"));
   await expect(ada.dialog.getByRole("link", { name: /^Emeka Eze ?: Restart a server on .*Survival/ })).toBeVisible();
   await ada.inspect("refused-requests");

@@ -46,7 +46,7 @@ test("a request is approved, started, extended and ended, and each sees the othe
   await alice.sees("Greta Grönlund asks for Game operator on … / Guild events for 30 minutes");
   await expect(alice.section("If you approve")).toContainText("All of “minecraft.server”");
   await alice.inspect("request");
-  await alice.press("Approve");
+  await alice.press(/^Approve/);
   await expect(alice.notice).toContainText("You approved the request.");
 
   const mayConfigure = () => site.allows("greta", "minecraft.server.configure", "server:tournament");

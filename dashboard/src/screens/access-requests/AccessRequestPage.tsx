@@ -1,23 +1,22 @@
 // One access request: what it asks for, and the answer.
 
-import { useState } from "react";
 import { isContainer } from "../../api/containers";
+import { useRead } from "../../api/queries";
+import { objectReference } from "../../api/references";
 import { post } from "../../api/requests";
-import { attempt } from "../../changes/Change";
-import { Consequences, usePreview } from "../../changes/Consequences";
-import { OverruledNote, SOME_DENY, useOverruling } from "../../changes/Overruling";
-import { useSave } from "../../changes/save";
-import { Fields, TextField, useForm } from "../../components/form";
+import type { ScopeRef } from "../../api/types";
+import { Consequences } from "../../changes/Consequences";
+import { useNow } from "../../components/hooks";
 import { Facts, Heading, Section } from "../../components/layout";
-import { LengthFields, NO_END, secondsOf } from "../../components/lengths";
 import { objectPage, UserLink } from "../../components/names";
 import { Note } from "../../components/states";
-import { duration, fullTime } from "../../i18n/format";
+import { duration } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { CappedRequest } from "../ceilings/notes";
-import { AnswerButtons } from "../requests/AnswerButtons";
+import { Approval } from "../requests/Approval";
+import { type Step, Timeline } from "../requests/Timeline";
 import { Withdraw } from "./Withdraw";
 import { type AccessRequest, contentOf, headlineOf, lapseOf, placeOf, statusOf } from "./words";
 
@@ -39,72 +38,53 @@ function Permissions({ request }: { request: AccessRequest }) {
   );
 }
 
+/** Returns where the requested permissions are denied. The approver may learn this without reading the denies. */
+function useDenyPlaces({ overrules_deny, user, object, permissions }: AccessRequest): ScopeRef[] {
+  const body = { user: user.id, object: object && objectReference(object) };
+  const effective = useRead(!!overrules_deny && !!object && post("/effective", { body }));
+  const requested = (effective.data?.permissions ?? []).filter((it) =>
+    permissions.some(({ key }) => key === it.permission),
+  );
+  return requested.flatMap(({ state, scope }) => (state === "denied" && scope ? [scope] : []));
+}
+
 function Answer({ request }: { request: AccessRequest }) {
-  const [start] = useState(Date.now);
-  const form = useForm([], { length: String(request.seconds ?? NO_END) });
-  const save = useSave<AccessRequest>();
   const path = { id: request.id };
-  const { reason } = form.values;
-  const length = attempt(() => secondsOf(form.values, start));
-  const approval = (reason?: string) =>
-    request.above_ceiling || length.error
-      ? undefined
-      : post("/access-requests/{id}/grant", { path, body: { seconds: length.result, reason } });
-  const previewed = usePreview(approval(), !save.isPending && !save.isSuccess);
-  const { result } = previewed;
-  // The top of the page names the deny already.
-  const withoutDeny = result?.summary && {
-    ...result,
-    summary: { ...result.summary, overruled: undefined },
-    warnings: result.warnings?.slice(result.summary.overruled ? 1 : 0),
-  };
-  const overruling = useOverruling(request.overrules_deny ? SOME_DENY : previewed.result?.summary?.overruled);
+  const unseenRefusal = t("The requester can't see the object, so they are not told that you declined, or why.");
   return (
-    <div className="cols approval">
-      <div>
-        {!request.above_ceiling && (
-          <Section title={t("If you approve")}>
-            <Consequences {...previewed} result={request.overrules_deny ? withoutDeny : result} />
-          </Section>
-        )}
-        <Permissions request={request} />
-      </div>
-      <div>
-        <Section title={t("Your decision")}>
-          <Fields form={form} error={length.error ?? save.error ?? (save.isIdle ? previewed.error : undefined)}>
-            <TextField name="reason" label={t("Reason")} hint={t("To decline, give a reason.")} />
-            {request.hidden && (
-              <p className="small">
-                {t("The requester can't see the object, so they are not told that you declined, or why.")}
-              </p>
-            )}
-            <LengthFields values={form.values} start={start} longest={request.seconds} />
-          </Fields>
-          <AnswerButtons
-            subject={headlineOf(request)}
-            save={save}
-            overruling={overruling}
-            approval={approval(reason)}
-            refusal={reason ? post("/access-requests/{id}/decline", { path, body: { reason } }) : undefined}
-          >
-            {t("Approve")}
-          </AnswerButtons>
-        </Section>
-      </div>
-    </div>
+    <Approval
+      subject={headlineOf(request)}
+      asked={request.seconds}
+      overrulesDeny={request.overrules_deny}
+      denyPlaces={useDenyPlaces(request)}
+      approval={(body) => (request.above_ceiling ? undefined : post("/access-requests/{id}/grant", { path, body }))}
+      refusal={(reason) => post("/access-requests/{id}/decline", { path, body: { reason } })}
+      aboutRefusal={request.hidden ? unseenRefusal : undefined}
+      effects={(previewed) => (
+        <>
+          {!request.above_ceiling && (
+            <Section title={t("If you approve")}>
+              <Consequences {...previewed} isApproval />
+            </Section>
+          )}
+          <Permissions request={request} />
+        </>
+      )}
+    />
   );
 }
 
-function OverruledByYes({ request: { id, can_answer } }: { request: AccessRequest }) {
-  const { result } = usePreview(
-    can_answer ? post("/access-requests/{id}/grant", { path: { id }, body: {} }) : undefined,
-  );
-  if (can_answer) return <OverruledNote overruled={result?.summary?.overruled ?? SOME_DENY} />;
-  return (
-    <Note icon="warn">
-      {t("This access is denied on purpose. The approver is told that approving overrules a deny.")}
-    </Note>
-  );
+function Times({ request }: { request: AccessRequest }) {
+  const now = useNow();
+  const { answer } = request;
+  const steps: Step[] = [{ name: t("Asked"), time: request.opened_at, look: "span-ask" }];
+  if (request.state === "pending") {
+    steps.push({ name: t("Now"), time: now, look: "span-now span-ask" });
+    steps.push({ name: t("Lapses if nothing happens"), time: request.lapses_at, look: "span-end" });
+  }
+  if (answer) steps.push({ name: t("Answered"), time: answer.at, look: answer.expires_at ? "" : "span-end" });
+  if (answer?.expires_at) steps.push({ name: t("Ends"), time: answer.expires_at, look: "span-end" });
+  return <Timeline steps={steps} />;
 }
 
 export function AccessRequestDetails({ request }: { request: AccessRequest }) {
@@ -117,7 +97,11 @@ export function AccessRequestDetails({ request }: { request: AccessRequest }) {
   return (
     <>
       <Heading title={headlineOf(request)} />
-      {request.overrules_deny && <OverruledByYes request={request} />}
+      {request.overrules_deny && !request.can_answer && (
+        <Note icon="warn">
+          {t("This access is denied on purpose. The approver is told that approving overrules a deny.")}
+        </Note>
+      )}
       <CappedRequest request={request} />
       {!request.can_answer && (
         <p className="because">
@@ -126,6 +110,7 @@ export function AccessRequestDetails({ request }: { request: AccessRequest }) {
       )}
       {isPending && request.hidden && <Note icon="lock">{hiddenText}</Note>}
       {request.reason && <blockquote className="quote">{request.reason}</blockquote>}
+      <Times request={request} />
       {request.can_answer && <Answer key={request.id} request={request} />}
       <Facts
         facts={[
@@ -133,11 +118,7 @@ export function AccessRequestDetails({ request }: { request: AccessRequest }) {
           [t("For"), contentOf(request)],
           [t("On"), object ? <Link to={objectPage(object)}>{placeOf(request)}</Link> : placeOf(request)],
           [t("For how long"), seconds === undefined ? t("No end") : duration(seconds)],
-          [t("Asked"), fullTime(request.opened_at)],
-          [t("Lapses"), isPending && fullTime(request.lapses_at)],
-          [t("Answered"), answer && fullTime(answer.at)],
           [t("Their note"), answer?.reason],
-          [t("Ends"), answer?.expires_at && fullTime(answer.expires_at)],
         ]}
       />
       {isOwn && isPending && (

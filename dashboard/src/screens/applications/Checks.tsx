@@ -119,7 +119,8 @@ function WayOn({ application, check }: { application: Application; check: Check 
       )
     );
   }
-  // For an unregistered object, the scope is its parent, and an explanation of the parent would answer another question.
+  // For an unregistered object, the scope is its parent, and an explanation of the parent would answer another
+  // question.
   if (!user || scope?.kind !== "object" || check.object_as_sent) return null;
   return <Link to={address("/why", { user: user.id, permission, object: scopeReference(scope) })}>{t("Ask why")}</Link>;
 }

@@ -52,7 +52,7 @@ function Side({ change, summary, request }: Props & { change: words.Line["change
           <p>{contentOf(line, describe)}</p>
           <p>
             {words.where(line, NAMES_SHOWN)}
-            {words.exceptionCount(line) > 0 && <span className="quiet"> ({t("with exceptions")})</span>}
+            {words.hasExceptions(line) && <span className="quiet"> ({t("with exceptions")})</span>}
             <small>
               {(count > 1 || line.kind !== "access") && words.who(line, NAMES_SHOWN)} {words.when(line)}
             </small>

@@ -37,8 +37,10 @@ function WaitingItem({
           </>
         ) : due ? (
           <>
-            {t("by {time}", { time: clockTime(due) })}
-            <small>{Date.parse(due) < now + WEEK_DAYS * DAY_MILLISECONDS ? weekday(due) : shortDate(due)}</small>
+            {t("Due {day}", {
+              day: Date.parse(due) < now + WEEK_DAYS * DAY_MILLISECONDS ? weekday(due) : shortDate(due),
+            })}
+            <small>{clockTime(due)}</small>
           </>
         ) : (
           <span className="quiet">{t("No date")}</span>

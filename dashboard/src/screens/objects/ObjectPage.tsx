@@ -26,16 +26,16 @@ import { WhoCan } from "./WhoCan";
 
 function Folders({ path: [, ...folders], top }: { path: CharterObject[]; top: CharterObject }) {
   return (
-    <ol className="place" aria-label={t("Lies in, nearest first")}>
-      {folders.map((folder) => (
+    <ol className="place" aria-label={t("Lies in")}>
+      <li>
+        <Link to="/objects">{t("Platform")}</Link>
+      </li>
+      {(top.parent_hidden ?? top.parent) && <li>{top.parent?.name ?? t("A hidden folder")}</li>}
+      {folders.toReversed().map((folder) => (
         <li key={folder.id}>
           <Link to={objectPage(folder)}>{folder.name}</Link>
         </li>
       ))}
-      {(top.parent_hidden ?? top.parent) && <li>{top.parent?.name ?? t("A hidden folder")}</li>}
-      <li>
-        <Link to="/objects">{t("Platform")}</Link>
-      </li>
     </ol>
   );
 }

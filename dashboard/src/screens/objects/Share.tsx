@@ -4,18 +4,19 @@ import { useState } from "react";
 import { isContainer } from "../../api/containers";
 import { changeGrants } from "../../api/grants";
 import { objectReference } from "../../api/references";
-import type { CharterObject, GrantCreate } from "../../api/types";
+import type { CharterObject, GrantCreate, Schema } from "../../api/types";
 import { ChangeDialog, DialogButton } from "../../changes/Change";
 import { closeDialog } from "../../changes/Dialog";
 import { covers, isCore, useSharingOptions } from "../../components/catalog";
-import { ChoiceField, chosenOf, type Described, permissionsText } from "../../components/ChoiceField";
+import { ChoiceField, chosenOf, type Described, NAMED_MAX, permissionsText } from "../../components/ChoiceField";
 import { useRecipients } from "../../components/choices";
 import { Copy } from "../../components/Copy";
 import type { Values } from "../../components/form";
 import { endOf, LengthFields, NO_END } from "../../components/lengths";
-import { objectPage, objectPath } from "../../components/names";
+import { objectPage, objectPath, subjectName } from "../../components/names";
 import { ManyPickerField } from "../../components/PickerField";
 import { Failure, Loading, Note } from "../../components/states";
+import { list } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -27,6 +28,29 @@ interface Offer extends Described {
 }
 
 /** Returns the roles that the caller may give, the smallest first. Each lets its holders see the object. */
+interface OfferedRole {
+  role: { name: string };
+  gives: { description: string }[];
+}
+
+/** Names what a role gives. If a smaller role would begin with the same words, it names what this role adds. */
+function roleText(gives: OfferedRole["gives"], smaller: OfferedRole[]): string {
+  const namesOf = (permissions: OfferedRole["gives"]) => permissions.map((it) => it.description);
+  const names = namesOf(gives);
+  const beginning = (texts: string[]) => texts.slice(0, NAMED_MAX).join();
+  const alike = smaller.findLast((other) => {
+    const others = namesOf(other.gives);
+    return (
+      others.length > NAMED_MAX && beginning(others) === beginning(names) && others.every((it) => names.includes(it))
+    );
+  });
+  if (!alike) return permissionsText(names);
+  const role = alike.role.name;
+  const added = names.filter((name) => !namesOf(alike.gives).includes(name));
+  if (added.length === 0) return t("Here, it gives the same as {role} today", { role });
+  return t("All that {role} gives, and: {permissions}", { role, permissions: permissionsText(added) });
+}
+
 function useOffers(object: CharterObject) {
   const query = useSharingOptions(object);
   const types = useCaller().object_types ?? [];
@@ -39,10 +63,10 @@ function useOffers(object: CharterObject) {
     .filter((role) => !role.seeded)
     .map((role) => ({ role, gives: permissions.filter(({ key }) => role.permissions.some((it) => covers(it, key))) }))
     .toSorted((a, b) => a.gives.length - b.gives.length || a.role.name.localeCompare(b.role.name));
-  const offers: Offer[] = roles.map(({ role, gives }) => {
+  const offers: Offer[] = roles.map(({ role, gives }, index) => {
     const includesSeeing = gives.some((it) => it.key === read);
     const names = gives.map((it) => it.description);
-    const named = permissionsText(names);
+    const named = roleText(gives, roles.slice(0, index));
     return {
       id: role.id,
       name: role.name,
@@ -79,12 +103,16 @@ function ShareDialog({ object }: { object: CharterObject }) {
       .split("\n")
       .flatMap((subject) => contents.map((content) => ({ subject, ...content, ...terms })));
   };
+  const sharedText = ({ issued }: Schema<"GrantBatchResponse">) => {
+    const names = [...new Set(issued.map((grant) => subjectName(grant.subject)))];
+    return t("Shared {object} with {names}.", { object: object.name, names: list(names) });
+  };
   return (
     <ChangeDialog
       title={t("Share {object}", { object: object.name })}
       submit={t("Share")}
       about={objectPath(object) && t("{type} in {folder}", { type: object.type, folder: objectPath(object) })}
-      done={t("It is shared.")}
+      done={sharedText}
       object={object}
       isWide
       withoutReason

@@ -17,6 +17,7 @@ import { grantContent, GroupLink, RoleLink, ScopeLink, scopeName, userName } fro
 import { Loaded, Note } from "../../components/states";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
+import { useCaller } from "../../shell/caller";
 import { scopeOf, target } from "../requests/words";
 
 /** The rows that a table shows at first, and then each time more. */
@@ -129,13 +130,14 @@ export function GroupGrants({ user }: { user: User }) {
 
 function Owned({ user, grants }: { user: User; grants: Grant[] }) {
   const [shown, setShown] = useState(ROWS_STEP / 5);
+  const { administrator } = useCaller();
   return (
     <Section title={t("What {name} owns", { name: userName(user) })}>
       <Table
         label={t("Objects")}
         rows={grants.slice(0, shown)}
         rowKey={(grant) => grant.id}
-        empty={t("Nothing that you may see.")}
+        empty={administrator ? t("None") : t("Nothing that you may see.")}
         columns={[
           { head: t("Object"), cell: (grant) => <ScopeLink scope={grant.scope} /> },
           { head: t("Type"), cell: ({ scope }) => scope.kind === "object" && scope.object.type },

@@ -8,7 +8,7 @@ import { Field, SlugField, slugOf } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
 import { type Column, Heading, PagedTable, Resource, Section, Tabs } from "../../components/layout";
 import { type ExportColumns, ListExport } from "../../components/ListExport";
-import { GroupLink, groupName, isBuiltIn, UserLink, userName } from "../../components/names";
+import { GroupLink, ownGroupName, isBuiltIn, UserLink, userName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
@@ -208,7 +208,7 @@ export function GroupPage() {
       {(group) => (
         <>
           <Heading
-            title={groupName(group)}
+            title={ownGroupName(group)}
             beside={
               <p className="beside">
                 {group.slug}
@@ -224,7 +224,7 @@ export function GroupPage() {
             {!isBuiltIn(group) && <GroupActions group={group} />}
           </Heading>
           <Tabs
-            label={groupName(group)}
+            label={ownGroupName(group)}
             tabs={[[page, t("Members and grants")], caller.can("core.audit.read") && [`${page}/history`, t("History")]]}
           />
           {tab === "history" ? <AuditList filter={{ subject: `group:${group.id}` }} /> : <Members group={group} />}

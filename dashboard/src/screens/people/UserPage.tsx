@@ -34,6 +34,7 @@ import { UserSettings } from "./UserSettings";
 function Eligibilities({ user }: { user: User }) {
   const as_of = useMoment();
   const name = userName(user);
+  const { administrator } = useCaller();
   const query = useAll((cursor) => get("/eligibilities", { query: { user: user.id, cursor, limit: 500, as_of } }));
   return (
     <Section title={t("What {name} may ask for", { name })}>
@@ -42,7 +43,7 @@ function Eligibilities({ user }: { user: User }) {
           items.length > 0 ? (
             <EligibilityTable items={items} />
           ) : (
-            <p className="quiet">{t("Nothing that you may see.")}</p>
+            <p className="quiet">{administrator ? t("None") : t("Nothing that you may see.")}</p>
           )
         }
       </Loaded>

@@ -130,10 +130,10 @@ function NewUser({ kind }: { kind: User["kind"] }) {
 
 export function People() {
   const caller = useCaller();
+  const isPast = useMoment() !== undefined;
   return (
     <>
       <PeopleHeading title={t("People")}>
-        {caller.administrator && <SignEveryoneOut />}
         {caller.can("core.user.create") && (
           <>
             <NewUser kind="person" />
@@ -143,6 +143,11 @@ export function People() {
         )}
       </PeopleHeading>
       <Users kind="person" />
+      {caller.administrator && !isPast && (
+        <p className="actions actions--start">
+          <SignEveryoneOut />
+        </p>
+      )}
     </>
   );
 }

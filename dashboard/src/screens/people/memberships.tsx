@@ -1,12 +1,16 @@
 // Dialogs that change the groups of several users at once.
 
+import { objectReference } from "../../api/references";
 import { post, put } from "../../api/requests";
 import type { Schema, User } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { useOrdinaryGroups, useUsers } from "../../components/choices";
-import { userName } from "../../components/names";
+import { useObject } from "../../components/filters";
+import { groupName, userName } from "../../components/names";
 import { ManyPickerField, PickerField } from "../../components/PickerField";
+import { current } from "../../components/states";
 import { t } from "../../i18n/texts";
+import { useCaller } from "../../shell/caller";
 
 interface Selection {
   users: User[];
@@ -20,15 +24,19 @@ const idsOf = (users: User[]) => users.map((user) => user.id);
 /** A selection may hold users that the list no longer shows, so the dialog names all of them. */
 const namesOf = (users: User[]) => users.map(userName).join(", ");
 
-export function AddMembers({ group }: { group: Schema<"GroupRef"> }) {
+export function AddMembers({ group }: { group: Schema<"Group"> }) {
+  const home = current(useObject(group.home && objectReference(group.home)));
+  const mayShareHome = useCaller().can("core.grant.manage", home);
+  // A manager who can't list users finds the same people here as when they share the group's home.
+  const usePeople = (text: string) => useUsers(text, mayShareHome ? home : undefined);
   return (
     <Change
       label={t("Add members")}
-      title={t("Add members to {group}", { group: group.name })}
+      title={t("Add members to {group}", { group: groupName(group) })}
       submit={t("Add")}
       done={t("The members are added.")}
       required={["add"]}
-      fields={<ManyPickerField name="add" label={t("People")} useChoices={useUsers} />}
+      fields={<ManyPickerField name="add" label={t("People")} useChoices={usePeople} />}
       request={({ add }) =>
         add.includes("\n")
           ? changeMembers(group.id, { add: add.split("\n") })

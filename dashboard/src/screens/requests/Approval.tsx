@@ -1,182 +1,88 @@
-// What an approver needs to decide: what the request would give, the requester's earlier requests, and both answers.
+// How a request of either kind is answered: what a yes would give, for how long, and both answers.
 
-import { useRead } from "../../api/queries";
-import { get, post } from "../../api/requests";
-import type { Escalation, Schema } from "../../api/types";
+import { type ReactNode, useState } from "react";
+import type { ApiRequest } from "../../api/requests";
+import type { ScopeRef } from "../../api/types";
+import { attempt } from "../../changes/Change";
 import { usePreview } from "../../changes/Consequences";
 import { OverruledNote, SOME_DENY, useOverruling } from "../../changes/Overruling";
 import { useSave } from "../../changes/save";
-import { usePermissions } from "../../components/catalog";
 import { Fields, TextField, useForm } from "../../components/form";
 import { useNow } from "../../components/hooks";
-import { Section, Table } from "../../components/layout";
-import { PermissionKey, userName } from "../../components/names";
-import { Loaded, Note } from "../../components/states";
-import { fullTime, shortTime } from "../../i18n/format";
+import { Section } from "../../components/layout";
+import { LengthFields, NO_END, secondsOf } from "../../components/lengths";
+import { fullTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
-import { Link } from "../../shell/address";
 import { AnswerButtons } from "./AnswerButtons";
-import { headline, MinutesField, stateName, target, toSeconds } from "./words";
 
-type Permission = Schema<"RequestedPermission">;
-
-const EARLIER_SHOWN = 5;
-
-const isNew = (permission: Permission) => permission.new_objects > 0 || permission.new_on_scope;
-
-function extent({ objects, new_objects, new_on_scope }: Permission, isPlatform: boolean): string {
-  if (objects === 0) {
-    if (isPlatform) return t("platform-wide");
-    return new_on_scope ? t("on objects that are created there") : "";
-  }
-  const where = t("on {count} object|on {count} objects", { count: objects });
-  const isPartlyNew = new_objects < objects && (new_objects > 0 || new_on_scope);
-  return isPartlyNew ? t("{where}, new on {count}", { where, count: new_objects }) : where;
+interface Terms {
+  /** How long the access lasts. It is missing for access without an end. */
+  seconds?: number;
+  reason?: string;
 }
 
-function PermissionTable({ label, rows, isPlatform }: { label: string; rows: Permission[]; isPlatform: boolean }) {
-  if (rows.length === 0) return null;
+interface Props<Response> {
+  /** What the notice names after the answer. */
+  subject: string;
+  /** The seconds that the requester asked for. They are missing for access without an end. */
+  asked?: number;
+  /** Whether the access begins only after this approval, such as with a further approval. */
+  startsLater?: boolean;
+  overrulesDeny?: boolean;
+  /** Where the overruled denies lie. */
+  denyPlaces?: ScopeRef[];
+  /** Returns the request that approves. It returns nothing if the request can't be approved. */
+  approval: (terms: Terms) => ApiRequest<Response> | undefined;
+  refusal: (reason: string) => ApiRequest<Response>;
+  /** What the approver should know about a no. */
+  aboutRefusal?: string;
+  /** Shows what a yes would give. */
+  effects: (previewed: ReturnType<typeof usePreview>) => ReactNode;
+  /** What follows the buttons. */
+  more?: ReactNode;
+}
+
+export function Approval<Response>(props: Props<Response>) {
+  const { asked, startsLater } = props;
+  const now = useNow();
+  const [start] = useState(Date.now);
+  const form = useForm([], { length: String(asked ?? NO_END) });
+  const save = useSave<Response>();
+  const { reason } = form.values;
+  const length = attempt(() => secondsOf(form.values, start));
+  const seconds = length.result;
+  const approval = (reason?: string) => (length.error ? undefined : props.approval({ seconds, reason }));
+  const previewed = usePreview(approval(), !save.isPending && !save.isSuccess);
+  // Only an approval that begins the access has a preview that names the denies.
+  const overruled = previewed.result?.summary?.overruled ?? (props.overrulesDeny ? SOME_DENY : undefined);
+  // A request that is known to overrule a deny needs one confirmation, whichever length the approver then chooses.
+  const overruling = useOverruling(props.overrulesDeny ? SOME_DENY : overruled);
+  const end = seconds === undefined || startsLater ? undefined : fullTime(now + seconds * 1_000);
   return (
     <>
-      <h3>{label}</h3>
-      <Table
-        label={label}
-        rows={rows}
-        rowKey={(it) => it.key}
-        empty=""
-        columns={[
-          {
-            head: t("Permission"),
-            cell: (it) => (
-              <>
-                {it.description}
-                <small className="key">
-                  <PermissionKey value={it.key} />
-                </small>
-              </>
-            ),
-          },
-          { head: t("Where"), cell: (it) => extent(it, isPlatform) },
-        ]}
-      />
+      {overruled && <OverruledNote overruled={overruled} places={props.denyPlaces} />}
+      <div className="cols approval">
+        <div>{props.effects(previewed)}</div>
+        <div>
+          <Section title={t("Your decision")}>
+            <Fields form={form} error={length.error ?? save.error ?? (save.isIdle ? previewed.error : undefined)}>
+              <TextField name="reason" label={t("Reason")} hint={t("To decline, give a reason.")} />
+              {props.aboutRefusal && <p className="small">{props.aboutRefusal}</p>}
+              <LengthFields values={form.values} start={start} longest={asked} startsLater={startsLater} />
+            </Fields>
+            <AnswerButtons
+              subject={props.subject}
+              save={save}
+              overruling={overruling}
+              approval={approval(reason)}
+              refusal={reason ? props.refusal(reason) : undefined}
+            >
+              {end ? t("Approve until {time}", { time: end }) : t("Approve")}
+            </AnswerButtons>
+          </Section>
+          {props.more}
+        </div>
+      </div>
     </>
-  );
-}
-
-function WhatItAdds({ escalation }: { escalation: Escalation }) {
-  const { describe } = usePermissions();
-  const access = escalation.requested_access;
-  const patterns = escalation.role_permissions ?? [];
-  const user = userName(escalation.user);
-  const isPlatform = escalation.scope === "global";
-  const permissions = (access?.permissions ?? []).toSorted((a, b) => b.new_objects - a.new_objects);
-  const added = permissions.filter(isNew);
-  // Without the server's list, as during an upgrade, the role's own items are all that is known.
-  const unexpanded = access ? patterns.filter((pattern) => pattern.endsWith("*")) : patterns;
-  return (
-    <Section title={t("If you approve")}>
-      {access?.complete === false && (
-        <Note icon="warn" alert>
-          {t("The scope is too large to count. There are more objects than these numbers say, and more may be new.")}
-        </Note>
-      )}
-      {escalation.extends && <p>{t("{user} keeps the role for longer.", { user })}</p>}
-      <PermissionTable
-        label={t("{count} permission is new to {user}|{count} permissions are new to {user}", {
-          count: added.length,
-          user,
-        })}
-        rows={added}
-        isPlatform={isPlatform}
-      />
-      <PermissionTable
-        label={t("Not new to {user}", { user })}
-        rows={permissions.filter((it) => !isNew(it))}
-        isPlatform={isPlatform}
-      />
-      {unexpanded.length > 0 && (
-        <p className="hint">{t("The role includes: {items}.", { items: unexpanded.map(describe).join("; ") })}</p>
-      )}
-    </Section>
-  );
-}
-
-function EarlierRequests({ escalation }: { escalation: Escalation }) {
-  // One more than is shown, because this request is among them.
-  const query = useRead(get("/escalations", { query: { user: escalation.user.id, limit: EARLIER_SHOWN + 1 } }));
-  return (
-    <Section title={t("Other requests of {user}", { user: userName(escalation.user) })}>
-      <Loaded query={query}>
-        {({ items, next }) => (
-          <>
-            <ul className="lines">
-              {items
-                .filter((it) => it.id !== escalation.id)
-                .map((it) => (
-                  <li key={it.id}>
-                    <Link to={`/requests/${it.id}`}>{target(it)}</Link>
-                    <small>
-                      {shortTime(it.requested_at)}, {stateName(it.state)}
-                    </small>
-                  </li>
-                ))}
-            </ul>
-            <p className="hint">{next ? t("There are older ones too.") : t("There are no others that you may see.")}</p>
-          </>
-        )}
-      </Loaded>
-    </Section>
-  );
-}
-
-function Answer({ escalation: it }: { escalation: Escalation }) {
-  const now = useNow();
-  const form = useForm([]);
-  const save = useSave<Escalation>();
-  const shorter = form.values.seconds ? toSeconds(form.values.seconds) : undefined;
-  const seconds = Math.min(it.seconds, shorter ?? it.seconds);
-  const path = { id: it.id };
-  const request = (action: "approve" | "deny", reason?: string) =>
-    action === "approve"
-      ? post("/escalations/{id}/approve", { path, body: { reason, seconds: shorter } })
-      : post("/escalations/{id}/deny", { path, body: { reason } });
-  const previewed = usePreview(request("approve"), !save.isPending && !save.isSuccess);
-  // Only the approval that starts the escalation has a preview that names the denies.
-  const overruled =
-    previewed.result?.summary?.overruled ?? (it.requested_access?.overrules_deny ? SOME_DENY : undefined);
-  const overruling = useOverruling(overruled);
-  const startsAtOnce =
-    !it.rules.activation_seconds && !it.extends && it.approvals.length + 1 >= (it.rules.approvals ?? 1);
-  return (
-    <Section title={t("Your decision")}>
-      {overruled && <OverruledNote overruled={overruled} />}
-      <Fields form={form} error={save.error ?? (save.isIdle ? previewed.error : undefined)}>
-        <TextField name="reason" label={t("Reason")} hint={t("To decline, give a reason.")} />
-        <MinutesField name="seconds" label={t("Shorten to, in minutes")} />
-      </Fields>
-      <AnswerButtons
-        subject={headline(it)}
-        save={save}
-        overruling={overruling}
-        approval={request("approve", form.values.reason)}
-        refusal={form.values.reason ? request("deny", form.values.reason) : undefined}
-      >
-        {startsAtOnce ? t("Approve until {time}", { time: fullTime(now + seconds * 1_000) }) : t("Approve")}
-      </AnswerButtons>
-    </Section>
-  );
-}
-
-export function Approval({ escalation }: { escalation: Escalation }) {
-  return (
-    <div className="cols approval">
-      <div>
-        <WhatItAdds escalation={escalation} />
-      </div>
-      <div>
-        <Answer key={escalation.id} escalation={escalation} />
-        <EarlierRequests escalation={escalation} />
-      </div>
-    </div>
   );
 }

@@ -14,8 +14,9 @@ import { t } from "../../i18n/texts";
 import { address, Link, useMoment, useSegments } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { AccessRequestDetails } from "../access-requests/AccessRequestPage";
-import { Approval } from "./Approval";
 import { Ask } from "./Ask";
+import { EscalationApproval } from "./EscalationApproval";
+import { type Step, Timeline } from "./Timeline";
 import { awaitsDecision, confirmationText, headline, isOpen, rulesText, stateName, target } from "./words";
 import { CappedRequest } from "../ceilings/notes";
 
@@ -58,29 +59,15 @@ function Times({ escalation: it }: { escalation: Escalation }) {
   const now = useNow();
   const isPast = useMoment() !== undefined;
   const isWaiting = it.state === "pending" || it.state === "approved";
-  const asked: [string, string, string] = [t("Asked"), it.requested_at, it.activated_at ? "" : "span-ask"];
-  const steps: [string, string | number, string][] = [
-    ...(it.direct ? [] : [asked]),
-    ...(it.activated_at ? [[t("Began"), it.activated_at, ""] as [string, string, string]] : []),
-    ...(isOpen(it) && !isPast
-      ? [[t("Now"), now, isWaiting ? "span-now span-ask" : "span-now"] as [string, number, string]]
-      : []),
-    [
-      isWaiting ? t("Lapses if nothing happens") : isOpen(it) ? t("Access ends") : stateName(it.state),
-      it.ends_at,
-      "span-end",
-    ],
-  ];
-  return (
-    <ol className="span" aria-label={t("Times")}>
-      {steps.map(([name, time, kind]) => (
-        <li key={name} className={kind}>
-          <strong>{name}</strong>
-          {fullTime(time)}
-        </li>
-      ))}
-    </ol>
-  );
+  const steps: Step[] = [];
+  if (!it.direct) steps.push({ name: t("Asked"), time: it.requested_at, look: it.activated_at ? "" : "span-ask" });
+  if (it.activated_at) steps.push({ name: t("Began"), time: it.activated_at, look: "" });
+  if (isOpen(it) && !isPast) {
+    steps.push({ name: t("Now"), time: now, look: isWaiting ? "span-now span-ask" : "span-now" });
+  }
+  const end = isWaiting ? t("Lapses if nothing happens") : isOpen(it) ? t("Access ends") : stateName(it.state);
+  steps.push({ name: end, time: it.ends_at, look: "span-end" });
+  return <Timeline steps={steps} />;
 }
 
 function Decision({ escalation: it }: { escalation: Escalation }) {
@@ -160,7 +147,7 @@ export function RequestPage() {
           <CappedRequest request={it} />
           <blockquote className="quote">{it.reason}</blockquote>
           <Times escalation={it} />
-          {!as_of && awaitsDecision(it, caller.user.id) && <Approval escalation={it} />}
+          {!as_of && awaitsDecision(it, caller.user.id) && <EscalationApproval key={it.id} escalation={it} />}
           <Section title={stateName(it.state)}>
             <Facts
               facts={[

@@ -20,7 +20,7 @@ export const STATES: Record<Item["state"], string> = {
 };
 
 export const CHANGES: Record<Item["since_last"], string> = {
-  new: t("Not kept before"),
+  new: t("First review"),
   changed: t("Changed"),
   unchanged: t("No change"),
 };
