@@ -14,7 +14,7 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["they change nothing, and `explain` has their answer", /^POST \/api\/v1\/check\/batch/],
   ["it changes nothing, and is for the databases of applications", /^POST \/api\/v1\/filter$/],
   ["applications mirror their data by this", /^PUT \/api\/v1\/objects\//],
-  ["programs send it, and a screen sends the file to `POST /catalog`", /^PUT \/api\/v1\/catalog\//],
+  ["only an application compares its data with Charter", /^POST \/api\/v1\/comparisons$/],
   ["only a token can renew itself, and a page has a session", /^POST \/api\/v1\/user\/me\/tokens\/renew/],
   ["the screen offers it for a stopped projection, and no request can make an event that stops one", /\/skip$/],
   ["components are built and deployed by jobs, with the command line", /^POST \/api\/v1\/apps\/.*\/deploy$/],

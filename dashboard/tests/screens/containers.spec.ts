@@ -37,7 +37,7 @@ test("containers open in the tree, take new and moved objects, become homes, and
   await ada.press("Move");
   await ada.pick("Folder", "Payroll");
   await ada.confirm("Move");
-  await expect(ada.page.getByRole("list", { name: /Lies in/ })).toHaveText("PayrollAcmetasksPlatform");
+  await expect(ada.page.getByRole("list", { name: /Lies in/ })).toHaveText("PlatformtasksAcmePayroll");
   await ada.inspect("containers");
 
   await ada.open("/objects/team/1");

@@ -39,7 +39,7 @@ test("the tree leads to who may do what, and an object is renamed, moved, transf
   await ada.seesPreview({ loses: "Emeka Eze", gains: "Dmitri Danilov" });
   await ada.inspect("move");
   await ada.confirm("Move");
-  await expect(ada.page.getByRole("list", { name: /Lies in/ })).toHaveText("North AmericaPlatform");
+  await expect(ada.page.getByRole("list", { name: /Lies in/ })).toHaveText("PlatformNorth America");
   await ada.change("Turn off");
   expect(await site.allows("alice", "minecraft.server.read", "server:survival")).toBe(false);
   await ada.press("Transfer");

@@ -184,7 +184,7 @@ mod tests {
             ("charter grant allow bob -p a.b.c,a.b.d", "repeat `-p`"),
             ("charter role create ops -p a.*,a.b.d", "repeat `-p`"),
             ("charter object mv server:s1", "--top"),
-            ("charter check bob server:s1 a.b.c", "USER PERMISSION OBJECT"),
+            ("charter check bob server:s1 a.b.c", "comes before the object"),
             ("charter history", "`charter audit`"),
             ("charter share", "`charter grant allow"),
             ("charter chek bob a.b.c", "'check'"),

@@ -257,6 +257,10 @@ impl RouteFixture {
         prepared.body = match path {
             "/application-draft" => Some(json!({"name": "Docs", "types": [{"name": "page"}]})),
             "/invitation-draft" => Some(json!({"text": "Jo Doe <jo@example.org>"})),
+            "/changes" => Some(json!({"changes": [
+                {"user": {"external_id": "u-17"}},
+                {"object": {"type": "folder", "external_id": "acme", "owner": "u-17"}},
+            ]})),
             "/demo/session" => Some(json!({"username": "ada"})),
             _ => self.body(row, prepared.n).await,
         };
@@ -533,10 +537,6 @@ impl RouteFixture {
             ("POST", "/objects/{type}/{id}/transfer") => json!({"owner": "ada"}),
             ("POST", "/objects/{type}/{id}/move") => json!({"parent": null}),
             ("POST", "/objects/{type}/{id}/inheritance") => json!({"inherits": false}),
-            ("POST", "/changes") => json!({"changes": [
-                {"user": {"external_id": "u-17"}},
-                {"object": {"type": "folder", "external_id": "acme", "owner": "u-17"}},
-            ]}),
             ("POST", "/grants") => grant,
             ("POST", "/grants/batch") => json!({"issue": [grant]}),
             ("POST", "/check" | "/explain" | "/who-can") => check,
