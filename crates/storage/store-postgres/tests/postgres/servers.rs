@@ -149,8 +149,6 @@ async fn append_of_one_server_notifies_the_other() {
 async fn blocked_notification_does_not_delay_appends() {
     let server = Postgres::start_durable().unwrap();
     let db = Db::on(server.database("charter").unwrap()).migrated().await;
-    let role = &db.database.server_role;
-    db.sql(&format!("ALTER ROLE {role} SET synchronous_commit = local"));
     let store = db.server().await;
     append(&*store).await.unwrap();
     // This makes a commit wait for a standby that does not exist, while it holds the lock of all NOTIFYs.
@@ -162,6 +160,11 @@ async fn blocked_notification_does_not_delay_appends() {
         sqlx::raw_sql(commit).execute(&mut other_session).await.map(drop)
     });
     wait_for(&db, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'", "1").await;
+    // The stopped session keeps the lock, while other commits no longer wait for the standby.
+    let stuck_process = db.sql("SELECT pid FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
+    signal("STOP", &stuck_process);
+    db.sql("ALTER SYSTEM RESET synchronous_standby_names");
+    db.sql("SELECT pg_reload_conf()");
     for _ in 0..20 {
         let offset = append(&*store).await.unwrap();
         store.notify_head(Offset::new(offset).unwrap()).await;
@@ -175,7 +178,13 @@ async fn blocked_notification_does_not_delay_appends() {
     };
     tokio::time::timeout(NOTIFIED_WITHIN, notifying).await.unwrap();
     assert_eq!(append(&*store).await.unwrap(), 22);
-    stuck.abort();
+    signal("CONT", &stuck_process);
+    stuck.await.unwrap().unwrap();
+}
+
+fn signal(name: &str, process: &str) {
+    let kill = format!("kill -s {name} {process}");
+    assert!(std::process::Command::new("sh").args(["-c", &kill]).status().unwrap().success());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
