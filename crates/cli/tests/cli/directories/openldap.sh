@@ -40,7 +40,10 @@ search '*' + >before.ldif
 
 # Pia is locked by an administrator, and Tom by wrong passwords. Leo gets the name that Lena gives up.
 ldapmodify "${as_root[@]}" -e relax -f "$inputs/openldap-changes.ldif" >/dev/null
-can_bind uid=tom wrong || can_bind uid=tom wrong || true
+if can_bind uid=tom wrong || can_bind uid=tom wrong; then
+  echo "The directory accepted a wrong password." >&2
+  exit 1
+fi
 for name in eva pia sam tom; do
   if can_bind "uid=$name" secret; then echo "$name active"; else echo "$name suspended"; fi
 done >binds.txt

@@ -44,7 +44,10 @@ search >before.ldif
 change user setexpiry omar --days 0
 change user setexpiry eva --days 30
 change user disable pia
-can_bind tom wrong || can_bind tom wrong || true
+if can_bind tom wrong || can_bind tom wrong; then
+  echo "The directory accepted a wrong password." >&2
+  exit 1
+fi
 change user rename llind --surname Berg --samaccountname lberg --upn lberg@example.org
 change user add llind "$password" --given-name Leo --surname Lind
 # Payroll gets another name and a member, and another unit gets a group with the name Managers.
