@@ -78,7 +78,7 @@ function withDrizzle(tx: Pick<NodePgDatabase, "insert" | "update" | "delete">): 
   };
 }
 
-/** Holds up whoever passes it, until the test opens it. */
+/** Holds up each caller that reaches it, until the test opens it. */
 export class Gate {
   open: () => void = () => undefined;
   #reach: () => void = () => undefined;

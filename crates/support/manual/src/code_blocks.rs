@@ -16,7 +16,7 @@ pub(crate) fn render(language: &str, code: &str) -> Block {
         "console" => transcript(code),
         _ => Block { html: highlight::html(language, code), text: code.to_owned() },
     };
-    // `copy.js` adds its button to this class. Plain text is output or a drawing, which nobody pastes.
+    // `copy.js` adds its button to this class. Plain text is output or a drawing, which readers do not paste.
     let class = if matches!(language, "" | "text") { "plain" } else { "code" };
     let html = format!("<div class=\"{class}\"><pre tabindex=\"0\"><code>{html}</code></pre></div>\n");
     Block { html, text }
