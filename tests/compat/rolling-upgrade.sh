@@ -18,7 +18,7 @@ git cat-file -e "$release^{commit}" || { echo "This clone lacks $release: run 'g
 scratch=$(mktemp -d)
 # Python looks beside a script first, so this copy of the check imports the old SDK whatever else is installed.
 git archive "$release" sdks/python/src | tar -x --strip-components 3 -C "$scratch"
-cp tests/compat/rolling_upgrade/{*.py,catalog.yaml} "$scratch"
+cp tests/fleet/*.py tests/compat/rolling_upgrade/{*.py,catalog.yaml} "$scratch"
 
 # The check takes this shell's place, so that signals reach it. It removes the folder if it passes.
 exec "${CHARTER_TEST_PYTHON:-python-with-clients}" -u "$scratch/main.py" "$old" "$new" "$scratch"

@@ -2,6 +2,7 @@
 # Runs the programs of earlier builds against the server of this one. `make compat` calls it.
 #
 #   tests/compat/run.sh [COMMIT...]
+#   tests/compat/run.sh --build COMMIT    only builds the program `charter`
 #
 # Programs that are not in target/earlier/COMMIT are built from the history of the clone.
 set -euo pipefail
@@ -77,6 +78,11 @@ run_tests() {
   echo "$commit works with this server: ${programs[*]}"
 }
 
+if [ "${1:-}" = --build ]; then
+  programs=(charter)
+  build_if_missing "$2" "$PWD/target/earlier/$2"
+  exit
+fi
 [ $# -gt 0 ] || set -- 90bed61 7371cec 5e98c12 c6ca00b
 for commit in "$@"; do
   choose "$commit"

@@ -43,5 +43,4 @@ class Follower:
 
     def _printed(self, kind: str) -> list[dict[str, Any]]:
         self._process.expect_running()
-        whole_lines = self._process.output.read_text().split("\n")[:-1]
-        return [row[kind] for row in map(json.loads, whole_lines) if kind in row]
+        return [row[kind] for row in map(json.loads, self._process.whole_lines()) if kind in row]

@@ -18,6 +18,7 @@ from lists import Lists
 from load import Load
 from model import SHARES, WATCHED, Command, shares_at
 from processes import Server, create_database
+from tables import wait_for_tables
 
 # Each server in service must acknowledge this many commands in each phase.
 COMMANDS_PER_PHASE = 20
@@ -43,7 +44,7 @@ class Installation:
             self.ids = application.create_users_and_documents(client)
             application.lengthen_history(client)
             self.version_before_load = client.version
-        store.wait_for_tables(first, old, self.version_before_load)
+        wait_for_tables(first, old, self.version_before_load)
         second.start(old)
         second.sign_in(old)
         user = self.ids[WATCHED.user]
@@ -99,7 +100,7 @@ class Installation:
         store.expect_two_versions(first, self.new)
         second.stop()
         self.phase("new+down")
-        store.wait_for_tables(first, self.new, self.load.commands[-1].version)
+        wait_for_tables(first, self.new, self.load.commands[-1].version)
         second.start(self.new)
         self.phase("new+new")
 
@@ -123,7 +124,7 @@ class Installation:
         for follower in self.followers:
             follower.finish(commands, head)
         for server in self.servers:
-            store.wait_for_tables(server, self.new, head)
+            wait_for_tables(server, self.new, head)
             self.ask_about_company(server)
         first.run(self.new, "system", "doctor")
         for server in self.servers:
@@ -140,7 +141,7 @@ class Installation:
         version = backup["offset"]
         with application.connect(server, token) as client:
             application.expect_answers(client, shares_at(commands, version))
-        store.wait_for_tables(server, self.new, server.record(self.new, "system", "verify")["head"])
+        wait_for_tables(server, self.new, server.record(self.new, "system", "verify")["head"])
         self.ask_about_company(server)
         server.stop()
         print(f"The restored server answered {len(SHARES)} checks as the model did at version {version}.")

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from expectations import expect, wait_until
+from expectations import expect
 from model import Command, Share
 from processes import Server
 
@@ -38,19 +38,3 @@ def expect_two_versions(server: Server, program: str) -> None:
     new = [it["version"] for it in history["generations"] if it["new"]]
     expect(new == [history["version"]] and bool(active) and active < new, f"No later version waits in {history}.")
     print(f"Version {active[0]} of the history is active, and the {server.name} server reads version {new[0]}.")
-
-
-def wait_for_tables(server: Server, program: str, head: int) -> None:
-    def is_current(projection: dict[str, Any]) -> bool:
-        expect(projection["status"] != "stopped", f"A projection has stopped: {projection}")
-        return projection["status"] == "following" and any(
-            generation["active"] and generation["version"] == projection["version"] and generation["offset"] >= head
-            for generation in projection["generations"]
-        )
-
-    def are_current() -> bool:
-        projections = server.rows(program, "system", "projections", "ls")
-        return bool(projections) and all(map(is_current, projections))
-
-    wait_until(f"the tables of the {server.name} server reach version {head}", are_current)
-    print(f"The tables of the {server.name} server reached version {head}.")

@@ -21,20 +21,30 @@ PASSWORD = "a long sentence for a short-lived installation"
 
 
 def create_database() -> str:
-    url = os.environ["CHARTER_TEST_POSTGRES_URL"]
-    name = f"upgrade_{uuid.uuid4().hex}"
-    subprocess.run(["psql", "-Xq", "-c", f"CREATE DATABASE {name}", url], check=True, timeout=PATIENCE_SECONDS)
-    return urlsplit(url)._replace(path=f"/{name}").geturl()
+    name = f"fleet_{uuid.uuid4().hex}"
+    run_sql(f"CREATE DATABASE {name}")
+    return urlsplit(os.environ["CHARTER_TEST_POSTGRES_URL"])._replace(path=f"/{name}").geturl()
+
+
+def drop_database(url: str) -> None:
+    run_sql(f"DROP DATABASE {urlsplit(url).path.removeprefix('/')} WITH (FORCE)")
+
+
+def run_sql(statement: str) -> None:
+    command = ["psql", "-Xq", "-c", statement, os.environ["CHARTER_TEST_POSTGRES_URL"]]
+    subprocess.run(command, check=True, timeout=PATIENCE_SECONDS)
 
 
 class Process:
-    """A program that runs in the background, and writes to the files `.out` and `.err` of a path."""
+    """A program that runs in the background in the folder of a path, and writes to its files `.out` and `.err`."""
 
     def __init__(self, stack: ExitStack, path: Path, command: list[str], variables: dict[str, str]) -> None:
         self.output = path.with_suffix(".out")
         self._errors = path.with_suffix(".err")
         with self.output.open("w") as output, self._errors.open("w") as errors:
-            child = subprocess.Popen(command, env=variables, stdin=subprocess.DEVNULL, stdout=output, stderr=errors)
+            child = subprocess.Popen(
+                command, cwd=path.parent, env=variables, stdin=subprocess.DEVNULL, stdout=output, stderr=errors
+            )
         self._child = stack.enter_context(child)
         stack.callback(child.kill)
 
@@ -47,6 +57,17 @@ class Process:
         self._child.terminate()
         code = self._child.wait(PATIENCE_SECONDS)
         expect(code == 0, f"A process ended with {code} after SIGTERM. See {self._errors}.")
+
+    def is_running(self) -> bool:
+        return self._child.poll() is None
+
+    def kill(self) -> None:
+        self._child.kill()
+        self._child.wait(PATIENCE_SECONDS)
+
+    def whole_lines(self) -> list[str]:
+        """Returns the output so far, without a last line that is still being written."""
+        return self.output.read_text().split("\n")[:-1]
 
 
 class Server:
@@ -90,6 +111,11 @@ class Server:
         self.in_service = False
         with self.traffic:
             self._process.stop()
+
+    def kill(self) -> None:
+        self.in_service = False
+        self._process.expect_running()
+        self._process.kill()
 
     def _is_ready(self) -> bool:
         self._process.expect_running()

@@ -1,0 +1,126 @@
+"""The company's first day, on the old release."""
+
+import customers
+import directory
+import staff
+from company import APPLICATION, AUDITOR, DEPARTMENTS, DIRECTORY, FOUNDER, SUCCESSOR, Company
+from model import ALL_PEOPLE, EDIT, READ, Grant, Object
+from processes import PASSWORD
+
+FIRST_EMPLOYEES = 9
+FIRST_CUSTOMERS = 2
+APPLICATION_ROLES = {
+    "reader": [READ],
+    "editor": [READ, EDIT, "docs.doc.create"],
+    "admin": [
+        "docs.*",
+        *("core.grant.manage", "core.grant.read", "core.decision.read"),
+        *("core.group.create", "core.group.manage", "core.group.read"),
+    ],
+}
+
+
+def found(company: Company) -> None:
+    appoint_administrators(company)
+    connect_application(company)
+    connect_directory(company)
+    for department in DEPARTMENTS:
+        open_department(company, department)
+    prepare_escalation(company)
+    for _ in range(FIRST_EMPLOYEES):
+        directory.hire(company)
+        staff.write_document(company)
+    for _ in range(FIRST_CUSTOMERS):
+        customers.win_customer(company)
+    company.stream.start(company.tokens[AUDITOR])
+
+
+def appoint_administrators(company: Company) -> None:
+    company.passwords[FOUNDER] = PASSWORD
+    company.add_user(FOUNDER, company.administer("GET user/me")["user"]["id"])
+    invitation = company.administer("POST invitations", {"username": SUCCESSOR})
+    company.add_user(SUCCESSOR, invitation["user"]["id"])
+    company.passwords[SUCCESSOR] = "the first password of the second administrator"
+    acceptance = {"secret": invitation["secret"], "password": company.passwords[SUCCESSOR]}
+    company.api.send(None, "POST /api/v1/invitations/accept", acceptance)
+    company.administer("POST grants", {"subject": f"user:{SUCCESSOR}", "role": "administrator", "scope": "global"})
+    create_service(company, AUDITOR, ["core.audit.read", "core.user.read"])
+    company.issue_token(SUCCESSOR, AUDITOR)
+    with company.change() as model:
+        model.active |= {FOUNDER, SUCCESSOR, AUDITOR}
+        model.administrators |= {FOUNDER, SUCCESSOR}
+        model.groups[ALL_PEOPLE] |= {FOUNDER, SUCCESSOR}
+
+
+def create_service(company: Company, name: str, permissions: list[str]) -> None:
+    company.add_user(name, company.administer("POST users", {"username": name, "kind": "service"})["id"])
+    company.administer("POST roles", {"slug": name, "scope": "global", "permissions": permissions})
+    company.administer("POST grants", {"subject": f"user:{name}", "role": name, "scope": "global"})
+
+
+def connect_application(company: Company) -> None:
+    body = {"name": APPLICATION, "folder": "docs", "catalog": customers.CATALOG, "acts_for": [ALL_PEOPLE]}
+    created = company.administer("POST integrations", body)
+    company.tokens[APPLICATION] = created["secret"]
+    company.add_user(APPLICATION, created["integration"]["service"]["id"])
+    company.note_id("folder:docs")
+    with company.change() as model:
+        model.active.add(APPLICATION)
+        model.objects["folder:docs"] = Object(None)
+    for slug, permissions in APPLICATION_ROLES.items():
+        company.send(APPLICATION, "POST roles", {"slug": slug, "scope": "object", "permissions": permissions})
+    company.create("folder:company", "folder:docs")
+    for folder in ["folder:handbook", "folder:production", "folder:board"]:
+        company.create(folder, "folder:company")
+        company.create(company.new_name("doc:d"), folder)
+    allow(company, ALL_PEOPLE, "reader", "folder:handbook")
+    company.apply([{"object": {"type": "folder", "external_id": "board", "owner": FOUNDER, "inherits": False}}])
+    with company.change() as model:
+        model.objects["folder:board"] = Object("folder:company", owner=FOUNDER, inherits=False)
+
+
+def connect_directory(company: Company) -> None:
+    create_service(company, DIRECTORY, directory.PERMISSIONS)
+    company.issue_token(FOUNDER, DIRECTORY)
+    with company.change() as model:
+        model.active.add(DIRECTORY)
+    # A directory can add members only to groups whose permissions it has.
+    allow(company, DIRECTORY, "editor", "folder:company")
+
+
+def open_department(company: Company, department: str) -> None:
+    folder = f"folder:{department}"
+    directory.create_group(company, department)
+    company.create(folder, "folder:company")
+    allow(company, department, "editor", folder)
+    head = directory.create_employee(company, department)
+    company.heads[department] = head
+    company.administer(f"POST objects/folder/{company.ids[folder]}/transfer", {"owner": company.ids[head]})
+    with company.change() as model:
+        model.objects[folder].owner = head
+
+
+def prepare_escalation(company: Company) -> None:
+    for group in ["on-call", "leads"]:
+        directory.create_group(company, group)
+    for head in company.heads.values():
+        directory.join(company, head, "leads")
+    # An application's own roles can't be used in escalations.
+    company.administer("POST roles", {"slug": "responder", "scope": "object", "permissions": [READ, EDIT]})
+    eligibility = {
+        "subject": f"group:{company.ids['on-call']}",
+        "role": "responder",
+        "scope": company.reference("folder:production"),
+    }
+    kinds: list[dict[str, object]] = [{"approvals": 1}, {"break_glass": True}]
+    for rules in kinds:
+        all_rules = {"approvers": company.ids["leads"], "max_seconds": staff.LONG_SECONDS, **rules}
+        company.administer("POST eligibilities", {**eligibility, "rules": all_rules})
+
+
+def allow(company: Company, subject: str, role: str, scope: str) -> None:
+    kind = "group" if subject in company.model.groups else "user"
+    named = f"{kind}:{company.ids.get(subject, subject)}"
+    company.administer("POST grants", {"subject": named, "role": f"docs.{role}", "scope": company.reference(scope)})
+    with company.change() as model:
+        model.grants.append(Grant(subject, role, scope))
