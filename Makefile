@@ -23,7 +23,7 @@ FILTER ?= all()
 SUITE ?= basic
 # how many rounds `make faults` has on each store; each kind of fault once when it is empty
 ROUNDS ?=
-# what chooses their order
+# what chooses their order, and the jobs of `make year`
 SEED ?= 1
 # the kinds of fault, such as FAULTS=Kill,Failover; all when it is empty
 FAULTS ?=
@@ -31,6 +31,8 @@ FAULTS ?=
 MINUTES ?= 60
 # the commits of the releases that `make compat` runs; all when it is empty
 COMMITS ?=
+# the steps that `make release-check` runs, as patterns; all that remain when it is empty
+STEPS ?=
 # sizes `make bench` measures
 SIZES ?= S,M
 # further arguments of the benchmark, such as BENCH="--only http"
@@ -112,7 +114,7 @@ endef
   sdk-versions sdk-compat snippets lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
-  bench-writes release-check rolling-upgrade keycloak lint-keycloak \
+  bench-writes release-check release-status release-check-test rolling-upgrade year short-year keycloak lint-keycloak \
   bench-actors go-module python-actor check lint-rust lint-dashboard lint-api lint-shell lint-dependencies lint-guests \
   lint-python generated-clients fuzz fmt schemas docs dashboard pictures guests \
   need-cargo need-cc need-postgres need-nats need-none need-sqlite
@@ -226,12 +228,14 @@ test-long: ## `make test-all` with its whole searches, then `firefox`, `compat`,
 	CHARTER_TEST_FULL=1 $(MAKE) test-all
 	$(MAKE) firefox compat oldest-rust generated-clients
 
-release-check: ## `make test-long`, an upgrade under load, 200 rounds of faults, and every fuzz target; takes hours
-	$(MAKE) test-long
-	$(MAKE) rolling-upgrade
-	$(MAKE) faults ROUNDS=200
-	targets=$$(grep -o 'name: "[^"]*' crates/dev/fuzz/src/lib.rs | cut -d '"' -f 2); \
-	for target in $$targets; do $(MAKE) fuzz TARGET=$$target; done
+release-check: ## all that a release must pass; takes hours, and continues after an interruption. STEPS='year-*' selects
+	set -f; tests/release/check.sh $(STEPS)
+
+release-status: ## say which steps of `release-check` have passed on which commit
+	@tests/release/check.sh --status
+
+release-check-test:
+	tests/release/test.sh
 
 suite-runner: need-cargo need-cc
 	@$(BUILD_TESTED) --example suites
@@ -333,11 +337,23 @@ keycloak: programs ## sign in at a real Keycloak; TESTS="-k sign_out" selects so
 compat: $(if $(CHARTER_TEST_RECORDS),,setup) build ## run the programs of earlier releases against this server
 	tests/compat/run.sh $(COMMITS)
 
-# It needs the program of release 0.4.0, which `make compat` builds.
+# the program of release 0.4.0
 OLD_PROGRAM ?= target/earlier/c6ca00b/charter
-rolling-upgrade: programs
+target/earlier/c6ca00b/charter:
+	tests/compat/run.sh --build c6ca00b
+
+rolling-upgrade: programs $(OLD_PROGRAM)
 	$(BUILT)/debug/charter-services run -- \
 	  tests/compat/rolling-upgrade.sh $(OLD_PROGRAM) $(BUILT)/debug/charter
+
+YEAR = $(BUILT)/debug/charter-services run -- tests/year/run.sh $(BUILT)/debug/charter
+year: programs $(OLD_PROGRAM) ## play a company's year, from release 0.4.0 on, beside a naive model: SEED=7
+	$(SETUP) python postgres nats api-clients
+	$(YEAR) --old $(OLD_PROGRAM) --seed $(SEED)
+
+short-year: programs
+	$(YEAR) --short --seed $(SEED)
+	$(YEAR) --short --seed $(SEED) --plant each
 
 generated-clients: programs ## generate clients in Go and TypeScript from the API's document, and try them; needs Java
 	tests/generated-clients/run.sh $(BUILT)/debug/charter
@@ -416,12 +432,15 @@ lint-sdk-python lint-sdk-typescript lint-sdk-go: lint-sdk-%:
 	sdks/$*/check.sh lint
 
 # mypy takes the types of the NATS client from the Python that runs the example.
+lint-python: FLEET_TESTS := tests/compat/rolling_upgrade tests/year
 lint-python:
-	ruff format --quiet --no-cache --diff docs/examples tests/compat/rolling_upgrade
-	ruff check --quiet --no-cache docs/examples tests/compat/rolling_upgrade
-	MYPYPATH=sdks/python/src python-with-componentize -m mypy --strict --no-error-summary \
-	  --cache-dir $(BUILT)/mypy-compat --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" \
-	  tests/compat/rolling_upgrade
+	ruff format --quiet --no-cache --diff docs/examples tests/fleet $(FLEET_TESTS)
+	ruff check --quiet --no-cache docs/examples tests/fleet $(FLEET_TESTS)
+	for test in $(FLEET_TESTS); do \
+	  MYPYPATH=sdks/python/src python-with-componentize -m mypy --strict --no-error-summary \
+	    --cache-dir $(BUILT)/mypy-$${test##*/} --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" \
+	    tests/fleet $$test; \
+	done
 	MYPYPATH=sdks/python/src python-with-componentize -m mypy --strict --no-error-summary --cache-dir $(BUILT)/mypy \
 	  --config-file docs/examples/mypy.ini --python-executable "$${CHARTER_TEST_PYTHON:-python-with-clients}" docs/examples
 
