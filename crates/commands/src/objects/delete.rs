@@ -43,10 +43,11 @@ impl Decide for DeleteObject {
         let scope = Scope::Object(object.id);
         require_event_limit(ctx, policy.grant_count_at(scope).saturating_add(1))?;
         let by = EndedBy::Object(object.id);
-        let mut events: Vec<Event> = policy
-            .grants_at(scope)
-            .map(|grant| GrantEnded { grant: grant.id, by: by.clone() }.into())
-            .collect();
+        // End the grants in the order of their issue. The order of their subjects depends on other customers.
+        let mut grants: Vec<_> = policy.grants_at(scope).collect();
+        grants.sort_unstable_by_key(|grant| grant.position);
+        let mut events: Vec<Event> =
+            grants.iter().map(|grant| GrantEnded { grant: grant.id, by: by.clone() }.into()).collect();
         events.push(ObjectDeleted { object: object.id }.into());
         Ok(CommandEvents::new(events))
     }
