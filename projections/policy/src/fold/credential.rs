@@ -11,6 +11,7 @@ impl Fold<'_> {
     pub(super) fn password_changed(&mut self, e: &CredentialPasswordChanged) -> FoldResult {
         let ix = self.unerased_user(e.user)?;
         self.note_password(ix, e.has_password);
+        self.note_changed_way_in(ix);
         self.update_user(ix, |facts| facts.has_password = e.has_password);
         Ok(())
     }

@@ -24,8 +24,18 @@ impl Fold<'_> {
         }
     }
 
-    /// Ending the sessions of a suspended or deleted account counts as suspending it again. Only an offboarding ends
-    /// them twice in a row. Call this before the event's offset is stored.
+    pub(super) fn note_changed_way_in(&mut self, user: UserIx) {
+        let offset = self.meta.offset;
+        if let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize())
+            && matches!(facts.status, UserStatus::Suspended | UserStatus::AwaitingDeletion)
+        {
+            facts.suspension.way_in_changed = Some(offset);
+        }
+    }
+
+    /// Ending the sessions of a suspended or deleted account counts as suspending it again, unless they end because of
+    /// a new password or identity. Only an offboarding ends them twice in a row. Call this before the event's offset is
+    /// stored.
     pub(super) fn note_repeated_suspension(&mut self, user: UserIx) {
         let actor = self.acting_user_ix();
         let previous_event = self.policy.version;
@@ -37,7 +47,8 @@ impl Fold<'_> {
             UserStatus::AwaitingDeletion => suspension.deleted_only_by,
             UserStatus::Active | UserStatus::Invited | UserStatus::Erased => return,
         };
-        if only_by != actor {
+        let follows_changed_way_in = suspension.way_in_changed == Some(previous_event) && is_same_instant;
+        if only_by != actor && !follows_changed_way_in {
             suspension.suspended_only_by = None;
             suspension.deleted_only_by = None;
         }

@@ -7,7 +7,8 @@ use crate::{
     state::{keepers::Openers, suspensions::Suspension, users::UserFacts},
 };
 use charter_events::{
-    SealedProfile, UserDeletionScheduled, UserId, UserInvited, UserKind, UserProfileChanged, UserRegistered,
+    ProfileField, SealedProfile, UserDeletionScheduled, UserId, UserInvited, UserKind, UserProfileChanged,
+    UserRegistered,
 };
 
 impl Fold<'_> {
@@ -27,6 +28,9 @@ impl Fold<'_> {
     pub(super) fn user_profile_changed(&mut self, e: &UserProfileChanged) -> FoldResult {
         let ix = self.unerased_user(e.user)?;
         self.note_profile(ix, e);
+        if e.changed.contains(&ProfileField::Identity) {
+            self.note_changed_way_in(ix);
+        }
         self.set_profile(ix, e.user, e.kind, &e.profile)
     }
 

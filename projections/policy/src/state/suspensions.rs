@@ -1,6 +1,7 @@
 //! Who has suspended or deleted an account, and whether its user has left.
 
 use crate::containers::index::UserIx;
+use charter_events::Offset;
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
@@ -11,6 +12,8 @@ pub(crate) struct Suspension {
     pub(crate) deleted_only_by: Option<UserIx>,
     /// The user who last ended the sessions of the suspended or deleted account.
     pub(crate) sessions_ended_by: Option<UserIx>,
+    /// The last event that changed the password or the identity of the suspended or deleted account.
+    pub(crate) way_in_changed: Option<Offset>,
     /// Whether the user was offboarded, and has not been active since.
     pub(crate) has_left: bool,
 }

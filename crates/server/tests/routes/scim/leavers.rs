@@ -338,3 +338,25 @@ async fn request_of_entra_suspends_every_ordinary_person_of_the_demo_company() {
         assert_eq!(status(&api, &id).await, "suspended", "{}", reply.text);
     }
 }
+
+#[tokio::test]
+async fn new_password_during_a_leave_is_no_suspension_by_the_administrator() {
+    let password = json!({"password": "a temporary sentence"});
+    for (step, body, status_afterwards) in [
+        ("handover", &password, "active"),
+        ("credential-reset", &password, "active"),
+        ("suspend", &json!({}), "suspended"),
+        ("offboard", &json!({}), "suspended"),
+    ] {
+        let api = Api::populated().await;
+        let directory = directory(&api).await;
+        let at = lea(&directory).await;
+        directory.patch(&at, json!([set("active", false)])).await;
+        let reply = api.admin("POST", &format!("/users/lea/{step}"), body.clone()).await;
+        assert!(reply.status < 300, "{step}: {}", reply.text);
+
+        directory.patch(&at, json!([set("active", true)])).await;
+
+        assert_eq!(status(&api, "lea").await, status_afterwards, "{step}");
+    }
+}
