@@ -49,8 +49,8 @@ pub struct AccessFeedRow {
     /// The id of the user.
     #[schema(value_type = Uuid)]
     pub user_id: UserId,
-    /// The key of an application's own user, and otherwise the username. Absent for an erased user, and for a user whom
-    /// the application may not name.
+    /// For an application the external id, and for other callers the username. Absent for an erased user, and for a
+    /// user whom the application may not name or who has no external id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
     /// The id of the object.

@@ -21,7 +21,7 @@ use charter_http_core::{
 use charter_http_server::ShutdownSignal;
 use charter_policy::{DiffChange, work};
 use charter_store::AsOf;
-use std::time::Duration;
+use std::{collections::HashMap, time::Duration};
 use tokio::time::{Instant, sleep_until};
 
 const ROWS_MAX: usize = 1_000;
@@ -237,8 +237,11 @@ fn problem_of(error: FeedError) -> Problem {
     }
 }
 
+/// The name of each user that the caller may name.
+type FeedNames = HashMap<UserId, String>;
+
 /// Fails if names can't be read, because the consumer would keep rows without names for good.
-async fn user_names(request: &AuthenticatedRequest, page: &FeedPage) -> Result<UserNames, Problem> {
+async fn user_names(request: &AuthenticatedRequest, page: &FeedPage) -> Result<FeedNames, Problem> {
     let mut users = Vec::new();
     for change in &page.changes {
         users.extend(change.rows.iter().filter(|row| row.may_name_user).map(|row| row.user));
@@ -249,15 +252,23 @@ async fn user_names(request: &AuthenticatedRequest, page: &FeedPage) -> Result<U
     users.sort_unstable();
     users.dedup();
     request.app.control.accounts().load_profiles(&users).await?;
-    Ok(UserNames::of(request, users).await)
+    let names = UserNames::of(request, users.iter().copied()).await;
+    Ok(users.into_iter().filter_map(|user| Some((user, name_of(request, &names, user)?))).collect())
 }
 
-fn name_of(names: &UserNames, user: UserId) -> Option<String> {
-    let named = names.user(user);
-    named.external_id.or(named.username)
+/// An application gets only external ids, and none that also names one of its own users. A person's username may be
+/// the key of such a user, who would then get that person's rows.
+fn name_of(request: &AuthenticatedRequest, names: &UserNames, user: UserId) -> Option<String> {
+    if request.integration().is_none() {
+        return names.user(user).username;
+    }
+    let key = names.profile(user)?.external_id.as_ref()?.as_str();
+    let names_no_other =
+        request.is_own_user(user) || request.find_user(key).is_none_or(|found| found == user);
+    names_no_other.then(|| key.to_owned())
 }
 
-fn to_change(change: FeedChange, names: &UserNames, binding: &str) -> dto::AccessFeedChange {
+fn to_change(change: FeedChange, names: &FeedNames, binding: &str) -> dto::AccessFeedChange {
     let rows_of = |wanted: DiffChange| {
         change.rows.iter().filter(|row| row.change == wanted).map(|row| to_row(row, names)).collect()
     };
@@ -272,18 +283,18 @@ fn to_change(change: FeedChange, names: &UserNames, binding: &str) -> dto::Acces
     }
 }
 
-fn to_row(row: &FeedRow, names: &UserNames) -> dto::AccessFeedRow {
+fn to_row(row: &FeedRow, names: &FeedNames) -> dto::AccessFeedRow {
     let object = row.object.as_ref();
     dto::AccessFeedRow {
         user_id: row.user,
-        user: if row.may_name_user { name_of(names, row.user) } else { None },
+        user: if row.may_name_user { names.get(&row.user).cloned() } else { None },
         object_id: object.map(|object| object.id),
         object_type: object.map(|object| object.object_type.clone()),
         object: object.map(|object| object.key.clone()),
     }
 }
 
-fn to_cause(cause: FeedCause, names: &UserNames) -> dto::AccessFeedCause {
+fn to_cause(cause: FeedCause, names: &FeedNames) -> dto::AccessFeedCause {
     use dto::AccessFeedCauseKind as Kind;
     let only = |kind| dto::AccessFeedCause {
         kind,
@@ -301,7 +312,7 @@ fn to_cause(cause: FeedCause, names: &UserNames) -> dto::AccessFeedCause {
         FeedCause::Command { event, actor, reason } => dto::AccessFeedCause {
             event: event.map(str::to_owned),
             actor_id: actor,
-            actor: actor.and_then(|user| name_of(names, user)),
+            actor: actor.and_then(|user| names.get(&user).cloned()),
             reason,
             ..only(Kind::Command)
         },

@@ -140,8 +140,8 @@ impl FeedQuestion {
     }
 
     fn changes_name(&self, before: &Policy, event: &UserProfileChanged) -> bool {
-        let changes_key = event.changed.contains(&ProfileField::ExternalId)
-            && before.integration_of_user(event.user).is_some();
+        let is_named_by_key = self.application.is_some() || before.integration_of_user(event.user).is_some();
+        let changes_key = is_named_by_key && event.changed.contains(&ProfileField::ExternalId);
         (changes_key || event.changed.contains(&ProfileField::Username)) && self.may_name(before, event.user)
     }
 

@@ -47,8 +47,23 @@ async fn user_has_a_name_only_while_the_application_acts_for_them() {
     site.api.admin("DELETE", "/groups/staff/members/kim", Value::Null).await.ok(204);
     assert_eq!(consumer.lines().await, ["-kim plan: Outside", "+? plan: Outside"]);
     site.api.admin("PATCH", "/integrations/docs", json!({"acts_for": ["@people"]})).await.ok(200);
-    let rows = ["-? plan", "-? plan", "+ada plan", "+kim plan"];
+    // Ada has no external id, and so no name.
+    let rows = ["-? plan", "-? plan", "+? plan", "+kim plan"];
     assert_eq!(consumer.lines().await, rows.map(|row| format!("{row}: Outside")));
+}
+
+#[tokio::test]
+async fn person_is_named_by_their_external_id_and_never_like_another_user() {
+    let site = Site::new().await;
+    site.api.admin("PATCH", "/users/kim", json!({"external_id": "e-7"})).await.ok(200);
+    site.api.admin("PUT", "/groups/staff/members/ada", Value::Null).await.ok(204);
+    site.apply(json!([{"user": {"external_id": "ada"}}])).await;
+    site.share("user:e-7", json!({})).await;
+    assert_eq!(site.consumer(&site.token, DOCUMENTS).lines().await, ["+? plan: State", "+e-7 plan: State"]);
+
+    site.apply(json!([{"user": {"external_id": "8"}}])).await;
+    site.api.admin("PATCH", "/users/kim", json!({"external_id": "8"})).await.ok(200);
+    assert_eq!(site.consumer(&site.token, DOCUMENTS).lines().await, ["+? plan: State", "+? plan: State"]);
 }
 
 #[tokio::test]

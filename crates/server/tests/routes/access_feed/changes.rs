@@ -142,6 +142,6 @@ async fn renamed_object_or_user_loses_its_rows_before_it_gains_them_again() {
     site.send("PATCH", "/objects/doc/plan", json!({"external_id": "draft"})).await.ok(200);
     let rows = ["-? plan", "-kim plan", "+? draft", "+kim draft"];
     assert_eq!(consumer.lines().await, rows.map(|row| format!("{row}: object.renamed")));
-    site.api.admin("PATCH", "/users/kim", json!({"username": "kimberly"})).await.ok(200);
+    site.api.admin("PATCH", "/users/kim", json!({"external_id": "kimberly"})).await.ok(200);
     assert_eq!(consumer.lines().await, ["-kimberly draft: Outside", "+kimberly draft: Outside"]);
 }

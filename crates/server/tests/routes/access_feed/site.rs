@@ -41,6 +41,7 @@ impl Site {
         let api =
             Api::populated_with(Config::default().with(|config| config.engine.clock = clock.clone())).await;
         api.user_without_token("kim").await;
+        api.admin("PATCH", "/users/kim", json!({"external_id": "kim"})).await.ok(200);
         api.admin("POST", "/groups", json!({"slug": "staff"})).await.ok(201);
         api.admin("PUT", "/groups/staff/members/kim", Value::Null).await.ok(204);
         let keys = ["read", "create", "manage"]
