@@ -10,6 +10,7 @@ mod routes;
 mod server;
 mod shutdown;
 mod tls;
+mod unread_body;
 mod write_timeout;
 
 pub use client_ip::{Peer, client_ip};

@@ -9,9 +9,10 @@ use crate::{
     routes::Routes,
     shutdown::ShutdownSignal,
     tls::Tls,
+    unread_body::UnreadBody,
     write_timeout::WriteTimeout,
 };
-use axum::{body::Body, http::Request};
+use axum::http::Request;
 use hyper::{body::Incoming, service::service_fn};
 use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
@@ -170,7 +171,12 @@ impl ConnectionHandler {
         let stream = TokioIo::new(HeadTimeout::new(stream, self.handshake_time_max, requests.clone()));
         let shutdown = ShutdownSignal::new(self.stopping);
         let service = service_fn(move |request: Request<Incoming>| {
-            requests.clone().count(self.routes.respond(request.map(Body::new), peer, &shutdown))
+            let (request, unread_body) = UnreadBody::watch(request);
+            let responding = self.routes.respond(request, peer, &shutdown);
+            requests.clone().count(async move {
+                let response = responding.await;
+                unread_body.settle(response).await
+            })
         });
         let server = builder();
         let connection = server.serve_connection_with_upgrades(stream, service);
