@@ -117,8 +117,8 @@ pub struct Spec {
     pub name: &'static str,
     /// A description of what it is for.
     pub about: &'static str,
-    /// The version of the tables. It is raised whenever a table, or what is written to one, changes. The new version is
-    /// then built beside the old one.
+    /// The version of the tables. It is raised whenever a column, or what is written to a table, changes. The new
+    /// version is then built beside the old one. Changed indexes take effect at the next rebuild.
     pub version: u32,
     /// The projection's tables.
     pub tables: &'static [TableSpec],

@@ -59,14 +59,15 @@ pub(super) const TABLES: &[TableSpec] = &[TableSpec {
         ),
     ],
     key: KEY_COLUMNS,
+    // An index that ends with the offset gives the pages of the history in their order.
     indexes: &[
         &["recorded_at"],
         &["event_type", "event_offset"],
         &["asked_by_id", "event_offset"],
         &["user_id", "event_offset"],
         &["group_id", "event_offset"],
-        &["role_id", "event_offset"],
-        &["grant_id", "event_offset"],
+        &["role_id"],
+        &["grant_id"],
         &["object_id", "event_offset"],
         &["home_id", "event_offset"],
         &["command_id"],

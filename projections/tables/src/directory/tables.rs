@@ -1,4 +1,5 @@
-//! The tables of `directory` and their columns.
+//! The tables of `directory` and their columns. The server lists and searches from the policy, so only the columns
+//! that SQL joins on or looks up have an index.
 
 use crate::rows::{
     Column,
@@ -45,7 +46,7 @@ pub(super) const TABLES: &[TableSpec] = &[
             POSITION,
         ],
         key: 1,
-        indexes: &[&["position"], &["status", "position"], &["created_at"], &["changed_at"]],
+        indexes: &[&["status"]],
     },
     TableSpec {
         name: "groups",
@@ -61,7 +62,7 @@ pub(super) const TABLES: &[TableSpec] = &[
             POSITION,
         ],
         key: 1,
-        indexes: &[&["slug"], &["name_key"], &["position"], &["changed_at"]],
+        indexes: &[&["slug"]],
     },
     TableSpec {
         name: "group_members",
@@ -94,7 +95,7 @@ pub(super) const TABLES: &[TableSpec] = &[
             POSITION,
         ],
         key: 1,
-        indexes: &[&["slug"], &["name_key"], &["position"], &["changed_at"]],
+        indexes: &[&["slug"]],
     },
     TableSpec {
         name: "role_permissions",
@@ -128,15 +129,7 @@ pub(super) const TABLES: &[TableSpec] = &[
             POSITION,
         ],
         key: 1,
-        indexes: &[
-            &["object_type", "name_key"],
-            &["object_type", "external_id"],
-            &["name_key"],
-            &["parent_id"],
-            &["owner_id"],
-            &["position"],
-            &["changed_at"],
-        ],
+        indexes: &[&["object_type", "external_id"], &["parent_id"], &["owner_id"]],
     },
     TableSpec {
         name: "ceilings",

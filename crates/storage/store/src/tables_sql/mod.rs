@@ -109,13 +109,11 @@ pub fn create_table(dialect: Dialect, table: &TableSpec, number: u32) -> String 
     text
 }
 
-/// Creates the secondary indexes of a generation's table. Each ends with the key, so that whole pages are read in index
-/// order.
+/// Creates the secondary indexes of a generation's table. PostgreSQL stores a repeated value only once, unless the
+/// index ends with a unique column. So an index has the key only if its spec lists the key.
 pub fn create_indexes(dialect: Dialect, table: &TableSpec, number: u32) -> Vec<String> {
     let of = generation_table(table, number);
     let index = |(at, columns): (usize, &&[&str])| {
-        let rest =
-            table.key_columns().iter().map(|column| column.name).filter(|name| !columns.contains(name));
         let all: Vec<_> = match dialect {
             // SQLite appends the key by itself, and would store a row number twice.
             Dialect::Sqlite => {
@@ -125,10 +123,7 @@ pub fn create_indexes(dialect: Dialect, table: &TableSpec, number: u32) -> Vec<S
                 };
                 columns.iter().map(|name| quoted(name)).collect()
             }
-            Dialect::Postgres => {
-                let columns = columns.iter().copied().chain(rest);
-                columns.map(|name| format!("{} NULLS FIRST", quoted(name))).collect()
-            }
+            Dialect::Postgres => columns.iter().map(|name| format!("{} NULLS FIRST", quoted(name))).collect(),
         };
         let name = quoted(&format!("{of}_x{}", at + 1));
         let first = table.columns.iter().find(|column| columns.first() == Some(&column.name));

@@ -58,11 +58,11 @@ fn table_is_created_with_types_and_key() {
 }
 
 #[test]
-fn index_ends_with_the_key_and_has_nulls_first() {
+fn index_has_only_its_own_columns_with_nulls_first() {
     assert_eq!(
         create_indexes(Dialect::Postgres, &TABLES[0], 3),
         ["CREATE INDEX IF NOT EXISTS \"things_g3_x1\" ON tables.\"things_g3\" \
-          (\"name\" NULLS FIRST, \"id\" NULLS FIRST)"]
+          (\"name\" NULLS FIRST)"]
     );
     assert_eq!(
         create_indexes(Dialect::Sqlite, &TABLES[0], 3),
