@@ -89,7 +89,7 @@ pub struct Accounts {
 
 impl Accounts {
     /// Creates the accounts of an engine, and lets them take part in its commands. Names are tagged with `tag_key`.
-    pub fn start(engine: &Engine, config: AccountsConfig, tag_key: Key32) -> Arc<Self> {
+    pub fn start(engine: &Engine, config: AccountsConfig, tag_key: &Key32) -> Arc<Self> {
         let accounts = Arc::new(Self {
             engine: engine.clone(),
             store: engine.store(),

@@ -38,17 +38,17 @@ pub(crate) struct EncryptError;
 /// Encrypts and decrypts the profiles of one log, and computes its tags.
 pub(crate) struct ProfileCipher {
     log_id: LogId,
-    tag_key: Key32,
+    tagger: Tagger,
 }
 
 impl ProfileCipher {
-    pub(crate) const fn new(log_id: LogId, tag_key: Key32) -> Self {
-        Self { log_id, tag_key }
+    pub(crate) fn new(log_id: LogId, tag_key: &Key32) -> Self {
+        Self { log_id, tagger: Tagger::new(tag_key) }
     }
 
     /// The tag of a username or external id.
     pub(crate) fn tag(&self, text: &str) -> NameTag {
-        name_tag(&self.tag_key, text)
+        self.tagger.name_tag(text)
     }
 
     /// The tag of a login name, which is the same in any case.
@@ -61,12 +61,12 @@ impl ProfileCipher {
         let issuer = identity.issuer.as_str().as_bytes();
         let subject = identity.subject.as_str().as_bytes();
         let length = (issuer.len() as u64).to_be_bytes();
-        hmac(&self.tag_key, &[b"charter-identity\0", &length, issuer, subject])
+        self.tagger.tag(&[b"charter-identity\0", &length, issuer, subject])
     }
 
     /// The tag of a username or external id in the space of the integration with this service.
     pub(crate) fn integration_tag(&self, service: UserId, text: &str) -> NameTag {
-        hmac(&self.tag_key, &[b"charter-integration\0", service.as_uuid().as_bytes(), text.as_bytes()])
+        self.tagger.tag(&[b"charter-integration\0", service.as_uuid().as_bytes(), text.as_bytes()])
     }
 
     /// The tag of a text for one purpose, such as counting attempts. It equals no tag for another purpose and no tag of
@@ -141,17 +141,29 @@ pub(crate) fn open(key: &UserKey, associated: &[u8], sealed: &[u8]) -> Option<Ze
 /// The tag of a username or external id with the key of an installation. With it, a user is found by name in a log,
 /// which contains no names.
 pub fn name_tag(key: &Key32, text: &str) -> NameTag {
-    hmac(key, &[b"charter-name\0", text.as_bytes()])
+    Tagger::new(key).name_tag(text)
 }
 
-fn hmac(key: &Key32, parts: &[&[u8]]) -> NameTag {
-    let mut mac = match Hmac::<Sha256>::new_from_slice(key.expose()) {
-        Ok(mac) => mac,
-        // This can't happen: HMAC takes keys of any length.
-        Err(_) => return NameTag::new([0; 32]),
-    };
-    parts.iter().for_each(|part| mac.update(part));
-    NameTag::new(mac.finalize().into_bytes().into())
+/// An HMAC that has read its key. That takes as long as a tag itself, and each check by a name needs a tag.
+struct Tagger(Hmac<Sha256>);
+
+impl Tagger {
+    fn new(key: &Key32) -> Self {
+        // HMAC fills a short key up with zeros. A whole block needs no check of its length.
+        let mut block = Zeroizing::new([0; 64]);
+        block.split_at_mut(32).0.copy_from_slice(key.expose());
+        Self(Hmac::new((&*block).into()))
+    }
+
+    fn name_tag(&self, text: &str) -> NameTag {
+        self.tag(&[b"charter-name\0", text.as_bytes()])
+    }
+
+    fn tag(&self, parts: &[&[u8]]) -> NameTag {
+        let mut mac = self.0.clone();
+        parts.iter().for_each(|part| mac.update(part));
+        NameTag::new(mac.finalize().into_bytes().into())
+    }
 }
 
 /// Refuses a profile with an invalid member. The error does not contain its value.
@@ -196,7 +208,7 @@ mod tests {
     /// Attempts for one purpose must not use up those for another, and no name may have the tag of a count.
     #[test]
     fn purpose_tags_and_name_tags_are_unique() {
-        let cipher = ProfileCipher::new(LogId::from_u128(1), Key32::new([7; 32]));
+        let cipher = ProfileCipher::new(LogId::from_u128(1), &Key32::new([7; 32]));
         let texts = ["", "a", "\0", "\0a", "a\0", "sign-in", "\0sign-in\0", "\0sign-in\0a", "setup"];
         let mut tags = std::collections::HashMap::new();
         for purpose in ["sign-in", "password", "forgotten", "setup", ""] {
@@ -214,7 +226,7 @@ mod tests {
     #[test]
     fn identity_tags_and_name_tags_are_unique() {
         let key = Key32::new([7; 32]);
-        let cipher = ProfileCipher::new(LogId::from_u128(1), key.clone());
+        let cipher = ProfileCipher::new(LogId::from_u128(1), &key);
         let identity_at = |issuer: &str, subject: &str| Identity {
             issuer: issuer.parse().unwrap(),
             subject: subject.parse().unwrap(),
