@@ -30,13 +30,19 @@ impl<K: Eq + Hash + Clone, V: Clone> Cache<K, V> {
     }
 
     pub(crate) fn get(&self, key: &K) -> Option<V> {
+        self.read(key, V::clone)
+    }
+
+    /// Returns what a function takes from an entry. The function runs under the cache's lock.
+    pub(crate) fn read<T>(&self, key: &K, take: impl FnOnce(&V) -> T) -> Option<T> {
         let mut generations = self.generations.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(value) = generations.young.get(key) {
-            return Some(value.clone());
+            return Some(take(value));
         }
         let value = generations.old.remove(key)?;
-        self.insert_young(&mut generations, key.clone(), value.clone());
-        Some(value)
+        let taken = take(&value);
+        self.insert_young(&mut generations, key.clone(), value);
+        Some(taken)
     }
 
     pub(crate) fn insert(&self, key: K, value: V) {

@@ -7,7 +7,9 @@ use crate::{cache::Cache, name_index::NameIndex};
 use charter_events::{Profile, Sealed, UserId};
 use std::sync::Arc;
 
-const PROFILES_MAX: usize = 50_000;
+/// The cache drops its older half when it is full, so this keeps the profiles of an application's million users. A
+/// profile is cached only once a response has named its user.
+const PROFILES_MAX: usize = 2_000_000;
 
 pub(crate) struct ProfileCache {
     pub(crate) decrypted: Cache<UserId, (Sealed, Arc<Profile>)>,
@@ -21,7 +23,10 @@ impl ProfileCache {
     }
 
     pub(crate) fn cached(&self, user: UserId, encrypted: &Sealed) -> Option<Arc<Profile>> {
-        self.decrypted.get(&user).filter(|(source, _)| source == encrypted).map(|(_, profile)| profile)
+        // The policy usually holds the very same bytes, and comparing their addresses reads no further memory.
+        let is_current =
+            |source: &Sealed| std::ptr::eq(source.as_bytes(), encrypted.as_bytes()) || source == encrypted;
+        self.decrypted.read(&user, |(source, profile)| is_current(source).then(|| Arc::clone(profile)))?
     }
 
     pub(crate) fn evict(&self, user: UserId) {

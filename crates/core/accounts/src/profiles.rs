@@ -24,6 +24,12 @@ impl Accounts {
 
     /// The profiles of several users. Unknown and erased users are left out.
     pub async fn profiles(&self, users: &[UserId]) -> HashMap<UserId, Profile> {
+        let shared = self.shared_profiles(users).await;
+        shared.into_iter().map(|(user, profile)| (user, Arc::unwrap_or_clone(profile))).collect()
+    }
+
+    /// Like [`Self::profiles`], without a copy of each profile.
+    pub async fn shared_profiles(&self, users: &[UserId]) -> HashMap<UserId, Arc<Profile>> {
         let mut found = HashMap::with_capacity(users.len());
         if let Err(error) = self.find_profiles(users, &mut found).await {
             tracing::error!(error = %causes(&error), "the names of users can't be read");
@@ -42,15 +48,17 @@ impl Accounts {
     async fn find_profiles(
         &self,
         users: &[UserId],
-        found: &mut HashMap<UserId, Profile>,
+        found: &mut HashMap<UserId, Arc<Profile>>,
     ) -> Result<(), StoreError> {
         let policy = self.engine.policy();
         let mut missing = Vec::new();
-        for user in users {
-            let Some(encrypted) = encrypted_profile_of(&policy, *user) else { continue };
-            match self.profiles.cached(*user, encrypted) {
-                Some(profile) => drop(found.insert(*user, (*profile).clone())),
-                None => missing.push(*user),
+        // Read the policy in a loop of its own, so that the processor can overlap its cache misses.
+        let with_profile =
+            users.iter().filter_map(|user| Some((*user, encrypted_profile_of(&policy, *user)?)));
+        for (user, encrypted) in with_profile.collect::<Vec<_>>() {
+            match self.profiles.cached(user, encrypted) {
+                Some(profile) => drop(found.insert(user, profile)),
+                None => missing.push(user),
             }
         }
         for users in missing.chunks(charter_store::SECRET_WRITES_MAX) {
@@ -63,13 +71,13 @@ impl Accounts {
         &self,
         policy: &Policy,
         users: &[UserId],
-        found: &mut HashMap<UserId, Profile>,
+        found: &mut HashMap<UserId, Arc<Profile>>,
     ) -> Result<(), StoreError> {
         for (user, key) in self.store.user_keys(users).await? {
             let Some(encrypted) = encrypted_profile_of(policy, user) else { continue };
-            match self.profile_cipher.decrypt(user, &key, encrypted) {
+            match self.profile_cipher.decrypt(user, &key, encrypted).map(Arc::new) {
                 Some(profile) => {
-                    self.profiles.decrypted.insert(user, (encrypted.clone(), Arc::new(profile.clone())));
+                    self.profiles.decrypted.insert(user, (encrypted.clone(), Arc::clone(&profile)));
                     // The user may have been erased meanwhile. No later read would find and remove the entry, so it
                     // would stay in memory.
                     if encrypted_profile_of(&self.engine.policy(), user).is_none() {
