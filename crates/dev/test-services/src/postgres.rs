@@ -43,6 +43,8 @@ pub struct PostgresSettings {
     pub durable: bool,
     /// Additional variables for the server process, but not for the commands that create its cluster.
     pub environment: Vec<(String, String)>,
+    /// Parameters of the server, such as `shared_buffers=2GB`. They replace those for tests.
+    pub parameters: Vec<String>,
 }
 
 /// A running server. It is stopped on drop, and its temporary folder is removed.
@@ -52,6 +54,7 @@ pub struct Postgres {
     owner: Option<(u32, u32)>,
     durable: bool,
     environment: Vec<(String, String)>,
+    parameters: Vec<String>,
     password: String,
     port: u16,
     child: Mutex<Option<Child>>,
@@ -98,6 +101,7 @@ impl Postgres {
             owner,
             durable: settings.durable,
             environment: settings.environment.clone(),
+            parameters: settings.parameters.clone(),
             password: String::new(),
             port: 0,
             child: Mutex::default(),
@@ -241,6 +245,7 @@ impl Postgres {
         if !self.durable {
             settings.extend(["fsync=off", "full_page_writes=off"].map(str::to_owned));
         }
+        settings.extend(self.parameters.iter().cloned());
         settings
     }
 

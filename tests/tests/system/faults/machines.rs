@@ -153,7 +153,8 @@ impl Machines {
 
     fn postgres_settings(&self, failovers: usize) -> anyhow::Result<PostgresSettings> {
         let environment = self.preloaded(&self.database_clock, "/pg_wal/")?;
-        Ok(PostgresSettings { folder: self.postgres_folder(failovers), durable: true, environment })
+        let folder = self.postgres_folder(failovers);
+        Ok(PostgresSettings { folder, durable: true, environment, ..PostgresSettings::default() })
     }
 
     /// Starts an asynchronous standby, with a link of its own to the primary.
