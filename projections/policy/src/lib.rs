@@ -50,6 +50,7 @@ pub use lookups::{
     credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit},
     escalations::{escalation_grant, potential_grants},
     integration_types::long_type_name,
+    listed_objects::ListedObject,
     privileges::{PRIVILEGED_KEYS, Privilege, privileged_keys_in},
 };
 pub use query_types::{
@@ -59,6 +60,7 @@ pub use query_types::{
 pub use questions::{
     access_control::{AccessControl, AccessError, At},
     access_map::{AccessMap, CellPart, MapRow},
+    allowed_objects::AllowedPositions,
     prepared_check::PreparedCheck,
     unregistered::{DecisionInParent, ObjectInParent},
 };

@@ -3,7 +3,7 @@
 
 use super::built_in_groups::OWN_USERS;
 use crate::{Caller, Integration, ObjectView, Policy};
-use charter_events::{GroupId, ObjectId, RoleId, Subject, names::FOLDER, reference::parse_id};
+use charter_events::{GroupId, ObjectId, ObjectType, RoleId, Subject, names::FOLDER, reference::parse_id};
 
 impl Integration {
     /// Returns the external id under which one of its folders is stored: `docs:acme` for `acme`.
@@ -56,9 +56,19 @@ impl Policy {
 
     /// Returns the external id of an object as the caller writes it.
     pub fn key_of<'a>(&self, caller: &Caller, object: &ObjectView<'a>) -> Option<&'a str> {
-        let stored = object.external_id?.as_str();
-        let integration = self.integration_of_caller(caller).filter(|_| object.object_type.is_folder());
-        Some(integration.and_then(|it| it.own_folder_key(stored)).unwrap_or(stored))
+        Some(self.written_key(caller, object.object_type, object.external_id?.as_str()))
+    }
+
+    pub(super) fn written_key<'a>(
+        &self,
+        caller: &Caller,
+        object_type: &ObjectType,
+        stored: &'a str,
+    ) -> &'a str {
+        if !object_type.is_folder() {
+            return stored;
+        }
+        self.integration_of_caller(caller).and_then(|it| it.own_folder_key(stored)).unwrap_or(stored)
     }
 
     /// Finds a group by its id, or by its slug as the caller writes it. The callers of an integration find its own

@@ -13,6 +13,7 @@ mod grants;
 mod integration_names;
 pub(crate) mod integration_types;
 mod keepers;
+pub(crate) mod listed_objects;
 mod objects;
 mod objects_by_name;
 pub(crate) mod privileges;

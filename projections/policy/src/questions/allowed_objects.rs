@@ -6,10 +6,10 @@
 
 use super::{
     evaluator::{Evaluator, Principal, RequestedPermission},
-    who_can::{first_index_after, object_position},
+    who_can::{first_index_after, object_at, object_position},
 };
 use crate::{
-    AllowedObjects, Page, Policy,
+    AllowedObjects, Page, Policy, Position,
     containers::{
         index::{ObjectIx, TypeIx},
         persistent_set::PersistentSet,
@@ -23,6 +23,18 @@ use std::ops::ControlFlow;
 const VISITS_BEFORE_SCAN: u64 = 512;
 /// How many grants and objects the collection visits in about the time of one evaluation.
 const VISITS_PER_EVALUATION: u64 = 8;
+
+/// A page of [`AllowedObjects`] by their positions, which [`Policy::listed_objects`] reads without a search.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AllowedPositions {
+    /// Whether the user has the permission on all objects of the type.
+    pub all: bool,
+    /// The objects of this page, in order of creation.
+    pub positions: Vec<Position>,
+    /// Where the next page continues, if there is one.
+    pub next: Option<Position>,
+}
 
 /// Evaluates objects in order, until it has a page.
 struct Scan<I> {
@@ -77,17 +89,41 @@ impl Policy {
         now: Timestamp,
         page: Page,
     ) -> (AllowedObjects, u64) {
+        let (found, visits) = self.find_allowed(user, key, object_type, now, page);
+        (self.with_ids(found), visits)
+    }
+
+    /// Does the same as [`Policy::allowed_objects`], and returns positions.
+    pub fn allowed_positions(
+        &self,
+        user: UserId,
+        key: &PermissionKey,
+        object_type: &str,
+        now: Timestamp,
+        page: Page,
+    ) -> AllowedPositions {
+        self.find_allowed(user, key, object_type, now, page).0
+    }
+
+    fn find_allowed(
+        &self,
+        user: UserId,
+        key: &PermissionKey,
+        object_type: &str,
+        now: Timestamp,
+        page: Page,
+    ) -> (AllowedPositions, u64) {
         let mut evaluator = Evaluator::new(self, now);
         let (Some(principal), Some(requested)) =
             (self.active_principal(user), self.registered_permission(key))
         else {
-            return (AllowedObjects::default(), evaluator.visited);
+            return (AllowedPositions::default(), evaluator.visited);
         };
         if evaluator.allows_everywhere(principal, requested) {
-            return (self.all_objects(object_type, page), evaluator.visited);
+            return (self.all_positions(object_type, page), evaluator.visited);
         }
         let Some(type_ix) = self.catalog.type_ix(object_type) else {
-            return (AllowedObjects::default(), evaluator.visited);
+            return (AllowedPositions::default(), evaluator.visited);
         };
         let from = ObjectIx(first_index_after(page.after));
         let of_type = self.objects.of_type(type_ix);
@@ -111,27 +147,22 @@ impl Policy {
         let collection_visits = scan.collection_visits;
         let result = match reached {
             ControlFlow::Break(()) => {
-                self.page_of_objects(scan.allowed.into_iter().chain(scan.evaluations.flatten()), page.limit)
+                page_of(scan.allowed.into_iter().chain(scan.evaluations.flatten()), page.limit)
             }
             ControlFlow::Continue(mut objects) => {
                 objects.retain(|object| *object >= from);
                 objects.sort_unstable();
                 objects.dedup();
-                self.page_of_objects(objects.into_iter().filter(is_allowed), page.limit)
+                page_of(objects.into_iter().filter(is_allowed), page.limit)
             }
         };
         (result, evaluator.visited + collection_visits)
     }
 
-    /// Returns the first objects of a list, and where to continue if there are more.
-    fn page_of_objects(&self, mut objects: impl Iterator<Item = ObjectIx>, limit: usize) -> AllowedObjects {
-        let rows: Vec<ObjectIx> = objects.by_ref().take(limit).collect();
-        let more = rows.len() == limit && objects.next().is_some();
-        AllowedObjects {
-            all: false,
-            next: rows.last().filter(|_| more).map(|last| object_position(*last)),
-            objects: rows.into_iter().map(|ix| self.object_id(ix)).collect(),
-        }
+    fn with_ids(&self, page: AllowedPositions) -> AllowedObjects {
+        let objects =
+            page.positions.into_iter().map(|position| self.object_id(object_at(position))).collect();
+        AllowedObjects { all: page.all, objects, next: page.next }
     }
 
     /// Returns what the active allow grants of the key, to the user and their groups, reach: in no particular order,
@@ -200,7 +231,7 @@ impl Policy {
 
     /// Returns the first objects of a list that is in the order of creation.
     pub(crate) fn page_of_ids(&self, ids: impl Iterator<Item = ObjectId>, limit: usize) -> AllowedObjects {
-        self.page_of_objects(ids.filter_map(|id| self.objects.find(id)), limit)
+        self.with_ids(page_of(ids.filter_map(|id| self.objects.find(id)), limit))
     }
 
     /// Returns a page of the objects of a type that meet a condition. The cost follows the number of all of them.
@@ -213,15 +244,26 @@ impl Policy {
         let of_type = self.catalog.type_ix(object_type).and_then(|ix| self.objects.of_type(ix));
         let from = ObjectIx(first_index_after(page.after));
         let rest = of_type.into_iter().flat_map(|objects| objects.range_from(&from));
-        self.page_of_objects(rest.filter(|ix| condition(self.object_id(*ix))), page.limit)
+        self.with_ids(page_of(rest.filter(|ix| condition(self.object_id(*ix))), page.limit))
     }
 
     /// Returns a page of all objects of a type, as for an administrator.
     pub(crate) fn all_objects(&self, object_type: &str, page: Page) -> AllowedObjects {
+        self.with_ids(self.all_positions(object_type, page))
+    }
+
+    fn all_positions(&self, object_type: &str, page: Page) -> AllowedPositions {
         let of_type = self.catalog.type_ix(object_type).and_then(|ix| self.objects.of_type(ix));
         let from = ObjectIx(first_index_after(page.after));
         let rest =
             of_type.into_iter().flat_map(|objects: &PersistentSet<ObjectIx>| objects.range_from(&from));
-        AllowedObjects { all: true, ..self.page_of_objects(rest, page.limit) }
+        AllowedPositions { all: true, ..page_of(rest, page.limit) }
     }
+}
+
+/// Returns the first objects of a list, and where to continue if there are more.
+fn page_of(mut objects: impl Iterator<Item = ObjectIx>, limit: usize) -> AllowedPositions {
+    let positions: Vec<Position> = objects.by_ref().take(limit).map(object_position).collect();
+    let more = positions.len() == limit && objects.next().is_some();
+    AllowedPositions { all: false, next: positions.last().copied().filter(|_| more), positions }
 }

@@ -119,14 +119,30 @@ impl Policy {
     /// Whether any active allow grant at any scope, to the user or a group of theirs, gives an active user the key.
     /// This is a coarse gate: `false` means that no check can allow the key anywhere.
     pub fn allows_anywhere(&self, user: UserId, key: &PermissionKey, now: Timestamp) -> bool {
-        let (Some(principal), Some(requested)) =
-            (self.active_principal(user), self.registered_permission(key))
-        else {
-            return false;
-        };
-        let evaluator = Evaluator::new(self, now);
-        self.grants_of_principal(principal)
-            .any(|(subject, grant)| evaluator.might_allow(grant.entry(subject), requested))
+        self.scopes_that_might_allow(user, key, now).next().is_some()
+    }
+
+    /// Like [`Policy::allows_anywhere`], without the grants where the user [is shut out](Policy::is_shut_out).
+    pub fn allows_where_admitted(&self, user: UserId, key: &PermissionKey, now: Timestamp) -> bool {
+        self.scopes_that_might_allow(user, key, now).any(|scope| {
+            scope == ObjectIx::NONE || !self.has_ceilings() || !self.is_shut_out(user, self.scope_of(scope))
+        })
+    }
+
+    fn scopes_that_might_allow(
+        &self,
+        user: UserId,
+        key: &PermissionKey,
+        now: Timestamp,
+    ) -> impl Iterator<Item = ObjectIx> {
+        let question = self.active_principal(user).zip(self.registered_permission(key));
+        question.into_iter().flat_map(move |(principal, requested)| {
+            let evaluator = Evaluator::new(self, now);
+            let grants = self.grants_of_principal(principal);
+            let allows = grants
+                .filter(move |(subject, grant)| evaluator.might_allow(grant.entry(*subject), requested));
+            allows.map(|(_, grant)| grant.scope)
+        })
     }
 
     /// Returns the next time after `now` at which a grant to the user or to a group of theirs begins or ends. Until

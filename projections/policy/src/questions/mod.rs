@@ -6,7 +6,7 @@ pub(crate) mod access_map;
 mod access_request_parties;
 mod access_review_items;
 mod administrators;
-mod allowed_objects;
+pub(crate) mod allowed_objects;
 mod capped_access;
 mod caps;
 mod check;

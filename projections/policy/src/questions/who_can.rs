@@ -202,3 +202,8 @@ pub(crate) fn user_position(user: UserIx) -> Position {
 pub(crate) fn object_position(object: ObjectIx) -> Position {
     Position(u64::from(object.0))
 }
+
+/// Reverses [`object_position`]. A position that is too large belongs to no object.
+pub(crate) fn object_at(position: Position) -> ObjectIx {
+    u32::try_from(position.0).map_or(ObjectIx::DELETED, ObjectIx)
+}
