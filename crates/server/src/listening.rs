@@ -55,12 +55,12 @@ pub(crate) struct ListeningArgs {
     #[arg(value_parser = clap::value_parser!(u32).range(0..=1_000_000))]
     address_connections: u32,
     /// Requests a second that each signed-in user can send, with bursts of twice as many. 0: no limit. By default 2000,
-    /// and no limit for access checks
+    /// and no limit for access checks and applications
     #[arg(long, env = "CHARTER_CALLER_RATE", value_name = "COUNT")]
     #[arg(value_parser = clap::value_parser!(u32).range(0..=1_000_000))]
     caller_rate: Option<u32>,
     /// Requests a second with one session or API token, with bursts of twice as many. 0: only the user's limit applies.
-    /// By default 1000, and no limit for access checks
+    /// By default 1000, and no limit for access checks and applications
     #[arg(long, env = "CHARTER_CREDENTIAL_RATE", value_name = "COUNT")]
     #[arg(value_parser = clap::value_parser!(u32).range(0..=1_000_000))]
     credential_rate: Option<u32>,
@@ -136,7 +136,7 @@ impl ListeningArgs {
         let limit = |rate: u32| RateLimit::new(rate, rate.saturating_mul(BURST_SECONDS));
         let signed_in = |rate: Option<u32>, default: u32| match rate {
             Some(rate) => limit(rate),
-            None => limit(default).map(RateLimit::without_decisions),
+            None => limit(default).map(RateLimit::as_default),
         };
         HttpConfig {
             trusted_proxies: self.trusted_proxy.clone(),

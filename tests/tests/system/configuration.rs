@@ -231,6 +231,23 @@ fn certificate_reloads_on_sighup_and_readable_key_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn default_rate_limits_apply_to_a_person_and_not_to_an_application() {
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+    let server = Server::start(&installation).await.unwrap();
+    let admin = server.set_up().await.unwrap();
+    let new = serde_json::json!({"name": "docs", "folder": "docs", "catalog": {}});
+    let created = admin.post("/api/v1/integrations", &new).await.unwrap().expect(201).unwrap();
+    let application = charter_tests::Caller::new(&server.url, created.text("secret").map(str::to_owned));
+
+    let of_person = admin.request(reqwest::Method::GET, "/api/v1/objects").send().await.unwrap();
+    let of_application = application.request(reqwest::Method::GET, "/api/v1/objects").send().await.unwrap();
+
+    assert_eq!(of_person.headers()["ratelimit-policy"], "\"credential\";q=2000;w=2, \"caller\";q=4000;w=2");
+    assert_eq!(of_application.status(), 200);
+    assert_eq!(of_application.headers().get("ratelimit-policy"), None);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn connection_and_rate_limits_are_as_configured() {
     const CONNECTIONS: usize = 20;
     let installation = Installation::new(DatabaseKind::Sqlite)

@@ -16,7 +16,7 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, PAGE_ROWS_MAX, PageRequest, RequiredPermission},
     views::{self, UserNames},
 };
-use charter_policy::{EffectiveState, ObjectView};
+use charter_policy::{EffectiveState, ListedObject};
 use std::collections::BTreeSet;
 
 /// The requested page, which has at least one row, and whether the client wants no rows.
@@ -145,8 +145,10 @@ fn allowed_resources(
     let object_type = &request.object_type(&resource.kind).ok_or_else(Problem::not_found)?.definition.name;
     let found =
         views::allowed_objects(request, &question_subject, &key, object_type.as_str(), &search_page.page);
-    let entity =
-        |view: &ObjectView<'_>| FoundEntity { kind: resource.kind.clone(), id: request.external_id(view) };
+    let entity = |row: &ListedObject<'_>| FoundEntity {
+        kind: resource.kind.clone(),
+        id: row.key_or_id().into_owned(),
+    };
     let context = (!found.complete).then_some(SearchContext { complete: false });
     Ok(SearchResults {
         context,

@@ -13,6 +13,7 @@ use charter_http_core::{
     cookies::{self, GatewayCookie, SEC_FETCH_SITE},
     oidc::{to_identity, unix_seconds},
     problem::Problem,
+    rate_limit::RequestKind,
     request_context::single_header,
 };
 use charter_oidc::OidcError;
@@ -99,7 +100,7 @@ async fn verify(
         };
     }
     let authenticated = app.control.accounts().authenticate(secret).await?;
-    app.rate_limiters.check_caller(&authenticated, true)?;
+    app.rate_limiters.check_caller(&authenticated, RequestKind::Check)?;
     Ok(Proof::Caller(authenticated.caller))
 }
 
@@ -113,7 +114,7 @@ async fn by_application_cookie(
     refuse_other_sites(request)?;
     let _place = app.concurrency.admit_lookup(ClientKey::address(request.client_ip))?;
     let authenticated = app.control.accounts().authenticate_at_gateway(secret, &application.origin).await?;
-    app.rate_limiters.check_caller(&authenticated, true)?;
+    app.rate_limiters.check_caller(&authenticated, RequestKind::Check)?;
     Ok(Proof::Caller(authenticated.caller))
 }
 

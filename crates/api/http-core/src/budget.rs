@@ -10,7 +10,6 @@ use crate::{
     request_context::AuthenticatedRequest,
 };
 use charter_commands::{Allowance, CHEAP_QUERY_STEPS};
-use charter_control::ClientKey;
 use charter_policy::work::{self, OutOfSteps};
 use futures_util::future::{BoxFuture, FutureExt};
 use std::{future::poll_fn, task::Poll};
@@ -105,7 +104,7 @@ async fn in_turn<T: Send + 'static>(
     request: &AuthenticatedRequest,
     future: BoxFuture<'static, T>,
 ) -> Result<T, Unfinished> {
-    let waiting = request.app.costly_turns.enqueue(ClientKey::User(request.user));
+    let waiting = request.app.costly_turns.enqueue(request.share_of_turns());
     let turn = waiting.map_err(|_| Unfinished::Busy)?.await.ok_or(Unfinished::Busy)?;
     let (_while_awaited, abandoned) = oneshot::channel::<()>();
     let future = future.in_current_span();

@@ -56,8 +56,8 @@ pub struct RateLimit {
     pub per_second: NonZeroU32,
     /// The number of requests that may come at once.
     pub burst: NonZeroU32,
-    /// Whether requests that return a decision count too.
-    pub counts_decisions: bool,
+    /// Whether the operator has not set the limit. A default limit counts no checks, and no request of an application.
+    pub is_default: bool,
 }
 
 impl RateLimit {
@@ -65,13 +65,13 @@ impl RateLimit {
     pub fn new(per_second: u32, burst: u32) -> Option<Self> {
         let per_second = NonZeroU32::new(per_second)?;
         let burst = NonZeroU32::new(burst)?;
-        Some(Self { per_second, burst, counts_decisions: true })
+        Some(Self { per_second, burst, is_default: false })
     }
 
-    /// Returns the same limit, without counting requests that return a decision.
+    /// Returns the same limit as a default.
     #[must_use]
-    pub const fn without_decisions(self) -> Self {
-        Self { counts_decisions: false, ..self }
+    pub const fn as_default(self) -> Self {
+        Self { is_default: true, ..self }
     }
 }
 

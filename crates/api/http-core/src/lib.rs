@@ -23,6 +23,7 @@ pub mod parameter;
 pub mod problem;
 pub mod public_url;
 pub mod query_params;
+pub mod question_turns;
 pub mod rate_limit;
 pub mod renamed;
 pub mod request_context;

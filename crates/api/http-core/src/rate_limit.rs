@@ -1,11 +1,16 @@
 //! Rate limits. Each signed-in user has a bucket, and each of their sessions and tokens a smaller one. Each address has
 //! a bucket for requests without a valid credential. So a caller with a valid credential is not held up by invalid ones
 //! from the same address, and a program that sends requests without end leaves some to the user's other credentials.
+//!
+//! An application has one token for all its users, so only a limit that the operator has set applies to it.
+
+mod application_bucket;
 
 use crate::{
     config::{HttpConfig, RateLimit},
     problem::Problem,
 };
+use application_bucket::ApplicationBucket;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use charter_control::{Authenticated, Credential, client_network};
 use charter_events::UserId;
@@ -17,10 +22,15 @@ use governor::{
 };
 use smallvec::{SmallVec, smallvec};
 use std::{
+    collections::HashMap,
     hash::Hash,
     net::IpAddr,
     num::NonZeroU32,
-    sync::atomic::{AtomicU32, Ordering},
+    sync::{
+        Mutex, PoisonError,
+        atomic::{AtomicU32, Ordering},
+    },
+    time::{Duration, Instant},
 };
 
 /// If there are more buckets of one class than this, those that are full again are removed.
@@ -35,6 +45,18 @@ const HEADER_BYTES: usize = 96;
 
 type Buckets<K> = RateLimiter<K, HashMapStateStore<K>, DefaultClock, StateInformationMiddleware>;
 
+/// What the rate limits tell apart among the requests of signed-in callers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RequestKind {
+    /// A check of a caller who is no application.
+    Check,
+    /// Any other request of such a caller.
+    Ordinary,
+    /// A request of an application that changes nothing.
+    ApplicationQuestion,
+    ApplicationChange,
+}
+
 /// All rate limits of a server.
 pub struct RateLimiters {
     callers: Option<BucketClass<UserId>>,
@@ -48,6 +70,7 @@ struct BucketClass<K: Hash + Eq + Clone> {
     name: &'static str,
     limit: RateLimit,
     buckets: Buckets<K>,
+    of_applications: Mutex<HashMap<K, ApplicationBucket>>,
     taken: AtomicU32,
 }
 
@@ -79,9 +102,9 @@ impl RateLimiters {
     pub fn check_caller(
         &self,
         authenticated: &Authenticated,
-        is_decision: bool,
+        kind: RequestKind,
     ) -> Result<RateLimitStatus, Problem> {
-        self.check_credential_and_user(authenticated.user, authenticated.credential, is_decision)
+        self.check_credential_and_user(authenticated.user, authenticated.credential, kind)
     }
 
     /// A request above the limit of the credential does not count for its user.
@@ -89,14 +112,14 @@ impl RateLimiters {
         &self,
         user: UserId,
         credential: Credential,
-        is_decision: bool,
+        kind: RequestKind,
     ) -> Result<RateLimitStatus, Problem> {
         let mut status = RateLimitStatus::default();
-        if let Some(class) = self.credentials.as_ref().filter(|class| class.applies_to(is_decision)) {
-            status.0.push(class.take(&credential)?);
+        if let Some(class) = self.credentials.as_ref().filter(|class| class.applies_to(kind)) {
+            status.0.push(class.take_for(&credential, kind)?);
         }
-        if let Some(class) = self.callers.as_ref().filter(|class| class.applies_to(is_decision)) {
-            status.0.push(class.take(&user)?);
+        if let Some(class) = self.callers.as_ref().filter(|class| class.applies_to(kind)) {
+            status.0.push(class.take_for(&user, kind)?);
         }
         Ok(status)
     }
@@ -143,11 +166,29 @@ impl RateLimit {
 impl<K: Hash + Eq + Clone> BucketClass<K> {
     fn new(name: &'static str, limit: RateLimit) -> Self {
         let quota = Quota::per_second(limit.per_second).allow_burst(limit.burst);
-        Self { name, limit, buckets: RateLimiter::hashmap(quota).with_middleware(), taken: AtomicU32::new(0) }
+        let buckets = RateLimiter::hashmap(quota).with_middleware();
+        Self { name, limit, buckets, of_applications: Mutex::default(), taken: AtomicU32::new(0) }
     }
 
-    const fn applies_to(&self, is_decision: bool) -> bool {
-        !is_decision || self.limit.counts_decisions
+    fn applies_to(&self, kind: RequestKind) -> bool {
+        kind == RequestKind::Ordinary || !self.limit.is_default
+    }
+
+    fn take_for(&self, key: &K, kind: RequestKind) -> Result<BucketState, Problem> {
+        let take = match kind {
+            RequestKind::Check | RequestKind::Ordinary => return self.take(key),
+            RequestKind::ApplicationQuestion => ApplicationBucket::take_question,
+            RequestKind::ApplicationChange => ApplicationBucket::take_change,
+        };
+        let now = Instant::now();
+        let mut buckets = self.of_applications.lock().unwrap_or_else(PoisonError::into_inner);
+        if !buckets.contains_key(key) {
+            // A new token is rare, so this is the time to forget the tokens that are no longer used.
+            buckets.retain(|_, bucket| !bucket.is_full(now));
+        }
+        let bucket = buckets.entry(key.clone()).or_insert(ApplicationBucket::full(now));
+        let remaining = take(bucket, self.limit, now).map_err(|wait| self.refusal(wait))?;
+        Ok(self.state_with(remaining))
     }
 
     fn take(&self, key: &K) -> Result<BucketState, Problem> {
@@ -156,15 +197,20 @@ impl<K: Hash + Eq + Clone> BucketClass<K> {
         if count.is_multiple_of(CLEANUP_REQUESTS) && self.buckets.len() >= BUCKETS_MAX {
             self.buckets.retain_recent();
         }
-        let state_with = |remaining| BucketState { name: self.name, limit: self.limit, remaining };
-        self.buckets.check_key(key).map(|state| state_with(state.remaining_burst_capacity())).map_err(
-            |until| {
-                let wait = until.wait_time_from(DefaultClock::default().now());
-                let mut headers = HeaderMap::new();
-                RateLimitStatus(smallvec![state_with(0)]).write_headers(&mut headers);
-                Problem::rate_limited(wait.as_secs() + 1, headers)
-            },
-        )
+        match self.buckets.check_key(key) {
+            Ok(state) => Ok(self.state_with(state.remaining_burst_capacity())),
+            Err(until) => Err(self.refusal(until.wait_time_from(DefaultClock::default().now()))),
+        }
+    }
+
+    const fn state_with(&self, remaining: u32) -> BucketState {
+        BucketState { name: self.name, limit: self.limit, remaining }
+    }
+
+    fn refusal(&self, wait: Duration) -> Problem {
+        let mut headers = HeaderMap::new();
+        RateLimitStatus(smallvec![self.state_with(0)]).write_headers(&mut headers);
+        Problem::rate_limited(wait.as_secs() + 1, headers)
     }
 }
 
@@ -205,7 +251,7 @@ impl RateLimitStatus {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use super::{RequestKind::*, *};
 
     fn limiters(per_second: u32, burst: u32) -> RateLimiters {
         let limit = RateLimit::new(per_second, burst);
@@ -228,11 +274,14 @@ mod tests {
     fn each_user_has_their_own_burst() {
         let limiters = limiters(1, 3);
         for expected in [2, 1, 0] {
-            assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(1), false)), [expected]);
+            assert_eq!(
+                remaining(limiters.check_credential_and_user(user(1), token(1), Ordinary)),
+                [expected]
+            );
         }
-        let refused = limiters.check_credential_and_user(user(1), token(2), false).unwrap_err();
+        let refused = limiters.check_credential_and_user(user(1), token(2), Ordinary).unwrap_err();
         assert_eq!((refused.status().as_u16(), refused.code()), (429, "rate_limited"));
-        assert!(limiters.check_credential_and_user(user(2), token(3), false).is_ok());
+        assert!(limiters.check_credential_and_user(user(2), token(3), Ordinary).is_ok());
     }
 
     #[test]
@@ -243,18 +292,30 @@ mod tests {
             ..HttpConfig::default()
         });
         for expected in [[2, 4], [1, 3], [0, 2]] {
-            assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(1), false)), expected);
+            assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(1), Ordinary)), expected);
         }
         for _ in 0..100 {
             assert_eq!(
-                limiters.check_credential_and_user(user(1), token(1), false).unwrap_err().code(),
+                limiters.check_credential_and_user(user(1), token(1), Ordinary).unwrap_err().code(),
                 "rate_limited"
             );
         }
         // Refused requests did not count for the user. The rest is shared by their other tokens.
-        assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(2), false)), [2, 1]);
-        assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(3), false)), [2, 0]);
-        assert!(limiters.check_credential_and_user(user(1), token(2), false).is_err());
+        assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(2), Ordinary)), [2, 1]);
+        assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(3), Ordinary)), [2, 0]);
+        assert!(limiters.check_credential_and_user(user(1), token(2), Ordinary).is_err());
+    }
+
+    #[test]
+    fn default_limits_count_neither_checks_nor_applications() {
+        let limit = RateLimit::new(1, 1).map(RateLimit::as_default);
+        let config = HttpConfig { caller_rate: limit, credential_rate: limit, ..HttpConfig::default() };
+        let limiters = RateLimiters::new(&config);
+        for kind in [Check, ApplicationQuestion, ApplicationChange].repeat(100) {
+            assert!(remaining(limiters.check_credential_and_user(user(1), token(1), kind)).is_empty());
+        }
+        assert_eq!(remaining(limiters.check_credential_and_user(user(1), token(1), Ordinary)), [0, 0]);
+        assert!(limiters.check_credential_and_user(user(1), token(1), Ordinary).is_err());
     }
 
     #[test]
@@ -287,7 +348,7 @@ mod tests {
     fn missing_limit_counts_nothing() {
         let limiters = RateLimiters::new(&HttpConfig::default());
         for _ in 0..10_000 {
-            assert!(remaining(limiters.check_credential_and_user(user(1), token(1), false)).is_empty());
+            assert!(remaining(limiters.check_credential_and_user(user(1), token(1), Ordinary)).is_empty());
             assert!(remaining(limiters.check_address(Some(IpAddr::from([192, 0, 2, 1])))).is_empty());
         }
         let mut headers = HeaderMap::new();
@@ -312,7 +373,7 @@ mod tests {
             credential_rate: RateLimit::new(3, 6),
             ..HttpConfig::default()
         });
-        both.check_credential_and_user(user(1), token(1), false).unwrap().write_headers(&mut headers);
+        both.check_credential_and_user(user(1), token(1), Ordinary).unwrap().write_headers(&mut headers);
         assert_eq!(headers["ratelimit-policy"], "\"credential\";q=6;w=2, \"caller\";q=10;w=2");
         assert_eq!(headers["ratelimit"], "\"credential\";r=5, \"caller\";r=9");
     }

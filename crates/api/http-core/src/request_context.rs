@@ -229,6 +229,12 @@ impl AuthenticatedRequest {
         Self { context, caller: authenticated.caller.clone(), user: authenticated.user, authenticated }
     }
 
+    /// Returns whose turn costly work waits for. That is the user whom an application acts for, so that one costly
+    /// user does not hold up the application's other users.
+    pub(crate) fn share_of_turns(&self) -> ClientKey {
+        if self.is_for_user() { ClientKey::User(self.user) } else { self.share }
+    }
+
     /// Returns the same request with another current policy: the one that a preview started from, or resulted in.
     pub fn with_policy(&self, policy: Arc<Policy>, now: Timestamp) -> Self {
         self.with_state(policy, None, now)
@@ -290,8 +296,13 @@ impl AuthenticatedRequest {
         }
         let is_covered =
             || self.policy.integration_served_by(&self.caller).is_some_and(|it| it.covers(key.as_str()));
-        if self.policy.allows_anywhere(self.user, key, self.now) || is_covered() || self.reads_as_auditor(key)
-        {
+        // For the same reason, a customer's shares don't count for a user who belongs to no customer.
+        let is_granted = if self.is_for_user() {
+            self.policy.allows_where_admitted(self.user, key, self.now)
+        } else {
+            self.policy.allows_anywhere(self.user, key, self.now)
+        };
+        if is_granted || is_covered() || self.reads_as_auditor(key) {
             Ok(())
         } else {
             Err(Problem::forbidden(key.as_str()))

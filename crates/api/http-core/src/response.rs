@@ -97,16 +97,28 @@ impl ApiResponse<()> {
 /// A body that is written already.
 pub struct JsonText(pub Vec<u8>);
 
+impl JsonText {
+    /// Writes a body.
+    ///
+    /// # Errors
+    /// 500, if it can't be written.
+    pub fn of(body: &impl Serialize) -> Result<Self, Problem> {
+        let mut text = Vec::with_capacity(USUAL_BODY_BYTES);
+        serde_json::to_writer(&mut text, &WithBothNames(body)).map_err(|error| {
+            tracing::error!(%error, "a response can't be written as JSON");
+            Problem::internal()
+        })?;
+        Ok(Self(text))
+    }
+}
+
 impl<T: Serialize> IntoResponse for ApiResponse<T> {
     fn into_response(self) -> Response {
-        let mut text = Vec::with_capacity(USUAL_BODY_BYTES);
-        if let Some(body) = &self.body
-            && let Err(error) = serde_json::to_writer(&mut text, &WithBothNames(body))
-        {
-            tracing::error!(%error, "a response can't be written as JSON");
-            return Problem::internal().into_response();
+        let Self { status, body, version, etag, location, cookies } = self;
+        match body.as_ref().map(JsonText::of).transpose() {
+            Ok(body) => ApiResponse { status, body, version, etag, location, cookies }.into_response(),
+            Err(problem) => problem.into_response(),
         }
-        self.map(|_| JsonText(text)).into_response()
     }
 }
 

@@ -126,7 +126,9 @@ impl AttemptLimiter {
         // their buckets.
         let address_after = match from {
             ClientKey::Unidentified => None,
-            ClientKey::Address(_) | ClientKey::User(_) => Some(self.take_from_address(from, *overall, now)?),
+            ClientKey::Address(_) | ClientKey::User(_) | ClientKey::ChangesOf(_) => {
+                Some(self.take_from_address(from, *overall, now)?)
+            }
         };
         let name_after = self.per_name.take_one(self.names.get(name).unwrap_or_default(), now)?;
         let overall_after = self.overall_bucket.take_one(*overall, now)?;

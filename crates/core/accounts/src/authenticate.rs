@@ -52,6 +52,8 @@ pub struct Authenticated {
     /// The caller as which commands and checks are evaluated.
     pub caller: Caller,
     pub user: UserId,
+    /// Whether the user is the service of an application.
+    pub is_application: bool,
     pub credential: Credential,
     /// The credential is valid until just before this time.
     pub expires_at: Option<Timestamp>,
@@ -287,7 +289,9 @@ fn validate(
         Credential::Token(token) => Some(token),
     };
     let caller = Caller::User { id: row.user, ceiling: permissions, token };
-    Ok(Authenticated { caller, user: row.user, credential, expires_at, hash, row: Arc::clone(row) })
+    let is_application = policy.integration_of_service(row.user).is_some();
+    let row = Arc::clone(row);
+    Ok(Authenticated { caller, user: row.user, is_application, credential, expires_at, hash, row })
 }
 
 #[cfg(test)]

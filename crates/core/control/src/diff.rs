@@ -96,7 +96,9 @@ impl ControlPlane {
         compare: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, DiffError> {
         let allowance = match client {
-            ClientKey::User(user) => Allowance::of(&self.policy(), &Caller::of(user), self.now()),
+            ClientKey::User(user) | ClientKey::ChangesOf(user) => {
+                Allowance::of(&self.policy(), &Caller::of(user), self.now())
+            }
             ClientKey::Address(_) | ClientKey::Unidentified => Allowance::Large,
         };
         let bounded =

@@ -167,6 +167,7 @@ impl Maze {
             HttpRequest::post("/who-can?details=true", longest_page(check(0))),
             HttpRequest::post("/who-can?details=true", longest_page(on_top)),
             HttpRequest::post("/allowed-objects", longest_page(folders.clone())),
+            HttpRequest::post("/allowed-objects/short", longest_page(folders.clone())),
             HttpRequest::post("/filter", folders),
             HttpRequest::post("/map", json!({"root": bottom})),
             HttpRequest::get("/user/me/access?limit=500"),

@@ -95,6 +95,7 @@ fn undocumented_bodies() -> Vec<(&'static str, &'static str, Value)> {
         ("POST", "/explain", json!({"permission": "a.b.c"})),
         ("POST", "/effective", json!({})),
         ("POST", "/allowed-objects", json!({"permission": "a.b.c", "type": "server"})),
+        ("POST", "/allowed-objects/short", json!({"permission": "a.b.c", "type": "server"})),
         ("POST", "/filter", json!({"permission": "a.b.c", "type": "server"})),
         ("POST", "/who-can", json!({"permission": "a.b.c"})),
         ("POST", "/gateway/sign-in", json!({"request": "x"})),

@@ -6,6 +6,7 @@ use crate::{
     support::{Api, Reply, access_table, catalog, parameter_names},
 };
 use charter_http::{Gate, RouteRule};
+use charter_test_installation::eventually;
 use serde_json::{Value, json};
 
 /// Asserts that two responses have the same status, body and headers, except the headers that identify a request.
@@ -55,6 +56,10 @@ impl ExistingIds {
         let name = projections.texts("items", "name").into_iter().next().unwrap_or_default();
         let rebuild =
             api.admin("POST", &format!("/projections/{name}/rebuild"), json!({"switch": true})).await;
+        // The rebuild appends an event at its end, which a test must not take for the effect of its own request.
+        let operation = format!("/operations/{}", rebuild.body["id"].as_str().unwrap());
+        let read = || api.admin("GET", &operation, Value::Null);
+        eventually("the rebuild has ended", read, |reply| reply.body["state"] != "running").await;
         let eligibility = crate::escalations::make_eligible(api, "fixer", ["ada", "dana"], json!({})).await;
         let escalation = api
             .admin("POST", "/escalations", json!({"role": "fixer", "seconds": 60, "reason": "a test"}))

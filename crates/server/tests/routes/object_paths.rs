@@ -52,6 +52,61 @@ async fn path_names_only_the_folders_that_the_caller_sees() {
     assert_eq!(seen.body["path"], json!([null, "Lobbies"]));
 }
 
+/// Returns the path of each object in a list, by its external id.
+fn paths_of(rows: &Value) -> Value {
+    let rows = rows.as_array().unwrap().iter();
+    rows.map(|row| (row["external_id"].as_str().unwrap(), row["path"].clone())).collect()
+}
+
+#[tokio::test]
+async fn rows_of_a_list_share_their_folders_but_not_what_is_hidden() {
+    let api = two_regions().await;
+    let bob = api.user("bob").await;
+    api.grant("user:bob", &["minecraft.server.read"], "global").await;
+    api.grant("user:bob", &["core.folder.read"], "folder:eu-l").await;
+    api.grant("user:bob", &["core.folder.read"], "folder:na").await;
+    let hides = json!({"subject": "user:bob", "permissions": ["core.folder.read"], "scope": "folder:na-p",
+                       "effect": "deny", "affects": "self_only"});
+    api.admin("POST", "/grants", hides).await.ok(201);
+    let expected = json!({
+        "eu-a": [null], "eu-1": [null, "Lobbies"], "eu-2": [null, "Lobbies"], "na-a": ["North America", null],
+        "na-1": ["North America", null, "Lobbies"], "na-2": ["North America", null, "Lobbies"],
+    });
+
+    let question = json!({"type": "server", "permission": "minecraft.server.read"});
+    let allowed = api.by(&bob, "POST", "/allowed-objects", question).await.ok(200);
+    let listed = api.by(&bob, "GET", "/objects?type=server", Value::Null).await.ok(200);
+
+    assert_eq!(paths_of(&allowed.body["objects"]), expected);
+    assert_eq!(paths_of(&listed.body["items"]), expected);
+}
+
+#[tokio::test]
+async fn page_of_allowed_objects_is_written_as_its_type_writes_it_and_has_the_ids_of_the_short_page() {
+    let api = two_regions().await;
+    let name = "\"\\ 馬";
+    let odd = json!({"type": "folder", "name": name, "external_id": "odd", "parent": "folder:eu"});
+    api.admin("POST", "/objects", odd).await.ok(201);
+    api.admin("POST", "/objects", json!({"type": "server", "name": name, "parent": "folder:odd"}))
+        .await
+        .ok(201);
+
+    for (object_type, limit) in [("server", 100), ("server", 1), ("folder", 100)] {
+        let question = json!({"type": object_type, "permission": "minecraft.server.read", "limit": limit});
+        let page = api.admin("POST", "/allowed-objects", question.clone()).await.ok(200);
+        let short = api.admin("POST", "/allowed-objects/short", question).await.ok(200);
+
+        let typed: charter_api_types::AllowedObjectsResponse = serde_json::from_str(&page.text).unwrap();
+        assert_eq!(serde_json::to_string(&typed).unwrap(), page.text);
+        assert_eq!(typed.objects.last().unwrap().name == name, limit > 1);
+        assert_eq!(short.body["external_ids"], json!(page.texts("objects", "external_id")));
+        for member in ["complete", "all", "policy_version", "does_not_apply"] {
+            assert_eq!(short.body.get(member), page.body.get(member), "{member}");
+        }
+        assert_eq!(short.body["next"].is_string(), limit == 1);
+    }
+}
+
 #[tokio::test]
 async fn words_are_searched_in_names_and_paths_also_in_the_past() {
     let api = two_regions().await;

@@ -542,7 +542,7 @@ impl RouteFixture {
             ("POST", "/check" | "/explain" | "/who-can") => check,
             ("POST", "/check/batch" | "/check/batch/short") => json!({"checks": [check]}),
             ("POST", "/effective") => json!({"object": object}),
-            ("POST", "/allowed-objects" | "/filter") => {
+            ("POST", "/allowed-objects" | "/allowed-objects/short" | "/filter") => {
                 json!({"permission": "minecraft.server.read", "type": "server"})
             }
             ("POST", "/commands/preview") => {

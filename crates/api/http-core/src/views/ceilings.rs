@@ -1,6 +1,6 @@
 //! Ceilings in responses.
 
-use super::resources::{group_ref, scope_ref_if};
+use super::{folders::Folders, resources::group_ref};
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
 use charter_events::{CeilingSet, CorePermission, GroupId, PermissionKey};
@@ -22,7 +22,7 @@ pub fn ceiling(request: &AuthenticatedRequest, terms: &CeilingSet) -> dto::Ceili
     let shown = dto::Ceiling {
         id: terms.ceiling.as_uuid(),
         slug: terms.slug.to_string(),
-        scope: scope_ref_if(request, terms.scope, true),
+        scope: Folders::of(request).scope_ref(terms.scope, true),
         permissions: terms.permissions.clone(),
         binds: terms.binds.as_ref().map(|groups| groups.iter().map(group).collect()),
         excepts: terms.excepts.iter().map(group).collect(),

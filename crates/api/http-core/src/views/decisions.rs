@@ -1,6 +1,10 @@
 //! Converts decisions of the policy to API responses.
 
-use super::resources::{UserNames, group_ref, scope_of_decision, scope_ref};
+use super::{
+    folders::Folders,
+    objects::{scope_of_decision, scope_ref},
+    resources::{UserNames, group_ref},
+};
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
 use charter_events::{PermissionKey, Scope};
@@ -96,11 +100,12 @@ fn is_by_escalation(request: &AuthenticatedRequest, decision: &Decision) -> bool
 
 /// Converts one user in the answer to "who can".
 pub fn allowed_user(
-    request: &AuthenticatedRequest,
+    folders: &mut Folders<'_>,
     key: &PermissionKey,
     user: &AllowedUser,
     names: &UserNames,
 ) -> dto::UserAccess {
+    let request = folders.request;
     let token_denies = user.user == request.user && !request.caller.token_allows(key);
     dto::UserAccess {
         token_allows: token_denies.then_some(false),
@@ -115,7 +120,7 @@ pub fn allowed_user(
             .filter_map(|id| request.policy.group(*id))
             .map(|g| group_ref(request, &g))
             .collect(),
-        scope: user.how.scope.map(|scope| scope_ref(request, scope)),
+        scope: user.how.scope.map(|scope| folders.scope_ref(scope, false)),
         grants: user.how.grants.to_vec(),
         until: None,
         by_escalation: is_by_escalation(request, &user.how),

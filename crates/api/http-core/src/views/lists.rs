@@ -11,7 +11,7 @@ use charter_events::{
     CorePermission, ObjectTypeDefinition, PermissionKey, RoleId, Scope, Subject, Timestamp,
 };
 use charter_policy::{
-    AccessControl, AllowedObjects, Caller, ContentView, GrantView, ObjectView, Page, Position,
+    AccessControl, AllowedObjects, Caller, ContentView, GrantView, ListedObject, ObjectView, Page, Position,
 };
 use std::collections::HashMap;
 
@@ -64,7 +64,7 @@ pub struct AllowedObjectsPage<'a> {
     pub complete: bool,
     /// Whether the user has the permission on all objects of the type.
     pub all: bool,
-    pub objects: Vec<ObjectView<'a>>,
+    pub objects: Vec<ListedObject<'a>>,
     /// The cursor of the next page.
     pub next: Option<String>,
 }
@@ -87,7 +87,7 @@ pub fn allowed_objects<'a>(
     let policy = subject.policy(request);
     let fetch = |after| {
         let request_page = Page { after, limit: page.limit.saturating_add(1) };
-        policy.allowed_objects(user, key, of, request.now, request_page)
+        policy.allowed_positions(user, key, of, request.now, request_page)
     };
     let first = fetch(page.after());
     let all = first.all && request.reaches(Scope::Global);
@@ -99,21 +99,21 @@ pub fn allowed_objects<'a>(
             None => fetch(Some(last.take()?)),
         };
         last = now.next;
-        Some(now.objects)
+        Some(request.policy.listed_objects(&request.caller, &now.positions))
     });
-    let views = rows.flatten().filter_map(|id| request.policy.object(id));
+    let reads_all = subject.is_caller || request.reads_everywhere(CorePermission::DecisionRead);
     let mut complete = true;
-    let may_read_decisions = |view: &ObjectView<'a>| {
+    let may_read_decisions = |view: &ListedObject<'a>| {
         // For an integration, what lies outside its folder does not exist, and so is not left out.
-        if !request.reaches(Scope::Object(view.id)) {
+        if !view.is_reached {
             return false;
         }
-        let may_read = subject.is_caller
-            || request.has_core_permission(CorePermission::DecisionRead, Scope::Object(view.id));
+        let may_read =
+            reads_all || request.has_core_permission(CorePermission::DecisionRead, Scope::Object(view.id));
         complete &= may_read;
         may_read
     };
-    let (objects, next) = scan(page, views, |view| view.position, may_read_decisions);
+    let (objects, next) = scan(page, rows.flatten(), |view| view.position, may_read_decisions);
     AllowedObjectsPage { complete, all, objects, next }
 }
 
@@ -208,7 +208,7 @@ pub fn scan<T>(
     position: impl Fn(&T) -> Position,
     mut fits: impl FnMut(&T) -> bool,
 ) -> Rows<T> {
-    let mut found: Vec<T> = Vec::new();
+    let mut found: Vec<T> = Vec::with_capacity(page.limit);
     let mut last = None;
     for (scanned, row) in rows.enumerate() {
         if scanned == page.scanned_max {

@@ -4,7 +4,9 @@ mod ceilings;
 mod decisions;
 mod deprecations;
 mod evaluate;
+mod folders;
 mod lists;
+mod objects;
 mod resources;
 
 pub use ceilings::{can_see_ceiling, ceiling};
@@ -16,12 +18,13 @@ pub use evaluate::{
     Checked, QuestionSubject, Questions, decision_for_stranger, decision_without_token, effective,
     question_object, question_subject, question_type, require_in_catalog,
 };
+pub use folders::Folders;
 pub use lists::{
     AllowedObjectsPage, GrantFilter, allowed_objects, grants as list_grants, objects, objects_in,
     readable_objects, scan,
 };
+pub use objects::{external_id, object_path, object_ref, scope_ref};
 pub use resources::{
-    UserNames, as_user, can_see_grant, denies, external_id, grant, grants, group, group_ref, object,
-    object_path, object_ref, parse_grant_id, permission, role, role_ref, scope_ref, subject_ref, user,
-    user_ref, user_without_profile,
+    UserNames, as_user, can_see_grant, denies, grant, grants, group, group_ref, parse_grant_id, permission,
+    role, role_ref, subject_ref, user, user_ref, user_without_profile,
 };

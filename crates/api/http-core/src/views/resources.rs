@@ -1,18 +1,16 @@
-//! Users, groups, roles, objects and grants in responses, as far as the caller may see them.
+//! Users, groups, roles and grants in responses, as far as the caller may see them.
 
+use super::{folders::Folders, objects::object_ref};
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
 use charter_events::{CorePermission, Effect, GrantId, Namespace, Profile, Scope, Subject, UserId};
-use charter_policy::{
-    AccessControl, ContentView, EffectiveState, GrantView, GroupView, ObjectView, PermissionView, RoleView,
-    UserStatus, UserView,
-};
-use std::collections::HashMap;
+use charter_policy::{ContentView, GrantView, GroupView, PermissionView, RoleView, UserStatus, UserView};
+use std::{collections::HashMap, sync::Arc};
 
 /// The profiles of all users in one response, loaded at once.
 #[derive(Debug, Default)]
 pub struct UserNames {
-    profiles: HashMap<UserId, Profile>,
+    profiles: HashMap<UserId, Arc<Profile>>,
     /// Those that belong to the integration that sent the request, sorted.
     own_users: Vec<UserId>,
     /// The integration of each user who belongs to another one.
@@ -30,7 +28,7 @@ impl UserNames {
         if request.is_for_customer() {
             ids.retain(|user| !request.is_staff(*user));
         }
-        let profiles = request.app.control.accounts().profiles(&ids).await;
+        let profiles = request.app.control.accounts().shared_profiles(&ids).await;
         let (own_users, others): (Vec<UserId>, Vec<UserId>) =
             ids.into_iter().partition(|user| request.is_own_user(*user));
         let with_integration = |user| Some((user, request.policy.integration_of_user(user)?.name.clone()));
@@ -50,7 +48,7 @@ impl UserNames {
 
     /// Returns a user's names. An erased user has none.
     pub fn profile(&self, user: UserId) -> Option<&Profile> {
-        self.profiles.get(&user)
+        self.profiles.get(&user).map(Arc::as_ref)
     }
 
     /// Names a user in another resource.
@@ -201,106 +199,6 @@ pub fn permission(view: &PermissionView<'_>) -> dto::Permission {
     }
 }
 
-/// Names an object in another resource, with the folders above it.
-pub fn object_ref(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> dto::ObjectRef {
-    dto::ObjectRef { path: object_path(request, view), ..object_ref_without_path(request, view) }
-}
-
-fn object_ref_without_path(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> dto::ObjectRef {
-    dto::ObjectRef {
-        id: view.id,
-        object_type: request.type_name(view.object_type),
-        container: view.has_container_type(),
-        external_id: request.external_id(view),
-        name: view.name.as_str().to_owned(),
-        path: Vec::new(),
-    }
-}
-
-/// Returns the names of the folders above an object, from the top. Hidden folders in a row are one `None`, so that the
-/// caller does not learn their number.
-pub fn object_path(request: &AuthenticatedRequest, view: &ObjectView<'_>) -> Vec<Option<String>> {
-    let folders = request.policy.ancestors(view.id).filter_map(|id| request.policy.object(id));
-    let mut path: Vec<_> =
-        folders.map(|folder| request.can_see(&folder).then(|| folder.name.to_string())).collect();
-    path.dedup_by(|one, other| one.is_none() && other.is_none());
-    path.reverse();
-    path
-}
-
-/// Returns the external id of an object or, without one, its id.
-pub fn external_id(view: &ObjectView<'_>) -> String {
-    view.external_id.map_or_else(|| view.id.to_string(), ToString::to_string)
-}
-
-/// Converts an object, with the permissions that the caller has on it.
-pub fn object(request: &AuthenticatedRequest, view: &ObjectView<'_>, names: &UserNames) -> dto::ObjectRow {
-    let parent =
-        view.parent.and_then(|id| request.policy.object(id)).filter(|parent| request.can_see(parent));
-    let allowed =
-        request.policy.at(request.now).effective(&request.caller, Scope::Object(view.id)).unwrap_or_default();
-    let fits =
-        |key: &str| request.policy.permission(key).is_some_and(|p| p.applies_to_type(view.object_type));
-    dto::ObjectRow {
-        id: view.id,
-        object_type: request.type_name(view.object_type),
-        container: view.has_container_type(),
-        external_id: request.external_id(view),
-        name: view.name.to_string(),
-        parent: parent.as_ref().map(|parent| object_ref(request, parent)),
-        path: object_path(request, view),
-        parent_hidden: view.parent.is_some() && parent.is_none(),
-        owner: view.owner.map(|owner| names.user(owner)),
-        inherits: view.inherits,
-        home: request.policy.is_home(view.id),
-        grant_count: request
-            .has_core_permission(CorePermission::GrantRead, Scope::Object(view.id))
-            .then(|| request.policy.grant_count_at(Scope::Object(view.id)) as u64),
-        permissions: allowed
-            .iter()
-            .filter(|entry| entry.state == EffectiveState::Allowed && fits(entry.key.as_str()))
-            .map(|entry| entry.key.to_string())
-            .collect(),
-        changed_at: view.changed_at,
-    }
-}
-
-/// Converts a scope. An object that the caller may not know becomes `Hidden`.
-pub fn scope_ref(request: &AuthenticatedRequest, scope: Scope) -> dto::ScopeRef {
-    scope_ref_if(request, scope, false)
-}
-
-/// Converts a scope. With `may_see`, its object is shown even if the caller may not know it otherwise.
-pub(super) fn scope_ref_if(request: &AuthenticatedRequest, scope: Scope, may_see: bool) -> dto::ScopeRef {
-    scope_ref_by(request, scope, may_see, |object| object_ref(request, object))
-}
-
-/// Like [`scope_ref_if`], without the path: that would take several more checks for each check.
-pub(super) fn scope_of_decision(
-    request: &AuthenticatedRequest,
-    scope: Scope,
-    may_see: bool,
-) -> dto::ScopeRef {
-    scope_ref_by(request, scope, may_see, |object| object_ref_without_path(request, object))
-}
-
-fn scope_ref_by(
-    request: &AuthenticatedRequest,
-    scope: Scope,
-    may_see: bool,
-    name: impl FnOnce(&ObjectView<'_>) -> dto::ObjectRef,
-) -> dto::ScopeRef {
-    match scope {
-        Scope::Global => dto::ScopeRef::Global,
-        Scope::Object(id) => {
-            match request.policy.object(id).filter(|object| may_see || request.can_see(object)) {
-                Some(object) => dto::ScopeRef::Object { object: name(&object) },
-                None => dto::ScopeRef::Hidden,
-            }
-        }
-    }
-}
-
 /// Names the user or group of a grant.
 pub fn subject_ref(request: &AuthenticatedRequest, subject: Subject, names: &UserNames) -> dto::SubjectRef {
     match subject {
@@ -325,6 +223,11 @@ pub fn subject_ref(request: &AuthenticatedRequest, subject: Subject, names: &Use
 
 /// Converts a grant, without the scope if the caller may not see that.
 pub fn grant(request: &AuthenticatedRequest, view: &GrantView<'_>, names: &UserNames) -> dto::Grant {
+    grant_among(&mut Folders::of(request), view, names)
+}
+
+fn grant_among(folders: &mut Folders<'_>, view: &GrantView<'_>, names: &UserNames) -> dto::Grant {
+    let request = folders.request;
     let (role, permissions) = match &view.content {
         ContentView::Role(id) => {
             let role = request.policy.role(*id);
@@ -337,11 +240,8 @@ pub fn grant(request: &AuthenticatedRequest, view: &GrantView<'_>, names: &UserN
         subject: subject_ref(request, view.subject, names),
         role,
         permissions,
-        scope: scope_ref_if(
-            request,
-            view.scope,
-            request.has_core_permission(CorePermission::GrantRead, view.scope),
-        ),
+        scope: folders
+            .scope_ref(view.scope, request.has_core_permission(CorePermission::GrantRead, view.scope)),
         effect: view.effect,
         not_before: view.not_before,
         expires_at: view.expires_at,
@@ -364,7 +264,8 @@ pub fn grant(request: &AuthenticatedRequest, view: &GrantView<'_>, names: &UserN
 /// Converts several grants, with the names of their subjects.
 pub async fn grants(request: &AuthenticatedRequest, views: &[GrantView<'_>]) -> Vec<dto::Grant> {
     let names = UserNames::of(request, views.iter().filter_map(|view| as_user(view.subject))).await;
-    views.iter().map(|view| grant(request, view, &names)).collect()
+    let mut folders = Folders::of(request);
+    views.iter().map(|view| grant_among(&mut folders, view, &names)).collect()
 }
 
 /// Returns the user, unless the subject is a group.

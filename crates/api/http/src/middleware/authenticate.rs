@@ -6,10 +6,19 @@ use charter_http_core::{
     app::App,
     cookies,
     problem::Problem,
-    rate_limit::RateLimitStatus,
+    rate_limit::{RateLimitStatus, RequestKind},
     rule::{Gate, Mark, RouteRule},
 };
 use std::net::IpAddr;
+
+/// Who sent a request, and how the server's limits count it.
+pub(super) struct Identified {
+    /// `None` on a public route.
+    pub(super) caller: Option<Authenticated>,
+    /// Whose share of the server's places and turns the request takes.
+    pub(super) share: ClientKey,
+    pub(super) rate_limits: RateLimitStatus,
+}
 
 /// Authenticates the caller, unless the route is public, and counts the request in the rate limits.
 pub(super) async fn authenticate_and_limit(
@@ -19,7 +28,7 @@ pub(super) async fn authenticate_and_limit(
     headers: &HeaderMap,
     client_ip: Option<IpAddr>,
     is_preview: bool,
-) -> Result<(Option<Authenticated>, RateLimitStatus), Problem> {
+) -> Result<Identified, Problem> {
     if route.gate == Gate::Public {
         let rate_limits = if route.has(Mark::Probe) {
             RateLimitStatus::default()
@@ -28,7 +37,7 @@ pub(super) async fn authenticate_and_limit(
         } else {
             app.rate_limiters.check_address(client_ip)?
         };
-        return Ok((None, rate_limits));
+        return Ok(Identified { caller: None, share: ClientKey::address(client_ip), rate_limits });
     }
     let place =
         if is_preview { None } else { Some(app.concurrency.admit_lookup(ClientKey::address(client_ip))?) };
@@ -42,13 +51,27 @@ pub(super) async fn authenticate_and_limit(
         }
         Err(problem) => return Err(problem),
     };
+    let kind = kind_of(route, &authenticated);
     // A previewed command is counted with the request that previews it.
     let rate_limits = if is_preview {
         RateLimitStatus::default()
     } else {
-        app.rate_limiters.check_caller(&authenticated, route.is_decision)?
+        app.rate_limiters.check_caller(&authenticated, kind)?
     };
-    Ok((Some(authenticated), rate_limits))
+    let share = match kind {
+        RequestKind::ApplicationChange => ClientKey::ChangesOf(authenticated.user),
+        _ => ClientKey::User(authenticated.user),
+    };
+    Ok(Identified { caller: Some(authenticated), share, rate_limits })
+}
+
+const fn kind_of(route: &RouteRule, sender: &Authenticated) -> RequestKind {
+    match (sender.is_application, route.writes) {
+        (true, true) => RequestKind::ApplicationChange,
+        (true, false) => RequestKind::ApplicationQuestion,
+        (false, _) if route.is_decision => RequestKind::Check,
+        (false, _) => RequestKind::Ordinary,
+    }
 }
 
 /// Authenticates the caller. With a header `Authorization` the cookie is ignored, because browsers send cookies by

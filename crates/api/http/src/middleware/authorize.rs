@@ -2,8 +2,11 @@
 //! holds the rule's key at any scope. It fails closed. Handlers get these results only from here.
 
 use super::{
-    authenticate::authenticate_and_limit, integrations, repeated_deletion, request::Client,
-    restart::run_within_budget, visits,
+    authenticate::{Identified, authenticate_and_limit},
+    integrations, repeated_deletion,
+    request::Client,
+    restart::run_within_budget,
+    visits,
 };
 use axum::{
     RequestExt,
@@ -21,6 +24,7 @@ use charter_http_core::{
     parameter::AS_OF,
     problem::Problem,
     query_params::Params,
+    question_turns::QuestionTurns,
     rate_limit::RateLimitStatus,
     request_context::{AuthenticatedRequest, RequestContext, RequiredPermission, single_header},
     response::POLICY_VERSION,
@@ -30,9 +34,12 @@ use charter_http_core::{
 use charter_policy::{AccessControl, Policy};
 use charter_scim as scim;
 use charter_store::as_of::{AsOf, InvalidAsOf};
-use std::sync::{
-    Arc,
-    atomic::{AtomicUsize, Ordering},
+use std::{
+    pin::pin,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
 };
 
 const AS_OF_TIME: HeaderName = HeaderName::from_static("as-of-time");
@@ -60,11 +67,11 @@ pub(super) async fn authorize(
     let identified =
         authenticate_and_limit(app, route, request.method(), request.headers(), client.ip, preview.is_some())
             .await;
-    let (share, identified) = match identified {
-        Ok((Some(caller), rate_limits)) => (ClientKey::User(caller.user), Ok((Some(caller), rate_limits))),
+    let identified = match identified {
         Err(problem) if !(denies_on_error && problem.is_unavailable()) => return Err(problem),
-        identified => (ClientKey::address(client.ip), identified),
+        identified => identified,
     };
+    let share = identified.as_ref().map_or_else(|_| ClientKey::address(client.ip), |it| it.share);
     let takes_places = preview.is_none() && !route.has(Mark::Probe);
     let admission = if takes_places {
         Some(app.concurrency.admit(route, share, &mut request).await?)
@@ -73,7 +80,7 @@ pub(super) async fn authorize(
         None
     };
     // A decision route responds with a denial instead of an error, to callers who may use it.
-    let (caller, rate_limits) = match (identified, require_recent_policy(app, route)) {
+    let Identified { caller, rate_limits, .. } = match (identified, require_recent_policy(app, route)) {
         (Ok(identified), Ok(())) => identified,
         (Err(_), _) | (_, Err(_)) if denies_on_error => {
             return Box::pin(authzen::deny_all(app, route, request)).await;
@@ -184,15 +191,23 @@ async fn run_handler(
         Some(text) => Box::pin(resolve_as_of(&current, text)).await?,
     };
     let as_of = admitted.as_of.map(|head| (head, admitted.now));
-    // A previewed command has no admission, and uses the budget of the request that previews it.
-    let response = match admission.filter(|_| context.route.is_restartable()) {
-        Some(admission) => {
-            run_within_budget(handler, admitted, request, &context.headers, &admission.body).await?
+    // A previewed command has no admission, and uses the budget and the turn of the request that previews it.
+    let needs_turn = admission.is_some_and(|it| QuestionTurns::is_needed(context.route, it.body.len()));
+    let handling = pin!(async {
+        match admission.filter(|_| context.route.is_restartable()) {
+            Some(admission) => {
+                run_within_budget(handler, admitted, request, &context.headers, &admission.body).await
+            }
+            None => {
+                request.extensions_mut().insert(admitted);
+                Ok(handler(request).await)
+            }
         }
-        None => {
-            request.extensions_mut().insert(admitted);
-            handler(request).await
-        }
+    });
+    let response = if needs_turn {
+        context.app.question_turns.run(context.share, handling).await?
+    } else {
+        handling.await?
     };
     let mut response = name_missing_resource(response, &context.path_params, context.route);
     add_as_of_headers(&mut response, as_of);

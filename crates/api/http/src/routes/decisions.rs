@@ -2,7 +2,7 @@
 
 use super::check_bodies::Question;
 use crate::views::{
-    self, Checked, Questions, UserNames,
+    self, Checked, Folders, Questions, UserNames,
     access::{
         decision_json::decision_json,
         eligible_access,
@@ -121,38 +121,6 @@ pub(crate) async fn effective(
     Ok(ApiResponse::ok(request.policy.version(), answer))
 }
 
-/// Searches for the objects of a type on which a user has a permission.
-///
-/// For another user, only objects are returned on which the caller may read decisions. `complete` says whether
-/// that leaves any out.
-#[describe(operation_id = "allowed_objects", tag = "questions",
-    request_body = dto::AllowedObjectsRequest,
-    responses((status = 200, description = "One page of objects", body = dto::AllowedObjectsResponse)))]
-pub(crate) async fn allowed_objects(
-    request: AuthenticatedRequest,
-    body: Body<dto::AllowedObjectsRequest>,
-) -> ApiResult<dto::AllowedObjectsResponse> {
-    let question = body.value;
-    views::require_in_catalog(&request, &question.permission, "permission")?;
-    let of = views::question_type(&request, &question.object_type)?;
-    let subject = views::question_subject(&request, question.user.as_deref(), request.widest_scope())?;
-    let filter = [&format!("{:?}", subject.user), question.permission.as_str(), of.as_str()];
-    let page = request.page_from_body(&filter, question.limit, question.cursor.as_deref())?;
-    let found = views::allowed_objects(&request, &subject, &question.permission, of.as_str(), &page);
-    let answer = dto::AllowedObjectsResponse {
-        does_not_apply: request
-            .policy
-            .permission(question.permission.as_str())
-            .is_some_and(|known| !known.applies_to_type(&of)),
-        complete: found.complete,
-        all: found.all,
-        objects: found.objects.iter().map(|view| views::object_ref(&request, view)).collect(),
-        next: found.next,
-        policy_version: request.policy.version(),
-    };
-    Ok(ApiResponse::ok(request.policy.version(), answer))
-}
-
 /// Searches for the users who have a permission on a scope.
 ///
 /// The result does not depend on the permissions of the caller's token. With `details=true` it also says when access
@@ -185,11 +153,12 @@ pub(crate) async fn who_can(
     } else {
         None
     };
+    let mut folders = Folders::of(&request);
     let to_response = |user| {
         if wants_details {
             who_can_details::timed_user(&request, &question.permission, scope, user, &names)
         } else {
-            views::allowed_user(&request, &question.permission, user, &names)
+            views::allowed_user(&mut folders, &question.permission, user, &names)
         }
     };
     let answer = dto::WhoCanResponse {

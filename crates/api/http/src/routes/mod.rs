@@ -2,6 +2,7 @@
 //! parses the request, calls a use case, and builds the response.
 
 mod access_feed;
+mod allowed_objects;
 mod changes;
 mod check_batches;
 mod check_bodies;
@@ -94,7 +95,8 @@ pub(crate) static ROUTES: &[Route] = routes! {
            decisions::explain + ForUsers + Restartable;
     read   POST   "/api/v1/effective", SignedIn, [question_details::DETAILS, AS_OF],
            decisions::effective + ForUsers + Restartable;
-    read   POST   "/api/v1/allowed-objects", SignedIn, [AS_OF], decisions::allowed_objects + ForUsers + Restartable;
+    read   POST   "/api/v1/allowed-objects", SignedIn, [AS_OF], allowed_objects::objects + ForUsers + Restartable;
+    read   POST   "/api/v1/allowed-objects/short", SignedIn, [AS_OF], allowed_objects::short + ForUsers + Restartable;
     read   POST   "/api/v1/filter", SignedIn, [AS_OF], filter::filter + ForUsers + Restartable;
     read   POST   "/api/v1/who-can", Key(CorePermission::DecisionRead),
            [question_details::DETAILS, AS_OF], decisions::who_can + ForUsers + Restartable;

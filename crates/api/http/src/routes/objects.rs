@@ -1,7 +1,7 @@
 //! The routes for objects and folders.
 
 use crate::views::{
-    self, UserNames,
+    self, Folders, UserNames,
     lists::search::{OWNER, PARENT, TYPE},
 };
 use charter_api_types as dto;
@@ -50,7 +50,8 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Object
         None => views::objects(&request, type_name, &page),
     };
     let names = UserNames::of(&request, views.iter().filter_map(|view| view.owner)).await;
-    let items = views.iter().map(|view| views::object(&request, view, &names)).collect();
+    let mut folders = Folders::of(&request);
+    let items = views.iter().map(|view| folders.object(view, &names)).collect();
     let types = request.policy.object_types().map(|known| known.definition);
     let mut listed = types.filter(|it| type_name.is_none_or(|name| name == it.name.as_str()));
     let complete = Some(listed.all(|it| request.reads_everywhere_with(&it.read)));
@@ -134,7 +135,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::ObjectR
     let of = request.policy.object_type(view.object_type.as_str()).ok_or_else(Problem::not_found)?;
     request.require_key(&of.definition.read, Scope::Object(view.id))?;
     let names = UserNames::of(&request, view.owner).await;
-    Ok(ApiResponse::ok(request.policy.version(), views::object(&request, &view, &names))
+    Ok(ApiResponse::ok(request.policy.version(), Folders::of(&request).object(&view, &names))
         .etag(view.changed_at))
 }
 
@@ -259,7 +260,7 @@ pub(super) async fn object_after(
         let view = request.policy.object(id).filter(|view| !is_repeated || request.can_see(view));
         let view = view.ok_or_else(Problem::not_found)?;
         let names = UserNames::of(&request, view.owner).await;
-        Ok(views::object(&request, &view, &names))
+        Ok(Folders::of(&request).object(&view, &names))
     };
     run_part(&request, show).await.map_err(Unfinished::after_command)?
 }

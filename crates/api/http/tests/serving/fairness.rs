@@ -84,7 +84,7 @@ impl Installation {
 }
 
 /// Opens connections, and begins many requests on each with one byte of their bodies.
-async fn begin_requests(
+pub(crate) async fn begin_requests(
     server: &Server,
     connections: usize,
     path: &str,

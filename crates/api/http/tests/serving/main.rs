@@ -1,9 +1,11 @@
 //! The API over a real socket: both protocols, limits on what a client sends, and shutdown.
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
+mod application_limits;
 mod connection_limits;
 mod fairness;
 mod http2;
+mod refused_bodies;
 mod request_limits;
 mod tls_and_proxies;
 

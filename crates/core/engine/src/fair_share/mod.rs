@@ -22,6 +22,9 @@ use std::{
 pub enum ClientKey {
     /// A user, with all their sessions, tokens and addresses. Other users at the same address are counted separately.
     User(UserId),
+    /// The changes of the application with this service. They have a share of their own, so that the application can
+    /// take access away however many questions it asks.
+    ChangesOf(UserId),
     /// All anonymous clients at one address, or in one /64 of IPv6.
     Address(IpAddr),
     /// The server itself, and anonymous clients without an address.

@@ -91,6 +91,7 @@ async fn questions_that_decide_are_recorded_and_those_that_inspect_are_not() {
         ("/access/v1/evaluation", &question("bob", "view", "server", "s1")),
         ("/filter", &list),
         ("/allowed-objects", &list),
+        ("/allowed-objects/short", &list),
         ("/effective", &effective),
     ] {
         site.api.admin("POST", path, body.clone()).await.ok(200);
@@ -104,7 +105,7 @@ async fn questions_that_decide_are_recorded_and_those_that_inspect_are_not() {
 
     let rows = site.all(ALL).await;
     let counts: Vec<_> = rows.iter().map(|row| [&row["kind"], &row["count"]]).collect();
-    assert_eq!(json!(counts), json!([["effective", 1], ["list", 3], ["check", 4]]));
+    assert_eq!(json!(counts), json!([["effective", 1], ["list", 4], ["check", 4]]));
     for row in &rows[..2] {
         assert_eq!(site.why(row).await["grants"][0]["id"], grant);
     }

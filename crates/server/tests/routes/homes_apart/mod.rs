@@ -50,35 +50,8 @@ impl World {
         if let Some((known, id)) = self.ids.get_mut(&placeholder).zip(reply.body["id"].as_str()) {
             id.clone_into(known);
         }
-        self.take_leaver_back(request).await;
         reply
     }
-
-    /// Makes a removed member a member again, because the promise holds only for the users of a customer.
-    async fn take_leaver_back(&self, request: &Request) {
-        let item = &request.body["changes"][0];
-        let customer = request.user.trim_end_matches(char::is_numeric);
-        let leaver = item["member"]["user"].as_str().filter(|user| user.starts_with(customer));
-        let is_removal = item["remove"] == true && item["member"]["customer"].is_string();
-        if let Some(user) = leaver.filter(|_| is_removal) {
-            let member = json!({"customer": format!("folder:{customer}"), "user": user});
-            let reply = self.docs.send("POST", "/changes", json!({"changes": [{"member": member}]})).await;
-            // The second world may lack the customer.
-            assert!([200, 404].contains(&reply.status), "{}", reply.text);
-        }
-    }
-}
-
-/// Sorts the entries of each command in a history. One command may end several grants, in no promised order.
-fn with_sorted_commands(mut body: Value) -> Value {
-    if let Some(entries) = body.get_mut("items").and_then(Value::as_array_mut) {
-        let is_same_command =
-            |a: &Value, b: &Value| a["command_id"].is_string() && a["command_id"] == b["command_id"];
-        for command in entries.chunk_by_mut(is_same_command) {
-            command.sort_by_cached_key(|entry| comparable(entry).to_string());
-        }
-    }
-    body
 }
 
 fn comparable(value: &Value) -> Value {
@@ -134,8 +107,7 @@ async fn customer_gets_the_same_responses_whatever_another_customer_does() {
                 if reply.status < 300 {
                     never_accepted.remove(&[row.method, row.path]);
                 }
-                let body = comparable(&with_sorted_commands(reply.body));
-                responses.push(format!("{} {body}", reply.status));
+                responses.push(format!("{} {}", reply.status, comparable(&reply.body)));
             }
             if responses[0] != responses[1] {
                 let Request { user, method, path, body } = request;

@@ -194,7 +194,9 @@ impl Requests {
                 json!({"user": self.user(), "checks": [{"permission": READ, "object": self.object()}]})
             }
             "/effective" => json!({"user": self.user(), "object": self.object()}),
-            "/allowed-objects" => json!({"user": self.user(), "permission": READ, "type": "doc"}),
+            "/allowed-objects" | "/allowed-objects/short" => {
+                json!({"user": self.user(), "permission": READ, "type": "doc"})
+            }
             "/filter" => {
                 let within = self.rng.percent(60).then(|| self.folder());
                 json!({"user": self.user(), "permission": READ, "type": "doc", "within": within})

@@ -1,11 +1,9 @@
-//! Writes decisions as JSON, byte for byte as their types do. A general serializer looks for characters to escape in
-//! every name, id and time, which takes longer than to decide.
+//! Writes decisions as JSON, byte for byte as their types do.
 
+use super::json_writer::{JsonWriter, ObjectNames};
 use charter_api_types as dto;
 use charter_events::{Offset, Timestamp};
 use charter_http_core::{problem::Problem, response::JsonText};
-use serde::Serialize;
-use uuid::Uuid;
 
 /// Most decisions fit in this many bytes.
 const DECISION_BYTES: usize = 448;
@@ -17,7 +15,7 @@ const DECISION_BYTES: usize = 448;
 pub(crate) fn decision_json(decision: &dto::Decision) -> Result<JsonText, Problem> {
     let mut writer = Writer::for_decisions(1);
     writer.decision(decision)?;
-    Ok(JsonText(writer.text))
+    Ok(writer.json.finish())
 }
 
 /// Returns the JSON of a [`dto::CheckBatchResponse`].
@@ -29,19 +27,19 @@ pub(crate) fn batch_json(
     policy_version: Offset,
 ) -> Result<JsonText, Problem> {
     let mut writer = Writer::for_decisions(results.len());
-    writer.raw(r#"{"results":["#);
+    writer.json.raw(r#"{"results":["#);
     for (index, decision) in results.enumerate() {
-        writer.comma_before(index);
+        writer.json.comma_before(index);
         writer.decision(&decision?)?;
     }
-    writer.raw(r#"],"policy_version":"#);
-    writer.value(&policy_version)?;
-    writer.raw("}");
-    Ok(JsonText(writer.text))
+    writer.json.raw(r#"],"policy_version":"#);
+    writer.json.value(&policy_version)?;
+    writer.json.raw("}");
+    Ok(writer.json.finish())
 }
 
 struct Writer {
-    text: Vec<u8>,
+    json: JsonWriter,
     /// The version and time last written, reused within a batch.
     last_moment: Option<WrittenMoment>,
 }
@@ -55,7 +53,7 @@ struct WrittenMoment {
 
 impl Writer {
     fn for_decisions(count: usize) -> Self {
-        Self { text: Vec::with_capacity(count.saturating_mul(DECISION_BYTES)), last_moment: None }
+        Self { json: JsonWriter::with_capacity(count.saturating_mul(DECISION_BYTES)), last_moment: None }
     }
 
     fn decision(&mut self, decision: &dto::Decision) -> Result<(), Problem> {
@@ -72,104 +70,73 @@ impl Writer {
             ceilings,
             unregistered,
         } = decision;
-        self.raw(if *allowed { r#"{"allowed":true"# } else { r#"{"allowed":false"# });
-        self.raw(match verdict {
+        self.json.raw(if *allowed { r#"{"allowed":true"# } else { r#"{"allowed":false"# });
+        self.json.raw(match verdict {
             dto::Verdict::Allow => r#","verdict":"allow""#,
             dto::Verdict::Deny => r#","verdict":"deny""#,
         });
-        self.raw(r#","reason_code":"#);
-        self.value(reason_code)?;
-        self.raw(r#","because":"#);
-        self.value(reason_code)?;
+        self.json.raw(r#","reason_code":"#);
+        self.json.value(reason_code)?;
+        self.json.raw(r#","because":"#);
+        self.json.value(reason_code)?;
         if let Some(scope) = scope {
-            self.raw(r#","scope":"#);
+            self.json.raw(r#","scope":"#);
             self.scope(scope)?;
         }
         if let Some(subject) = subject {
-            self.raw(r#","subject":"#);
-            self.value(subject)?;
+            self.json.raw(r#","subject":"#);
+            self.json.value(subject)?;
         }
-        self.raw(r#","grants":["#);
+        self.json.raw(r#","grants":["#);
         for (index, grant) in grants.iter().enumerate() {
-            self.comma_before(index);
-            self.id(grant.as_uuid());
+            self.json.comma_before(index);
+            self.json.id(grant.as_uuid());
         }
-        self.raw("]");
+        self.json.raw("]");
         self.moment(*policy_version, *at)?;
         if *does_not_apply {
-            self.raw(r#","does_not_apply":true"#);
+            self.json.raw(r#","does_not_apply":true"#);
         }
         if !ceilings.is_empty() {
-            self.raw(r#","ceilings":"#);
-            self.value(ceilings)?;
+            self.json.raw(r#","ceilings":"#);
+            self.json.value(ceilings)?;
         }
         if *unregistered {
-            self.raw(r#","unregistered":true"#);
+            self.json.raw(r#","unregistered":true"#);
         }
-        self.raw("}");
+        self.json.raw("}");
         Ok(())
     }
 
     fn scope(&mut self, scope: &dto::ScopeRef) -> Result<(), Problem> {
-        let dto::ScopeRef::Object { object } = scope else { return self.value(scope) };
+        let dto::ScopeRef::Object { object } = scope else { return self.json.value(scope) };
         let dto::ObjectRef { id, object_type, external_id, name, path, container } = object;
-        self.raw(r#"{"kind":"object","object":{"id":"#);
-        self.id(id.as_uuid());
-        self.raw(r#","type":"#);
-        self.value(object_type.as_str())?;
-        self.raw(r#","external_id":"#);
-        self.value(external_id)?;
-        self.raw(r#","name":"#);
-        self.value(name)?;
-        if !path.is_empty() {
-            self.raw(r#","path":"#);
-            self.value(path)?;
-        }
-        if *container {
-            self.raw(r#","container":true"#);
-        }
-        self.raw("}}");
+        self.json.raw(r#"{"kind":"object","object":"#);
+        self.json.object(ObjectNames {
+            id: *id,
+            object_type: object_type.as_str(),
+            external_id: Some(external_id),
+            name,
+            path: path.iter().map(Option::as_deref),
+            container: *container,
+        })?;
+        self.json.raw("}");
         Ok(())
     }
 
     fn moment(&mut self, version: Offset, at: Timestamp) -> Result<(), Problem> {
         if let Some(last) = self.last_moment.as_ref().filter(|last| last.version == version && last.at == at)
         {
-            self.text.extend_from_within(last.place.clone());
+            self.json.repeat(last.place.clone());
             return Ok(());
         }
-        let start = self.text.len();
-        self.raw(r#","policy_version":"#);
-        self.value(&version)?;
-        self.raw(r#","at":"#);
-        self.value(&at)?;
-        self.last_moment = Some(WrittenMoment { version, at, place: start..self.text.len() });
+        let start = self.json.position();
+        self.json.raw(r#","policy_version":"#);
+        self.json.value(&version)?;
+        self.json.raw(r#","at":"#);
+        self.json.value(&at)?;
+        self.last_moment = Some(WrittenMoment { version, at, place: start..self.json.position() });
         Ok(())
-    }
-
-    fn id(&mut self, id: Uuid) {
-        self.text.push(b'"');
-        self.text.extend_from_slice(id.hyphenated().encode_lower(&mut Uuid::encode_buffer()).as_bytes());
-        self.text.push(b'"');
-    }
-
-    fn comma_before(&mut self, index: usize) {
-        if index > 0 {
-            self.raw(",");
-        }
-    }
-
-    /// It takes only literals, so the text of a user can't get in unescaped.
-    #[inline]
-    fn raw(&mut self, json: &'static str) {
-        self.text.extend_from_slice(json.as_bytes());
-    }
-
-    fn value(&mut self, value: &(impl Serialize + ?Sized)) -> Result<(), Problem> {
-        serde_json::to_writer(&mut self.text, value).map_err(|error| {
-            tracing::error!(%error, "a decision can't be written as JSON");
-            Problem::internal()
-        })
     }
 }
 
@@ -177,6 +144,7 @@ impl Writer {
 mod tests {
     use super::*;
     use charter_http_core::renamed::WithBothNames;
+    use serde::Serialize;
     use serde_json::json;
 
     const ID: &str = "0190e9a0-0000-7000-8000-0000000000af";

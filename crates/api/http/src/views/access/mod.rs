@@ -1,12 +1,14 @@
 //! Who has which access, and why. These views explain decisions, and never make them.
 
 pub(super) mod access_changes;
+pub(crate) mod allowed_objects_json;
 pub mod ceiling_warnings;
 pub(crate) mod decision_json;
 pub mod eligibilities;
 pub mod eligible_access;
 pub mod explanation;
 mod inactive_grants;
+mod json_writer;
 pub mod keeper_warnings;
 pub mod overruled;
 pub(crate) mod question_details;

@@ -2,7 +2,7 @@
 //! Grants name the candidates, and the evaluator decides about each.
 
 use super::reach::{matches_key, scope_chain};
-use crate::views::{UserNames, allowed_user, can_see_grant, denies};
+use crate::views::{Folders, UserNames, allowed_user, can_see_grant, denies};
 use charter_api_types as dto;
 use charter_events::{CorePermission, ObjectId, PermissionKey, Reach, Scope, Subject, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
@@ -66,7 +66,7 @@ pub(crate) fn timed_user(
     let until = end_of(request, key, scope, user);
     let is_escalation = |id: &_| request.policy.is_escalation_grant(*id);
     let ends_with_escalation = until.is_some() && user.how.grants.iter().any(is_escalation);
-    let access = allowed_user(request, key, user, names);
+    let access = allowed_user(&mut Folders::of(request), key, user, names);
     dto::UserAccess { until, by_escalation: access.by_escalation || ends_with_escalation, ..access }
 }
 
