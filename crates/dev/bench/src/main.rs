@@ -63,6 +63,8 @@ struct Cli {
 enum Part {
     /// Checks over HTTP, beside bare axum and Cerbos
     Http,
+    /// An application's documents with default settings, beside OpenFGA and SpiceDB; at L beside size M
+    Documents,
     /// Checks over HTTP that are recorded, beside those that are not
     DecisionLog,
     /// Recorded checks while the decision log is full, and while its database is locked
@@ -177,7 +179,15 @@ impl Cli {
             _ if self.logs_alone => &[Part::Replay, Part::Tables],
             _ if !self.only.is_empty() => &self.only,
             Size::Xs | Size::S | Size::M => Part::value_variants(),
-            Size::L => &[Part::Search, Part::Past, Part::Start, Part::Summaries, Part::Map, Part::Process],
+            Size::L => &[
+                Part::Documents,
+                Part::Search,
+                Part::Past,
+                Part::Start,
+                Part::Summaries,
+                Part::Map,
+                Part::Process,
+            ],
             Size::Xl => &[Part::Start],
         }
     }
@@ -222,6 +232,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
             println!("{:.0} s: {part:?} at {}", started.elapsed().as_secs_f64(), world.name);
             match part {
                 Part::Http => served::checks::run(&mut report, world)?,
+                Part::Documents => served::documents::run(&mut report, world)?,
                 Part::DecisionLog => served::decision_log::run(&mut report, world)?,
                 Part::Commands => served::commands::run(&mut report, world)?,
                 Part::Servers => served::commands::run_on_postgres(&mut report, world)?,

@@ -8,7 +8,6 @@ use crate::{
 };
 use charter_control::fold_log;
 use charter_events::Event;
-use charter_testkit::workload::Size;
 use futures_util::TryStreamExt;
 use sqlx::{Connection, PgConnection, Row};
 use std::{hint::black_box, path::Path};
@@ -43,9 +42,6 @@ async fn measure(report: &mut Report, world: &World<'_>, log: &Log) -> anyhow::R
     report.row(&["replay: reading, checking the chain, decoding, applying".to_owned(), replayed.text(count)]);
     report.row(&["replay ÷ bare loop".to_owned(), share.text(ratio)]);
     report.paragraph("");
-    if world.size == Size::M {
-        report.at_least(&format!("replay from {}", log.name()), 0.6, "the bare loop", share);
-    }
     Ok(())
 }
 

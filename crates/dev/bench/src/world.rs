@@ -27,6 +27,12 @@ pub(crate) struct Options {
     /// The program of Cerbos. Without it, Cerbos is not measured
     #[arg(long, value_name = "FILE")]
     pub(crate) cerbos: Option<PathBuf>,
+    /// The program of OpenFGA, for the part `documents`. Without it, OpenFGA is not measured
+    #[arg(long, value_name = "FILE")]
+    pub(crate) openfga: Option<PathBuf>,
+    /// The program of SpiceDB, for the part `documents`. Without it, SpiceDB is not measured
+    #[arg(long, value_name = "FILE")]
+    pub(crate) spicedb: Option<PathBuf>,
     /// The folder with `charter` and `charter-bench` of 7371cec. Without it, that build is not measured
     #[arg(long, value_name = "FOLDER")]
     pub(crate) earlier: Option<PathBuf>,

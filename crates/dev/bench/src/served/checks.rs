@@ -150,7 +150,7 @@ pub(super) fn single(rbac: &RbacW, token: &str, question: &Question) -> Vec<u8> 
 }
 
 /// Returns the same requests for another handler.
-fn sent_to(path: &str, requests: &[Vec<u8>]) -> Vec<Vec<u8>> {
+pub(super) fn sent_to(path: &str, requests: &[Vec<u8>]) -> Vec<Vec<u8>> {
     let texts = requests.iter().map(|request| String::from_utf8_lossy(request));
     texts.map(|text| text.replacen("/api/v1/check", path, 1).into_bytes()).collect()
 }
@@ -211,7 +211,7 @@ fn goals(report: &mut Report, contenders: &[Contender], rebuilding: &[Measured])
     let mut beside = |ours: &Contender, limit: &Contender, goal: f64| {
         report.at_least(ours.name, goal, limit.name, Spread::of_ratios(&ours.rates(), &limit.rates()));
     };
-    beside(checks, bare, 0.8);
+    beside(checks, bare, 0.85);
     beside(batches, bare_batches, 0.8);
     if let Some(better) = cerbos.iter().max_by(|a, b| a.rate().median.total_cmp(&b.rate().median)) {
         beside(checks, better, 10.0);

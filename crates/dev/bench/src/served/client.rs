@@ -44,9 +44,12 @@ impl std::fmt::Display for Refused {
 
 impl std::error::Error for Refused {}
 
-/// Returns the body of a response, or `None` while it is incomplete. Fails unless the request succeeded.
+/// Returns the body of a response, or `None` while it is incomplete. Fails unless the request succeeded. A body in
+/// chunks is returned as it was sent.
 pub(super) fn body_of(received: &[u8]) -> anyhow::Result<Option<&[u8]>> {
     const LENGTH: &[u8] = b"content-length: ";
+    /// JSON has no raw carriage return, so no chunk contains this.
+    const LAST_CHUNK: &[u8] = b"\r\n0\r\n\r\n";
     let mut at = 0;
     let mut length = None;
     loop {
@@ -64,14 +67,25 @@ pub(super) fn body_of(received: &[u8]) -> anyhow::Result<Option<&[u8]>> {
     if received.starts_with(b"HTTP/1.1 204") {
         return Ok(Some(&[]));
     }
-    let Some(body) = received.get(at..at + length.context("a response has no length")?) else {
-        return Ok(None);
+    let body = match length {
+        Some(length) => received.get(at..at + length),
+        None => received.ends_with(LAST_CHUNK).then(|| &received[at..]),
     };
+    let Some(body) = body else { return Ok(None) };
     if !received.starts_with(b"HTTP/1.1 2") {
         let problem = serde_json::from_slice(body).unwrap_or_default();
         return Err(Refused { problem, response: String::from_utf8_lossy(received).into_owned() }.into());
     }
     Ok(Some(body))
+}
+
+/// Joins the chunks of a JSON body. Every second line is the size of a chunk.
+fn without_chunk_sizes(body: &str) -> String {
+    if body.ends_with("0\r\n\r\n") {
+        body.split("\r\n").skip(1).step_by(2).collect()
+    } else {
+        body.to_owned()
+    }
 }
 
 /// One connection, for one request at a time.
@@ -88,9 +102,14 @@ impl Client {
 
     /// Sends a request, and returns the JSON of its response; null if it has no body.
     pub(super) fn ask(&mut self, request: &[u8]) -> anyhow::Result<Value> {
+        Ok(self.ask_for_all(request)?.into_iter().next().unwrap_or_default())
+    }
+
+    /// Sends a request, and returns all JSON values of its response. A stream has one value in each line.
+    pub(super) fn ask_for_all(&mut self, request: &[u8]) -> anyhow::Result<Vec<Value>> {
         let response = self.exchange(request)?;
-        let body = body_of(&response)?.unwrap_or_default();
-        Ok(if body.is_empty() { Value::Null } else { serde_json::from_slice(body)? })
+        let body = without_chunk_sizes(str::from_utf8(body_of(&response)?.unwrap_or_default())?);
+        Ok(serde_json::Deserializer::from_str(&body).into_iter().collect::<Result<_, _>>()?)
     }
 
     /// Sends a request, and returns the nanoseconds until its response has arrived.

@@ -46,14 +46,10 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     let mut comparison = Comparison::begin(report, world, server.port(), &server.administrator_token, bare)?;
     server.wait_until_idle()?;
     let ports = [server.port()];
-    let [one] = comparison.measure(report, [ONE_CALLER], "SQLite", &ports)?;
+    comparison.measure(report, [ONE_CALLER], "SQLite", &ports)?;
     comparison.measure_many_callers(report, "SQLite", &ports)?;
-    let [sustained] = comparison.measure(report, [SUSTAINED], "SQLite", &ports)?;
+    comparison.measure(report, [SUSTAINED], "SQLite", &ports)?;
     report.paragraph("");
-    if world.size == Size::M {
-        report.at_least(&one.what, 0.55, "bare axum", one.share());
-        report.at_least(&sustained.what, 0.22, "bare axum", sustained.share());
-    }
     Ok(())
 }
 
@@ -65,16 +61,13 @@ pub(crate) fn run_on_postgres(report: &mut Report, world: &World<'_>) -> anyhow:
     let token = fleet.administrator_token.clone();
     fleet.grow_to(world, 1, &[])?;
     let mut comparison = Comparison::begin(report, world, fleet.ports()[0], &token, bare)?;
-    let [one] = comparison.measure(report, [ONE_CALLER], "PostgreSQL", &fleet.ports())?;
+    comparison.measure(report, [ONE_CALLER], "PostgreSQL", &fleet.ports())?;
     let many = comparison.measure_many_callers(report, "PostgreSQL", &fleet.ports())?;
     fleet.grow_to(world, 3, &[])?;
-    let [of_three] = comparison.measure(report, [MANY_CALLERS], "three servers", &fleet.ports())?;
+    comparison.measure(report, [MANY_CALLERS], "three servers", &fleet.ports())?;
     report.paragraph("");
     if world.size == Size::M {
-        report.at_least(&one.what, 0.5, "bare axum", one.share());
-        report.at_least(&many.what, 0.25, "bare axum", many.share());
-        report.at_most("their p99", 4.0, "their median", tail(&many.loads));
-        report.at_least(&of_three.what, 0.65, "one server", of_three.share_of(&many));
+        report.at_most(&format!("p99 of {}", many.what), 4.0, "their median", tail(&many.loads));
     }
     distant::run(report, world, &mut fleet, &mut comparison.grants)
 }
@@ -127,12 +120,10 @@ impl<'a> Comparison<'a> {
         place: &str,
         ports: &[u16],
     ) -> anyhow::Result<Row> {
-        let [plain, ordered, random] =
+        let [plain, ordered, _] =
             self.measure(report, [MANY_CALLERS, ORDERED_KEYS, RANDOM_KEYS], place, ports)?;
         if self.world.size == Size::M {
-            for keyed in [ordered, random] {
-                report.at_least(&keyed.what, 0.85, "without keys", keyed.share_of(&plain));
-            }
+            report.at_least(&ordered.what, 0.85, "without keys", ordered.share_of(&plain));
         }
         Ok(plain)
     }

@@ -17,10 +17,7 @@ use crate::{
 };
 use anyhow::ensure;
 use serde_json::json;
-use std::{
-    collections::BTreeSet,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeSet, time::Instant};
 
 const MANY: usize = 10_000;
 const FEW: usize = 100;
@@ -28,8 +25,6 @@ const PAIRS: usize = 9;
 const SECONDS: f64 = 1.5;
 const SINGLE_REQUESTS: usize = 200;
 const SHARES_WITH_ALL_USERS: usize = 20_000;
-/// A customer or a comparison takes three requests, and a token may send 1,000 requests a second.
-const PACE_OF_RATE_LIMIT: Duration = Duration::from_millis(3);
 
 /// Sends what one row measures for a number, and returns its nanoseconds.
 type Measurement = fn(&Application, &mut Client, usize) -> anyhow::Result<f64>;
@@ -60,9 +55,6 @@ impl Application {
                     Some(&json!({"changes": items})),
                 ))?;
             }
-            std::thread::sleep(
-                (PACE_OF_RATE_LIMIT * u32::try_from(number)?).saturating_sub(started.elapsed()),
-            );
         }
         let seconds_to_create = started.elapsed().as_secs_f64();
         server.wait_for_tables()?;
@@ -242,8 +234,6 @@ impl Sides<'_> {
             limits.push(measurement(self.few, &mut to_few, number)?);
             times.push(measurement(self.many, &mut to_many, number)?);
         }
-        // The pause lets both rate limits recover before the next row.
-        std::thread::sleep(PACE_OF_RATE_LIMIT * u32::try_from(SINGLE_REQUESTS)?);
         let share = Spread::of_ratios(&times, &limits);
         report.row(&[
             what.to_owned(),

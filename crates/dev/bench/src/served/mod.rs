@@ -8,6 +8,7 @@ pub(crate) mod checks;
 pub(crate) mod commands;
 pub(crate) mod customers;
 pub(crate) mod decision_log;
+pub(crate) mod documents;
 pub(crate) mod feed;
 pub(crate) mod hostile;
 pub(crate) mod lists;
