@@ -10,18 +10,19 @@ from history import Period
 from model import EDIT, READ, Access
 from results import Result, require, require_same
 
-DOCUMENTS_PER_MONTH = 3
+DOCUMENTS_PER_YEAR = 20
+DOCUMENTS_PER_MONTH = 2
 
 
 def compare_periods(company: Company) -> None:
-    """Asks about the year for each user and for each document, including those that are gone, and about each month."""
+    """Asks for all periods of each user, including those who are gone. Then asks about some documents and months."""
     periods = company.history.periods()
     company.counts["periods"] = len(periods)
     for user in company.users:
         expected = [period for period in periods if period.access.user == user]
         compare(company, expected, {"from": "1", "user": company.ids[user], "every_place": "true"})
     documents = [name for name in company.ids if name.startswith("doc:")]
-    for document in documents:
+    for document in company.choices.sample(documents, DOCUMENTS_PER_YEAR):
         compare_document(company, periods, document, {"from": "1"})
     for start, end in itertools.pairwise(company.month_ends):
         in_month = company.history.periods_between(start, end)

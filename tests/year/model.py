@@ -60,7 +60,10 @@ class Model:
             name = self.objects[name].parent
 
     def accesses(self, at: datetime) -> set[Access]:
-        grants = [grant for grant in self.grants if grant.until is None or at < grant.until]
+        grants: dict[str, list[Grant]] = {name: [] for name in self.objects}
+        for grant in self.grants:
+            if grant.until is None or at < grant.until:
+                grants[grant.scope].append(grant)
         return {
             Access(user, permission, document)
             for document in self.documents()
@@ -68,11 +71,11 @@ class Model:
             for user in self._allowed_users(grants, permission, document)
         }
 
-    def _allowed_users(self, grants: list[Grant], permission: str, document: str) -> set[str]:
+    def _allowed_users(self, grants: dict[str, list[Grant]], permission: str, document: str) -> set[str]:
         # The first verdict for a user counts: the nearest, then their own before their groups', and then a deny.
         verdicts: dict[str, bool] = {}
         for name in self.path(document):
-            here = [grant for grant in grants if grant.scope == name and permission in ROLES[grant.role]]
+            here = [grant for grant in grants[name] if permission in ROLES[grant.role]]
             if (owner := self.objects[name].owner) is not None:
                 here.append(Grant(owner, "admin", name))
             for grant in sorted(here, key=lambda grant: (grant.subject in self.groups, not grant.denies)):
