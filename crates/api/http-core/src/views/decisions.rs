@@ -3,7 +3,8 @@
 use super::{
     folders::Folders,
     objects::{scope_of_decision, scope_ref},
-    resources::{UserNames, group_ref},
+    resources::group_ref,
+    user_names::UserNames,
 };
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;

@@ -8,6 +8,7 @@ mod folders;
 mod lists;
 mod objects;
 mod resources;
+mod user_names;
 
 pub use ceilings::{can_see_ceiling, ceiling};
 pub use decisions::{
@@ -25,6 +26,7 @@ pub use lists::{
 };
 pub use objects::{external_id, object_path, object_ref, scope_ref};
 pub use resources::{
-    UserNames, as_user, can_see_grant, denies, grant, grants, group, group_ref, parse_grant_id, permission,
-    role, role_ref, subject_ref, user, user_ref, user_without_profile,
+    as_user, can_see_grant, denies, grant, grants, group, group_ref, parse_grant_id, permission, role,
+    role_ref, subject_ref, user, user_ref, user_without_profile,
 };
+pub use user_names::UserNames;

@@ -1,7 +1,7 @@
 //! Objects and scopes in responses, as far as the caller may see them. A list converts all its rows with one
 //! [`Folders`].
 
-use super::{folders::Folders, resources::UserNames};
+use super::{folders::Folders, user_names::UserNames};
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
 use charter_events::{CorePermission, Scope};

@@ -1,88 +1,10 @@
 //! Users, groups, roles and grants in responses, as far as the caller may see them.
 
-use super::{folders::Folders, objects::object_ref};
+use super::{folders::Folders, objects::object_ref, user_names::UserNames};
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
-use charter_events::{CorePermission, Effect, GrantId, Namespace, Profile, Scope, Subject, UserId};
+use charter_events::{CorePermission, Effect, GrantId, Scope, Subject, UserId};
 use charter_policy::{ContentView, GrantView, GroupView, PermissionView, RoleView, UserStatus, UserView};
-use std::{collections::HashMap, sync::Arc};
-
-/// The profiles of all users in one response, loaded at once.
-#[derive(Debug, Default)]
-pub struct UserNames {
-    profiles: HashMap<UserId, Arc<Profile>>,
-    /// Those that belong to the integration that sent the request, sorted.
-    own_users: Vec<UserId>,
-    /// The integration of each user who belongs to another one.
-    integrations: HashMap<UserId, Namespace>,
-    /// Whether the caller may read the keys of those users, which may be addresses.
-    shows_keys: bool,
-}
-
-impl UserNames {
-    /// Decrypts the names of these users. A customer's user gets no names of staff accounts.
-    pub async fn of(request: &AuthenticatedRequest, users: impl IntoIterator<Item = UserId>) -> Self {
-        let mut ids: Vec<UserId> = users.into_iter().collect();
-        ids.sort_unstable();
-        ids.dedup();
-        if request.is_for_customer() {
-            ids.retain(|user| !request.is_staff(*user));
-        }
-        let profiles = request.app.control.accounts().shared_profiles(&ids).await;
-        let (own_users, others): (Vec<UserId>, Vec<UserId>) =
-            ids.into_iter().partition(|user| request.is_own_user(*user));
-        let with_integration = |user| Some((user, request.policy.integration_of_user(user)?.name.clone()));
-        let integrations: HashMap<_, _> = others.into_iter().filter_map(with_integration).collect();
-        let shows_keys =
-            !integrations.is_empty() && request.has_core_permission_now(CorePermission::UserRead);
-        Self { profiles, own_users, integrations, shows_keys }
-    }
-
-    /// Returns a username or external id as the caller has to write it. Outside its integration that is `docs:alice`,
-    /// because `alice` may be another user.
-    pub fn as_written(&self, user: UserId, name: &str) -> String {
-        self.integrations
-            .get(&user)
-            .map_or_else(|| name.to_owned(), |integration| format!("{integration}:{name}"))
-    }
-
-    /// Returns a user's names. An erased user has none.
-    pub fn profile(&self, user: UserId) -> Option<&Profile> {
-        self.profiles.get(&user).map(Arc::as_ref)
-    }
-
-    /// Names a user in another resource.
-    pub fn user(&self, id: UserId) -> dto::UserRef {
-        let profile = self.profile(id);
-        let is_own = self.own_users.binary_search(&id).is_ok();
-        dto::UserRef {
-            id,
-            external_id: profile
-                .filter(|_| is_own)
-                .and_then(|p| p.external_id.as_ref())
-                .map(ToString::to_string),
-            username: profile.map(|p| self.as_written(id, self.telling_name(id, p))),
-            display_name: profile.and_then(|p| p.display_name.as_ref()).map(ToString::to_string),
-        }
-    }
-
-    /// Returns the key of an integration's user who got no username from it. Both find the user, and a generated
-    /// username tells a reader nothing.
-    fn telling_name<'a>(&self, id: UserId, profile: &'a Profile) -> &'a str {
-        let username = profile.username.as_str();
-        let may_show_key = self.shows_keys && self.integrations.contains_key(&id);
-        match &profile.external_id {
-            Some(key) if may_show_key && is_generated(username) => key.as_str(),
-            _ => username,
-        }
-    }
-}
-
-/// Whether a username is `user-` and 32 hexadecimal digits.
-fn is_generated(username: &str) -> bool {
-    let ending = username.strip_prefix("user-").unwrap_or_default();
-    ending.len() == 32 && ending.bytes().all(|byte| byte.is_ascii_hexdigit())
-}
 
 /// Returns a reference to a user that the caller changed. It has no names if the caller may not read users.
 pub async fn user_ref(request: &AuthenticatedRequest, user: UserId) -> dto::UserRef {
