@@ -13,6 +13,7 @@ const UNUSED: [reason: string, routes: RegExp][] = [
   ["the command line sends it, with the code that a screen has confirmed", /\/session\/terminal$/],
   ["they change nothing, and `explain` has their answer", /^POST \/api\/v1\/check\/batch/],
   ["it changes nothing, and is for the databases of applications", /^POST \/api\/v1\/filter$/],
+  ["it changes nothing, and a screen needs the names too", /^POST \/api\/v1\/allowed-objects\/short$/],
   ["applications mirror their data by this", /^PUT \/api\/v1\/objects\//],
   ["only an application compares its data with Charter", /^POST \/api\/v1\/comparisons$/],
   ["only a token can renew itself, and a page has a session", /^POST \/api\/v1\/user\/me\/tokens\/renew/],
