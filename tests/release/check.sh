@@ -121,6 +121,7 @@ patterns=("${@:-*}")
 if [ "${1:-}" != --status ]; then
   # A variable that selects some tests must not narrow a step that then counts as passed.
   unset MAKEFLAGS MFLAGS FAULTS FILTER TESTS OLD_PROGRAM
+  # The report fails while steps remain, which must not replace the exit code of an interruption.
   trap 'report || true; exit 130' INT TERM HUP
   mkdir -p "$RECORDS/$commit"
   for step in "${steps[@]}"; do
