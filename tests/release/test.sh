@@ -8,6 +8,8 @@ trap 'rm -rf "$scratch"' EXIT
 mkdir "$scratch/repository"
 cd "$scratch/repository"
 export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
+# `make test SUITE=release-steps` exports its variable, which the Makefile below would note with every call.
+unset SUITE COMMITS TARGET
 
 commit() {
   git add --all
