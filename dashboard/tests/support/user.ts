@@ -292,8 +292,10 @@ export class User {
     const { SCREENSHOTS } = process.env;
     for (const width of this.input === "mouse" ? WIDTHS : [1440]) {
       await this.page.setViewportSize({ width, height: 900 });
-      expect
-        .soft(await this.page.evaluate(() => document.documentElement.scrollWidth), `${name} fits`)
+      // The timeline places its words again after it has measured its new width, so the check waits for that.
+      await expect
+        .configure({ soft: true })
+        .poll(() => this.page.evaluate(() => document.documentElement.scrollWidth), `${name} fits`)
         .toBeLessThanOrEqual(width);
       if (SCREENSHOTS)
         await this.page.screenshot({
