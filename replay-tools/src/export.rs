@@ -7,7 +7,7 @@ use crate::{
     ndjson::{FORMAT, Header},
 };
 use charter_events::{Head, Offset, StoredEvent};
-use charter_store::{FaultKind, LogStore, Pages, chain::Verifier};
+use charter_store::{FaultKind, LogStore, Pages, as_of::LostTime, chain::Verifier};
 use std::io::Write;
 
 /// The format of the lines.
@@ -31,16 +31,17 @@ pub async fn export(
     out: &mut (dyn Write + Send),
     progress: impl FnMut(Progress) + Send,
 ) -> Result<Head, ToolError> {
-    export_as(Format::Charter, log, out, progress).await
+    export_as(Format::Charter, log, &[], out, progress).await
 }
 
-/// Like [`export`], in any format.
+/// Like [`export`], in any format. Only Charter's own format has a place for `lost_times`.
 ///
 /// # Errors
 /// As [`export`]; [`ToolError::Fold`] if the format needs the meaning of an event that this build can't read.
 pub async fn export_as(
     format: Format,
     log: &dyn LogStore,
+    lost_times: &[LostTime],
     out: &mut (dyn Write + Send),
     progress: impl FnMut(Progress) + Send,
 ) -> Result<Head, ToolError> {
@@ -49,7 +50,8 @@ pub async fn export_as(
         Format::Charter => {
             let format = FORMAT.to_owned();
             let log_id = head.log_id;
-            let first = Header { format, log_id, head: head.offset, head_hash: head.hash };
+            let lost_times = lost_times.to_vec();
+            let first = Header { format, log_id, head: head.offset, head_hash: head.hash, lost_times };
             write_json(out, &first)?;
             out.write_all(b"\n")?;
             lines(log, head, &mut CharterLines, out, progress).await?;

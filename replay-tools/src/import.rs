@@ -9,6 +9,7 @@ use crate::{
 use charter_events::{EventJson, Hash, Head, LogId, Offset, StoredEvent};
 use charter_store::{
     Batch, LogStore, MemoryStore,
+    as_of::LostTime,
     chain::{self, Verifier},
 };
 use std::io::{BufRead, BufReader, Read, Seek, SeekFrom};
@@ -19,9 +20,10 @@ const BATCH_EVENTS: usize = 5_000;
 const COMMIT_EVENTS: usize = 20_000;
 
 /// A file that was verified completely: every hash and link is valid, and it ends at the head that its header names.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Checked {
     head: Head,
+    lost_times: Vec<LostTime>,
 }
 
 impl Checked {
@@ -29,6 +31,18 @@ impl Checked {
     pub const fn head(&self) -> Head {
         self.head
     }
+
+    /// Returns the accepted losses that the file names. They belong beside the log, so [`import`] does not write them.
+    pub fn lost_times(&self) -> &[LostTime] {
+        &self.lost_times
+    }
+}
+
+/// An export that was read into memory.
+#[derive(Debug)]
+pub struct LoadedExport {
+    pub log: MemoryStore,
+    pub lost_times: Vec<LostTime>,
 }
 
 /// Verifies a whole file. Nothing is written.
@@ -43,7 +57,7 @@ pub fn check(
     while file.next()?.is_some() {
         file.report_progress(&mut progress);
     }
-    Ok(Checked { head: file.verifier.head() })
+    Ok(Checked { head: file.verifier.head(), lost_times: file.lost_times })
 }
 
 /// Imports a file that was [checked](check) into a store that is empty or contains the beginning of the same log. The
@@ -59,7 +73,7 @@ pub fn check(
 pub async fn import<F: Read + Seek + Send + ?Sized>(
     log: &dyn LogStore,
     file: &mut F,
-    checked: Checked,
+    checked: &Checked,
     progress: impl FnMut(Progress) + Send,
 ) -> Result<Head, ToolError> {
     file.seek(SeekFrom::Start(0))?;
@@ -78,10 +92,11 @@ pub async fn import<F: Read + Seek + Send + ?Sized>(
 pub async fn load(
     input: &mut (dyn BufRead + Send),
     progress: impl FnMut(Progress) + Send,
-) -> Result<MemoryStore, ToolError> {
-    let store = MemoryStore::default();
-    write_log(&store, &mut FileReader::begin(input)?, progress).await?;
-    Ok(store)
+) -> Result<LoadedExport, ToolError> {
+    let log = MemoryStore::default();
+    let mut file = FileReader::begin(input)?;
+    write_log(&log, &mut file, progress).await?;
+    Ok(LoadedExport { log, lost_times: file.lost_times })
 }
 
 async fn write_log(
@@ -177,14 +192,15 @@ struct FileReader<'a> {
     lines: Lines<'a>,
     log_id: LogId,
     end: (Offset, Hash),
+    lost_times: Vec<LostTime>,
     verifier: Verifier,
 }
 
 impl<'a> FileReader<'a> {
     fn begin(input: &'a mut (dyn BufRead + Send)) -> Result<Self, ToolError> {
         let mut lines = Lines { input, text: String::new(), line: 0 };
-        let Header { log_id, head, head_hash, .. } = lines.first()?;
-        Ok(Self { lines, log_id, end: (head, head_hash), verifier: Verifier::from_start(log_id) })
+        let Header { log_id, head, head_hash, lost_times, .. } = lines.first()?;
+        Ok(Self { lines, log_id, end: (head, head_hash), lost_times, verifier: Verifier::from_start(log_id) })
     }
 
     /// Returns the head of the empty log.

@@ -3,6 +3,7 @@
 //! contains no secrets: users' names are encrypted, and the keys remain in the installation.
 
 use charter_events::{Hash, LogId, Offset, json::EVENT_JSON_BYTES_MAX};
+use charter_store::as_of::LostTime;
 use serde::{Deserialize, Serialize};
 
 /// The longest line, in bytes.
@@ -23,4 +24,7 @@ pub struct Header {
     pub head: Offset,
     /// The hash of the last event.
     pub head_hash: Hash,
+    /// The losses that operators have accepted. No event records them, so no hash protects this list.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost_times: Vec<LostTime>,
 }

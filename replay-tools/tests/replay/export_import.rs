@@ -40,7 +40,7 @@ async fn events(store: &MemoryStore) -> Vec<StoredEvent> {
 
 async fn import_text(store: &MemoryStore, text: &str) -> Result<u64, ToolError> {
     let checked = check(&mut text.as_bytes(), |_| ())?;
-    import(store, &mut Cursor::new(text), checked, |_| ()).await.map(|head| head.offset.get())
+    import(store, &mut Cursor::new(text), &checked, |_| ()).await.map(|head| head.offset.get())
 }
 
 fn empty() -> MemoryStore {
@@ -143,7 +143,7 @@ async fn file_changed_after_the_check_is_rejected() {
     let cut = lines[..lines.len() - 3].join("\n") + "\n";
     for changed in [text.replacen("Größe", "grösse", 1), cut, String::new()] {
         let store = empty();
-        let done = import(&store, &mut Cursor::new(&changed), checked, |_| ()).await;
+        let done = import(&store, &mut Cursor::new(&changed), &checked, |_| ()).await;
         assert!(matches!(done.unwrap_err(), ToolError::Line { .. } | ToolError::Chain { .. }));
         assert_eq!(store.head().await.unwrap(), empty().head().await.unwrap());
     }

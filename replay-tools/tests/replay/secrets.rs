@@ -86,7 +86,7 @@ async fn exported(store: &MemoryStore) -> (Vec<u8>, String) {
 async fn import_log(log: &[u8]) -> MemoryStore {
     let store = MemoryStore::new(LogId::from_u128(77));
     let checked = check(&mut &log[..], |_| ()).unwrap();
-    import(&store, &mut std::io::Cursor::new(log), checked, |_| ()).await.unwrap();
+    import(&store, &mut std::io::Cursor::new(log), &checked, |_| ()).await.unwrap();
     store
 }
 

@@ -317,7 +317,17 @@ fn time_of_an_accepted_loss_is_unknown() {
     home.server = Some(server.url.clone());
     home.run_with(&["login", "ada", "--password-stdin"], PASSWORD).done();
 
-    for instant in ["check ada core.user.read --as-of", "replay as-of --data data"] {
+    home.run("replay export --data data --out export").done();
+    home.run("replay verify --file export").done();
+    home.run("replay import export --data imported").done();
+    home.run("replay export --data data --out ocsf --format ocsf").fails(0, "is unknown");
+
+    for instant in [
+        "check ada core.user.read --as-of",
+        "replay as-of --data data",
+        "replay as-of --file export",
+        "replay as-of --data imported",
+    ] {
         home.run(&format!("{instant} {lost}")).fails(1, "is unknown");
     }
     for period in ["what ada", "replay periods --user ada --data data"] {

@@ -23,7 +23,7 @@ pub(crate) fn run(input: &[u8]) -> bool {
 fn check(file: &[u8]) -> bool {
     let imported = import::check(&mut &*file, |_| {}).ok();
     if let Ok(verified) = verify_file(&mut &*file, &[], |_| {}) {
-        assert_eq!(imported.map(|checked| checked.head()), Some(verified.scanned.head));
+        assert_eq!(imported.as_ref().map(import::Checked::head), Some(verified.scanned.head));
     }
     let contents = backup::check(&mut &*file, &mut |_| true).ok();
     if let Ok(verified) = backup::verify(&mut &*file, &mut |_| true) {

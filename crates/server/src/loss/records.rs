@@ -13,7 +13,7 @@ use charter_control::{Clock, SystemClock};
 use charter_events::{LogId, Offset, Timestamp};
 use charter_replace_file::{Access, replace_file};
 use charter_store::{
-    SecretWrite, Store,
+    Store,
     as_of::{LostTime, last_complete_command},
     lost_times,
     snapshot_files::make_dir,
@@ -137,10 +137,7 @@ impl Records {
     pub(crate) async fn share_lost_times(&self, store: &dyn Store) -> Result<Vec<LostTime>> {
         // The search for lost events has already reported the records that can't be read.
         let times = self.lost_times(store, &mut Vec::new()).await?;
-        for lost in &times {
-            let write = SecretWrite::PutRecord(lost_times::to_record(lost));
-            store.write_secrets(&[write]).await.map_err(|error| store_failure(&error))?;
-        }
+        lost_times::write(store, &times).await.map_err(|error| store_failure(&error))?;
         Ok(times)
     }
 

@@ -8,6 +8,7 @@ use crate::{
     log::LogStore,
 };
 use charter_events::{ClockCorrected, Event, Head, Offset, StoredEvent, Timestamp, Via};
+use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 
 /// The offset or time that a historical question refers to.
@@ -58,7 +59,8 @@ pub struct ResolvedVersion {
 }
 
 /// A time whose events are lost, because a backup was restored or an operator accepted a loss.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[serde(deny_unknown_fields)]
 #[error(
     "access between {from} and {to} is unknown, because any changes of that time were lost: the last version \
      before that time is {version}"

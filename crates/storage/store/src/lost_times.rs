@@ -4,7 +4,7 @@ use crate::{
     as_of::LostTime,
     error::StoreError,
     records::{Record, RecordKind, RecordQuery, RecordValue},
-    secrets::SecretStore,
+    secrets::{SecretStore, SecretWrite},
 };
 use charter_events::{Offset, Timestamp};
 use uuid::Uuid;
@@ -30,6 +30,17 @@ pub fn from_record(record: &Record) -> Option<LostTime> {
         from: Timestamp::from_micros(from.cast_signed())?,
         to: record.created_at,
     })
+}
+
+/// Records losses. A loss that is already recorded is replaced.
+///
+/// # Errors
+/// If a record can't be written.
+pub async fn write(store: &dyn SecretStore, times: &[LostTime]) -> Result<(), StoreError> {
+    for lost in times {
+        store.write_secrets(&[SecretWrite::PutRecord(to_record(lost))]).await?;
+    }
+    Ok(())
 }
 
 /// Returns all recorded losses.

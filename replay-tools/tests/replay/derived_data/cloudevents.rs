@@ -40,7 +40,7 @@ async fn empty_log_has_no_lines() {
     let store = MemoryStore::new(LOG);
     for format in [Format::CloudEvents, Format::Ocsf] {
         let mut out = Vec::new();
-        charter_replay_tools::export::export_as(format, &store, &mut out, |_| ()).await.unwrap();
+        charter_replay_tools::export::export_as(format, &store, &[], &mut out, |_| ()).await.unwrap();
         assert!(out.is_empty());
     }
 }

@@ -47,7 +47,7 @@ async fn append(store: &MemoryStore, history: &History, after: usize) {
 async fn exported(store: &MemoryStore, format: Format) -> Vec<Value> {
     let mut out = Vec::new();
     let mut last = 0;
-    export_as(format, store, &mut out, |progress| last = progress.at.get()).await.unwrap();
+    export_as(format, store, &[], &mut out, |progress| last = progress.at.get()).await.unwrap();
     let text = String::from_utf8(out).unwrap();
     assert!(text.ends_with('\n'));
     let lines: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();

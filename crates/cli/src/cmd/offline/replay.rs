@@ -25,7 +25,8 @@ use charter_replay_tools::{
     export::{Format, export_as},
     secrets,
 };
-use charter_server::store::{Access, OpenStore, StoreArgs, store_failure};
+use charter_server::store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure};
+use charter_store::as_of::LostTime;
 use std::{
     fs::{File, OpenOptions},
     io::{self, BufRead, BufReader, BufWriter, Write},
@@ -129,17 +130,28 @@ async fn run_export(app: &App, args: Export) -> Outcome {
         location.open(Access::ReadOnly).await?.close().await;
     }
     let opened = location.open(access).await?;
-    let done = write_log_and_secrets(app, &opened, &args).await;
+    let done = write_log_and_secrets(app, &location, &opened, &args).await;
     opened.close().await;
     done?;
     Ok(Exit::Done)
 }
 
-async fn write_log_and_secrets(app: &App, opened: &OpenStore, args: &Export) -> Outcome<()> {
+async fn write_log_and_secrets(
+    app: &App,
+    location: &StoreLocation,
+    opened: &OpenStore,
+    args: &Export,
+) -> Outcome<()> {
     if args.secrets.is_some() {
         opened.require_no_servers(now()).await?;
     }
-    let head = write_log(app, opened, args).await?;
+    let lost_times = source::lost_times_of(app, location, opened).await?;
+    let head = write_log(app, opened, &lost_times, args).await?;
+    if args.format != ExportFormat::Charter {
+        for lost in &lost_times {
+            app.out.warn(&format!("This format can't say that {lost}."));
+        }
+    }
     let events = counted(head.offset.get(), "event");
     app.out.note(&format!("{events} of log {}, hash {}.", head.log_id, head.hash));
     let Some(path) = &args.secrets else {
@@ -167,17 +179,18 @@ async fn write_log_and_secrets(app: &App, opened: &OpenStore, args: &Export) -> 
     Ok(())
 }
 
-async fn write_log(app: &App, opened: &OpenStore, args: &Export) -> Outcome<Head> {
+async fn write_log(app: &App, opened: &OpenStore, lost_times: &[LostTime], args: &Export) -> Outcome<Head> {
     let path = args.out.as_path();
     let format = args.format.into();
     let total = opened.store.head().await.map_err(|error| store_failure(&error))?.offset;
     let bar = app.out.progress("exporting", Some(total.get()));
     let progress = |Progress { at, .. }| bar.set_position(at.get());
     let head = if path == Path::new("-") {
-        export_as(format, opened.store.as_ref(), &mut BufWriter::new(io::stdout()), progress).await
+        export_as(format, opened.store.as_ref(), lost_times, &mut BufWriter::new(io::stdout()), progress)
+            .await
     } else {
         let mut out = BufWriter::new(create_private_file(path)?);
-        let head = export_as(format, opened.store.as_ref(), &mut out, progress).await;
+        let head = export_as(format, opened.store.as_ref(), lost_times, &mut out, progress).await;
         flush_and_sync(out, path)?;
         head
     };

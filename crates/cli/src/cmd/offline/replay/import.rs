@@ -17,6 +17,7 @@ use charter_server::{
     schema::{OwnerArgs, bring_up_to_date},
     store::{Access, OpenStore, StoreArgs, store_failure},
 };
+use charter_store::lost_times;
 use std::{
     fs::File,
     io::{self, BufReader, Cursor, Read, Seek, SeekFrom},
@@ -137,7 +138,7 @@ async fn import_files(
     }
     let bar = app.out.progress("importing", Some(log.found.head().offset.get()));
     let head =
-        import(store, log.input.as_mut(), log.found, |Progress { at, .. }| bar.set_position(at.get())).await;
+        import(store, log.input.as_mut(), &log.found, |Progress { at, .. }| bar.set_position(at.get())).await;
     bar.finish();
     let head = head.map_err(|error| ended(log.path, &error))?;
     // A server that was started in the meantime would use keys that are replaced now.
@@ -152,6 +153,7 @@ async fn import_files(
         }
         None => {}
     }
+    lost_times::write(store, log.found.lost_times()).await.map_err(|error| store_failure(&error))?;
     let verified = verify::verify_store(app, opened, &[]).await?;
     if verified.scanned.head != head {
         return Err(Failure::error("the imported log ends at another event than the file"));

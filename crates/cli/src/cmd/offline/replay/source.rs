@@ -14,11 +14,11 @@ use charter_replay_tools::{
     Progress,
     as_of::fold_to,
     backup::{self, BackupError, UserKeys},
-    import,
+    import::{self, LoadedExport},
 };
 use charter_server::{
     loss::Records,
-    store::{Access, OpenStore, StoreArgs, store_failure},
+    store::{Access, OpenStore, StoreArgs, StoreLocation, store_failure},
 };
 use charter_store::{AsOf, Key32, LogStore, MemoryStore, UserKey, as_of::LostTime};
 use std::{
@@ -69,12 +69,7 @@ impl LogSourceArgs {
             None => {
                 let location = self.store.location()?;
                 let opened = location.open(Access::ReadOnly).await?;
-                let records = Records::new(location.data_folder());
-                let mut unread = Vec::new();
-                let lost_times = records.lost_times(opened.store.as_ref(), &mut unread).await?;
-                for what in unread {
-                    app.out.warn(&format!("A record of lost events can't be read: {what}."));
-                }
+                let lost_times = lost_times_of(app, &location, &opened).await?;
                 Ok(Log::InStore { opened, lost_times })
             }
         }
@@ -99,6 +94,21 @@ impl NamedLogSourceArgs {
     }
 }
 
+/// Returns the losses that operators have accepted, from the store and from the data folder.
+pub(super) async fn lost_times_of(
+    app: &App,
+    location: &StoreLocation,
+    opened: &OpenStore,
+) -> Outcome<Vec<LostTime>> {
+    let records = Records::new(location.data_folder());
+    let mut unread = Vec::new();
+    let lost_times = records.lost_times(opened.store.as_ref(), &mut unread).await?;
+    for what in unread {
+        app.out.warn(&format!("A record of lost events can't be read: {what}."));
+    }
+    Ok(lost_times)
+}
+
 async fn from_file(app: &App, path: &Path) -> Outcome<FileLog> {
     let mut input = open_reader(path)?;
     if backup::is_backup(input.as_mut()).context(format_args!("read `{}`", path.display()))? {
@@ -121,9 +131,9 @@ async fn from_file(app: &App, path: &Path) -> Outcome<FileLog> {
     if let Some(bar) = bar {
         bar.finish();
     }
-    let events = read.map_err(|error| tool_failure(&error))?;
+    let LoadedExport { log: events, lost_times } = read.map_err(|error| tool_failure(&error))?;
     let ends_at = events.head().await.map_err(|error| store_failure(&error))?.recorded_at;
-    Ok(FileLog { events, ends_at, tag_key: None, user_keys: None, lost_times: Vec::new() })
+    Ok(FileLog { events, ends_at, tag_key: None, user_keys: None, lost_times })
 }
 
 pub(super) fn backup_failure(error: &BackupError) -> Failure {
@@ -161,7 +171,7 @@ impl Log {
         }
     }
 
-    /// Returns the losses that operators have accepted. An export has no record of them.
+    /// Returns the losses that operators have accepted.
     pub(crate) fn lost_times(&self) -> &[LostTime] {
         match self {
             Self::InStore { lost_times, .. } => lost_times.as_slice(),
