@@ -8,7 +8,7 @@ use super::{
     keys::KeysWritten,
     write::{Written, write_with},
 };
-use charter_events::{Hash, Head, LogId, Timestamp, UserId};
+use charter_events::{Hash, Head, LogId, Timestamp};
 use charter_replace_file::{Access, Replacement};
 use charter_store::{RecordKind, Store, snapshot_files::make_dir};
 use std::{
@@ -74,11 +74,6 @@ impl BackupFolder {
         }
     }
 
-    /// Returns the folder.
-    pub fn dir(&self) -> &Path {
-        &self.dir
-    }
-
     /// Returns the path of a log's key file.
     pub fn keys_file(&self, log_id: LogId) -> PathBuf {
         self.keys.clone().unwrap_or_else(|| self.dir.join(format!("charter-{log_id}.keys")))
@@ -129,30 +124,6 @@ impl BackupFolder {
         let file = self.free_name(&written.head)?;
         finish_file(out, &file)?;
         Ok(WrittenBackup { file, written })
-    }
-
-    /// Replaces an existing key file by one with the keys of the current users. To be called after a key was destroyed.
-    /// Returns `None` if there is no key file. Blocks on the file system.
-    ///
-    /// # Errors
-    /// [`BackupError`]; [`BackupError::ForeignKeys`] if the file belongs to another log or history.
-    pub async fn refresh_keys(
-        &self,
-        store: &dyn Store,
-        now: Timestamp,
-    ) -> Result<Option<KeysWritten>, BackupError> {
-        self.remove_unfinished(store.head().await?.log_id)?;
-        self.place().refresh_keys(store, now).await
-    }
-
-    /// Returns the users whose key is in the key file but not in the store; none if there is no key file. Blocks on the
-    /// file system.
-    ///
-    /// # Errors
-    /// [`BackupError::Keys`] if the file is damaged, [`BackupError::ForeignKeys`] if it belongs to another log or
-    /// history. Such a file is not replaced, because it may contain the only copy of a key.
-    pub async fn keys_missing(&self, store: &dyn Store) -> Result<Vec<UserId>, BackupError> {
-        self.place().keys_missing(store).await
     }
 
     /// Removes the unfinished backup of a killed process. A backup that is being written is locked, and stays.

@@ -118,14 +118,6 @@ impl Timelines {
         of_only_one.map(|restore| restore.fork).min().unwrap_or(Offset::MAX)
     }
 
-    /// Whether the timeline is known to have another event at this offset.
-    pub fn contradicts(&self, timeline: u32, offset: Offset, hash: Hash) -> bool {
-        self.lineage(timeline).iter().any(|restore| {
-            (offset == restore.fork && hash != restore.fork_hash)
-                || (offset == restore.first() && hash != restore.first_hash)
-        })
-    }
-
     /// Returns the timeline that a store's log is on.
     ///
     /// # Errors

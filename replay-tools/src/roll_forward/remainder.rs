@@ -23,8 +23,6 @@ pub struct Remainder {
     pub last_wanted: Offset,
     /// How many events no source has, although they are known to have existed.
     pub missing_count: u64,
-    /// How many events belong to histories that an earlier restore or the operator's choice has abandoned.
-    pub abandoned_count: u64,
     /// How many events contradict a trusted hash. They are forged, damaged, or of a history that nothing proves.
     pub contradicting_count: u64,
     /// The latest time of those events.
@@ -53,7 +51,6 @@ impl Remainder {
         let left_out = spool.distinct(sorted.left_out, &restored.pieces)?;
         let contradicting = spool.distinct(sorted.contradicting, &restored.pieces)?;
         let mut remainder = Self {
-            abandoned_count: event_count(&spool.distinct(sorted.abandoned, &restored.pieces)?),
             contradicting_count: event_count(&contradicting),
             contradicting_until: contradicting.iter().map(|piece| piece.run.latest).max(),
             ..Self::default()

@@ -31,7 +31,7 @@ async fn each_backup_has_its_own_file_and_replaces_the_key_file() {
     assert_eq!((first.keys, first.bytes), (2, std::fs::metadata(&first.file).unwrap().len()));
     let gone = vec![SecretWrite::DestroyUserKey { user: bob() }];
     append(&store, vec![UserErased { user: bob() }.into()], gone).await;
-    assert_eq!(folder.keys_missing(&store).await.unwrap(), [bob()]);
+    assert_eq!(folder.place().keys_missing(&store).await.unwrap(), [bob()]);
     let second = take_backup(&folder, &store).await.unwrap();
 
     let numbered = |take_backup: &TakenBackup| {
@@ -39,7 +39,7 @@ async fn each_backup_has_its_own_file_and_replaces_the_key_file() {
         format!("charter-{log}-{:020}-{}.backup", take_backup.head.offset.get(), hash.get(..12).unwrap())
     };
     assert_eq!(names(&dir), [numbered(&first), numbered(&second), format!("charter-{log}.keys")]);
-    assert!(folder.keys_missing(&store).await.unwrap().is_empty());
+    assert!(folder.place().keys_missing(&store).await.unwrap().is_empty());
     let keys = std::fs::read(&second.keys_file).unwrap();
     assert!(!contains(&keys, "b0".repeat(32).as_bytes()) && contains(&keys, "a1".repeat(32).as_bytes()));
     #[cfg(unix)]
@@ -55,11 +55,11 @@ async fn refresh_removes_destroyed_keys_without_a_backup() {
     let elsewhere = root.path().join("safe.keys");
     let folder = BackupFolder::new(root.path().join("backups"), Some(elsewhere.clone()));
     let store = installation().await;
-    assert_eq!(folder.refresh_keys(&store, now()).await.unwrap(), None);
+    assert_eq!(folder.place().refresh_keys(&store, now()).await.unwrap(), None);
     assert!(!elsewhere.exists());
     take_backup(&folder, &store).await.unwrap();
     store.write_secrets(&[SecretWrite::DestroyUserKey { user: bob() }]).await.unwrap();
-    assert_eq!(folder.refresh_keys(&store, now()).await.unwrap().unwrap().keys, 1);
+    assert_eq!(folder.place().refresh_keys(&store, now()).await.unwrap().unwrap().keys, 1);
     assert!(!contains(&std::fs::read(&elsewhere).unwrap(), "b0".repeat(32).as_bytes()));
     let log = store.head().await.unwrap().log_id;
     assert_eq!(folder.unused_keys_file(log), None);
@@ -68,7 +68,7 @@ async fn refresh_removes_destroyed_keys_without_a_backup() {
     assert_eq!(usual.unused_keys_file(log), None);
     assert_eq!(folder.unused_keys_file(log), Some(usual.keys_file(log)), "it was named later");
     std::fs::write(&elsewhere, "{}").unwrap();
-    let damaged = folder.keys_missing(&store).await.unwrap_err();
+    let damaged = folder.place().keys_missing(&store).await.unwrap_err();
     assert!(damaged.to_string().contains("safe.keys` is damaged at line 1"), "{damaged}");
 }
 
@@ -82,17 +82,19 @@ async fn unfinished_files_of_killed_processes_are_removed() {
         .map(|name| root.path().join(name + ".new"));
     let leave = || left.iter().for_each(|path| std::fs::write(path, "b0".repeat(32)).unwrap());
     leave();
-    assert_eq!(folder.refresh_keys(&store, now()).await.unwrap(), None);
+    folder.remove_unfinished(log).unwrap();
+    assert_eq!(folder.place().refresh_keys(&store, now()).await.unwrap(), None);
     assert!(names(root.path()).is_empty());
 
     take_backup(&folder, &store).await.unwrap();
     leave();
     let writes = std::fs::File::create(root.path().join(format!("charter-{log}.lock"))).unwrap();
     writes.lock().unwrap();
-    folder.refresh_keys(&store, now()).await.unwrap();
+    folder.remove_unfinished(log).unwrap();
+    folder.place().refresh_keys(&store, now()).await.unwrap();
     assert_eq!(left.each_ref().map(|path| path.exists()), [false, true]);
     drop(writes);
-    folder.refresh_keys(&store, now()).await.unwrap();
+    folder.remove_unfinished(log).unwrap();
     assert_eq!(left.each_ref().map(|path| path.exists()), [false, false]);
 }
 
@@ -106,8 +108,8 @@ async fn drill(file: &[u8], keys: &Path) -> MemoryStore {
 
 async fn is_foreign(folder: &BackupFolder, store: &MemoryStore) -> bool {
     let before = std::fs::read(folder.keys_file(store.head().await.unwrap().log_id)).unwrap();
-    let missing = folder.keys_missing(store).await;
-    let refreshed = folder.refresh_keys(store, now()).await;
+    let missing = folder.place().keys_missing(store).await;
+    let refreshed = folder.place().refresh_keys(store, now()).await;
     let after = std::fs::read(folder.keys_file(store.head().await.unwrap().log_id)).unwrap();
     let foreign = |error: BackupError| matches!(error, BackupError::ForeignKeys { .. });
     before == after && missing.is_err_and(foreign) && refreshed.is_err_and(foreign)
@@ -128,7 +130,7 @@ async fn restored_copy_does_not_replace_the_key_file() {
     ];
     append(&store, vec![UserErased { user: bob() }.into()], later).await;
     append(&store, vec![password(ann())], vec![]).await;
-    folder.refresh_keys(&store, now()).await.unwrap();
+    folder.place().refresh_keys(&store, now()).await.unwrap();
 
     assert!(is_foreign(&folder, &copy).await, "the copy ends before the file");
     append(&copy, vec![password(ann()), password(ann()), password(ann())], vec![]).await;
