@@ -81,7 +81,6 @@ pub use one_time_links::{INVITATION_PREFIX, PendingLink, RESET_PREFIX, is_invita
 pub use passwords::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN};
 pub use profile_encryption::{EMAIL_BYTES_MAX, LOGIN_NAME_CHARS_MAX, decrypt_profile, name_tag};
 pub use provision::{AccountChange, GroupChange, MemberChange, NewAccount, NewGroup, is_in_directory};
-pub use recent_sign_in::RECENT_SIGN_IN;
 pub use secret::{OneTimeLink, SESSION_PREFIX, SecretText, TOKEN_PREFIX};
 pub use sessions::SessionInfo;
 pub use setup::{RecoveredAdministrator, RecoveryTarget};

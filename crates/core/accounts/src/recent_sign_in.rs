@@ -7,14 +7,12 @@ use crate::{accounts::Accounts, authenticate::Authenticated, error::IdentityErro
 use charter_commands::{Code, Refusal};
 use charter_engine::{CredentialCheck, Request};
 use charter_events::{ProfileField, UserId};
-use std::time::Duration;
 
-const RECENT_SECONDS: u32 = 600;
 /// For how long a sign-in counts as recent.
-pub const RECENT_SIGN_IN: Duration = Duration::from_secs(RECENT_SECONDS as u64);
+const RECENT_SECONDS: u32 = 600;
 
 impl Accounts {
-    /// Refuses a session that is older than [`RECENT_SIGN_IN`], unless the request contains the user's current
+    /// Refuses a session that is older than `RECENT_SECONDS`, unless the request contains the user's current
     /// password. Tokens are not refused here: the command decides what they may do.
     ///
     /// # Errors

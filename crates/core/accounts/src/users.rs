@@ -419,20 +419,6 @@ impl Accounts {
         self.submit_with_password(request, user, new, profile.as_ref()).await
     }
 
-    /// Removes a user's password.
-    ///
-    /// # Errors
-    /// [`IdentityError`].
-    pub async fn remove_password(
-        &self,
-        caller: Caller,
-        user: UserId,
-        meta: RequestMeta,
-    ) -> Result<Receipt, IdentityError> {
-        let command = ChangePassword { user, has_password: false };
-        Ok(self.engine.submit(Request::new(caller, command.into(), meta)).await?)
-    }
-
     /// Checks a user's current password. Attempts are limited as at sign-in.
     pub(crate) async fn require_password(
         &self,

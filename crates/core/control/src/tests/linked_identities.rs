@@ -10,7 +10,8 @@ use crate::{
     ProfilePatch, SecretText, SignInError, SignInLimits,
 };
 use charter_commands::{
-    CancelDeletion, Code, EraseUser, IssueGrant, ReactivateUser, ScheduleDeletion, SuspendUser,
+    CancelDeletion, ChangePassword, Code, EraseUser, IssueGrant, ReactivateUser, ScheduleDeletion,
+    SuspendUser,
 };
 use charter_events::{
     Affects, ChildTypes, Content, Effect, Identity, IssuedSubject, Issuer, Scope, Subject, UserId, UserKind,
@@ -207,7 +208,7 @@ async fn linking_needs_same_permissions_as_password_reset() {
     assert_eq!(link(control, &root, me, Some(identity("r"))).await, "done");
     assert_eq!(sign_in_as(control, &identity("r")).await, Ok(me));
     // The identity is now the administrator's only way to sign in, so it can't be unlinked.
-    control.accounts().remove_password(root.clone(), me, meta()).await.unwrap();
+    fixture.submit(root.clone(), ChangePassword { user: me, has_password: false }).await.unwrap();
     assert_eq!(link(control, &root, me, None).await, Code::LastAdministrator.as_str());
     assert_eq!(control.accounts().sign_in("root", secret(PASSWORD)).await.unwrap_err(), SignInError::Refused);
 }
