@@ -34,5 +34,5 @@ pub use process::{free_port, signal};
 pub use proxy::{CommitFault, Proxy, ProxyMode};
 pub use s3::S3;
 pub use samba::Samba;
-pub use shared::{shared_nats, shared_postgres};
+pub use shared::shared_postgres;
 pub use tool::{Tool, installed, path_with_tools, require_program};

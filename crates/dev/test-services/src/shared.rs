@@ -1,6 +1,6 @@
 //! Servers that a whole test run shares, so that tests don't have to wait for their own.
 
-use crate::{Database, Nats, Postgres};
+use crate::{Database, Postgres};
 use std::sync::{
     Mutex, PoisonError,
     atomic::{AtomicU32, Ordering},
@@ -19,16 +19,6 @@ pub(crate) const NATS_VARIABLE: &str = "CHARTER_TEST_NATS_URL";
 pub fn shared_postgres() -> anyhow::Result<String> {
     static SERVER: Mutex<Option<Postgres>> = Mutex::new(None);
     named_or(POSTGRES_VARIABLE, &SERVER, Postgres::start, Postgres::admin_url)
-}
-
-/// Returns the URL of the test run's NATS server. Without `CHARTER_TEST_NATS_URL` it starts a server that ends with
-/// this process.
-///
-/// # Errors
-/// As [`Nats::start`].
-pub fn shared_nats() -> anyhow::Result<String> {
-    static SERVER: Mutex<Option<Nats>> = Mutex::new(None);
-    named_or(NATS_VARIABLE, &SERVER, Nats::start, Nats::url)
 }
 
 impl Database {

@@ -4,8 +4,7 @@ use super::rbac_w::{GrantedContent, RbacW};
 use crate::Rng;
 use charter_events::{PermissionKey, Scope, UserId};
 
-/// A question whether a user has a permission on a scope. It includes the numbers behind the ids, for evaluators on
-/// plain arrays.
+/// A question whether a user has a permission on a scope.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Question {
     /// The user who may have the permission.
@@ -14,12 +13,6 @@ pub struct Question {
     pub key: PermissionKey,
     /// The object of the question.
     pub scope: Scope,
-    /// The number of the user.
-    pub user_number: usize,
-    /// The number of the key.
-    pub key_number: usize,
-    /// The number of the object.
-    pub object_number: usize,
 }
 
 /// An endless sequence of questions.
@@ -80,9 +73,6 @@ impl Iterator for Questions<'_> {
             user: RbacW::user_id(user),
             key: self.workload.keys()[key].clone(),
             scope: Scope::Object(RbacW::object_id(object)),
-            user_number: user,
-            key_number: key,
-            object_number: object,
         })
     }
 }
