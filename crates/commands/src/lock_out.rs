@@ -7,13 +7,12 @@ use crate::{
     Allowance, BATCH_COMMANDS_MAX, Command, CommandEvents, Context, OffboardUser, Refusal, RemoveMember,
     SuspendUser,
     allowance::steps_for,
-    authorize::require_global,
     batch::StagedPolicy,
     command::Decide,
     offboarding::{AccountEnd, groups_to_leave},
-    users::require_may_change,
+    users::require_may_suspend,
 };
-use charter_events::{CorePermission, CredentialSessionsEnded, GroupId, UserId};
+use charter_events::{CredentialSessionsEnded, GroupId, UserId};
 use charter_policy::{Policy, UserStatus, work};
 
 /// The part of a refused request that takes access away. One command makes a limited number of removals, so send it
@@ -85,9 +84,7 @@ fn suspend(staged: &mut StagedPolicy, user: UserId, ctx: &mut Context<'_>) -> Re
         return staged.decide_next_unless_refused(&SuspendUser { user }.into(), u64::MAX, ctx);
     }
     // An invited account can't be suspended. Ending its sessions ends its links, which are its only way in.
-    let may_suspend = require_global(policy, ctx, CorePermission::UserSuspend).is_ok()
-        && require_may_change(policy, ctx, user).is_ok();
-    if may_suspend {
+    if require_may_suspend(policy, ctx, user).is_ok() {
         staged.add(vec![CredentialSessionsEnded { user }.into()], ctx)?;
     }
     Ok(())

@@ -194,7 +194,7 @@ fn suspender(request: &AuthenticatedRequest, user: UserId) -> Suspender {
     let policy = &request.policy;
     let may_suspend = || {
         request.has_core_permission(CorePermission::UserSuspend, Scope::Global)
-            && !policy.is_or_will_be_administrator(user, request.now)
+            && !policy.has_or_will_have_administrators_grant(user, request.now)
     };
     match policy.suspended_only_by(user).and_then(|by| policy.user(by)) {
         Some(by) if by.id == request.user => Suspender::Caller,

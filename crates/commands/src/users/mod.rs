@@ -29,7 +29,7 @@ pub use withdraw_invitation::WithdrawInvitation;
 
 use crate::{
     Context, Guard,
-    authorize::has_global,
+    authorize::{has_global, require_global},
     delegation::require_administrator,
     refusal::{Code, Refusal},
 };
@@ -149,7 +149,17 @@ fn require_password_fits(kind: UserKind, has_password: bool) -> Result<(), Refus
     Ok(())
 }
 
-/// Requires an administrator to suspend, delete or edit a present or future administrator.
+/// Requires an administrator to suspend a user who has or will have an administrator's grant. An eligibility does not
+/// protect an account, because a directory must be able to stop a leaver who could still make themselves administrator.
+pub(crate) fn require_may_suspend(policy: &Policy, ctx: &Context<'_>, user: UserId) -> Result<(), Refusal> {
+    require_global(policy, ctx, CorePermission::UserSuspend)?;
+    if policy.has_or_will_have_administrators_grant(user, ctx.now) {
+        return require_may_change(policy, ctx, user);
+    }
+    Ok(())
+}
+
+/// Requires an administrator to delete or edit a present or future administrator.
 pub(crate) fn require_may_change(policy: &Policy, ctx: &Context<'_>, user: UserId) -> Result<(), Refusal> {
     ctx.guard(Guard::ChangeAdministrator, || {
         if policy.is_or_will_be_administrator(user, ctx.now) {

@@ -24,7 +24,12 @@ impl Decide for ReactivateUser {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_global(policy, ctx, CorePermission::UserSuspend)?;
         let user = find_user(policy, self.user)?;
-        require_may_restore(policy, ctx, user.id)?;
+        // A caller who may suspend a user who is only eligible for an administrator's grant may also undo that.
+        let lifts_own_suspension = user.status == UserStatus::Suspended
+            && ctx.caller.user().is_some_and(|caller| policy.suspended_only_by(user.id) == Some(caller));
+        if !lifts_own_suspension || policy.has_or_will_have_administrators_grant(user.id, ctx.now) {
+            require_may_restore(policy, ctx, user.id)?;
+        }
         match user.status {
             UserStatus::Suspended => {
                 require_may_lift(policy, ctx, policy.suspended_only_by(user.id))?;

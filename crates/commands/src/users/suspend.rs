@@ -5,9 +5,9 @@
 //! Refusals: `forbidden` without `core.user.suspend`; `not_found`; `invalid_state` for an invited or erased user;
 //! `not_held` for a present or future administrator, unless the caller is one; `last_administrator`.
 
-use super::{find_user, invalid_state, require_may_change};
-use crate::{CommandEvents, Context, authorize::require_global, command::Decide, refusal::Refusal};
-use charter_events::{CorePermission, CredentialSessionsEnded, UserId, UserSuspended};
+use super::{find_user, invalid_state, require_may_suspend};
+use crate::{CommandEvents, Context, command::Decide, refusal::Refusal};
+use charter_events::{CredentialSessionsEnded, UserId, UserSuspended};
 use charter_policy::{Policy, UserStatus};
 
 /// Suspends an account at once. Only its sessions are lost.
@@ -19,9 +19,8 @@ pub struct SuspendUser {
 
 impl Decide for SuspendUser {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        require_global(policy, ctx, CorePermission::UserSuspend)?;
+        require_may_suspend(policy, ctx, self.user)?;
         let user = find_user(policy, self.user)?;
-        require_may_change(policy, ctx, user.id)?;
         match user.status {
             // End all sessions, so that no old session works again if the account is reactivated.
             UserStatus::Active => Ok(CommandEvents::new(vec![

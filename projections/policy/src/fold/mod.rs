@@ -25,9 +25,10 @@ use crate::{
     features::FoldContext,
 };
 use charter_events::{
-    Area, CatalogEvent, CeilingEvent, ClockCorrected, CredentialEvent, Event, EventMeta, FeatureEvent,
-    GrantEvent, GroupEvent, GroupId, InstallationCreated, InstallationEvent, IntegrationEvent, ObjectEvent,
-    ObjectId, OperationsEvent, PermissionKey, ProjectionSkipped, RoleEvent, RoleId, UserEvent, UserId,
+    Area, CatalogEvent, CeilingEvent, ClockCorrected, CredentialEvent, Event, EventMeta, FactorEvent,
+    FeatureEvent, GrantEvent, GroupEvent, GroupId, InstallationCreated, InstallationEvent, IntegrationEvent,
+    ObjectEvent, ObjectId, OperationsEvent, PermissionKey, ProjectionSkipped, RoleEvent, RoleId, UserEvent,
+    UserId,
 };
 use std::sync::Arc;
 
@@ -136,6 +137,11 @@ impl Fold<'_> {
         self.policy.features.apply(event, FoldContext { meta: self.meta, type_name: self.event })?;
         if let FeatureEvent::Integration(IntegrationEvent::Created(e)) = event {
             self.policy.count_adopted(e.integration, e.folder, self.meta.offset);
+        }
+        if let FeatureEvent::Factor(FactorEvent::Removed(e)) = event
+            && let Some(user) = self.policy.user_ix(e.user)
+        {
+            self.note_changed_way_in(user);
         }
         if let FeatureEvent::Keeper(event) = event {
             self.keeper_event(event)?;

@@ -34,8 +34,8 @@ impl Fold<'_> {
     }
 
     /// Ending the sessions of a suspended or deleted account counts as suspending it again, unless they end because of
-    /// a new password or identity. Only an offboarding ends them twice in a row. Call this before the event's offset is
-    /// stored.
+    /// a new password, a new identity or a removed factor. Only an offboarding ends them twice in a row. Call this
+    /// before the event's offset is stored.
     pub(super) fn note_repeated_suspension(&mut self, user: UserIx) {
         let actor = self.acting_user_ix();
         let previous_event = self.policy.version;

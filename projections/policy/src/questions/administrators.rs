@@ -19,18 +19,20 @@ impl Policy {
             .is_some_and(|principal| self.has_grant_of_everything(principal, |grant| grant.is_active(now)))
     }
 
-    /// Whether a user has, or will have, an administrator's grant, directly or through a group, whatever the status of
-    /// their account.
-    /// A user who is eligible for such a grant counts too.
+    /// Whether a user [has or will have](Self::has_or_will_have_administrators_grant) an administrator's grant, or is
+    /// eligible for such a grant.
     pub fn is_or_will_be_administrator(&self, user: UserId, now: Timestamp) -> bool {
         let has_everything =
             |role| self.role(role).is_some_and(|role| role.permissions.contains(&Pattern::all()));
-        if self
+        let is_eligible = self
             .eligibilities_of(user)
-            .any(|eligibility| eligibility.scope == Scope::Global && has_everything(eligibility.role))
-        {
-            return true;
-        }
+            .any(|eligibility| eligibility.scope == Scope::Global && has_everything(eligibility.role));
+        is_eligible || self.has_or_will_have_administrators_grant(user, now)
+    }
+
+    /// Whether a user has, or will have, an administrator's grant, directly or through a group, whatever the status of
+    /// their account.
+    pub fn has_or_will_have_administrators_grant(&self, user: UserId, now: Timestamp) -> bool {
         self.known_principal(user).is_some_and(|principal| {
             self.has_grant_of_everything(principal, |grant| grant.expires_at.is_after(now))
         })

@@ -12,7 +12,7 @@ pub(crate) struct Suspension {
     pub(crate) deleted_only_by: Option<UserIx>,
     /// The user who last ended the sessions of the suspended or deleted account.
     pub(crate) sessions_ended_by: Option<UserIx>,
-    /// The last event that changed the password or the identity of the suspended or deleted account.
+    /// The last event that changed the password, the identity or the factors of the suspended or deleted account.
     pub(crate) way_in_changed: Option<Offset>,
     /// Whether the user was offboarded, and has not been active since.
     pub(crate) has_left: bool,

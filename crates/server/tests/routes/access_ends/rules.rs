@@ -58,18 +58,11 @@ impl Rules {
         self.model.is_above_ceilings(user, self.now)
     }
 
-    /// Whether the user does not have, will not have and may not request an administrator's grant.
+    /// Whether the user does not have and will not have an administrator's grant.
     pub(super) fn is_ordinary(&self, user: UserId) -> bool {
         let beginnings = self.model.grants.iter().filter_map(|grant| grant.not_before);
         let mut times = beginnings.filter(|time| *time > self.now).chain([self.now]);
-        let subjects = self.subjects_of(user);
-        let makes_administrator = |it: &Eligibility| {
-            it.scope == Scope::Global
-                && subjects.contains(&it.subject)
-                && self.patterns(&Content::Role(it.role)).contains(&Pattern::all())
-        };
         !times.any(|time| self.model.is_above_ceilings(user, time))
-            && !self.eligibilities.iter().any(makes_administrator)
     }
 
     /// A reactivation lasts, so the caller must hold its permission. A ceiling that binds them anywhere prevents that.

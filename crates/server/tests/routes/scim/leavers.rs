@@ -1,7 +1,7 @@
 //! A refusal never keeps a leaver, a directory lifts only its own suspensions, and what is left to do is a finding.
 
 use super::{GROUP, PROVISIONING, Provider, ScimReply, USER};
-use crate::{help_desks::demo_company, support::Api};
+use crate::{factors, help_desks::demo_company, support::Api};
 use serde_json::{Value, json};
 
 /// A service that may not rename users who have any access, because it lacks `core.user.recover`.
@@ -359,4 +359,44 @@ async fn new_password_during_a_leave_is_no_suspension_by_the_administrator() {
 
         assert_eq!(status(&api, "lea").await, status_afterwards, "{step}");
     }
+}
+
+#[tokio::test]
+async fn removing_a_factor_during_a_leave_is_no_suspension_by_the_administrator() {
+    let api = Api::populated().await;
+    let directory = directory(&api).await;
+    api.user_without_token("bob").await;
+    let bob = api.sign_in("bob").await;
+    api.by(&bob, "POST", "/user/me/factors", factors::confirmation(&api, &bob).await).await.ok(201);
+    let at = format!("Users/{}", api.id_of("bob"));
+    directory.patch(&at, json!([set("active", false)])).await;
+    assert_eq!(status(&api, "bob").await, "suspended");
+    api.admin("DELETE", "/users/bob/factors", Value::Null).await.ok(204);
+
+    directory.patch(&at, json!([set("active", true)])).await;
+
+    assert_eq!(status(&api, "bob").await, "active");
+}
+
+#[tokio::test]
+async fn directory_stops_a_leaver_who_may_ask_to_be_administrator() {
+    let api = Api::populated().await;
+    let directory = directory(&api).await;
+    let bob = api.user("bob").await;
+    let eligibility = json!({"subject": "user:bob", "role": "administrator", "scope": "global"});
+    api.admin("POST", "/eligibilities", eligibility).await.ok(200);
+    let at = format!("Users/{}", api.id_of("bob"));
+
+    for (message, code) in [(json!([set("active", false)]), 200), (deletion_by_entra("bob"), 403)] {
+        assert_eq!(directory.patch(&at, message).await.status, code);
+        assert_eq!(api.by(&bob, "GET", "/user/me", Value::Null).await.status, 401);
+        directory.patch(&at, json!([set("active", true)])).await;
+        assert_eq!(status(&api, "bob").await, "active");
+    }
+
+    // A help desk can't bring back such a user whom an administrator has suspended.
+    let helper = api.user("helper").await;
+    api.grant("user:helper", &["core.user.suspend", "core.user.read"], "global").await;
+    api.admin("POST", "/users/bob/suspend", json!({})).await.ok(200);
+    assert_eq!(api.by(&helper, "POST", "/users/bob/reactivate", json!({})).await.status, 403);
 }
