@@ -234,3 +234,41 @@ async fn preview_of_undo_warns_of_eligibilities_that_do_not_return() {
         assert!(warnings.contains("withdrew 1 eligibility,"), "{path}: {}", preview.text);
     }
 }
+
+#[tokio::test]
+async fn undo_lifts_no_suspension_that_was_repeated_later() {
+    let password = json!({"password": "a temporary sentence"});
+    for (later, body, status) in
+        [("suspend", json!({}), 409), ("offboard", json!({}), 409), ("credential-reset", password, 200)]
+    {
+        let api = Api::populated().await;
+        api.user_without_token("bob").await;
+        let helper = api.user("helper").await;
+        api.grant("user:helper", &["core.user.suspend", "core.user.read"], "global").await;
+        assert!(api.by(&helper, "POST", "/users/bob/suspend", json!({})).await.status < 300);
+        let suspension = api.head().get();
+        assert!(api.admin("POST", &format!("/users/bob/{later}"), body).await.status < 300);
+
+        let reply = api.admin("POST", "/history/undo", json!({"offset": suspension})).await;
+
+        assert_eq!(reply.status, status, "{later}: {}", reply.text);
+    }
+}
+
+#[tokio::test]
+async fn undo_gives_nothing_back_to_a_user_who_was_offboarded_later() {
+    let (api, revocation) = with_revoked_grant().await;
+    api.admin("POST", "/groups", json!({"slug": "crew"})).await.ok(201);
+    for member in ["bob", "ada"] {
+        api.admin("PUT", &format!("/groups/crew/members/{member}"), Value::Null).await.ok(204);
+    }
+    api.admin("DELETE", "/groups/crew", Value::Null).await.ok(204);
+    let deletion = api.head().get();
+    api.admin("POST", "/users/bob/offboard", json!({})).await.ok(200);
+
+    api.admin("POST", "/history/undo", json!({"offset": revocation})).await.refused(409, "not_undoable");
+    api.admin("POST", "/history/undo", json!({"offset": deletion})).await.ok(200);
+
+    let members = api.admin("GET", "/groups/crew/members", Value::Null).await.ok(200);
+    assert_eq!(members.texts("items", "username"), ["ada"]);
+}
