@@ -115,9 +115,8 @@ impl World {
         let is_by_directory = caller.id == self.directory.id;
         let leaver = self.observe(user, caller.id).await;
         self.tally.count(&format!("{way:?}"));
-        // The later suspension of an account that the directory has already suspended must last too. An import only
-        // compares the account with its file, and so sends no second suspension.
-        if !is_by_directory && way != Suspension::ImportWithNewAddress && self.rng.percent(25) {
+        // The later suspension of an account that the directory has already suspended must last too.
+        if !is_by_directory && self.rng.percent(25) {
             self.scim_patch(&format!("Users/{user}"), json!([set_active(false)])).await;
         }
         let was_active = self.rules.model.is_active(user);

@@ -86,12 +86,17 @@ impl ImportKind for Suspensions {
         };
         let text = |member: &str| user.get(member).and_then(Value::as_str);
         // The name may be the external id of another user.
-        if text("username") != Some(username.as_str())
-            || !matches!(text("status"), Some("active" | "invited"))
-        {
+        if text("username") != Some(username.as_str()) {
             return Ok(LineResult::unchanged());
         }
-        users::suspend(context, username.as_str()).await?;
-        Ok(LineResult::changed(&["status".to_owned()]))
+        match text("status") {
+            Some("active" | "invited") => {
+                users::suspend(context, username.as_str()).await?;
+                return Ok(LineResult::changed(&["status".to_owned()]));
+            }
+            Some("suspended") => users::repeat_suspension(context, username.as_str()).await?,
+            _ => {}
+        }
+        Ok(LineResult::unchanged())
     }
 }

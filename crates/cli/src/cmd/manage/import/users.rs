@@ -119,6 +119,12 @@ impl Change<'_> {
     pub(super) async fn update(&self, current: &ApiResponse) -> Outcome<LineResult> {
         let Self { context, line, .. } = *self;
         let differing = line.differing(&current.body);
+        let id = text(current, "id").unwrap_or(line.username.as_str());
+        let is_suspended_in_both =
+            line.status == Some(UserStatus::Suspended) && text(current, "status") == Some("suspended");
+        if context.update && is_suspended_in_both {
+            repeat_suspension(context, id).await?;
+        }
         if differing.is_empty() {
             return Ok(LineResult::unchanged());
         }
@@ -134,7 +140,6 @@ impl Change<'_> {
             login_name: line.login_name.clone().map(Some),
             external_id: line.external_id.clone().map(Some),
         };
-        let id = text(current, "id").unwrap_or(line.username.as_str());
         let edited = if differing.iter().any(|member| member != "status") {
             self.accept(context.client.patch(&route(&["users", id])?, current, &patch).await)
         } else {
@@ -168,6 +173,18 @@ impl Change<'_> {
 pub(super) async fn suspend(context: &ImportContext, user: &str) -> Outcome<()> {
     let at = route(&["users", user, "suspend"])?;
     context.accept_preview(context.client.send(Method::POST, &at).await)
+}
+
+/// Suspends a user who is suspended already, so that a directory which has suspended them can't lift that alone. The
+/// server records nothing if that changes nothing. A caller who may not suspend the user has nothing to add.
+pub(super) async fn repeat_suspension(context: &ImportContext, user: &str) -> Outcome<()> {
+    if context.dry_run() {
+        return Ok(());
+    }
+    match suspend(context, user).await {
+        Err(failure) if failure.status == Some(403) => Ok(()),
+        sent => sent,
+    }
 }
 
 /// Suspends a user whose other changes were refused. Returns the refusal, which then also says what was done.
