@@ -145,3 +145,20 @@ async fn one_filter_finds_both_kinds_of_request() {
             .refused(400, "invalid_parameter");
     }
 }
+
+#[tokio::test]
+async fn offboarding_that_takes_nothing_is_still_an_offboarding() {
+    for is_suspended in [false, true] {
+        let api = Api::populated().await;
+        api.user_without_token("lou").await;
+        if is_suspended {
+            assert!(api.admin("POST", "/users/lou/suspend", json!({})).await.status < 300);
+        }
+        let first = api.head().get() + 1;
+        api.admin("POST", "/users/lou/offboard", json!({})).await.ok(200);
+
+        let found = commands(&api, &api.admin, &format!("from={first}")).await.remove(0);
+
+        assert_eq!([&found["action"], &found["main"]["user"]["username"]], ["offboarding", "lou"]);
+    }
+}

@@ -150,12 +150,14 @@ impl Causes {
 fn offboarded<'a>(rows: &[Cells<'a>], changes: &[Cells<'a>]) -> Option<Cells<'a>> {
     let ends_account =
         |row: &&Cells<'_>| matches!(row.event_type(), "user.suspended" | "user.deletion_scheduled");
-    let end = *rows.iter().find(ends_account)?;
+    let mark = mark_of_leaving(rows);
+    let end = rows.iter().find(ends_account).copied().or(mark)?;
     let leaver = end.id("user_id")?;
     let was_owner = |row: &Cells<'_>| {
         let old = row.json("old_value").unwrap_or_default();
         old.get("owner").and_then(|id| id.as_str()?.parse().ok()) == Some(leaver)
     };
+    // Release 0.4.0 wrote no mark, so its offboardings differ from suspensions only by what they take.
     let mut takes_something = false;
     for row in changes {
         let is_of_leaver = row.id("user_id") == Some(leaver);
@@ -164,10 +166,23 @@ fn offboarded<'a>(rows: &[Cells<'a>], changes: &[Cells<'a>]) -> Option<Cells<'a>
             "object.transferred" if was_owner(row) => takes_something = true,
             "user.suspended" | "user.deletion_scheduled" | "user.erased" if is_of_leaver => {}
             "credential.password_changed" => {}
+            name if CONSEQUENCES.contains(&name) => {}
             _ => return None,
         }
     }
-    takes_something.then_some(end)
+    (takes_something || mark.is_some()).then_some(end)
+}
+
+/// Returns the row that marks a user as having left: an offboarding ends their sessions twice in a row.
+fn mark_of_leaving<'a>(rows: &[Cells<'a>]) -> Option<Cells<'a>> {
+    let signed_out =
+        |row: &Cells<'_>| row.id("user_id").filter(|_| row.event_type() == "credential.sessions_ended");
+    rows.windows(2).find_map(|pair| match pair {
+        [first, second] if signed_out(first).is_some() && signed_out(first) == signed_out(second) => {
+            Some(*second)
+        }
+        _ => None,
+    })
 }
 
 fn differ_only_in_user(first: Cells<'_>, changes: &[Cells<'_>]) -> bool {

@@ -94,6 +94,10 @@ impl<'a> Words<'a> {
         }
     }
 
+    fn removes_password(&self) -> bool {
+        self.entry.new.as_ref().and_then(|new| new.get("has_password")) == Some(&Value::Bool(false))
+    }
+
     fn value(&self, name: &str) -> Option<String> {
         [&self.entry.new, &self.entry.old].into_iter().find_map(|side| side.as_ref()?.get(name)).map(text_of)
     }
@@ -154,6 +158,9 @@ impl<'a> Words<'a> {
             "user.deletion_scheduled" => format!("{who} scheduled the deletion of {subject}"),
             "user.deletion_cancelled" => format!("{who} restored {subject}"),
             "user.erased" => format!("{who} erased {subject}"),
+            "credential.password_changed" if self.removes_password() => {
+                format!("{who} removed the password of {subject}")
+            }
             "credential.password_changed" => format!("{who} changed the password of {subject}"),
             "credential.token_issued" => format!("{who} issued a token for {subject}"),
             "credential.token_renewed" => format!("{who} renewed a token of {subject}"),
