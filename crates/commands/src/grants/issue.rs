@@ -183,11 +183,25 @@ impl IssueGrant {
                 let mut keys: Vec<PermissionKey> = keys.clone();
                 keys.sort();
                 keys.dedup();
-                require_keys_applicable(policy, ctx, &keys, object, self.effect)?;
                 let required = items(&keys);
-                Ok((Content::Keys(keys), required))
+                let content = Content::Keys(keys.clone());
+                // A grant can be shortened even if one of its permissions has been deprecated since.
+                if !self.shortens_a_grant(policy, &content) {
+                    require_keys_applicable(policy, ctx, &keys, object, self.effect)?;
+                }
+                Ok((content, required))
             }
         }
+    }
+
+    /// Whether a grant with the same terms and the same start ends later.
+    fn shortens_a_grant(&self, policy: &Policy, content: &Content) -> bool {
+        let Some(end) = self.expires_at else { return false };
+        policy.grants_at_for(self.scope, self.subject).any(|grant| {
+            self.has_terms_of(&grant, content)
+                && grant.not_before == self.not_before
+                && grant.expires_at.is_none_or(|present_end| end < present_end)
+        })
     }
 
     /// Only an administrator may deny access to the owner of the object itself.

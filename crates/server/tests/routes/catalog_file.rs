@@ -196,3 +196,19 @@ async fn file_is_read_as_people_save_it_or_the_refusal_names_the_cause() {
         assert!(refused.text.contains(cause), "{}", refused.text);
     }
 }
+
+#[tokio::test]
+async fn share_with_a_deprecated_permission_can_be_shortened_but_not_extended() {
+    let docs = application().await;
+    apply(&docs, &file(2, &[PRINT])).await.ok(200);
+    let share = |seconds: Option<u32>| {
+        let end = seconds.map(|seconds| docs.api.control.now().plus_seconds(seconds));
+        json!([{"grant": {"subject": "user:eve", "scope": "doc:1", "permissions": [READ, PRINT], "expires_at": end}}])
+    };
+    docs.apply(json!([{"user": {"external_id": "eve"}}, {"object": {"type": "doc", "external_id": "1", "parent": "folder:docs"}}])).await;
+    docs.apply(share(None)).await;
+    apply(&docs, &file(3, &[])).await.ok(200);
+
+    assert_eq!(docs.apply(share(Some(600))).await, ["changed"]);
+    assert_eq!(docs.try_apply(share(Some(6_000))).await.body["code"], "deprecated_permission");
+}
