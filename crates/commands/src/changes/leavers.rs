@@ -17,8 +17,8 @@ use charter_policy::{ContentView, GrantView, Policy};
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Remnant {
     Object(ObjectId),
-    /// The role that the user got by creating an object that is now private. Without a successor in that role, the
-    /// customer could no longer reach the object.
+    /// The user's role on a private object that they have created or are the last to manage. Without a successor in
+    /// that role, the customer could no longer reach the object.
     CreatorRole(GrantId),
     Allow(GrantId),
     Membership(GroupId),
@@ -49,17 +49,34 @@ impl Remnant {
     }
 }
 
-/// Whether a grant is the role that a user got by creating an object, and the grants on the object's home don't reach
-/// that object.
+/// Whether a grant is a user's role on an object that has no owner and that the grants on its home don't reach. The
+/// user must have got the role by creating the object, or be the last who manages the object, as an earlier heir is.
 pub(super) fn is_private_creator_role(policy: &Policy, grant: &GrantView<'_>) -> bool {
     let Subject::User(user) = grant.subject else { return false };
     let Some(object) = grant.scope.object().and_then(|id| policy.object(id)) else { return false };
-    let is_from_creation = object.owner.is_none()
-        && grant.issued_at == object.created_at
-        && *grant.issued_by == Actor::User(user);
+    if grant.effect != Effect::Allow || object.owner.is_some() {
+        return false;
+    }
     let upwards = std::iter::once(object.id).chain(policy.ancestors(object.id));
-    let mut below_home = upwards.take_while(|id| !policy.is_home(*id)).filter_map(|id| policy.object(id));
-    grant.effect == Effect::Allow && is_from_creation && below_home.any(|it| !it.inherits)
+    let below_home: Vec<ObjectId> = upwards.take_while(|id| !policy.is_home(*id)).collect();
+    let is_sealed = |id: &ObjectId| policy.object(*id).is_some_and(|it| !it.inherits);
+    let Some(seal) = below_home.iter().position(is_sealed) else { return false };
+    let is_from_creation = grant.issued_at == object.created_at && *grant.issued_by == Actor::User(user);
+    let is_last_manager = || {
+        let mut reaching =
+            below_home.iter().take(seal + 1).flat_map(|id| policy.grants_at(Scope::Object(*id)));
+        gives_lasting_management(policy, grant)
+            && !reaching
+                .any(|other| other.subject != grant.subject && gives_lasting_management(policy, &other))
+    };
+    is_from_creation || is_last_manager()
+}
+
+fn gives_lasting_management(policy: &Policy, grant: &GrantView<'_>) -> bool {
+    let manage = CorePermission::GrantManage.key();
+    grant.effect == Effect::Allow
+        && grant.expires_at.is_none()
+        && policy.grant_content(grant.id).iter().any(|pattern| pattern.matches(manage))
 }
 
 impl StagedChanges<'_, '_> {

@@ -251,3 +251,23 @@ async fn customer_that_has_lost_its_ceiling_still_loses_members_and_gets_the_cei
         ["acme"]
     );
 }
+
+#[tokio::test]
+async fn role_of_the_last_manager_of_a_private_document_passes_from_heir_to_heir() {
+    let docs = Docs::with_acme().await;
+    let access = |user: &str, role: &str| json!({"access": {"subject": format!("user:{user}"), "scope": "doc:notes", "role": role}});
+    docs.apply(json!([
+        {"member": {"customer": "folder:acme", "user": "alice"}},
+        {"object": {"type": "doc", "external_id": "notes", "parent": "folder:acme", "inherits": false}},
+        access("acme1", "admin"),
+        access("alice", "admin"),
+    ]))
+    .await;
+
+    change_for(&docs, "acme0", removal("alice", "acme0")).await.ok(200);
+    assert!(!can(&docs, "acme0", READ, "doc:notes").await, "another manager remains");
+    change_for(&docs, "acme0", removal("acme1", "acme2")).await.ok(200);
+    change_for(&docs, "acme0", removal("acme2", "acme0")).await.ok(200);
+
+    assert!(can(&docs, "acme0", READ, "doc:notes").await);
+}
