@@ -1,7 +1,7 @@
 //! An application states what a container should hold, and the server reports or repairs the difference.
 
 use crate::{
-    customers::can,
+    customers::{acme_with_a_diary, can},
     integrations::{Docs, READ},
     support::Reply,
 };
@@ -249,4 +249,26 @@ async fn only_an_application_compares_and_only_as_itself() {
     let other = crate::integrations::create_empty(&docs.api, "wiki").await;
     let end = json!({"cursor": statement.cursor, "receipts": []});
     docs.api.by(&other, "POST", "/comparisons", end).await.refused(400, "invalid_cursor");
+}
+
+#[tokio::test]
+async fn repaired_removal_of_a_member_leaves_their_objects_with_the_customer() {
+    let member = |user: &str| json!({"member": {"customer": "folder:acme", "user": user}});
+    let terms = json!({"container": "folder:acme", "kinds": ["member"]});
+    for is_stated in [false, true] {
+        let docs = acme_with_a_diary().await;
+        let mut stated = vec![member("acme0"), member("acme2"), member("alice")];
+        if is_stated {
+            // Only the first half of the removal has arrived.
+            docs.apply(json!([removed(json!({"member": {"group": "acme/members", "user": "acme1"}}))])).await;
+            stated.push(removed(member("acme1")));
+        }
+
+        let differences = compare(&docs, terms.clone(), &stated).await;
+
+        assert_eq!(reasons(&differences), ["repaired"]);
+        assert_eq!(compare(&docs, terms.clone(), &stated).await, Vec::<Value>::new());
+        docs.apply(json!([member("acme1")])).await;
+        assert!(!can(&docs, "acme1", READ, "doc:diary").await);
+    }
 }

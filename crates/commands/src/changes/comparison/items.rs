@@ -4,16 +4,17 @@ use super::{Comparison, Thing};
 use crate::{
     IssueGrant,
     changes::{
-        AccessGoal, CeilingGoal, CustomerGoal, Goal, GrantGoal, ItemOutcome, Membership, ObjectGoal,
-        ObjectName, RoleGoal, RoleName, UserGoal, UserRemoval,
+        AccessGoal, CeilingGoal, CustomerGoal, CustomerMember, Goal, GrantGoal, ItemOutcome, Membership,
+        ObjectGoal, ObjectName, RoleGoal, RoleName, UserGoal, UserRemoval,
         grants::{GrantDifference, is_other_share},
+        leavers::Remnant,
         names::Names,
         roles::changed_members,
         users::edited_members,
     },
     users::has_released_names,
 };
-use charter_events::{DisplayName, GroupId, QualifiedSlug, Scope, Subject, UserId};
+use charter_events::{DisplayName, GroupId, ObjectId, QualifiedSlug, Scope, Subject, UserId};
 use charter_policy::{CUSTOMER_CEILING, GrantView, ObjectView, RecentChange, UserStatus};
 use std::collections::BTreeSet;
 
@@ -85,7 +86,7 @@ impl Comparison<'_> {
             }
             Goal::NoGroup(slug) => self.removal(self.own_group(slug).map(Thing::Group)),
             Goal::NoMember(membership) => self.removal(self.membership(membership)),
-            Goal::NoCustomerMember { member, .. } => self.removal(self.membership(&names.membership(member))),
+            Goal::NoCustomerMember { member, .. } => self.customer_member_removal(member),
             Goal::NoRole(name) => {
                 self.removal(policy.role(names.role_id(name)).map(|role| Thing::Role(role.id)))
             }
@@ -100,6 +101,17 @@ impl Comparison<'_> {
         let outcome = if things.is_empty() { ItemOutcome::Unchanged } else { ItemOutcome::Removed };
         let is_outdated = things.iter().any(|thing| self.holds_anything_new(*thing));
         Finding { outcome, changed: Vec::new(), things, is_outdated }
+    }
+
+    /// A former member differs as long as they have an object, an allow or a group in the customer's home.
+    fn customer_member_removal(&self, member: &CustomerMember) -> Finding {
+        let mut finding = self.removal(self.membership(&self.names.membership(member)));
+        let home = self.names.customer_id(&member.home);
+        if home != ObjectId::UNKNOWN && !Remnant::all_of(self.names.policy, member.user, home).is_empty() {
+            finding.outcome = ItemOutcome::Removed;
+            finding.is_outdated |= self.has_gained_in(member.user, home);
+        }
+        finding
     }
 
     fn is_elsewhere(&self, object: &ObjectView<'_>, parent: Option<&ObjectName>) -> bool {

@@ -3,7 +3,10 @@
 use super::Comparison;
 use crate::{
     ScheduleDeletion,
-    changes::{CeilingGoal, ContentName, Goal, GrantGoal, Membership, ObjectName, SubjectName, UserRemoval},
+    changes::{
+        CeilingGoal, ContentName, CustomerMember, Goal, GrantGoal, Membership, ObjectName, SubjectName,
+        UserRemoval,
+    },
 };
 use charter_events::{
     CeilingId, CeilingSet, GrantId, GroupId, ObjectId, QualifiedSlug, RoleId, Scope, Subject, Timestamp,
@@ -47,7 +50,12 @@ impl Thing {
                 let grant = policy.grant(id)?;
                 Goal::NoGrant(goal_of(&grant, by_id(grant.scope.object()?)?))
             }
-            Self::Membership { group, user } => Goal::NoMember(Membership { group: group.to_string(), user }),
+            Self::Membership { group, user } => match policy.customer_with_members(group) {
+                Some(home) => {
+                    Goal::NoCustomerMember { member: CustomerMember { home: by_id(home)?, user }, heir: None }
+                }
+                None => Goal::NoMember(Membership { group: group.to_string(), user }),
+            },
             Self::Ceiling(id) => {
                 let CeilingSet { scope, slug, .. } = policy.ceiling(id)?;
                 let scope = Some(by_id(scope.object()?)?);
@@ -122,6 +130,7 @@ impl Comparison<'_> {
             Thing::Grant(id) => self.is_any_new(policy.grant(id).into_iter()),
             Thing::Membership { group, user } => {
                 self.recent.contains(RecentChange::Membership { group, user })
+                    || policy.customer_with_members(group).is_some_and(|home| self.has_gained_in(user, home))
             }
             Thing::Ceiling(id) => {
                 policy.ceiling(id).is_some_and(|it| self.has_ceiling_changed(it.scope, it.slug.as_str()))
@@ -144,6 +153,18 @@ impl Comparison<'_> {
                     || policy.joined_groups_of(user).any(has_joined)
             }
         }
+    }
+
+    /// Whether a user has got a grant, an object or a group in a home. Their removal from a customer would end those.
+    pub(super) fn has_gained_in(&self, user: UserId, home: ObjectId) -> bool {
+        let policy = self.names.policy;
+        let is_inside = |scope| policy.is_within(scope, Scope::Object(home));
+        let has_joined = |group| {
+            is_inside(policy.scope_of_group(group))
+                && self.recent.contains(RecentChange::Membership { group, user })
+        };
+        self.is_any_new(policy.grants_of(Subject::User(user)).filter(|grant| is_inside(grant.scope)))
+            || policy.joined_groups_of(user).any(has_joined)
     }
 
     fn has_news_on(&self, object: ObjectId) -> bool {

@@ -32,9 +32,10 @@ impl<'a> SurplusItems<'a> {
         let policy = &request.policy;
         let (kind, terms) = match thing {
             Thing::Grant(id) => ("grant", self.grant(&policy.grant(id)?)?),
-            Thing::Membership { group, user } => {
-                ("member", json!({"group": self.group(group)?, "user": self.user(user)}))
-            }
+            Thing::Membership { group, user } => match policy.customer_with_members(group) {
+                Some(home) => ("member", json!({"customer": self.object(home)?, "user": self.user(user)})),
+                None => ("member", json!({"group": self.group(group)?, "user": self.user(user)})),
+            },
             Thing::Ceiling(id) => {
                 let ceiling = policy.ceiling(id)?;
                 ("ceiling", json!({"slug": ceiling.slug, "scope": self.object(ceiling.scope.object()?)?}))

@@ -157,8 +157,7 @@ pub(super) fn require_comparison_agrees(
 ) -> Result<(), String> {
     let Command::ApplyChanges(changes) = command else { return Ok(()) };
     let ([goal], [result]) = (changes.items.as_slice(), decided.items.as_slice()) else { return Ok(()) };
-    // The clean-up after a former member is an act, which a comparison leaves to the other items.
-    if *caller != Caller::of(service()) || matches!(goal, Goal::NoCustomerMember { .. }) {
+    if *caller != Caller::of(service()) {
         return Ok(());
     }
     let comparison = Comparison::new(&world.policy, caller, world.policy.version(), world.now);
