@@ -55,13 +55,13 @@ pub(crate) async fn compare(
     let sent = &body.value;
     require_one_step(sent)?;
     let Some(cursor) = &sent.cursor else {
-        let cursor = Statement::begin(&request, sent)?.to_cursor(&request)?;
+        let cursor = Statement::begin(&request, sent).await?.to_cursor(&request)?;
         let policy_version = request.policy.version();
         let response =
             ComparisonResponse { cursor: Some(cursor), policy_version, ..ComparisonResponse::default() };
         return Ok(ApiResponse::ok(policy_version, response));
     };
-    let statement = Statement::from_cursor(&request, cursor)?;
+    let statement = Statement::from_cursor(&request, cursor).await?;
     // Another server may have begun the statement, at a version that this server has yet to reach.
     let current = request.after_version(statement.since).await?;
     let step = Step { request: &request, current: &current, statement, body: body.hash };

@@ -6,7 +6,7 @@ use charter_commands::{
     Code,
     changes::comparison::{Completeness, SurplusPosition, ThingKey},
 };
-use charter_events::{ObjectId, ObjectType, Offset, Scope, Timestamp};
+use charter_events::{Hash, ObjectId, ObjectType, Offset, Scope, Timestamp};
 use charter_http_core::{
     codes,
     digest::digest,
@@ -30,6 +30,8 @@ const RECEIPT_OVERHEAD_BYTES: usize = 100;
 pub(super) struct Statement {
     /// The policy version at the beginning.
     pub(super) since: Offset,
+    /// The hash of that version's event. A log that has lost the event gives its offset to another event.
+    since_hash: Hash,
     ends_at: Timestamp,
     /// The number of restores in the log. After a restore, versions and keys stand for other things.
     restores: usize,
@@ -48,7 +50,10 @@ pub(super) struct Statement {
 }
 
 impl Statement {
-    pub(super) fn begin(request: &AuthenticatedRequest, sent: &ComparisonRequest) -> Result<Self, Problem> {
+    pub(super) async fn begin(
+        request: &AuthenticatedRequest,
+        sent: &ComparisonRequest,
+    ) -> Result<Self, Problem> {
         let folder = request.widest_scope().object().ok_or_else(Problem::internal)?;
         let find = |text| request.object_ref(text, "container", &RequiredPermission::None);
         let container = sent.container.as_deref().map(find).transpose()?.unwrap_or(folder);
@@ -65,8 +70,10 @@ impl Statement {
             let detail = "can have `user` only for the integration's folder, because users belong to no other container";
             return Err(Problem::invalid_member(codes::INVALID_VALUE, "kinds", detail));
         }
+        let since = request.policy.version();
         Ok(Self {
-            since: request.policy.version(),
+            since,
+            since_hash: hash_at(request, since).await?.ok_or_else(Problem::unavailable)?,
             ends_at: request.now.plus_seconds(STATEMENT_SECONDS_MAX),
             restores: request.policy.restores().len(),
             container,
@@ -89,7 +96,7 @@ impl Statement {
         Ok(format!("{state}.{signature}"))
     }
 
-    pub(super) fn from_cursor(request: &AuthenticatedRequest, cursor: &str) -> Result<Self, Problem> {
+    pub(super) async fn from_cursor(request: &AuthenticatedRequest, cursor: &str) -> Result<Self, Problem> {
         let (state, signature) = cursor.split_once('.').ok_or_else(Problem::invalid_cursor)?;
         request.page_from_body(&[state], None, Some(signature))?;
         let bytes = URL_SAFE_NO_PAD.decode(state).map_err(|_| Problem::invalid_cursor())?;
@@ -100,6 +107,9 @@ impl Statement {
         }
         if statement.restores != request.policy.restores().len() {
             return stale("is from before a restore: begin the comparison again");
+        }
+        if hash_at(request, statement.since).await? != Some(statement.since_hash) {
+            return stale("is from before a loss of events: begin the comparison again");
         }
         Ok(statement)
     }
@@ -149,6 +159,12 @@ impl Statement {
     pub(super) fn after_surplus(&self, last: SurplusPosition) -> Self {
         Self { last_surplus: Some((last.rank, last.key.0)), ..self.clone() }
     }
+}
+
+/// Returns `None` if the log ends before this offset.
+async fn hash_at(request: &AuthenticatedRequest, offset: Offset) -> Result<Option<Hash>, Problem> {
+    let before = Offset::new(offset.get().saturating_sub(1)).unwrap_or_default();
+    Ok(request.app.control.store().hashes(before, 1).await?.first().copied())
 }
 
 fn hash_with(earlier: &str, receipt: &str) -> String {
