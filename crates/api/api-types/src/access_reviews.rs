@@ -4,6 +4,7 @@ use crate::{
     ceilings::Ceiling,
     common::{GroupRef, RoleRef, ScopeRef, SubjectRef, UserRef},
     decision_log::{DecisionCoverage, LastUse},
+    periods::UnknownSpan,
     schema::{AffectsSchema, ChildTypesSchema, EffectSchema},
 };
 use charter_events::{Affects, ChildTypes, Effect, Hash, PermissionKey, Timestamp};
@@ -221,6 +222,9 @@ pub struct AccessReview {
     /// Whether an earlier release closed it, whose `still_has` ignored the members of groups and edits of roles.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub members_unchecked: bool,
+    /// The times during the review whose events may be lost, with any answers among them. Lists of reviews omit this.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unknown: Vec<UnknownSpan>,
 }
 
 /// What an item is.
@@ -405,6 +409,9 @@ pub struct ReviewEvidence {
     pub checkpoint: String,
     /// All events of the review in their order, and that of each restore between them.
     pub steps: Vec<ReviewEvidenceStep>,
+    /// The losses of events that operators accepted during the review. No event records them, so they have no proof.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unknown: Vec<UnknownSpan>,
 }
 
 impl ReviewEvidence {

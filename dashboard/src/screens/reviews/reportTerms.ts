@@ -3,6 +3,7 @@
 import { scopeName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { periodText } from "../history/span";
+import { unknownText } from "../history/unknownText";
 import type { Review } from "./review";
 
 export function omissionsOf(review: Review): string[] {
@@ -13,6 +14,7 @@ export function omissionsOf(review: Review): string[] {
     review.left_out && t("{count} item is left out.|{count} items are left out.", { count: review.left_out }),
     review.without_memberships && t("The memberships of groups are left out."),
     review.members_unchecked && t("What the members of groups keep, and edits of roles, were not checked."),
+    ...(review.unknown ?? []).map(unknownText),
   ];
   return sentences.filter((sentence) => typeof sentence === "string");
 }

@@ -108,7 +108,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     Ok(Exit::Done)
 }
 
-pub(super) fn unknown_changes(span: &charter_api_types::UnknownSpan) -> String {
+pub(crate) fn unknown_changes(span: &charter_api_types::UnknownSpan) -> String {
     let why = if span.restore.is_some() { "a backup was restored" } else { "events were lost" };
     format!("Changes from {} to {} are unknown, because {why}.", span.from, span.to)
 }

@@ -219,7 +219,9 @@ async fn to_response(
     request: &AuthenticatedRequest,
     id: AccessReviewId,
 ) -> Result<dto::AccessReview, Problem> {
-    views::reviews(request, vec![id]).await.pop().ok_or_else(Problem::internal)
+    let shown = views::reviews(request, vec![id]).await.pop().ok_or_else(Problem::internal)?;
+    let review = request.policy.access_review(id).ok_or_else(Problem::internal)?;
+    Ok(dto::AccessReview { unknown: views::unknown_spans(request, review).await?, ..shown })
 }
 
 fn path_id(request: &AuthenticatedRequest) -> Result<AccessReviewId, Problem> {

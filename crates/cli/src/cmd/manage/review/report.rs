@@ -4,6 +4,7 @@ use super::layouts::{ANSWERED_ITEM, user_name};
 use crate::{
     app::App,
     client::route,
+    cmd::history::audit::unknown_changes,
     cmd::shared::{
         heading::{Heading, HeadingArgs},
         table_layouts::scope_name,
@@ -57,7 +58,8 @@ fn heading(review: &AccessReview) -> Heading {
     .caveat(
         "Access that is inherited from above or granted after the start, ownership, and running escalations.",
     );
-    omissions.into_iter().flatten().fold(heading, Heading::omission)
+    let lost = review.unknown.iter().map(unknown_changes);
+    omissions.into_iter().flatten().fold(heading, Heading::omission).omissions(lost.collect())
 }
 
 /// Counts the printed items, so that the totals agree with them even while reviewers answer.

@@ -7,7 +7,7 @@ use crate::{
     exit::{Failure, Outcome, error_chain},
     output::{TableLayout, as_sent, column, text_of},
 };
-use charter_api_types::ReviewEvidence;
+use charter_api_types::{ReviewEvidence, UnknownSpan};
 use charter_events::{CeilingSet, Content, GroupId, ReviewItem, ReviewedAccess, Scope, Subject};
 use charter_policy::{AccessReview, ReviewOutcome};
 use charter_replay_tools::review_evidence::{EvidenceStep, VerifiedReview, verify_evidence};
@@ -49,13 +49,13 @@ pub(crate) struct Args {
 }
 
 pub(super) fn run(app: &App, args: &Args) -> Outcome<()> {
-    let verified = verify_file(args)?;
+    let VerifiedFile { verified, unknown } = verify_file(args)?;
     let review = &verified.review;
     let mut outcomes: BTreeMap<&str, usize> = BTreeMap::new();
     for outcome in review.items().iter().filter_map(|item| review.outcome(item.number)) {
         *outcomes.entry(outcome.as_str()).or_default() += 1;
     }
-    let text = summary(&verified, &args.key, &outcomes);
+    let text = summary(&verified, &unknown, &args.key, &outcomes);
     if args.items {
         text.lines().for_each(|line| app.out.note(line));
         let rows: Vec<Value> = review.items().iter().map(|item| row(review, item)).collect();
@@ -69,6 +69,7 @@ pub(super) fn run(app: &App, args: &Args) -> Outcome<()> {
         "started_at": review.started_at,
         "closed": review.closed,
         "restores": verified.restores,
+        "unknown": unknown,
         "outcomes": outcomes,
         "terms": review.terms,
         "ceilings": review.ceilings(),
@@ -81,7 +82,13 @@ pub(super) fn run(app: &App, args: &Args) -> Outcome<()> {
     app.out.value(&value, || text)
 }
 
-fn verify_file(args: &Args) -> Outcome<VerifiedReview> {
+struct VerifiedFile {
+    verified: VerifiedReview,
+    /// The accepted losses that the file names without a proof.
+    unknown: Vec<UnknownSpan>,
+}
+
+fn verify_file(args: &Args) -> Outcome<VerifiedFile> {
     // A reason may quote the file, whose control characters must not reach the terminal.
     let invalid = |why: String| {
         Failure::error(format!("`{}` is not valid evidence: {}", args.file.display(), text_of(&why.into())))
@@ -96,10 +103,17 @@ fn verify_file(args: &Args) -> Outcome<VerifiedReview> {
             .hint("if the log's key was replaced, pass the one that was current when the file was made"));
     }
     let steps = evidence.steps.iter().map(|step| EvidenceStep { event: &step.event, proof: &step.proof });
-    verify_evidence(&args.key, &evidence.checkpoint, steps).map_err(|error| invalid(error_chain(&error)))
+    let verified = verify_evidence(&args.key, &evidence.checkpoint, steps)
+        .map_err(|error| invalid(error_chain(&error)))?;
+    Ok(VerifiedFile { verified, unknown: evidence.unknown })
 }
 
-fn summary(verified: &VerifiedReview, key: &VerifierKey, outcomes: &BTreeMap<&str, usize>) -> String {
+fn summary(
+    verified: &VerifiedReview,
+    unknown: &[UnknownSpan],
+    key: &VerifierKey,
+    outcomes: &BTreeMap<&str, usize>,
+) -> String {
     let review = &verified.review;
     let started = &review.started;
     let below = if started.only_scope { "without" } else { "with" };
@@ -116,6 +130,9 @@ fn summary(verified: &VerifiedReview, key: &VerifierKey, outcomes: &BTreeMap<&st
     }));
     lines.extend(verified.restores.iter().map(|time| {
         format!("Restored from a backup: {time}. Answers may have been lost, and other evidence may exist.")
+    }));
+    lines.extend(unknown.iter().map(|UnknownSpan { from, to, .. }| {
+        format!("Lost events: from {from} to {to}. Answers may have been lost, and other evidence may exist.")
     }));
     if review.first_due_at != started.due_at {
         lines.push(format!("Extended: from {} to {}", review.first_due_at, started.due_at));

@@ -28,11 +28,14 @@ pub(crate) async fn evidence(
     if !key.parse::<VerifierKey>().is_ok_and(|key| signed.note.check(&key).is_ok()) {
         return Err(not_signed_yet());
     }
+    let mut unknown = super::unknown_spans(request, review).await?;
+    unknown.retain(|span| span.restore.is_none());
     Ok(dto::ReviewEvidence {
         format: dto::ReviewEvidence::FORMAT.to_owned(),
         key,
         checkpoint: signed.note.to_string(),
         steps: events.iter().map(step).collect::<Result<_, _>>()?,
+        unknown,
     })
 }
 

@@ -12,12 +12,15 @@ pub(crate) use standing::reviewer;
 use charter_api_types as dto;
 use charter_commands::access_reviews::next_start;
 use charter_events::AccessReviewId;
+use charter_http::views::unknown_spans::HistoryRange;
 use charter_http_core::{
     budget::run_part,
+    problem::Problem,
     request_context::AuthenticatedRequest,
     views::{UserNames, ceiling, scope_ref},
 };
 use charter_policy::AccessReview;
+use charter_store::AsOf;
 use standing::Standings;
 
 /// Converts reviews that the caller may see.
@@ -38,6 +41,20 @@ pub(crate) async fn reviews(
         shown.extend(request.policy.access_review(id).map(|review| convert(request, review, counts, &names)));
     }
     shown
+}
+
+/// Returns the times between a review's start and its close whose events may be lost.
+pub(crate) async fn unknown_spans(
+    request: &AuthenticatedRequest,
+    review: &AccessReview,
+) -> Result<Vec<dto::UnknownSpan>, Problem> {
+    let from = review.offsets().min().map(AsOf::Offset);
+    let to = review.closed.and_then(|_| review.offsets().max()).map(AsOf::Offset);
+    let mut spans =
+        HistoryRange { from, to }.unknown_spans(request, &request.app.control.lost_times().await?).await?;
+    // The first event after a loss may be the review's start.
+    spans.retain(|span| span.to > review.started_at);
+    Ok(spans)
 }
 
 const CEILINGS_SHOWN_MAX: usize = 100;
@@ -81,6 +98,7 @@ fn convert(
         ceiling_count: (!ceilings.is_empty()).then_some(ceilings.len() as u64),
         ceilings: ceilings.iter().take(CEILINGS_SHOWN_MAX).map(|terms| ceiling(request, terms)).collect(),
         members_unchecked: review.are_members_unchecked(),
+        unknown: Vec::new(),
         uncounted: counts.is_none(),
         counts: counts.unwrap_or_default(),
         can_close: is_administrator && review.is_open(request.now),
