@@ -13,6 +13,8 @@ pub struct Coverage {
     pub segments_end: Offset,
     /// The segments have every event from before this time. `None` without segments.
     pub segments_complete_at: Option<Timestamp>,
+    /// The address of the newest segment, if the store lacks its events. No further segment is written then.
+    pub foreign_segment: Option<String>,
     pub has_key_file: bool,
     pub has_secrets_file: bool,
     /// The other installations that have backups in the place.
@@ -39,7 +41,9 @@ impl Place {
         let listing = self.listing().await?;
         let found = self.installation_in(&listing, log_id).await?;
         self.require_newest_of(&found.timelines, store).await?;
-        let segments_end = self.segments_end(store, found.segments_of(found.timelines.current())).await?;
+        let parts = found.segments_of(found.timelines.current());
+        let foreign_segment = self.foreign_segment(store, &parts, found.timelines.current()).await?;
+        let segments_end = self.segments_end(store, parts).await?;
         let first_missing = store.read(segments_end, 1).await?.pop();
         let complete_at = first_missing.map_or(now, |event| event.recorded_at);
         let mut backups = Vec::new();
@@ -58,10 +62,24 @@ impl Place {
             backups,
             segments_end,
             segments_complete_at: (segments_end > Offset::ZERO).then_some(complete_at),
+            foreign_segment,
             has_key_file,
             has_secrets_file: self.secrets_file(log_id).read_start().await?.is_some(),
             other_logs: logs_in(&listing).into_iter().filter(|other| *other != log_id).collect(),
         })
+    }
+
+    async fn foreign_segment(
+        &self,
+        store: &dyn Store,
+        parts: &[SegmentPart],
+        timeline: u32,
+    ) -> Result<Option<String>, BackupError> {
+        let own_timeline =
+            parts.iter().map(|part| &part.segment).filter(|segment| segment.timeline == timeline);
+        let Some(newest) = own_timeline.max_by_key(|segment| segment.last) else { return Ok(None) };
+        let is_in_store = hash_at(store, newest.last).await?.is_some_and(|hash| newest.ends_with(hash));
+        Ok((!is_in_store).then(|| self.file(&newest.name).address()))
     }
 
     async fn segments_end(&self, store: &dyn Store, parts: Vec<SegmentPart>) -> Result<Offset, BackupError> {

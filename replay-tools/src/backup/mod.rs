@@ -10,6 +10,7 @@
 //!
 //! Must not know when backups are taken, nor how results are shown.
 
+mod after_loss;
 mod coverage;
 mod files;
 mod folder;

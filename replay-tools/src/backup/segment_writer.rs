@@ -85,6 +85,21 @@ impl SegmentWriter {
         policy: &Policy,
         now: Timestamp,
     ) -> Result<Round, BackupError> {
+        let round = self.try_round(store, policy, now).await;
+        let has_other_history =
+            matches!(round, Err(BackupError::Diverged(_) | BackupError::ForeignKeys { .. }));
+        if has_other_history && self.place.record_accepted_loss(store, now).await? {
+            return self.try_round(store, policy, now).await;
+        }
+        round
+    }
+
+    async fn try_round(
+        &mut self,
+        store: &dyn Store,
+        policy: &Policy,
+        now: Timestamp,
+    ) -> Result<Round, BackupError> {
         let head = store.head().await?;
         let own = self.list(store).await?;
         let timeline = own.timelines.current();

@@ -7,6 +7,7 @@
     reason = "a test that can't go on should stop at once"
 )]
 
+mod accepted_loss;
 mod acl;
 mod acl_plans;
 mod acl_windows;

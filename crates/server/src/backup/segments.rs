@@ -89,7 +89,7 @@ impl Segments {
                 round = writer.round(store.as_ref(), &policy, control.now()).await;
             }
             if let Some(path) = round?.old_key_file {
-                tracing::warn!(path, "the key file from before the restore was set aside: delete it once you have checked the restore");
+                tracing::warn!(path, "the key file from before a restore or a loss was set aside: delete it once you have checked the users");
             }
             Ok(())
         })

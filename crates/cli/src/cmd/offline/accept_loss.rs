@@ -49,6 +49,9 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         (Some(loss), None) => {
             print_loss(app, &loss, None)?;
             app.out.note(&format!("They may include revocations. Either {}.", loss.advice()));
+            app.out.note(
+                "If segments or the stream still have them, a restore into an empty store brings them back.",
+            );
             Ok(Exit::Denied)
         }
         (Some(loss), Some(events)) if events == loss.range() => {

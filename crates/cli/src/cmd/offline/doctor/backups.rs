@@ -4,6 +4,7 @@ use super::protection::Protection;
 use crate::{cmd::shared::times::now, exit::error_chain};
 use charter_events::Timestamp;
 use charter_policy::Policy;
+use charter_replay_tools::backup::BackupError;
 use charter_server::backup::BackupPlace;
 use charter_store::Store;
 
@@ -30,6 +31,9 @@ pub(super) async fn examine(
         files.probe().await.map_err(|error| error_chain(&error))?;
     }
     let coverage = files.coverage(store, now()).await.map_err(|error| error_chain(&error))?;
+    if let Some(segment) = coverage.foreign_segment {
+        return Err(format!("no new events are backed up: {}", BackupError::Diverged(segment)));
+    }
     let is_recent = |time: Timestamp| time.plus_seconds(AGE_SECONDS_MAX) > now();
     let mut found = vec![match coverage.restorable_until() {
         Some(time) if is_recent(time) => {
