@@ -145,7 +145,7 @@ codes! {
     InvalidState "invalid_state" Conflict;
     /// Another resource depends on the target.
     InUse "in_use" Conflict;
-    /// An account would gain a privileged permission, but a user who is not trusted has opened it. Hand it over first.
+    /// An account would gain a privileged permission, but it has a keeper who is not trusted. Hand it over first.
     IdentityNotConfirmed "identity_not_confirmed" Conflict;
     /// A logged command can't be undone; the detail contains the event and the reason.
     NotUndoable "not_undoable" Conflict;

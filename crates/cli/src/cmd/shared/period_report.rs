@@ -161,7 +161,7 @@ impl PeriodReport {
         let permissions = shortened(period.permissions.iter().map(ToString::to_string).collect());
         let began = period.began.as_ref().map(|cause| cause_cells(cause, Change::Gained));
         let began = began.unwrap_or_else(|| json!({"at": "earlier"}));
-        let partial = period.partial.then_some("only a part of the folder");
+        let partial = period.partial.then_some("at times only a part of the folder");
         let notes: Vec<&str> =
             partial.into_iter().chain(period.clock_corrected.then_some("clock corrected")).collect();
         json!({

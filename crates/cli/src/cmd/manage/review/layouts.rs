@@ -142,7 +142,9 @@ fn access_in_words(item: &ReviewItem, content: &str, reach: Option<&str>) -> Str
             format!("eligibility for {content}, without approval")
         }
         ReviewItemKind::Eligibility => format!("eligibility for {content}"),
-        ReviewItemKind::Membership if item.lifts_deny => format!("membership of {group}, with a deny"),
+        ReviewItemKind::Membership if item.lifts_deny => {
+            format!("membership of {group}, with a deny or a ceiling")
+        }
         ReviewItemKind::Membership => format!("membership of {group}"),
     }];
     parts.extend(reach.map(|reach| format!("({reach})")));
