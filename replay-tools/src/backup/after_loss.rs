@@ -30,7 +30,7 @@ impl Place {
             .all()
             .iter()
             .any(|timeline| timeline.made_at > lost.to || timeline.first_hash == first_hash)
-            || self.has_files_after(&found, &lost).await?
+            || self.has_files_after(store, &found, &lost).await?
         {
             return Ok(false);
         }
@@ -38,10 +38,22 @@ impl Place {
         Ok(true)
     }
 
-    async fn has_files_after(&self, found: &Installation, lost: &LostTime) -> Result<bool, BackupError> {
-        let keys = self.keys(found.log_id).await?;
-        if keys.is_some_and(|keys| keys.log_id != found.log_id || keys.made_at > lost.to) {
-            return Ok(true);
+    async fn has_files_after(
+        &self,
+        store: &dyn Store,
+        found: &Installation,
+        lost: &LostTime,
+    ) -> Result<bool, BackupError> {
+        // A key file of this history says nothing, because this server may have written it since.
+        match self.has_own_key_file(store, found.log_id).await {
+            Ok(_) => {}
+            Err(BackupError::ForeignKeys { .. }) => {
+                let keys = self.keys(found.log_id).await?;
+                if keys.is_some_and(|keys| keys.log_id != found.log_id || keys.made_at > lost.to) {
+                    return Ok(true);
+                }
+            }
+            Err(error) => return Err(error),
         }
         let parts = found.segments_of(found.timelines.current());
         let whole = parts.iter().filter(|part| part.last == part.segment.last);

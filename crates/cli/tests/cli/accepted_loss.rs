@@ -85,7 +85,8 @@ fn segments_continue_and_a_restore_follows_the_new_history() {
 fn old_copy_with_an_accepted_loss_does_not_take_the_backups_over() {
     let mut site = Site::new();
     site.lose(|site| drop(site.home.run("group create lost").done()));
-    site.home.run("group create first").done();
+    // The key file still fits this history, and a whole backup writes it again.
+    site.home.run("system backup").done();
     site.stop();
     site.copy("data/charter.db", "copy.db");
     site.start();
