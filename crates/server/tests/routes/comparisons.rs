@@ -272,3 +272,23 @@ async fn repaired_removal_of_a_member_leaves_their_objects_with_the_customer() {
         assert!(!can(&docs, "acme1", READ, "doc:diary").await);
     }
 }
+
+#[tokio::test]
+async fn member_who_is_surplus_in_another_excepted_group_stays_a_member() {
+    let docs = acme_with_a_diary().await;
+    docs.apply(json!([
+        {"group": {"slug": "acme/guests", "members": ["acme1"]}},
+        {"ceiling": {"slug": "only", "scope": "folder:acme", "excepts": ["acme/members", "acme/guests"]}},
+    ]))
+    .await;
+    let stated = ["acme0", "acme1", "acme2", "alice"]
+        .map(|user| json!({"member": {"customer": "folder:acme", "user": user}}));
+
+    let differences = compare(&docs, json!({"container": "folder:acme", "kinds": ["member"]}), &stated).await;
+
+    assert_eq!(
+        differences[0]["change"],
+        removed(json!({"member": {"group": "acme/guests", "user": "acme1"}}))
+    );
+    assert!(can(&docs, "acme1", READ, "doc:diary").await);
+}

@@ -50,7 +50,7 @@ impl Thing {
                 let grant = policy.grant(id)?;
                 Goal::NoGrant(goal_of(&grant, by_id(grant.scope.object()?)?))
             }
-            Self::Membership { group, user } => match policy.customer_with_members(group) {
+            Self::Membership { group, user } => match self.customer_of_member(policy) {
                 Some(home) => {
                     Goal::NoCustomerMember { member: CustomerMember { home: by_id(home)?, user }, heir: None }
                 }
@@ -79,6 +79,12 @@ impl Thing {
                 erase: false,
             }),
         })
+    }
+
+    /// Returns the customer's home if the thing is a membership in a customer's group `members`.
+    pub fn customer_of_member(self, policy: &Policy) -> Option<ObjectId> {
+        let Self::Membership { group, .. } = self else { return None };
+        policy.home_of_group(group).filter(|home| policy.members_of_customer(*home) == Some(group))
     }
 
     /// Returns `None` if the thing does not exist.
@@ -130,7 +136,7 @@ impl Comparison<'_> {
             Thing::Grant(id) => self.is_any_new(policy.grant(id).into_iter()),
             Thing::Membership { group, user } => {
                 self.recent.contains(RecentChange::Membership { group, user })
-                    || policy.customer_with_members(group).is_some_and(|home| self.has_gained_in(user, home))
+                    || thing.customer_of_member(policy).is_some_and(|home| self.has_gained_in(user, home))
             }
             Thing::Ceiling(id) => {
                 policy.ceiling(id).is_some_and(|it| self.has_ceiling_changed(it.scope, it.slug.as_str()))

@@ -32,7 +32,7 @@ impl<'a> SurplusItems<'a> {
         let policy = &request.policy;
         let (kind, terms) = match thing {
             Thing::Grant(id) => ("grant", self.grant(&policy.grant(id)?)?),
-            Thing::Membership { group, user } => match policy.customer_with_members(group) {
+            Thing::Membership { group, user } => match thing.customer_of_member(policy) {
                 Some(home) => ("member", json!({"customer": self.object(home)?, "user": self.user(user)})),
                 None => ("member", json!({"group": self.group(group)?, "user": self.user(user)})),
             },
