@@ -4,7 +4,7 @@
 
 use super::{ItemResult, Leaver, objects::role_on, staged::StagedChanges};
 use crate::{
-    Code, Refusal, RemoveMember, RevokeGrant, TransferObject,
+    Code, IssueGrant, Refusal, RemoveMember, RevokeGrant, TransferObject,
     authorize::{require_token_permission, require_unrestricted_token},
 };
 use charter_events::{
@@ -62,12 +62,22 @@ pub(super) fn is_private_creator_role(policy: &Policy, grant: &GrantView<'_>) ->
     let is_sealed = |id: &ObjectId| policy.object(*id).is_some_and(|it| !it.inherits);
     let Some(seal) = below_home.iter().position(is_sealed) else { return false };
     let is_from_creation = grant.issued_at == object.created_at && *grant.issued_by == Actor::User(user);
+    let can_act = |other: UserId| {
+        other != user
+            && policy.user(other).is_some_and(|it| it.is_active())
+            && !policy.is_shut_out(other, grant.scope)
+    };
+    let makes_another_manager = |other: GrantView<'_>| {
+        gives_lasting_management(policy, &other)
+            && match other.subject {
+                Subject::User(other) => can_act(other),
+                Subject::Group(group) => policy.members(group).any(can_act),
+            }
+    };
     let is_last_manager = || {
-        let mut reaching =
-            below_home.iter().take(seal + 1).flat_map(|id| policy.grants_at(Scope::Object(*id)));
+        let reached_from = below_home.iter().take(seal + 1);
         gives_lasting_management(policy, grant)
-            && !reaching
-                .any(|other| other.subject != grant.subject && gives_lasting_management(policy, &other))
+            && !reached_from.flat_map(|id| policy.grants_at(Scope::Object(*id))).any(makes_another_manager)
     };
     is_from_creation || is_last_manager()
 }
@@ -163,7 +173,12 @@ impl StagedChanges<'_, '_> {
         if grant.has_ended(self.ctx.now) || is_capped || !self.can_inherit(heir, grant.scope) {
             return Ok(());
         }
-        let issue = role_on(object, heir, *role, grant.expires_at);
+        let issue = IssueGrant {
+            not_before: grant.not_before,
+            affects: grant.reach.affects,
+            child_types: grant.reach.child_types,
+            ..role_on(object, heir, *role, grant.expires_at)
+        };
         match self.send_for("heir", issue) {
             Err(refusal) if refusal.code == Code::AlreadyGranted => Ok(()),
             issued => issued,

@@ -266,7 +266,8 @@ async fn role_of_the_last_manager_of_a_private_document_passes_from_heir_to_heir
 
     change_for(&docs, "acme0", removal("alice", "acme0")).await.ok(200);
     assert!(!can(&docs, "acme0", READ, "doc:notes").await, "another manager remains");
-    change_for(&docs, "acme0", removal("acme1", "acme2")).await.ok(200);
+    // A deleted user keeps their grants until they are erased.
+    docs.apply(json!([{"user": {"external_id": "acme1", "objects": "user:acme2"}, "remove": true}])).await;
     change_for(&docs, "acme0", removal("acme2", "acme0")).await.ok(200);
 
     assert!(can(&docs, "acme0", READ, "doc:notes").await);
