@@ -5,7 +5,7 @@ use crate::{
     refusal::{Code, Refusal},
     roles::require_not_deprecated,
 };
-use charter_events::{Effect, PermissionKey, Scope, SeededRole, names::ANY_TYPE};
+use charter_events::{PermissionKey, Scope, SeededRole, names::ANY_TYPE};
 use charter_policy::{ObjectView, Policy, RoleView};
 
 /// A role can be assigned only on the scopes that it allows. The role `owner` is assigned only when an object is
@@ -35,21 +35,28 @@ pub(crate) fn require_role_applicable(
     })
 }
 
-/// Requires that each key is registered and fits the type of the object. An allow also requires that the key is not
-/// deprecated. A folder accepts keys of all types, because its grants also apply to its content.
+/// Whether a command may name deprecated keys. Only a command that gives new access may not.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Deprecated {
+    Accepted,
+    Refused,
+}
+
+/// Requires that each key is registered and fits the type of the object. A folder accepts keys of all types, because
+/// its grants also apply to its content.
 pub(crate) fn require_keys_applicable(
     policy: &Policy,
     ctx: &Context<'_>,
     keys: &[PermissionKey],
     object: Option<&ObjectView<'_>>,
-    effect: Effect,
+    deprecated: Deprecated,
 ) -> Result<(), Refusal> {
     for key in keys {
         let Some(known) = policy.permission(key.as_str()) else {
             let detail = format!("the catalog has no permission `{key}`");
             return Err(Refusal::for_field(Code::UnknownPermission, "keys", detail));
         };
-        if effect == Effect::Allow {
+        if deprecated == Deprecated::Refused {
             require_not_deprecated(ctx, "keys", known)?;
         }
         let Some(object) = object else { continue };

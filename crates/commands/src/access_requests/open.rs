@@ -8,13 +8,13 @@
 use super::{REASON_CHARS_MAX, calling_user, require_seconds};
 use crate::{
     Code, CommandEvents, Context, Guard, Refusal,
-    applicability::require_keys_applicable,
+    applicability::{Deprecated, require_keys_applicable},
     authorize::{can_see, require_token_permission, require_unrestricted_token},
     command::Decide,
     free_text::single_line,
 };
 use charter_events::{
-    AccessRequestId, AccessRequestOpened, Content, CorePermission, Effect, ExternalId, ObjectId, ObjectType,
+    AccessRequestId, AccessRequestOpened, Content, CorePermission, ExternalId, ObjectId, ObjectType,
     PermissionKey,
 };
 use charter_policy::{AccessRequest, AccessRequestState, Caller, Policy};
@@ -109,7 +109,7 @@ impl OpenAccessRequest {
         if keys.len() > ctx.limits.inline_keys {
             return Err(Refusal::limit("keys", "permission keys in one request", ctx.limits.inline_keys));
         }
-        require_keys_applicable(policy, ctx, keys, None, Effect::Allow)?;
+        require_keys_applicable(policy, ctx, keys, None, Deprecated::Refused)?;
         let applies = |key: &&PermissionKey| {
             policy.permission(key.as_str()).is_some_and(|known| known.applies_to_type(&self.object_type))
         };

@@ -6,10 +6,12 @@
 
 use super::guards::{require_may_change, require_may_set_ceilings};
 use crate::{
-    Code, CommandEvents, Context, Refusal, applicability::require_keys_applicable, command::Decide,
+    Code, CommandEvents, Context, Refusal,
+    applicability::{Deprecated, require_keys_applicable},
+    command::Decide,
     reserved::require_not_an_id,
 };
-use charter_events::{CeilingId, CeilingSet, Effect, GroupId, PermissionKey, Scope, Slug};
+use charter_events::{CeilingId, CeilingSet, GroupId, PermissionKey, Scope, Slug};
 use charter_policy::{ObjectView, Policy};
 use std::collections::BTreeSet;
 
@@ -112,7 +114,7 @@ impl SetCeiling {
             }
             Some(keys) => {
                 let added: Vec<_> = keys.iter().filter(|key| !kept_keys.contains(key)).cloned().collect();
-                require_keys_applicable(policy, ctx, &added, folder, Effect::Deny)
+                require_keys_applicable(policy, ctx, &added, folder, Deprecated::Accepted)
                     .map_err(|refusal| Refusal { field: Some("permissions".to_owned()), ..refusal })
             }
         }

@@ -11,7 +11,7 @@
 use super::require_manage_over;
 use crate::{
     CommandEvents, Context, Guard,
-    applicability::{require_keys_applicable, require_role_applicable},
+    applicability::{Deprecated, require_keys_applicable, require_role_applicable},
     command::Decide,
     consequences::escalations::require_few_derived,
     delegation::{items, require_administrator, require_content_held},
@@ -185,10 +185,9 @@ impl IssueGrant {
                 keys.dedup();
                 let required = items(&keys);
                 let content = Content::Keys(keys.clone());
-                // A grant can be shortened even if one of its permissions has been deprecated since.
-                if !self.shortens_a_grant(policy, &content) {
-                    require_keys_applicable(policy, ctx, &keys, object, self.effect)?;
-                }
+                let gives_access = self.effect == Effect::Allow && !self.shortens_a_grant(policy, &content);
+                let deprecated = if gives_access { Deprecated::Refused } else { Deprecated::Accepted };
+                require_keys_applicable(policy, ctx, &keys, object, deprecated)?;
                 Ok((content, required))
             }
         }
