@@ -64,6 +64,8 @@ class Company:
         # The directory has deleted these employees, and the application has erased these users.
         self.deleted: set[str] = set()
         self.erased: set[str] = set()
+        # The documents for which each colleague has asked in vain.
+        self.declined: dict[str, set[str]] = {}
         self.staff: dict[str, Employee] = {}
         self.heads: dict[str, str] = {}
         self.on_leave: list[str] = []

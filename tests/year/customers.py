@@ -111,7 +111,7 @@ def invite_guest(company: Company) -> None:
     """The guest gets a document, or asks to read it for seconds. They are another customer's user, or a past member."""
     customer = choose_customer(company)
     outsiders = sorted(company.model.groups[ALL_USERS] - company.model.groups[f"{customer}/members"])
-    guest = company.choices.choice(outsiders)
+    guest = company.choices.choice(outsiders) if outsiders else sign_up(company)
     add_member(company, customer, guest)
     document = company.choices.choice(company.model.documents(f"folder:{customer}"))
     administrator = company.customers[customer]

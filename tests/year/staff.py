@@ -93,6 +93,9 @@ def keep_out(company: Company) -> None:
 def request_access(company: Company) -> None:
     """A colleague asks in the application. The owner declines, or approves for some seconds or for good."""
     pair = choose_pair(company)
+    # A colleague who can't see a document learns of no refusal, so their earlier request would still be waiting.
+    while pair.document in company.declined.get(pair.colleague, set()):
+        pair = choose_pair(company)
     role = company.choices.choice(["reader", "editor"])
     seconds = company.choices.choice([None, *SHORT_SECONDS])
     asked_seconds = None if seconds is None else LONG_SECONDS
@@ -101,6 +104,7 @@ def request_access(company: Company) -> None:
     )
     if company.choices.random() < 0.2:
         company.send(pair.owner, f"POST access-requests/{request.id}/decline", {"reason": "Not needed for this work"})
+        company.declined.setdefault(pair.colleague, set()).add(pair.document)
         return
     company.send(pair.owner, f"POST access-requests/{request.id}/grant", {"seconds": seconds})
     with company.change() as model:
