@@ -75,6 +75,19 @@ fn offboarding_is_one_sentence_whose_offset_and_time_include_it() {
 }
 
 #[test]
+fn password_that_an_offboarding_ends_is_called_removed() {
+    let data = Home::new();
+    let server = Server::start(&data.path("data"));
+    let ada = server.set_up();
+    ada.run_with(&["user", "create", "kim", "--password-stdin"], PASSWORD).done();
+    ada.run("user offboard kim --yes").done();
+
+    let table = ada.run("audit --type credential.password_changed --limit 1").done().stdout;
+
+    assert_contains(&table, &["ada removed the password of kim"]);
+}
+
+#[test]
 fn empty_report_says_what_it_is_and_files_for_programs_get_no_heading() {
     let data = Home::new();
     let server = Server::start(&data.path("data"));

@@ -212,3 +212,18 @@ async fn share_with_a_deprecated_permission_can_be_shortened_but_not_extended() 
     assert_eq!(docs.apply(share(Some(600))).await, ["changed"]);
     assert_eq!(docs.try_apply(share(Some(6_000))).await.body["code"], "deprecated_permission");
 }
+
+#[tokio::test]
+async fn shorter_deny_of_a_permission_that_has_left_the_catalog_is_refused() {
+    let api = Api::populated().await;
+    api.user_without_token("bob").await;
+    api.admin("POST", "/catalog", body("POST")).await.ok(200);
+    let mut deny = json!({"subject": "user:bob", "permissions": ["shop.report.read"], "scope": "global", "effect": "deny"});
+    api.admin("POST", "/grants", deny.clone()).await.ok(201);
+    assert!(api.admin("DELETE", "/catalog/shop", Value::Null).await.status < 300);
+
+    deny["expires_at"] = json!(api.control.now().plus_seconds(600));
+    let reply = api.admin("POST", "/grants", deny).await;
+
+    assert_eq!(reply.body["code"], "unknown_permission", "{}", reply.text);
+}

@@ -272,3 +272,39 @@ async fn role_of_the_last_manager_of_a_private_document_passes_from_heir_to_heir
 
     assert!(can(&docs, "acme0", READ, "doc:notes").await);
 }
+
+#[tokio::test]
+async fn heir_of_a_private_folder_reaches_no_further_than_the_leaver() {
+    let docs = Docs::with_acme().await;
+    docs.apply(json!([
+        {"object": {"type": "folder", "external_id": "drawer", "parent": "folder:acme", "inherits": false}},
+        {"object": {"type": "folder", "external_id": "box", "parent": "folder:drawer"}},
+        {"object": {"type": "doc", "external_id": "near", "parent": "folder:drawer"}},
+        {"object": {"type": "doc", "external_id": "deep", "parent": "folder:box"}},
+        {"grant": {
+            "subject": "user:acme1", "role": "admin", "scope": "folder:drawer", "affects": "self_and_direct_children",
+        }},
+    ]))
+    .await;
+
+    docs.apply(json!([removal("acme1", "acme2")])).await;
+
+    assert!(can(&docs, "acme2", READ, "doc:near").await);
+    assert!(!can(&docs, "acme2", READ, "doc:deep").await);
+}
+
+#[tokio::test]
+async fn heir_does_not_get_a_private_document_that_was_only_shared_with_the_leaver() {
+    let docs = Docs::with_acme().await;
+    docs.apply(json!([
+        {"role": {"slug": "recipient", "permissions": [READ]}},
+        {"object": {"type": "doc", "external_id": "payslip", "parent": "folder:acme", "inherits": false}},
+        {"access": {"subject": "user:acme1", "scope": "doc:payslip", "role": "recipient"}},
+    ]))
+    .await;
+    assert!(can(&docs, "acme1", READ, "doc:payslip").await);
+
+    docs.apply(json!([removal("acme1", "acme2")])).await;
+
+    assert!(!can(&docs, "acme2", READ, "doc:payslip").await);
+}
