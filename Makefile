@@ -15,8 +15,8 @@ BUS ?= none
 PORT ?= 8000
 # how many compilers at once; cargo decides when it is empty
 JOBS ?=
-# the tests' profile in .config/nextest.toml
-PROFILE ?= default
+# the tests' profile in .config/nextest.toml. The full searches can take longer than the usual limit of a test.
+PROFILE ?= $(if $(CHARTER_TEST_FULL),long,default)
 # the tests that `make tests` runs, as a filter of nextest
 FILTER ?= all()
 # the suite of tests/suites.toml that `make test` runs
