@@ -54,6 +54,9 @@ pub enum NotUndoableReason {
     /// A later command changed the same value.
     #[error("it has been changed again since")]
     Superseded,
+    /// A later offboarding would have ended the allow or the membership too.
+    #[error("its user has been offboarded since")]
+    Offboarded,
     /// The created resource is in use.
     #[error("what it created is in use by now: delete that directly")]
     InUse,
@@ -85,7 +88,7 @@ impl NotUndoableReason {
             Self::Record => "record",
             Self::Passed => "passed",
             Self::NoOwner => "no_owner",
-            Self::Superseded => "superseded",
+            Self::Superseded | Self::Offboarded => "superseded",
             Self::InUse => "in_use",
             Self::Gone => "gone",
             Self::SlugTaken => "slug_taken",

@@ -53,6 +53,14 @@ impl UndoableEvent {
     }
 }
 
+/// What an undo does about each event of its command, from the last event to the first.
+#[derive(Default)]
+struct PlannedEvents<'a> {
+    subcommands: Vec<(&'a UndoableEvent, UndoSubcommand)>,
+    impossible: Vec<UndoBlocker>,
+    not_needed: Vec<UndoBlocker>,
+}
+
 impl Undo {
     /// Passes events to an undo. Those that it has seen already, and those that don't follow, have no effect.
     ///
@@ -175,26 +183,37 @@ impl Undo {
         policy: &Policy,
         now: Timestamp,
     ) -> Result<Vec<(&UndoableEvent, UndoSubcommand)>, NotUndoable> {
-        let Self { first, last, effects, .. } = self;
-        let context = UndoContext { policy, now, effects, first: *first, last: *last };
-        let mut subcommands = Vec::new();
-        let mut impossible = Vec::new();
-        let mut not_needed = Vec::new();
-        for undone in self.inverses.iter().rev() {
-            match context.plan(&undone.inverse, &undone.later) {
-                InversePlan::Run(_) if self.lock_outs.would_have_ended(policy, &undone.inverse) => {
-                    not_needed.push(undone.reason(NotUndoableReason::Superseded))
-                }
-                InversePlan::Run(subcommand) => subcommands.push((undone, *subcommand)),
-                InversePlan::NotNeeded(reason) => not_needed.push(undone.reason(reason)),
-                InversePlan::Impossible(reason) => impossible.push(undone.reason(reason)),
-            }
-        }
+        let PlannedEvents { subcommands, impossible, not_needed } = self.plan_events(policy, now);
         let not_needed = if subcommands.is_empty() { not_needed } else { Vec::new() };
         match NotUndoable::of(impossible).or_else(|| NotUndoable::of(not_needed)) {
             Some(not) => Err(not),
             None => Ok(subcommands),
         }
+    }
+
+    /// Returns the events whose effect remains although the undo succeeds, such as the revocation of a grant that has
+    /// expired since. An event that is already undone is not among them.
+    pub fn skipped_events(&self, policy: &Policy, now: Timestamp) -> Option<NotUndoable> {
+        let mut skipped = self.plan_events(policy, now).not_needed;
+        skipped.retain(|event| event.reason != NotUndoableReason::Already);
+        NotUndoable::of(skipped)
+    }
+
+    fn plan_events(&self, policy: &Policy, now: Timestamp) -> PlannedEvents<'_> {
+        let Self { first, last, effects, .. } = self;
+        let context = UndoContext { policy, now, effects, first: *first, last: *last };
+        let mut planned = PlannedEvents::default();
+        for undone in self.inverses.iter().rev() {
+            match context.plan(&undone.inverse, &undone.later) {
+                InversePlan::Run(_) if self.lock_outs.would_have_ended(policy, &undone.inverse) => {
+                    planned.not_needed.push(undone.reason(NotUndoableReason::Offboarded))
+                }
+                InversePlan::Run(subcommand) => planned.subcommands.push((undone, *subcommand)),
+                InversePlan::NotNeeded(reason) => planned.not_needed.push(undone.reason(reason)),
+                InversePlan::Impossible(reason) => planned.impossible.push(undone.reason(reason)),
+            }
+        }
+        planned
     }
 }
 

@@ -25,6 +25,15 @@ pub struct UndoneCommand {
     pub receipt: Receipt,
 }
 
+/// What remains of a command after its undo.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LeftByUndo {
+    /// How many eligibilities the command withdrew. An undo never restores an eligibility.
+    pub withdrawn_eligibilities: usize,
+    /// The events that the undo skips, because of what has happened since.
+    pub skipped: Option<NotUndoable>,
+}
+
 /// Why a command was not undone. Nothing was appended.
 #[derive(Debug, thiserror::Error)]
 pub enum UndoError {
@@ -94,14 +103,20 @@ impl ControlPlane {
         }
     }
 
-    /// Returns the events of the command that an undo of this offset would reverse.
+    /// Returns what an undo of this offset would leave as it is.
     ///
     /// # Errors
     /// [`UndoError`], if the caller may not undo commands or the events can't be read.
-    pub async fn events_to_undo(&self, caller: &Caller, offset: Offset) -> Result<Vec<Event>, UndoError> {
+    pub async fn left_by_undo(&self, caller: &Caller, offset: Offset) -> Result<LeftByUndo, UndoError> {
         self.require_undo_permission(caller)?;
-        let (_, events) = self.command_at(offset).await?;
-        Ok(events)
+        let (first, events) = self.command_at(offset).await?;
+        let mut undo = Undo::of(&self.state_before(first).await?, first, &events)?;
+        self.observe_new_events(&mut undo).await?;
+        let withdrawals = events.iter().filter(|event| matches!(event, Event::EligibilityWithdrawn(_)));
+        Ok(LeftByUndo {
+            withdrawn_eligibilities: withdrawals.count(),
+            skipped: undo.skipped_events(&self.policy(), self.now()),
+        })
     }
 
     async fn undo_once(

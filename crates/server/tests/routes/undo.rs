@@ -264,8 +264,15 @@ async fn undo_gives_nothing_back_to_a_user_who_was_offboarded_later() {
     }
     api.admin("DELETE", "/groups/crew", Value::Null).await.ok(204);
     let deletion = api.head().get();
+    let undo = json!({"method": "POST", "path": "/api/v1/history/undo", "body": {"offset": deletion}});
+    let whole = api.admin("POST", "/commands/preview", undo.clone()).await.ok(200);
+    assert!(!whole.text.contains("does not reverse"), "{}", whole.text);
     api.admin("POST", "/users/bob/offboard", json!({})).await.ok(200);
 
+    let partial = api.admin("POST", "/commands/preview", undo).await.ok(200);
+    let warnings = partial.body["warnings"].to_string();
+    assert!(warnings.contains("does not reverse `group.member_removed` at offset"), "{warnings}");
+    assert!(warnings.contains("its user has been offboarded since\""), "{warnings}");
     api.admin("POST", "/history/undo", json!({"offset": revocation})).await.refused(409, "not_undoable");
     api.admin("POST", "/history/undo", json!({"offset": deletion})).await.ok(200);
 

@@ -1,24 +1,29 @@
-//! Warns of the eligibilities that an undo leaves as they are. The undo's own events don't show them.
+//! Warns of the parts of a change that its undo leaves as they are. The undo's own events don't show those parts.
 
 use charter_commands::{Purpose, RecordedReason};
-use charter_events::{Event, StoredEvent};
+use charter_events::StoredEvent;
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
 
 pub(crate) async fn for_preview(
     request: &AuthenticatedRequest,
     previewed: &[StoredEvent],
-) -> Result<Option<String>, Problem> {
+) -> Result<Vec<String>, Problem> {
     let reason = previewed.first().and_then(|event| event.command.reason.as_deref());
     let Some(Purpose::Undo(first)) = reason.and_then(|reason| RecordedReason::parse(reason).purpose) else {
-        return Ok(None);
+        return Ok(Vec::new());
     };
-    let undone = request.app.control.events_to_undo(&request.caller, first).await?;
-    let withdrawn = undone.iter().filter(|event| matches!(event, Event::EligibilityWithdrawn(_))).count();
-    let noun = if withdrawn == 1 { "eligibility" } else { "eligibilities" };
-    Ok((withdrawn > 0).then(|| {
-        format!(
+    let left = request.app.control.left_by_undo(&request.caller, first).await?;
+    let mut warnings = Vec::new();
+    if let Some(skipped) = left.skipped {
+        warnings.push(format!("this undo does not reverse {skipped}"));
+    }
+    let withdrawn = left.withdrawn_eligibilities;
+    if withdrawn > 0 {
+        let noun = if withdrawn == 1 { "eligibility" } else { "eligibilities" };
+        warnings.push(format!(
             "the change also withdrew {withdrawn} {noun}, which this undo does not restore: look in the history \
              from event {first}, and give again what is still needed"
-        )
-    }))
+        ));
+    }
+    Ok(warnings)
 }
