@@ -8,6 +8,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
+# All releases are built here, so that they share the dependencies that they have in common. You may delete the folder.
+SHARED_BUILD=$PWD/target/earlier/build
+
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
@@ -56,10 +59,12 @@ build_if_missing() {
     exit 1
   }
   mkdir -p "$folder/source"
-  git archive "$commit" | tar -x -C "$folder/source"
-  (cd "$folder/source" && CARGO_TARGET_DIR=$folder/target cargo build --locked "${missing[@]/#/--bin=}")
-  for program in "${missing[@]}"; do mv "$folder/target/debug/$program" "$folder"; done
-  rm -r "$folder/target" "$folder/source"
+  # The files get the present time. Cargo could otherwise take another release's build of a crate for current.
+  git archive "$commit" | tar -x --touch -C "$folder/source"
+  local cargo_options=(--locked --config "$PWD/tests/compat/build.toml" --profile earlier --target-dir "$SHARED_BUILD")
+  (cd "$folder/source" && cargo build "${cargo_options[@]}" "${missing[@]/#/--bin=}")
+  for program in "${missing[@]}"; do cp "$SHARED_BUILD/earlier/$program" "$folder"; done
+  rm -r "$folder/source"
 }
 
 # The tests get each program behind a script that leaves a mark. So a test that takes this build's program in its place
