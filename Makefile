@@ -484,7 +484,8 @@ dashboard: ## build the dashboard again, into dashboard/dist, which is committed
 	$(DASHBOARD) format
 	$(DASHBOARD) build
 
-# Takes the pictures of the manual. The map has a name in Japanese, so install a font such as fonts-noto-cjk first.
+# Takes the pictures of the manual. Some names are in Korean and Arabic, for which the Chromium of `make setup` has no
+# fonts. So use the system's Chromium, and install fonts-noto-cjk and fonts-noto-core first.
 pictures:
 	PICTURES=$(CURDIR)/docs/pictures $(MAKE) --no-print-directory browser \
 	  TESTS="quickstart demo map.spec first-day review.spec --project mouse --project company --project journeys-mouse"
