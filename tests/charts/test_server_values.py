@@ -37,9 +37,11 @@ def test_wrong_values_are_refused_with_the_cause(values: str) -> None:
 
 def test_schema_has_every_option_and_no_secret_gets_into_the_config_map() -> None:
     page = (CHECKOUT / "docs/reference/configuration.md").read_text()
+    # Another section has a table of the parameters of a database's URL.
+    [options] = [section for section in page.split("\n## ") if section.startswith("Options\n")]
     schema = json.loads((SERVER_CHART / "values.schema.json").read_text())
-    assert set(schema["properties"]["settings"]["properties"]) == set(re.findall(r"(?m)^\| `(\w+)` \|", page))
-    for key in re.findall(r"(?m)^\| `(\w+)` \|.*May hold a secret", page):
+    assert set(schema["properties"]["settings"]["properties"]) == set(re.findall(r"(?m)^\| `(\w+)` \|", options))
+    for key in re.findall(r"(?m)^\| `(\w+)` \|.*May hold a secret", options):
         with pytest.raises(CommandFailed, match=key):
             render(SERVER_CHART, TLS | {"settings": {key: "a"}})
 
