@@ -9,6 +9,18 @@ use super::{
 use crate::support::{Home, PASSWORD, Server};
 use charter_testkit::Surface;
 
+/// The command lines of earlier releases read this file too, so it has only the members that release 0.3.0 knows.
+const CATALOG: &str = "\
+namespace: docs
+permissions:
+  - {key: docs.doc.read, description: Read a document, object_types: [doc]}
+  - {key: docs.doc.edit, description: Edit a document, object_types: [doc]}
+  - {key: docs.doc.create, description: Create a document, object_types: [folder]}
+  - {key: docs.doc.manage, description: Rename or delete a document, object_types: [doc]}
+object_types:
+  - {name: doc, read: docs.doc.read, create: docs.doc.create, manage: docs.doc.manage}
+";
+
 const INTEGRATION_COMMANDS: &[&str] = &[
     "integration create | docs --folder docs --catalog docs.yaml --acts-for builders",
     "integration edit | docs --max-objects 10",
@@ -96,7 +108,7 @@ async fn output_of_earlier_builds_exists() {
     // A user is not told of a no if they can't see the object.
     ada.run("grant allow noor -p minecraft.server.read --on server:survival").done();
     ada.run("grant allow chiara -p minecraft.console.read --on server:lobby").done();
-    ada.file("docs.yaml", include_str!("../../../../../sdks/cases/catalog.yaml"));
+    ada.file("docs.yaml", CATALOG);
     ada.file("objects.csv", "type,external_id,name,parent\ndoc,42,Minutes,folder:docs\n");
     ada.run("check chiara minecraft.server.restart server:survival").done();
     let refused = noor.run_with(&["login", "noor", "--password-stdin"], &format!("not the {PASSWORD}"));
