@@ -6,11 +6,12 @@
 
 use super::opening::opened_accounts;
 use crate::{Command, Context, Guard};
-use charter_events::{CorePermission, Event, UserId, UserKind, UserProfileChanged};
+use charter_events::{CorePermission, Event, ProfileField, UserId, UserKind, UserProfileChanged};
 use charter_policy::Policy;
 use std::collections::BTreeSet;
 
-/// Adds the record for each existing person whose account the command opens unvouched.
+/// Adds the record for each existing account that the command opens unvouched. A service gets the record only for an
+/// identity, because its address is no way in, and the issuer of its token is a keeper only while the token is valid.
 pub(crate) fn mark_unvouched_openings(
     policy: &Policy,
     command: &Command,
@@ -27,7 +28,8 @@ pub(crate) fn mark_unvouched_openings(
     let opened: BTreeSet<UserId> = opened_accounts(policy, command, events, ctx.caller).into_iter().collect();
     for account in opened {
         if is_unvouched(policy, opener, account, ctx) && !policy.has_opened_unvouched(opener, account) {
-            let mark = restated_profile(policy, events, account).filter(|it| it.kind == UserKind::Person);
+            let mark = restated_profile(policy, events, account)
+                .filter(|it| it.kind == UserKind::Person || links_identity(events, account));
             events.extend(mark.map(Event::from));
         }
     }
@@ -39,6 +41,14 @@ fn is_unvouched(policy: &Policy, opener: UserId, account: UserId, ctx: &Context<
     let lacks_proof = !continues_creation && !ctx.has_fresh_proof && !ctx.limits.proof_demands.is_empty();
     !ctx.caller.token_allows(CorePermission::UserVouch.key())
         || (lacks_proof && policy.is_trusted(opener, ctx.now))
+}
+
+fn links_identity(events: &[Event], account: UserId) -> bool {
+    events.iter().any(|event| {
+        matches!(event, Event::UserProfileChanged(change) if change.user == account
+            && change.changed.contains(&ProfileField::Identity)
+            && change.profile.identity.is_some())
+    })
 }
 
 fn only_mails_link(command: &Command) -> bool {
