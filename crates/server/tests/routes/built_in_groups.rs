@@ -24,6 +24,20 @@ async fn grant_to_all_people_reaches_later_people_and_no_service() {
 }
 
 #[tokio::test]
+async fn order_of_a_users_groups_does_not_show_when_the_built_in_group_was_first_used() {
+    let api = Api::populated().await;
+    api.user("bob").await;
+    api.admin("POST", "/groups", json!({"slug": "ops", "name": "Operators"})).await.ok(201);
+    api.admin("PUT", "/groups/ops/members/bob", Value::Null).await.ok(204);
+    api.grant("group:ops", &[READ], "server:s1").await;
+    api.grant("group:@people", &[READ], "server:s1").await;
+
+    let who = api.admin("POST", "/who-can", json!({"permission": READ, "object": "server:s1"})).await.ok(200);
+    let groups = who.body["users"][1]["through"].as_array().unwrap();
+    assert_eq!(groups.iter().map(|group| &group["slug"]).collect::<Vec<_>>(), ["@people", "ops"]);
+}
+
+#[tokio::test]
 async fn directory_does_not_see_the_group_of_all_people() {
     let api = Api::populated().await;
     let provider = Provider::admin(&api).await;

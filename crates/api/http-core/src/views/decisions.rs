@@ -8,7 +8,7 @@ use super::{
 };
 use crate::request_context::AuthenticatedRequest;
 use charter_api_types as dto;
-use charter_events::{PermissionKey, Scope};
+use charter_events::{GroupId, PermissionKey, Scope};
 use charter_policy::{
     AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, SubjectKind, Verdict,
 };
@@ -115,17 +115,21 @@ pub fn allowed_user(
             && !request.policy.is_administrator(user.user, request.now),
         reason_code: decision_reason(user.how.because),
         subject: user.how.subject.map(to_subject_kind),
-        through: user
-            .through
-            .iter()
-            .filter_map(|id| request.policy.group(*id))
-            .map(|g| group_ref(request, &g))
-            .collect(),
+        through: groups_by_slug(request, &user.through),
         scope: user.how.scope.map(|scope| folders.scope_ref(scope, false)),
         grants: user.how.grants.to_vec(),
         until: None,
         by_escalation: is_by_escalation(request, &user.how),
     }
+}
+
+/// Lists groups in the order of their slugs. The policy orders groups by their age, and a built-in group is as old as
+/// its first use. So the policy's order would show a customer what another customer has done.
+fn groups_by_slug(request: &AuthenticatedRequest, ids: &[GroupId]) -> Vec<dto::GroupRef> {
+    let views = ids.iter().filter_map(|id| request.policy.group(*id));
+    let mut groups: Vec<_> = views.map(|view| group_ref(request, &view)).collect();
+    groups.sort_by(|left, right| left.slug.cmp(&right.slug));
+    groups
 }
 
 /// Describes a decision in one sentence.
