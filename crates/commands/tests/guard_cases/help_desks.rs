@@ -157,6 +157,17 @@ cases! {
         }
     }
 
+    fn service_that_a_limited_token_linked_is_not_promoted() {
+        let mut w = World::with(|h| h.service("robot").service("builder"));
+        w.ok_as(&limited_token("root", DESK_KEYS), link("robot", Some("of the holder")));
+        w.refused("root", promotion("robot"), Code::IdentityNotConfirmed);
+        w.ok("root", HandOver { has_password: false, ..hand_over("robot") });
+        w.accepts("root", promotion("robot"));
+
+        w.ok("root", link("builder", Some("of the pipeline")));
+        w.accepts("root", promotion("builder"));
+    }
+
     fn limited_token_creates_people_and_mails_links_without_leaving_a_doubt() {
         let mut w = world();
         let limited = limited_token("root", DESK_KEYS);

@@ -67,20 +67,6 @@ fn no_human_acts_as_another_against_the_invariants() {
     );
 }
 
-/// In these worlds of the full search, a limited token links an identity to a service, which is then promoted.
-#[test]
-#[ignore = "takes long: make test SUITE=slow"]
-fn service_is_not_promoted_after_a_limited_token_has_linked_its_identity() {
-    let worlds = [
-        396, 589, 719, 843, 973, 982, 1074, 1076, 1435, 2044, 2215, 2388, 2535, 2616, 2646, 2892, 2951, 3159,
-        3454, 3820, 4087, 4120, 4274, 4393, 4521, 4776, 5290, 5521, 5579, 5781, 5857, 5933, 6074, 6156, 6182,
-        6314, 6398, 6452, 6628, 6721, 6821, 6827, 7448, 7750, 7820, 7833, 7836, 7928, 8333, 8698, 8860, 9880,
-        9893, 9942,
-    ];
-    let harmed: Vec<u64> = worlds.into_iter().filter(|seed| !search(*seed).findings.is_empty()).collect();
-    assert!(harmed.is_empty(), "harm was done in the worlds {harmed:?}");
-}
-
 /// One world, with all that the search knows about it.
 pub(crate) struct Run {
     /// For each kind of harm, the commands that first led to it.
