@@ -2,6 +2,7 @@
 
 use super::{
     differences::{Difference, beside_access, is_usable},
+    grant_times::GrantTimes,
     region::{Changes, Region, Search},
     states::{later_than, with_active_accounts},
 };
@@ -62,7 +63,8 @@ impl Comparison {
         let beside_access = beside_access(&self.lacking, changed, now);
         let allowing = with_active_accounts(changed)?;
         let denying = with_active_accounts(&self.lacking)?;
-        let search = Search { allowing: &[&allowing], denying: &denying, now, further_times: &[] };
+        let further_times = GrantTimes::of(&[&allowing, &denying], now);
+        let search = Search { allowing: &[&allowing], denying: &denying, now, further_times: &further_times };
         let mut differences = Vec::new();
         for difference in &self.differences {
             let Difference::Access(region) = difference else {

@@ -9,6 +9,7 @@ mod candidates;
 mod comparison;
 mod describe;
 mod differences;
+mod grant_times;
 mod judgement;
 mod region;
 mod states;

@@ -1,6 +1,7 @@
 //! Asks the evaluator about the decisions in a line of a summary. A summary compares two states of one history, but a
 //! restore has to compare three states, of which two have gone separate ways.
 
+use super::grant_times::{GrantTimes, SubjectAtTime};
 use charter_events::{
     EligibilityId, ExternalId, ObjectId, ObjectType, PermissionKey, Scope, Subject, Timestamp, UserId,
 };
@@ -66,14 +67,8 @@ pub(super) struct Search<'a> {
     pub(super) allowing: &'a [&'a Policy],
     pub(super) denying: &'a Policy,
     pub(super) now: Timestamp,
-    /// Further times to ask about, each for the users of a subject.
-    pub(super) further_times: &'a [SubjectAtTime],
-}
-
-#[derive(Debug, Clone, Copy)]
-pub(super) struct SubjectAtTime {
-    pub(super) subject: Subject,
-    pub(super) time: Timestamp,
+    /// When to ask again after a region's start. A region says nothing about how a third state decides over time.
+    pub(super) further_times: &'a GrantTimes,
 }
 
 enum Target {
@@ -86,6 +81,13 @@ enum Target {
 struct TargetForUsers {
     target: Target,
     only: Option<Vec<UserId>>,
+}
+
+/// A target, and the further times at which its decisions can change.
+#[derive(Clone, Copy)]
+struct TargetOverTime<'t> {
+    target: &'t Target,
+    further_times: &'t [SubjectAtTime],
 }
 
 impl Region {
@@ -117,10 +119,14 @@ impl Search<'_> {
         let mut open: BTreeSet<UserId> = region.users.iter().copied().collect();
         let mut questions = 0;
         let scopes = region.places.iter().flat_map(|place| scopes_in(tree, *place, region.has_contents));
-        for TargetForUsers { target, only } in scopes.flat_map(|scope| self.targets_at(tree, scope, region)) {
-            for user in only.unwrap_or_else(|| open.iter().copied().collect()) {
-                if open.contains(&user) && self.is_found(region, user, &target, &mut questions) {
-                    open.remove(&user);
+        for scope in scopes {
+            let further_times = self.further_times.reaching(scope, self.states());
+            for TargetForUsers { target, only } in self.targets_at(tree, scope, region) {
+                let target = TargetOverTime { target: &target, further_times: &further_times };
+                for user in only.unwrap_or_else(|| open.iter().copied().collect()) {
+                    if open.contains(&user) && self.is_found(region, user, target, &mut questions) {
+                        open.remove(&user);
+                    }
                 }
             }
             if questions > QUESTIONS_MAX {
@@ -168,7 +174,14 @@ impl Search<'_> {
         Some(users)
     }
 
-    fn is_found(&self, region: &Region, user: UserId, target: &Target, questions: &mut u64) -> bool {
+    fn is_found(
+        &self,
+        region: &Region,
+        user: UserId,
+        asked: TargetOverTime<'_>,
+        questions: &mut u64,
+    ) -> bool {
+        let TargetOverTime { target, further_times } = asked;
         let first = region.from.unwrap_or(self.now);
         let is_relevant = |further: &&SubjectAtTime| {
             first < further.time
@@ -177,8 +190,8 @@ impl Search<'_> {
                     .states()
                     .any(|state| state.subjects_of(user).any(|subject| subject == further.subject))
         };
-        let times = self.further_times.iter().filter(is_relevant).map(|further| further.time);
-        times.chain([first]).any(|time| {
+        let later = further_times.iter().filter(is_relevant).map(|further| further.time);
+        std::iter::once(first).chain(later).any(|time| {
             *questions += region.permissions.len() as u64;
             region.permissions.iter().any(|key| {
                 let allows = |state: &Policy| match target {

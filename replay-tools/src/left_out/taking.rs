@@ -2,7 +2,8 @@
 
 use super::{
     candidates::{Candidate, Risk, States},
-    region::{Changes, Search, SubjectAtTime},
+    grant_times::GrantTimes,
+    region::{Changes, Search},
     states::{applied, with_active_accounts},
 };
 use crate::ToolError;
@@ -31,8 +32,8 @@ pub(super) struct Taking {
     unrestricted: Policy,
     /// The state after the left-out events, with active accounts.
     lost: Policy,
-    /// When the grants that only `lost` has begin or end.
-    further_times: Vec<SubjectAtTime>,
+    /// When the grants of `lost` begin or end.
+    further_times: GrantTimes,
     now: Timestamp,
 }
 
@@ -49,17 +50,12 @@ impl Taking {
         mut candidates: Vec<Candidate>,
         now: Timestamp,
     ) -> Result<Self, ToolError> {
-        let mut further_times = Vec::new();
-        for grant in states.lost.grants().filter(|grant| states.restored.grant(grant.id).is_none()) {
-            let times = grant.not_before.into_iter().chain(grant.expires_at);
-            further_times.extend(times.map(|time| SubjectAtTime { subject: grant.subject, time }));
-        }
         let mut taking = Self {
             policy: current.clone(),
             steps: Vec::new(),
             unrestricted: with_active_accounts(states.restored)?,
             lost: with_active_accounts(states.lost)?,
-            further_times,
+            further_times: GrantTimes::of(&[states.lost], now),
             now: now.max(current.recorded_at()),
         };
         for _ in 0..ROUNDS_MAX {

@@ -3,9 +3,9 @@
 
 use charter_events::{
     CeilingId, CeilingSet, CredentialPasswordChanged, CredentialSessionsEnded, Eligibility, EligibilityGiven,
-    EligibilityId, EscalationRules, Event, GroupCreated, Head, HomeDeclared, LogId, ObjectRenamed, Offset,
-    PermissionKey, ProfileField, Scope, SlugInHome, StoredEvent, Subject, Timestamp, UserDeletionScheduled,
-    UserErased, UserId, UserKind, UserProfileChanged,
+    EligibilityId, EscalationRules, Event, GroupCreated, Head, HomeDeclared, LogId, ObjectId, ObjectRenamed,
+    Offset, PermissionKey, ProfileField, Scope, SlugInHome, StoredEvent, Subject, Timestamp,
+    UserDeletionScheduled, UserErased, UserId, UserKind, UserProfileChanged,
 };
 use charter_policy::{Policy, UserStatus};
 use charter_replay_tools::left_out::{Comparison, Fate, Judgement, LeftOut, Words};
@@ -306,6 +306,18 @@ fn approval_that_was_demanded_later_is_demanded_again() {
 }
 
 #[test]
+fn access_that_returns_only_later_is_reported() {
+    let later_grant = to_user("cid").keys([READ]).on("folder", "open").from("2026-04-01T00:00:00Z");
+    let restored = folded(backup(), &History::empty().grant("later", later_grant));
+
+    // The membership is not repeated, because it also gives access. So its deny is missing when the grant begins.
+    let outcome = Outcome::on(&restored, History::empty().revoked("cid").joined("mixed", "cid"));
+
+    assert!(!outcome.allows("cid", READ, "inner"));
+    assert_eq!(outcome.remaining(), ["access"]);
+}
+
+#[test]
 fn private_object_that_filters_would_select_is_reported() {
     let outcome =
         Outcome::of(History::empty().folder("salaries", Some("open")).inherits("folder", "salaries", false));
@@ -443,6 +455,17 @@ impl Decisions {
     }
 }
 
+fn has_object(world: &World, id: ObjectId) -> bool {
+    world.objects.iter().any(|object| object.id == id)
+}
+
+/// The random catalogs lack the permissions that the deletion of other objects asks for.
+fn keeps_deleted_folders_only_for_their_contents(after: &World, lost: &World) -> bool {
+    let folders = after.objects.iter().filter(|object| object.object_type.as_str() == "folder");
+    let mut returned = folders.filter(|folder| !has_object(lost, folder.id));
+    returned.all(|folder| after.objects.iter().any(|object| object.parent == Some(folder.id)))
+}
+
 #[test]
 fn random_left_out_events_are_judged_as_the_naive_model_says() {
     let mut taken_whole = 0;
@@ -466,10 +489,14 @@ fn random_left_out_events_are_judged_as_the_naive_model_says() {
         let before = World::of(commands[..kept].iter().flatten());
         let lost = World::of(commands.iter().flatten());
         let after = World::of(commands[..kept].iter().flatten().chain(judgement.commands().flatten()));
+        assert!(keeps_deleted_folders_only_for_their_contents(&after, &lost), "seed {seed}");
+        // The model takes every object that it is asked about as existing.
+        let mut undeleted = before.clone();
+        undeleted.objects.retain(|object| has_object(&lost, object.id));
         for days in [0, 2, 400] {
             let time = history.now.plus_seconds(days * 86_400);
             let [before, lost, after] =
-                [&before, &lost, &after].map(|world| Decisions::of(world, &before, time));
+                [&before, &lost, &after].map(|world| Decisions::of(world, &undeleted, time));
             let additional = before.without(&lost);
             assert!(after.without(&before).is_empty(), "seed {seed} gives {:?}", after.without(&before));
             let taken_from_both = before.without(&additional).without(&after);
