@@ -177,10 +177,12 @@ impl Comparison<'_> {
 
     fn grant(&self, goal: &GrantGoal) -> Finding {
         let Names { policy, now, .. } = self.names;
-        let issue = self.names.issue_of(goal);
+        let has_ended = goal.expires_at.is_some_and(|end| end <= now);
+        // A goal whose end has passed only revokes, so its group is looked up as for a removal.
+        let issue = if has_ended { self.to_revoke(goal) } else { self.names.issue_of(goal) };
         let things: Vec<Thing> = self.grants_like(&issue).map(|grant| Thing::Grant(grant.id)).collect();
         let has_changed = || self.is_any_new(self.grants_like(&issue)) || self.was_taken_away(goal, &issue);
-        if goal.expires_at.is_some_and(|end| end <= now) {
+        if has_ended {
             let lasts = |grant: GrantView<'_>| !grant.has_ended(now) && !policy.is_escalation_grant(grant.id);
             let changed = differing([("expires_at", self.grants_like(&issue).any(lasts))]);
             return Finding::existing(things, changed, has_changed);

@@ -94,6 +94,12 @@ fn request_outside_the_folder_is_judged_as_a_request_for_a_missing_object() {
     assert_eq!(run_worlds(std::iter::once(FIRST_WORLD_WITH_HOMES + 1_233)).err(), None);
 }
 
+/// In this world, the integration states a past end for the grant of a group that it may no longer name.
+#[test]
+fn comparison_finds_the_grant_that_a_past_end_revokes() {
+    assert_eq!(run_worlds(std::iter::once(1_093)).err(), None);
+}
+
 /// Runs the worlds of these seeds. Returns the first violation with the events that lead to it.
 pub(crate) fn run_worlds(seeds: impl Iterator<Item = u64>) -> Result<Accepted, String> {
     let mut accepted = Accepted::default();
