@@ -123,7 +123,7 @@ if (process.env.CHARTER_TEST_FULL) {
       await site.restartLater(90);
       const later = await browse("ada");
       await later.open("/findings?days=1");
-      await later.activate(later.main.getByText("The decision log has 1 gap."));
+      await later.activate(later.main.locator("summary", { hasText: "The decision log has 1 gap." }));
       await expect(later.main).toContainText(/No server is known to have run.*Unused access was not looked for/);
       await later.inspect("findings-gap");
     });

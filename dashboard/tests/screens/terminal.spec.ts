@@ -5,7 +5,8 @@ import { plugInAuthenticator } from "../support/factors";
 import { built } from "../support/programs";
 import { expect, test } from "../support/test";
 
-test.use({ host: "localhost" });
+// A passkey needs a host name. Time passes by the server's clock, which on PostgreSQL is the database's.
+test.use({ host: "localhost", store: "sqlite" });
 
 test("a user with only a passkey signs the command line in, and steps it up", async ({ site, browse }) => {
   await site.setUp();
