@@ -118,8 +118,10 @@ impl CreateObject {
         create: &PermissionKey,
     ) -> Result<(), Refusal> {
         let may_be_temporary = |user| {
-            policy.escalations_behind(user, ctx.now).next().is_some()
-                || policy.as_seen_by(ctx.caller).is_administrator(user, ctx.now)
+            // The role also counts through an integration, because its holder can give themselves a timed grant there.
+            let is_temporary_administrator =
+                policy.is_administrator(user, ctx.now) && !policy.holds_everything(user, ctx.now);
+            is_temporary_administrator || policy.escalations_behind(user, ctx.now).next().is_some()
         };
         if !ctx.caller.user().is_some_and(may_be_temporary) {
             return Ok(());

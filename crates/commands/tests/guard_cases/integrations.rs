@@ -97,6 +97,22 @@ cases! {
         w.refused_as(&through_docs("b"), token("b", None, None), Code::IntegrationBoundary);
     }
 
+    fn temporary_administrator_becomes_no_permanent_owner_through_an_integration() {
+        let (mut w, docs) = Docs::new();
+        let may_create = |who| issue(who, &["docs.doc.create"], Scope::Object(docs.folder));
+        let new_doc = new_object("doc", "mine", docs.folder);
+        w.ok("root", until(issue_role("a", "administrator", Scope::Global), SOON));
+        w.ok("a", until(may_create("a"), SOON));
+        w.refused("a", new_doc.clone(), Code::OutlivesHolder);
+        w.refused_as(&through_docs("a"), new_doc.clone(), Code::OutlivesHolder);
+        w.ok("root", may_create("a"));
+        w.ok_as(&through_docs("a"), new_doc);
+        // A permanent administrator uses the application like any other user, for whom a timed grant is enough.
+        w.given(|h| h.administrator("b"));
+        w.ok("root", until(may_create("b"), SOON));
+        w.ok_as(&through_docs("b"), new_object("doc", "theirs", docs.folder));
+    }
+
     fn integration_acts_only_for_its_users_and_present_members() {
         let (mut w, docs) = Docs::new();
         w.ok("root", docs.make_editor("b"));
