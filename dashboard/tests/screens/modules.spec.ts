@@ -66,8 +66,10 @@ async function useConsole(site: Installation, ada: User) {
   const write = (text: string) => appendFile(join(nodeFolder(site), "runtimes/minetest/servers", id, "log"), text);
   await write("finn digs dirt\n".repeat(8));
   await expect(log).toContainText("finn digs dirt");
-  await ada.activate(log, "Home");
-  await log.evaluate((box) => box.scrollTo({ top: 0 }));
+  await ada.tabTo(log);
+  await ada.page.keyboard.press("Home");
+  // The key scrolls in an animation. A late step of the animation would stop the log again after it was followed.
+  await expect(log).toHaveJSProperty("scrollTop", 0);
   await write("finn leaves game\n");
   await ada.press("Follow the log");
   await expect(log).toContainText("finn leaves game");
