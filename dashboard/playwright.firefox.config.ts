@@ -3,6 +3,7 @@
 
 import { defineConfig } from "@playwright/test";
 import inChromium from "./playwright.config";
+import { FIREFOX_DOWNLOADS } from "./tests/support/downloads";
 import { findFirefox, ROOT } from "./tests/support/programs";
 import type { Options } from "./tests/support/test";
 
@@ -16,6 +17,7 @@ export default defineConfig<Options>({
     screenshot: "off",
     launchOptions: {
       executablePath: findFirefox(),
+      downloadsPath: FIREFOX_DOWNLOADS,
       firefoxUserPrefs: {
         // Every name leads to this machine, so the browser can reach nothing but the servers of the tests.
         "network.dns.forceResolve": "127.0.0.1",

@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { expect, type Locator, type Page } from "@playwright/test";
 import { findViolations } from "./accessibility";
+import { savedText } from "./downloads";
 import { type Installation, PASSWORD } from "./installation";
 
 export type Input = "mouse" | "keyboard";
@@ -235,9 +236,8 @@ export class User {
   }
 
   /** Presses a button, and returns the text of the file that it saves. */
-  async download(name: string): Promise<string> {
-    const [download] = await Promise.all([this.page.waitForEvent("download"), this.press(name)]);
-    return (await (await download.createReadStream()).toArray()).join("");
+  download(name: string): Promise<string> {
+    return savedText(this.page, () => this.press(name));
   }
 
   /** Waits until nothing loads, and no preview is being made. What is below the question for a proof waits for it. */
