@@ -118,7 +118,8 @@ impl CreateObject {
         create: &PermissionKey,
     ) -> Result<(), Refusal> {
         let may_be_temporary = |user| {
-            // The role also counts through an integration, because its holder can give themselves a timed grant there.
+            // A temporary administrator is also checked when an integration acts for them, because they can give
+            // themselves a timed grant in the integration's folder.
             let is_temporary_administrator =
                 policy.is_administrator(user, ctx.now) && !policy.holds_everything(user, ctx.now);
             is_temporary_administrator || policy.escalations_behind(user, ctx.now).next().is_some()
