@@ -173,7 +173,8 @@ test("slow responses lose no edit, and show no answer under another question", a
   await expect.poll(() => held.length).toBe(1);
   await ada.follow("Who may do what");
   await expect(ada.row(/Farah/)).toBeVisible();
-  await hold("**/who-can?*");
+  // Every answer is held back, because a refresh after the save can repeat the earlier question at any moment.
+  await ada.page.route("**/who-can?*", () => undefined);
   await ada.pick("Permission", "Ban a player");
   await expect(ada.main.getByRole("status", { name: "Loading" })).toBeVisible();
   await expect(ada.row(/Farah/)).toBeHidden();
