@@ -3,10 +3,12 @@
 //! Refusals: `unknown_object_type`; `forbidden` without the type's create permission on the parent, or globally for an
 //! object at the top; `not_found` for a parent that does not exist or that the caller may not see; `not_a_folder`;
 //! `limit_exceeded`; `not_held` for an external id if the caller does not hold the create permission globally;
-//! `reserved_name`; `name_taken`.
+//! `outlives_holder` for a permission that comes from an escalation or a temporary administrator; `reserved_name`;
+//! `name_taken`.
 
 use super::app_names::require_may_claim;
 use super::cluster_namespaces::is_reported_by_its_cluster;
+use super::temporary_power::require_no_temporary_power;
 use super::{
     owner_grant, require_depth, require_external_id, require_free_external_id, require_may_create_in,
 };
@@ -15,15 +17,14 @@ use crate::{
     authorize::{has_permission, require_global},
     command::Decide,
     core_catalog::acl_set_type,
-    delegation::require_held,
     refusal::{Code, Refusal},
     staging::apply_events,
 };
 use charter_events::{
-    Affects, CorePermission, DisplayName, Event, ExternalId, Namespace, ObjectCreated, ObjectId, ObjectType,
-    ObjectTypesRegistered, PermissionKey, Reach, Scope, names::ACL_SET,
+    CorePermission, DisplayName, Event, ExternalId, Namespace, ObjectCreated, ObjectId, ObjectType,
+    ObjectTypesRegistered, PermissionKey, Scope, names::ACL_SET,
 };
-use charter_policy::{Policy, RequiredDuration};
+use charter_policy::Policy;
 
 /// Creates an object or a folder. The caller becomes its owner.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -73,7 +74,7 @@ impl CreateObject {
             Refusal::for_field(Code::UnknownObjectType, "object_type", detail)
         })?;
         require_may_create_in(policy, ctx, known.definition, self.parent)?;
-        self.require_no_temporary_power(policy, ctx, &known.definition.create)?;
+        require_no_temporary_power(policy, ctx, &known.definition.create, self.parent)?;
         require_depth(policy, ctx, self.parent, 1)?;
         let is_from_connector = self.is_from_connector(policy, ctx, &known.definition.create);
         match &self.external_id {
@@ -108,32 +109,5 @@ impl CreateObject {
         let place = format!("{}:{id}", self.object_type);
         self.parent.is_some_and(|parent| is_reported_by_its_cluster(policy, ctx, &place, parent))
             && !has_permission(policy, ctx, create, Scope::Global)
-    }
-
-    /// The creator owns the object for good, so neither an escalation nor an administrator's timed grant is enough.
-    fn require_no_temporary_power(
-        &self,
-        policy: &Policy,
-        ctx: &Context<'_>,
-        create: &PermissionKey,
-    ) -> Result<(), Refusal> {
-        let may_be_temporary = |user| {
-            // A temporary administrator is also checked when an integration acts for them, because they can give
-            // themselves a timed grant in the integration's folder.
-            let is_temporary_administrator =
-                policy.is_administrator(user, ctx.now) && !policy.holds_everything(user, ctx.now);
-            is_temporary_administrator || policy.escalations_behind(user, ctx.now).next().is_some()
-        };
-        if !ctx.caller.user().is_some_and(may_be_temporary) {
-            return Ok(());
-        }
-        let scope = self.parent.map_or(Scope::Global, Scope::Object);
-        let reach = Reach { affects: Affects::SelfOnly, ..Reach::ALL };
-        require_held(policy, ctx, &[create.clone().into()], scope, reach, RequiredDuration::Until(None))
-            .map_err(|refusal| Refusal {
-                detail: "you would own the object permanently, but your permission to create it is temporary"
-                    .to_owned(),
-                ..refusal
-            })
     }
 }

@@ -8,6 +8,7 @@ mod inheritance_guard;
 mod move_object;
 mod rename;
 mod set_inheritance;
+mod temporary_power;
 mod transfer;
 
 pub(crate) use app_names::require_may_claim;

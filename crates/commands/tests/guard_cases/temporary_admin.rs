@@ -2,7 +2,7 @@
 
 use crate::{commands::*, fixture::*};
 use charter_commands::*;
-use charter_events::{ProfileField, Scope, UserKind};
+use charter_events::{ProfileField, Scope, Subject, UserKind};
 use charter_testkit::{History, at, ids, to_group, to_user};
 
 /// Creates a world in which `t` is an administrator for an hour and `root` permanently.
@@ -22,6 +22,36 @@ cases! {
         w.accepts("a", create("folder", Some("f")));
         w.ok("root", until(issue("b", &["srv.server.create"], on_folder("f")), SOON));
         w.accepts("b", create("server", Some("f")));
+    }
+
+    fn temporary_admin_cannot_let_another_user_become_a_permanent_owner() {
+        let mut w = with_temporary_administrator(|h| h.group("ops", ["a"]));
+        let may_create = |scope| until(issue("a", &["core.folder.create"], scope), SOON);
+        let new_folder = create("folder", Some("f"));
+        w.ok("t", may_create(on_folder("f")));
+        w.refused("a", new_folder.clone(), Code::OutlivesHolder);
+        w.ok("t", IssueGrant { subject: Subject::Group(ids::group("ops")), ..may_create(on_folder("f")) });
+        w.refused("a", new_folder.clone(), Code::OutlivesHolder);
+        // A timed grant from a permanent administrator is enough, although the nearer grants decide the check.
+        w.ok("root", may_create(Scope::Global));
+        w.accepts("a", new_folder);
+    }
+
+    fn temporary_admin_becomes_no_permanent_owner_after_giving_up_the_role() {
+        let mut w = with_temporary_administrator(|h| h);
+        w.ok("t", until(issue("t", &["core.folder.create"], on_folder("f")), SOON));
+        w.ok("t", revoke("hour"));
+        w.refused("t", create("folder", Some("f")), Code::OutlivesHolder);
+    }
+
+    fn manager_with_a_timed_grant_creates_and_lets_others_create() {
+        let mut w = World::with(|h| h.folder("f", None));
+        let may_create = |who| until(issue(who, &["core.folder.create"], on_folder("f")), SOON);
+        w.ok("root", until(issue("a", &["core.folder.create", "core.grant.manage"], Scope::Global), SOON));
+        w.ok("a", may_create("a"));
+        w.ok("a", may_create("b"));
+        w.accepts("a", create("folder", Some("f")));
+        w.accepts("b", create("folder", Some("f")));
     }
 
     fn temporary_admin_cannot_add_members_to_permanent_grants() {
