@@ -17,6 +17,8 @@ use std::{
 
 /// How long a server may take to start.
 const READY_SECONDS_MAX: u64 = 60;
+/// How long a line may take to appear in the output.
+const OUTPUT_SECONDS_MAX: u64 = 60;
 /// The username of the first administrator.
 pub const ADMIN: &str = "ada";
 /// The password of the first administrator.
@@ -132,6 +134,19 @@ impl Server {
     /// The output of the server so far, on stdout and stderr.
     pub fn output(&self) -> String {
         self.output.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Waits until the server has printed a text, and returns its output so far. The server writes its log in the
+    /// background, so a line can arrive after the response that it describes.
+    ///
+    /// # Errors
+    /// Fails if the text does not appear in time. The error has the output of the server.
+    pub async fn wait_for_output(&self, text: &str) -> anyhow::Result<String> {
+        let what = format!("the server prints `{text}`");
+        eventually(&what, OUTPUT_SECONDS_MAX, async || self.output().contains(text))
+            .await
+            .with_context(|| self.output())?;
+        Ok(self.output())
     }
 
     /// Stops reading the server's output, as a log collector that hangs, or continues.

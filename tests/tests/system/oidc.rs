@@ -214,7 +214,7 @@ async fn callback_with_wrong_cookie_state_or_code_is_refused() {
         let refused = open_callback(&replace_parameter(&callback, name, new.as_deref()), Some(&cookie)).await;
         assert_eq!(refused, (400, "oidc_refused".to_owned()), "{name}: {new:?}");
     }
-    assert!(server.output().contains("a response of the identity provider was rejected"));
+    server.wait_for_output("a response of the identity provider was rejected").await.unwrap();
     drop(provider);
     server.stop().unwrap();
 }

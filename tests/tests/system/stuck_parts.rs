@@ -37,10 +37,6 @@ async fn check_and_change(admin: &Caller, group: &str) {
     admin.post("/api/v1/groups", &json!({"slug": group})).await.unwrap().expect(201).unwrap();
 }
 
-async fn wait_for_output(server: &Server, text: &str) {
-    eventually(text, WAIT_SECONDS_MAX, async || server.output().contains(text)).await.unwrap();
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "takes long: make test SUITE=slow"]
 async fn server_answers_after_sighup_with_stalled_logs_and_during_its_shutdown_delay() {
@@ -53,7 +49,7 @@ async fn server_answers_after_sighup_with_stalled_logs_and_during_its_shutdown_d
     let anonymous = Caller::new(&server.url, None);
 
     signal(server.pid(), "HUP").unwrap();
-    wait_for_output(&server, "SIGHUP is ignored").await;
+    server.wait_for_output("SIGHUP is ignored").await.unwrap();
 
     // Lines are dropped and counted, and nothing waits.
     assert!(dropped_lines(&admin).await < 1.0);
@@ -66,7 +62,7 @@ async fn server_answers_after_sighup_with_stalled_logs_and_during_its_shutdown_d
     }
     check_and_change(&admin, "stalled").await;
     server.set_output_read(true);
-    wait_for_output(&server, "lines of this log were dropped").await;
+    server.wait_for_output("lines of this log were dropped").await.unwrap();
 
     // SIGTERM makes the server not ready, and it still answers.
     server.set_output_read(false);

@@ -187,7 +187,7 @@ async fn request_continues_trace_and_spans_have_no_secret() {
     let created = admin.send(group).await.unwrap().expect(201).unwrap();
     let query = traced_request(&admin, "GET", "/api/v1/users?token=canary-query", &missed, "01");
     admin.send(query).await.unwrap().expect(400).unwrap();
-    let printed = server.output();
+    let printed = server.wait_for_output(&format!("\"trace_id\":\"{missed}\"")).await.unwrap();
     server.stop().unwrap();
 
     let [span] = collector.spans_of_trace(&read).try_into().unwrap();

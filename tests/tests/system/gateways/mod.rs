@@ -299,8 +299,9 @@ async fn routes_are_checked_at_the_start_and_explained() {
     }
     let (installation, _) = with_routes(new(), "");
     let server = Server::start(&installation).await.unwrap();
-    assert!(server.output().contains("the catalog has no permission `minecraft.server.read`"));
-    assert!(!server.output().contains("dashboard's cookie"));
+    let printed =
+        server.wait_for_output("the catalog has no permission `minecraft.server.read`").await.unwrap();
+    assert!(!printed.contains("dashboard's cookie"));
     let (admin, alice) = populate(&installation, &server).await;
 
     let manual = include_str!("../../../../docs/integrate/gateways.md");

@@ -2,7 +2,7 @@
 
 use super::{SURVIVAL, bearer_token, fronts::Front, populate, sign_in::browser_signs_in, with_routes};
 use base64::{Engine, engine::general_purpose::STANDARD};
-use charter_tests::{DatabaseKind, Installation, PASSWORD, Server, documented_file, eventually};
+use charter_tests::{DatabaseKind, Installation, PASSWORD, Server, documented_file};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
@@ -162,8 +162,7 @@ async fn refusals_are_logged(front: &Front, server: &Server, token: &str, user: 
     front.send(&format!("GET /servers/{token}"), &[]).await;
     for (path, code) in [("/servers/creative/logs", "forbidden"), ("/without/route", "request_refused")] {
         front.send(&format!("GET {path}?key=in-the-query"), &[("Authorization", &bearer)]).await;
-        eventually("it is logged", 60, async || server.output().contains(path)).await.unwrap();
-        let output = server.output();
+        let output = server.wait_for_output(path).await.unwrap();
         let line = output.lines().find(|line| line.contains(path)).unwrap();
         assert!(line.contains(&format!("\"user\":{user}")) && line.contains(code), "{line}");
         assert!(!output.contains(token) && !output.contains("in-the-query") && !output.contains("chc_"));

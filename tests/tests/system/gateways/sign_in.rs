@@ -212,7 +212,7 @@ async fn shared_cookie_counts_without_a_list_of_applications() {
     let (installation, gateway) = with_applications(Installation::new(DatabaseKind::Sqlite).unwrap(), "", "");
     let server = Server::start(&installation).await.unwrap();
     let (_, alice) = populate(&installation, &server).await;
-    assert!(server.output().contains("warning: gateways accept the dashboard's cookie"));
+    server.wait_for_output("warning: gateways accept the dashboard's cookie").await.unwrap();
     let front = Front::proxy("nginx", &gateway).await;
     let cookies = format!("theme=dark; __Host-charter={}", alice.secret().unwrap());
     let (status, got) = front.send(SURVIVAL, &[("Cookie", &cookies)]).await;

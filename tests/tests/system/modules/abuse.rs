@@ -30,8 +30,8 @@ async fn module_gets_the_verified_caller_and_no_secret() {
     fixture.call(&olga, "GET echo/..%2Fup", Value::Null, 404).await;
     fixture.call(&fixture.user("sam").await, "GET echo", Value::Null, 403).await;
     fixture.call(&Caller::new(olga.url(), None), "GET echo", Value::Null, 401).await;
-    let log = fixture.fleet.server(0).unwrap().output();
-    assert!(log.contains("WARN charter::module: started with [cookie] module=echo"), "{log}");
+    let server = fixture.fleet.server(0).unwrap();
+    server.wait_for_output("WARN charter::module: started with [cookie] module=echo").await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]

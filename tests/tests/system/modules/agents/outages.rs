@@ -127,7 +127,7 @@ async fn each_job_runs_at_most_once_and_its_user_learns_the_outcome() {
     let holder = async |fixture: &Fixture| {
         fixture.admin.get("/api/v1/agents/eu-1").await.unwrap().body["server"].as_str().unwrap().to_owned()
     };
-    assert!(story.fixture.fleet.server(0).unwrap().output().contains(&holder(&story.fixture).await));
+    story.fixture.fleet.server(0).unwrap().wait_for_output(&holder(&story.fixture).await).await.unwrap();
     let job = story.during_a_restart(|story| story.fixture.fleet.kill(0).unwrap()).await;
     story.fixture.admin = story.fixture.fleet.admin(1).unwrap();
     story.olga = story.olga.with_url(story.fixture.admin.url());
