@@ -49,7 +49,8 @@ test("a quarterly review goes from its start to verified evidence", async ({ sit
   await ada.sees(/items wait for your decision$/);
   await expect(ada.notice).toContainText("Ada started the review Fourth quarter");
   await ada.press("Change the dates");
-  await ada.typeTime("Due", new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 16));
+  const dayInAMonth = new Date(Date.now() + 30 * 86_400_000).toISOString().slice(0, 10);
+  await ada.typeTime("Due", `${dayInAMonth}T09:30`);
   await ada.confirm("Save");
   await expect(ada.main).toContainText(/Its due date was extended from .* It starts again on/);
 
