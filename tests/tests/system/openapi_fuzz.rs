@@ -29,7 +29,8 @@ async fn generated_requests_get_documented_responses() {
     tool.args(["--exclude-operation-id", "renew_token"]);
     // The tool takes ids from earlier responses, so it could revoke its own token.
     tool.args(["--exclude-operation-id", "revoke_token", "--exclude-operation-id", "revoke_user_token"]);
-    tool.args(["--checks", "all", "--exclude-checks", EXCLUDED_CHECK]).env("CHARTER_TOKEN", &token);
+    // All other checks are on by default. `--checks all` would overrule the exceptions in `schemathesis.toml`.
+    tool.args(["--exclude-checks", EXCLUDED_CHECK]).env("CHARTER_TOKEN", &token);
     if std::env::var_os("CHARTER_TEST_FULL").is_none() {
         tool.args(["--max-examples", SHORT_EXAMPLES]);
     }
