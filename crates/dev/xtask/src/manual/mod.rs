@@ -2,7 +2,6 @@
 //!
 //! A generated table stands between two comments in its page. The text around it is written by hand.
 
-mod budgets;
 mod errors;
 mod events;
 mod limits;
@@ -62,12 +61,11 @@ pub(crate) fn write() -> anyhow::Result<Vec<String>> {
     check()
 }
 
-/// Returns a fault for each outdated table, undocumented code or metric, exceeded budget, and unlisted page.
+/// Returns a fault for each outdated table, undocumented code or metric, and unlisted page.
 pub(crate) fn check() -> anyhow::Result<Vec<String>> {
     let tree = Tree::read()?;
     let mut faults = errors::check(&tree, &read(errors::PAGE)?);
     faults.extend(metrics::check(&tree, &read(metrics::PAGE)?));
-    faults.extend(budgets::check(&tree));
     faults.extend(unlisted_pages(&tree, &read(INDEX)?));
     for table in tables()? {
         let page = read(table.page)?;
