@@ -36,7 +36,7 @@ choose() {
       tests='binary_id(charter-cli::cli) & test(/^(compat::(output|features|deploys|oversight)|follow)::/)'
       tests+=$tests_of_companions
       ;;
-    c6ca00b)
+    c6ca00b | 50fa33d3)
       programs=(charter charter-{agent,actors} charter-module-{acl,minetest} charter-runtime-{acl,actors,minetest})
       tests='binary_id(charter-cli::cli) & test(/^(compat::(output|features|deploys|oversight|delegation)|follow)::/)'
       tests+=$tests_of_companions
@@ -67,11 +67,19 @@ build_if_missing() {
   rm -r "$folder/source"
 }
 
+# Copies the lists of what a release offered by itself. Today's lists also have what later releases added.
+copy_lists() { # commit, folder
+  local lists=50fa33d3:tests/compat/${1/50fa33d3/9ddbd2c}
+  mkdir "$2"
+  git archive "$lists" | tar -x -C "$2"
+}
+
 # The tests get each program behind a script that leaves a mark. So a test that takes this build's program in its place
 # can't pass unnoticed.
 run_tests() {
   local commit=$1 folder=$2 program scripts=$scratch/$1
   mkdir "$scripts"
+  copy_lists "$commit" "$scripts/offered"
   for program in "${programs[@]}"; do
     printf '#!/bin/bash\n: >%q\nexec %q "$@"\n' "$scripts/ran-$program" "$folder/$program" >"$scripts/$program"
     chmod 755 "$scripts/$program"
@@ -88,7 +96,7 @@ if [ "${1:-}" = --build ]; then
   build_if_missing "$2" "$PWD/target/earlier/$2"
   exit
 fi
-[ $# -gt 0 ] || set -- 90bed61 7371cec 5e98c12 c6ca00b
+[ $# -gt 0 ] || set -- 90bed61 7371cec 5e98c12 c6ca00b 50fa33d3
 for commit in "$@"; do
   choose "$commit"
   build_if_missing "$commit" "$PWD/target/earlier/$commit"

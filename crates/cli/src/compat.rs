@@ -3,9 +3,8 @@
 
 use crate::{cli::Cli, exit::Exit, variables};
 use charter_server::settings::options;
-use charter_testkit::Surface;
+use charter_testkit::{Promises, Surface};
 use clap::{Arg, ArgAction, Command, CommandFactory};
-use std::{fs, path::Path};
 
 /// Describes every verb below the program's name.
 fn command_line(program: &Command) -> Surface {
@@ -111,23 +110,8 @@ fn settings() -> Surface {
     surface
 }
 
-/// Compares this build with the list of each earlier one. If `COMPAT_WRITE` names a folder, writes the description
-/// there instead.
 fn assert_compatible(file: &str, now: &Surface, why: &str) {
-    if let Some(folder) = std::env::var_os("COMPAT_WRITE") {
-        return fs::write(Path::new(&folder).join(file), now.to_string()).unwrap();
-    }
-    let builds = fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/compat")).unwrap();
-    let builds: Vec<_> =
-        builds.map(Result::unwrap).filter(|build| build.path().join(file).exists()).collect();
-    assert!(!builds.is_empty(), "no folder of `tests/compat` has `{file}`");
-    let mut breaks = Vec::new();
-    for build in builds {
-        let earlier = Surface::parse(&fs::read_to_string(build.path().join(file)).unwrap());
-        let why = format!("{why} (tests/compat/{}/{file})", build.file_name().display());
-        breaks.extend(earlier.broken_by(now, &why));
-    }
-    assert!(breaks.is_empty(), "{}", breaks.join("\n"));
+    Promises::read(file).unwrap().assert_kept(now, why);
 }
 
 #[test]

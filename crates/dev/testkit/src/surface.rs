@@ -59,6 +59,16 @@ impl Surface {
         self.entries.entry(entry.to_owned()).or_default().insert(text.to_owned());
     }
 
+    /// Returns the entries in byte order.
+    pub fn entries(&self) -> impl Iterator<Item = &str> {
+        self.entries.keys().map(String::as_str)
+    }
+
+    /// Whether there is such an entry.
+    pub fn has(&self, entry: &str) -> bool {
+        self.entries.contains_key(entry)
+    }
+
     /// Removes an entry, so that a test can check who is affected.
     pub fn remove(&mut self, entry: &str) -> bool {
         self.entries.remove(entry).is_some()

@@ -22,7 +22,7 @@ mod tree;
 mod tuples;
 
 use clap::{Parser, Subcommand};
-use std::{path::PathBuf, process::ExitCode};
+use std::process::ExitCode;
 
 #[derive(Parser)]
 #[command(name = "cargo xtask", about = "Checks and generators of the workspace")]
@@ -60,15 +60,15 @@ enum Task {
     },
     /// Write the manual's tables of permissions, events, errors, routes, metrics and limits.
     Manual {
-        /// Write nothing; fail when a table is outdated, something is not listed, or there are too many words.
+        /// Write nothing; fail when a table is outdated, or something is not listed.
         #[arg(long)]
         check: bool,
     },
     /// Fail when this build lacks what an earlier one promised: see `tests/compat`.
     Compat {
-        /// Check nothing; write what this build offers to an existing folder, to take new lines from.
-        #[arg(long, value_name = "FOLDER")]
-        write: Option<PathBuf>,
+        /// If nothing is broken, add what this build offers to the lists, as a release does.
+        #[arg(long)]
+        write: bool,
     },
     /// Start a PostgreSQL and a NATS server on loopback, and print their URLs or run a command with them.
     Services(charter_test_services::Arguments),
@@ -103,10 +103,10 @@ fn run(task: Task) -> anyhow::Result<ExitCode> {
         Task::Asyncapi { check: false } => report("asyncapi", &asyncapi::write()?),
         Task::Manual { check: true } => report("manual", &manual::check()?),
         Task::Manual { check: false } => report("manual", &manual::write()?),
-        Task::Compat { write: Some(folder) } => report("compat", &compat::write(&folder)?),
-        Task::Compat { write: None } => {
-            let interfaces_match = report("compat", &compat::check()?);
-            compat::run_other_tests()? && interfaces_match
+        Task::Compat { write } => {
+            let faults = if write { compat::write()? } else { compat::check()? };
+            let interfaces_match = report("compat", &faults);
+            compat::run_other_tests(write && interfaces_match)? && interfaces_match
         }
         Task::Services(arguments) => return charter_test_services::run(&arguments),
     };

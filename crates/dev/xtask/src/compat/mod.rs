@@ -1,5 +1,5 @@
 //! `cargo xtask compat`: checks that this build is compatible with earlier ones. Their interfaces are listed in
-//! `tests/compat`, in a folder for each build.
+//! `tests/compat/offered`.
 //!
 //! The interfaces of the libraries are compared here. Only the program knows its command line, so its own tests compare
 //! that, and this command runs them.
@@ -17,12 +17,14 @@ mod tokens;
 mod wit;
 
 use crate::tree::{Tree, root};
-use anyhow::{Context, ensure};
-use charter_testkit::Surface;
-use std::{fs, process::Command};
+use anyhow::Context;
+use charter_testkit::{Promises, Surface, promises};
+use std::process::Command;
 
 /// The tests that compare interfaces which only other crates can check.
 const OTHER_TESTS: &str = "test(/compat/) & !package(charter-xtask)";
+
+const FOLLOWER_EXPORTS: &str = "follower-exports.txt";
 
 /// The file of the earlier interface, this build's interface, and the reason why it must remain compatible.
 struct Interface {
@@ -74,7 +76,7 @@ fn interfaces() -> anyhow::Result<Vec<Interface>> {
             why: "programs use it",
         },
         Interface {
-            file: "follower-exports.txt",
+            file: FOLLOWER_EXPORTS,
             now: rust_items::follower_exports(&tree)?,
             why: "programs reach it through the follower",
         },
@@ -98,44 +100,56 @@ fn interfaces() -> anyhow::Result<Vec<Interface>> {
 
 /// Returns a fault for each incompatible change of the libraries' interfaces.
 pub(crate) fn check() -> anyhow::Result<Vec<String>> {
+    faults_of(&interfaces()?)
+}
+
+fn faults_of(interfaces: &[Interface]) -> anyhow::Result<Vec<String>> {
     let mut faults = Vec::new();
-    for Interface { file, now, why } in interfaces()? {
-        let lists = lists_named(file)?;
-        ensure!(!lists.is_empty(), "no folder of `tests/compat` has `{file}`");
-        for list in lists {
-            let text = fs::read_to_string(root().join(&list)).with_context(|| format!("read `{list}`"))?;
-            faults.extend(Surface::parse(&text).broken_by(&now, &format!("{why} ({list})")));
+    for Interface { file, now, why } in interfaces {
+        let promises = Promises::read(file)?;
+        faults.extend(promises.broken_by(now, why));
+        if *file == FOLLOWER_EXPORTS {
+            faults.extend(undecided_methods_of_policy(&promises.surface, now));
         }
     }
     Ok(faults)
 }
 
-/// Returns the path of a list for each earlier build that has it.
-fn lists_named(file: &str) -> anyhow::Result<Vec<String>> {
-    let mut lists = Vec::new();
-    for build in fs::read_dir(root().join("tests/compat")).context("read `tests/compat`")? {
-        let build = build?;
-        if build.path().join(file).exists() {
-            lists.push(format!("tests/compat/{}/{file}", build.file_name().display()));
-        }
-    }
-    lists.sort();
-    Ok(lists)
+/// Returns a fault for each new method of `Policy` that is neither hidden nor promised. The follower exports `Policy`,
+/// so the next release would otherwise promise the server's helpers too.
+fn undecided_methods_of_policy(promised: &Surface, now: &Surface) -> Vec<String> {
+    let methods = now.entries().filter(|entry| entry.starts_with("charter_policy::Policy::"));
+    let fault = |method| {
+        format!(
+            "`{method}` is new: mark it `#[doc(hidden)]` if only the server needs it, or promise it to followers \
+             by adding it to `{}/{FOLLOWER_EXPORTS}`",
+            promises::FOLDER
+        )
+    };
+    methods.filter(|method| !promised.has(method)).map(fault).collect()
 }
 
-/// Runs the tests that compare the other interfaces, and returns whether they pass. They print their faults.
-pub(crate) fn run_other_tests() -> anyhow::Result<bool> {
+/// Runs the tests that compare the other interfaces, and returns whether they pass. They print their faults. With
+/// `adds_promises`, they also add this build's interfaces to their lists.
+pub(crate) fn run_other_tests(adds_promises: bool) -> anyhow::Result<bool> {
     let mut make = Command::new("make");
     make.current_dir(root()).args(["--silent", "tests", &format!("FILTER={OTHER_TESTS}")]);
+    if adds_promises {
+        make.env("COMPAT_WRITE", "1");
+    }
     Ok(make.status().context("start make")?.success())
 }
 
-/// Writes this build's interfaces to a folder, in the format of `tests/compat`.
-pub(crate) fn write(folder: &std::path::Path) -> anyhow::Result<Vec<String>> {
-    for Interface { file, now, .. } in interfaces()? {
-        fs::write(folder.join(file), now.to_string()).with_context(|| format!("write `{file}`"))?;
+/// Adds the libraries' interfaces to the lists, unless there are faults. Returns the faults.
+pub(crate) fn write() -> anyhow::Result<Vec<String>> {
+    let interfaces = interfaces()?;
+    let faults = faults_of(&interfaces)?;
+    if faults.is_empty() {
+        for Interface { file, now, .. } in &interfaces {
+            Promises::read(file)?.add(now).with_context(|| format!("write `{file}`"))?;
+        }
     }
-    Ok(Vec::new())
+    Ok(faults)
 }
 
 #[cfg(test)]
@@ -146,5 +160,39 @@ mod tests {
     fn interfaces_are_compatible_with_earlier_builds() {
         let faults = check().unwrap();
         assert!(faults.is_empty(), "{}", faults.join("\n"));
+    }
+
+    #[test]
+    fn removed_item_of_each_release_is_reported() {
+        // Each item was first offered by another release, from 0.1.0 to 0.5.0.
+        let items = [
+            "POST /api/v1/check",
+            "POST /api/v1/escalations",
+            "POST /api/v1/access-reviews",
+            "GET /api/v1/ceilings",
+            "charter_policy::Policy::has_left",
+        ];
+        let mut interfaces = interfaces().unwrap();
+        for item in items {
+            assert!(interfaces.iter_mut().any(|interface| interface.now.remove(item)), "{item}");
+        }
+
+        let faults = faults_of(&interfaces).unwrap();
+
+        for item in items {
+            assert!(faults.iter().any(|fault| fault.starts_with(&format!("`{item}` is gone"))), "{faults:?}");
+        }
+    }
+
+    #[test]
+    fn new_method_of_policy_is_hidden_or_promised_on_purpose() {
+        let promised = Surface::parse("charter_policy::Policy::check");
+        let now =
+            Surface::parse("charter_policy::Policy::check\ncharter_policy::Policy::new\ncharter_policy::A");
+
+        let faults = undecided_methods_of_policy(&promised, &now);
+
+        assert_eq!(faults.len(), 1);
+        assert!(faults[0].starts_with("`charter_policy::Policy::new` is new"), "{faults:?}");
     }
 }

@@ -68,8 +68,8 @@ fn documented(page: &str) -> BTreeSet<&str> {
 
 /// Returns the codes of earlier builds.
 fn promised(tree: &Tree) -> BTreeSet<&str> {
-    let is_list = |path: &str| path.starts_with("tests/compat/") && path.ends_with("/codes.txt");
-    let lines = tree.files.iter().filter(|file| is_list(&file.path)).flat_map(|file| file.text.lines());
+    let list = format!("{}/codes.txt", charter_testkit::promises::FOLDER);
+    let lines = tree.files.iter().filter(|file| file.path == list).flat_map(|file| file.text.lines());
     lines.filter_map(|line| line.split(':').next()).filter(|text| codes::is_code(text)).collect()
 }
 
@@ -111,7 +111,7 @@ mod tests {
         let source = r#"f(StatusCode::GONE, "gone"); f(409, "busy"); f(503, "slow"); f(7, "field"); "old""#;
         let files = vec![
             file("crates/modules/agent/src/connection.rs", source),
-            file("tests/compat/a/codes.txt", "# Codes: all\nold: Conflict\n"),
+            file("tests/compat/offered/codes.txt", "# Codes: all\nold: Conflict\n"),
         ];
         let tree = Tree { files, ..Tree::default() };
         let complete = "| 410 | `gone` | see `field` |\n| `busy`, `slow`, `old` | wait |\n";

@@ -1,5 +1,6 @@
 //! The public items of the crates that programs outside this workspace build on, read from their source: each by the
-//! path that users write, with its signature, members and traits. What a macro writes has only its name.
+//! path that users write, with its signature, members and traits. What a macro writes has only its name. A method
+//! with `#[doc(hidden)]` is left out, so a new hidden method is not promised, and a promised method can't be hidden.
 
 mod exhaustive;
 mod modules;
@@ -191,7 +192,7 @@ fn add_impl(surface: &mut Surface, path: &str, block: &ItemImpl) {
     }
     for item in &block.items {
         match item {
-            ImplItem::Fn(method) if is_public(&method.vis) => {
+            ImplItem::Fn(method) if is_public(&method.vis) && !is_hidden(&method.attrs) => {
                 add_function(surface, &format!("{path}::{}", method.sig.ident), &method.sig);
             }
             ImplItem::Const(constant) if is_public(&constant.vis) => {
@@ -200,6 +201,11 @@ fn add_impl(surface: &mut Surface, path: &str, block: &ItemImpl) {
             _ => {}
         }
     }
+}
+
+fn is_hidden(attributes: &[Attribute]) -> bool {
+    let mut documentation = attributes.iter().filter(|attribute| attribute.path().is_ident("doc"));
+    documentation.any(|attribute| attribute.parse_args::<syn::Ident>().is_ok_and(|word| word == "hidden"))
 }
 
 #[cfg(test)]
@@ -267,6 +273,15 @@ sdk::proofs::Prover::prove: fn(&Self)
         assert_eq!(breaks("fn send", "pub fn send"), Vec::<String>::new());
         assert_eq!(breaks("client", "connection"), Vec::<String>::new());
         assert_eq!(breaks("user: &str", "name: &str"), Vec::<String>::new());
+    }
+
+    #[test]
+    fn new_hidden_method_changes_no_list_and_hiding_a_promised_method_is_reported() {
+        assert_eq!(surface_of(&SOURCE.replace("fn send", "#[doc(hidden)] pub fn send")), surface_of(SOURCE));
+        assert_eq!(
+            breaks("pub async fn can", "#[doc(hidden)] pub async fn can"),
+            ["`sdk::Client::can` is gone: programs use it"]
+        );
     }
 
     #[test]
