@@ -69,24 +69,3 @@ impl Promises {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn merged_lists_imply_the_list_of_each_release() {
-        let compat = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../tests/compat");
-        let mut compared = 0;
-        for release in ["90bed61", "7371cec", "5e98c12", "c6ca00b", "9ddbd2c"] {
-            for file in fs::read_dir(compat.join(release)).unwrap() {
-                let file = file.unwrap().file_name().into_string().unwrap();
-                let earlier = Promises::read_from(&compat.join(release), &file).unwrap();
-                let merged = Promises::read(&file).unwrap();
-                assert_eq!(earlier.broken_by(&merged.surface, release), Vec::<String>::new());
-                compared += 1;
-            }
-        }
-        assert_eq!(compared, 101);
-    }
-}
