@@ -26,6 +26,10 @@ pub struct Group {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub external_id: Option<String>,
+    /// Whether the caller created the group. Only the request for one group has this member.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub created_by_caller: Option<bool>,
     /// The number of users in the group.
     pub members: u64,
     /// The policy version of the last change. It is also the `ETag`.

@@ -115,10 +115,14 @@ cases! {
     }
 
     fn directory_lifts_only_its_own_suspension_and_deletion_unlike_another_service() {
-        let keys = ["core.user.suspend", "core.user.delete", "core.group.create"];
+        let keys = ["core.user.suspend", "core.user.delete", "core.group.create", "core.group.edit"];
         let mut w = World::with(|h| allow(h.service("scim"), "scim", &keys));
         w.given(|h| allow(h.service("portal"), "portal", &keys));
-        w.ok("scim", CreateGroup { slug: "sales".parse().unwrap(), name: "Sales".parse().unwrap() });
+        for (service, slug) in [("scim", "sales"), ("portal", "newsletter")] {
+            w.ok(service, CreateGroup { slug: slug.parse().unwrap(), name: slug.parse().unwrap() });
+        }
+        let group = w.policy.group_by_slug("sales").unwrap();
+        w.ok("scim", SetGroupExternalId { group, external_id: Some("g-1".parse().unwrap()) });
         let reactivate = || ReactivateUser { user: user("b") };
         let restore = || CancelDeletion { user: user("b") };
         let delete = || schedule("b", "2030-01-01T00:00:00Z");

@@ -21,7 +21,7 @@ impl Fold<'_> {
             name: e.name.clone(),
             external_id: None,
             built_in: Some(reference),
-            created_by_service: None,
+            created_by: None,
             changed_at: self.meta.offset,
         }));
         for user in (0..self.policy.users.ids.len() as u32).map(UserIx) {

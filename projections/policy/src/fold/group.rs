@@ -3,7 +3,10 @@
 use super::{Fold, FoldResult};
 use crate::{
     containers::index::{GroupIx, SubjectIx, UserIx},
-    state::{subject_filter::SubjectFilter, users::GroupFacts},
+    state::{
+        subject_filter::SubjectFilter,
+        users::{Creator, GroupFacts},
+    },
 };
 use charter_events::{
     Actor, GroupCreated, GroupDeleted, GroupExternalIdChanged, GroupMemberAdded, GroupMemberRemoved,
@@ -25,9 +28,10 @@ impl Fold<'_> {
             name: e.name.clone(),
             external_id: None,
             built_in: None,
-            created_by_service: match self.meta.actor {
-                Actor::Service(service) => Some(service),
-                _ => None,
+            created_by: match self.meta.actor {
+                Actor::User(person) => Some(Creator::Person(person)),
+                Actor::Service(service) => Some(Creator::Service(service)),
+                Actor::Module(_) | Actor::System => None,
             },
             changed_at: self.meta.offset,
         }));
@@ -62,6 +66,9 @@ impl Fold<'_> {
         self.touch_group(ix);
         if let Some(Some(facts)) = self.policy.groups.facts.get_mut(ix.as_usize()) {
             facts.external_id = e.external_id.clone();
+        }
+        if e.external_id.is_some() {
+            self.note_giver_of_external_id();
         }
         Ok(())
     }

@@ -58,13 +58,14 @@ impl Fold<'_> {
         suspension.sessions_ended_by = actor;
     }
 
-    pub(super) fn note_creator_of_person(&mut self) {
-        let Some(creator) = self.acting_user_ix() else { return };
-        // Read first, because a write copies the page of the creator.
-        if self.policy.users.get(creator).is_some_and(|facts| !facts.has_created_person)
-            && let Some(Some(facts)) = self.policy.users.facts.get_mut(creator.as_usize())
+    /// Call this when a person or a group gets an external id.
+    pub(super) fn note_giver_of_external_id(&mut self) {
+        let Some(giver) = self.acting_user_ix() else { return };
+        // Read first, because a write copies the page of the giver.
+        if self.policy.users.get(giver).is_some_and(|facts| !facts.has_given_external_id)
+            && let Some(Some(facts)) = self.policy.users.facts.get_mut(giver.as_usize())
         {
-            facts.has_created_person = true;
+            facts.has_given_external_id = true;
         }
     }
 

@@ -31,6 +31,9 @@ impl Fold<'_> {
         if e.changed.contains(&ProfileField::Identity) {
             self.note_changed_way_in(ix);
         }
+        if e.changed.contains(&ProfileField::ExternalId) && has_external_id_of_person(e.kind, &e.profile) {
+            self.note_giver_of_external_id();
+        }
         self.set_profile(ix, e.user, e.kind, &e.profile)
     }
 
@@ -118,8 +121,8 @@ impl Fold<'_> {
         status: UserStatus,
     ) -> FoldResult {
         let openers = self.openers_of_new_account(kind, profile.identity.is_some(), status);
-        if kind == UserKind::Person {
-            self.note_creator_of_person();
+        if has_external_id_of_person(kind, profile) {
+            self.note_giver_of_external_id();
         }
         let users = &mut self.policy.users;
         let Some(ix) = users.ids.insert(user.as_uuid()) else {
@@ -137,7 +140,7 @@ impl Fold<'_> {
             sessions_ended: None,
             openers,
             suspension: Suspension::default(),
-            has_created_person: false,
+            has_given_external_id: false,
         });
         self.set_profile(UserIx(ix), user, kind, profile)
     }
@@ -179,4 +182,8 @@ impl Fold<'_> {
         self.update_built_in_membership(ix);
         Ok(ix)
     }
+}
+
+fn has_external_id_of_person(kind: UserKind, profile: &SealedProfile) -> bool {
+    kind == UserKind::Person && profile.external_id.is_some()
 }

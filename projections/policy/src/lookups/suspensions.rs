@@ -19,12 +19,12 @@ impl Policy {
         self.suspension(user).is_some_and(|suspension| suspension.has_left)
     }
 
-    /// Whether a user is a service that has created a person or provisions a group, and is no integration.
+    /// Whether a user is a service that has given a person or a group an external id, and is no integration.
     pub fn is_directory(&self, user: UserId) -> bool {
         let Some(facts) = self.user_ix(user).and_then(|ix| self.users.get(ix)) else { return false };
         facts.kind == UserKind::Service
+            && facts.has_given_external_id
             && self.integration_of_service(user).is_none()
-            && (facts.has_created_person || self.groups().any(|group| self.provisions(user, group.id)))
     }
 
     fn suspension(&self, user: UserId) -> Option<&Suspension> {

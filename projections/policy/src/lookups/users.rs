@@ -7,6 +7,7 @@ use crate::{
         persistent_set::PersistentSet,
     },
     questions::who_can::first_index_after,
+    state::users::Creator,
     work,
 };
 use charter_events::{GroupId, NameTag, Offset, SessionId, TokenId, UserId};
@@ -115,8 +116,17 @@ impl Policy {
         if self.home_of_group(group).is_some() {
             return false;
         }
-        let facts = self.group_ix(group).and_then(|ix| self.groups.get(ix));
-        facts.is_some_and(|facts| facts.created_by_service == Some(user))
+        self.creator_of_group(group) == Some(Creator::Service(user))
+    }
+
+    /// Whether a person or a service created a group.
+    #[doc(hidden)]
+    pub fn has_created_group(&self, user: UserId, group: GroupId) -> bool {
+        matches!(self.creator_of_group(group), Some(Creator::Person(id) | Creator::Service(id)) if id == user)
+    }
+
+    fn creator_of_group(&self, group: GroupId) -> Option<Creator> {
+        self.groups.get(self.group_ix(group)?)?.created_by
     }
 
     /// Returns the members of a group, in the order in which the users were created.

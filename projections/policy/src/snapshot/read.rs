@@ -136,7 +136,7 @@ fn users(policy: &mut Policy, records: Vec<(u128, UserRecord)>) -> ReadResult {
             sessions_ended: record.sessions_ended,
             openers: record.openers,
             suspension: record.suspension,
-            has_created_person: record.has_created_person,
+            has_given_external_id: record.has_given_external_id,
         });
     }
     Ok(())
@@ -152,9 +152,8 @@ fn groups(policy: &mut Policy, records: Vec<(u128, Option<GroupRecord>)>) -> Rea
         if record.built_in.is_none() {
             policy.groups.slugs.insert(record.slug.clone(), ix);
         }
-        let GroupRecord { slug, name, external_id, built_in, created_by_service, changed_at, members } =
-            record;
-        let facts = GroupFacts { slug, name, external_id, built_in, created_by_service, changed_at };
+        let GroupRecord { slug, name, external_id, built_in, created_by, changed_at, members } = record;
+        let facts = GroupFacts { slug, name, external_id, built_in, created_by, changed_at };
         policy.groups.push(Some(facts));
         for user in members {
             if policy.users.get(user).is_none() || !policy.set_membership(ix, user, true) {

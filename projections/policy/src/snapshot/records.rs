@@ -103,7 +103,7 @@ pub(super) struct UserRecord {
     pub(super) sessions_ended: Option<Offset>,
     pub(super) openers: Openers,
     pub(super) suspension: Suspension,
-    pub(super) has_created_person: bool,
+    pub(super) has_given_external_id: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -143,7 +143,7 @@ pub(super) struct GroupRecord {
     pub(super) name: DisplayName,
     pub(super) external_id: Option<ExternalId>,
     pub(super) built_in: Option<String>,
-    pub(super) created_by_service: Option<UserId>,
+    pub(super) created_by: Option<crate::state::users::Creator>,
     pub(super) changed_at: Offset,
     pub(super) members: Vec<UserIx>,
 }

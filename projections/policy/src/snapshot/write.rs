@@ -115,7 +115,7 @@ fn user(policy: &Policy, ix: UserIx) -> Option<UserRecord> {
         sessions_ended: facts.sessions_ended,
         openers: facts.openers.clone(),
         suspension: facts.suspension,
-        has_created_person: facts.has_created_person,
+        has_given_external_id: facts.has_given_external_id,
     })
 }
 
@@ -125,7 +125,7 @@ fn group(policy: &Policy, ix: GroupIx) -> Option<GroupRecord> {
         name: facts.name.clone(),
         external_id: facts.external_id.clone(),
         built_in: facts.built_in.clone(),
-        created_by_service: facts.created_by_service,
+        created_by: facts.created_by,
         changed_at: facts.changed_at,
         members: policy.groups.members(ix).into_iter().flat_map(PersistentSet::iter).collect(),
     })

@@ -45,8 +45,8 @@ pub(crate) struct UserFacts {
     pub(crate) sessions_ended: Option<Offset>,
     pub(crate) openers: Openers,
     pub(crate) suspension: Suspension,
-    /// Whether this user has created the account of a person.
-    pub(crate) has_created_person: bool,
+    /// Whether this user has given a person or a group an external id.
+    pub(crate) has_given_external_id: bool,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -107,6 +107,13 @@ impl Users {
     }
 }
 
+/// The user who created a group, with the kind that they had then.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub(crate) enum Creator {
+    Person(UserId),
+    Service(UserId),
+}
+
 /// The data of a group.
 #[derive(Debug, Clone)]
 pub(crate) struct GroupFacts {
@@ -115,8 +122,8 @@ pub(crate) struct GroupFacts {
     pub(crate) external_id: Option<ExternalId>,
     /// The name of a built-in group, such as `@people`.
     pub(crate) built_in: Option<String>,
-    /// The service that created the group, unless a person or the system did.
-    pub(crate) created_by_service: Option<UserId>,
+    /// The user who created the group, unless a module or the system did.
+    pub(crate) created_by: Option<Creator>,
     pub(crate) changed_at: Offset,
 }
 

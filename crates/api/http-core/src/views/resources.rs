@@ -69,6 +69,7 @@ pub fn user(request: &AuthenticatedRequest, view: &UserView<'_>, names: &UserNam
 /// Converts a group.
 pub fn group(request: &AuthenticatedRequest, view: &GroupView<'_>) -> dto::Group {
     dto::Group {
+        created_by_caller: None,
         id: view.id,
         slug: request.slug(view.reference),
         home: home_ref(request, view.reference),

@@ -109,7 +109,9 @@ pub(crate) async fn create(request: AuthenticatedRequest, body: Body<GroupCreate
     params(("id" = String, Path, description = "The group's id or slug")),
     responses((status = 200, description = "The group", body = dto::Group)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Group> {
-    let group = views::group(&request, &path_group(&request, CorePermission::GroupRead)?);
+    let view = path_group(&request, CorePermission::GroupRead)?;
+    let created_by_caller = Some(request.policy.has_created_group(request.user, view.id));
+    let group = dto::Group { created_by_caller, ..views::group(&request, &view) };
     let changed_at = group.changed_at;
     Ok(ApiResponse::ok(request.policy.version(), group).etag(changed_at))
 }

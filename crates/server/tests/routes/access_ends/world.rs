@@ -122,6 +122,9 @@ async fn register(api: &Api, creator: UserId, name: &str, kind: UserKind) -> Use
     if kind == UserKind::Service {
         profile.email = None;
         profile.login_name = None;
+    } else {
+        // Outside SCIM, only the external ids that a service has given show that it is a directory.
+        profile.external_id = Some(format!("id-of-{name}").parse().unwrap());
     }
     let new = NewUser { kind, profile, password: None };
     let receipt = api.control.accounts().register_user(Caller::of(creator), new, meta()).await.unwrap();

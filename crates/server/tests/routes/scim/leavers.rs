@@ -177,6 +177,11 @@ async fn directory_lifts_no_suspension_or_offboarding_by_another_caller() {
     let api = Api::populated().await;
     let directory = directory(&api).await;
     let at = lea(&directory).await;
+    // Outside SCIM, only the external ids that a service has given show that it is a directory.
+    directory
+        .send("POST", "/Users", json!({"schemas": [USER], "userName": "kim", "externalId": "1"}))
+        .await
+        .ok(201);
     let active = json!({"schemas": [USER], "userName": "lea", "active": true});
     for was_active in [true, false] {
         for (route, body) in [("/users/lea/suspend", Value::Null), ("/users/lea/offboard", json!({}))] {
@@ -199,9 +204,21 @@ async fn directory_lifts_no_suspension_or_offboarding_by_another_caller() {
 }
 
 #[tokio::test]
+async fn help_desk_that_creates_people_and_groups_without_external_ids_still_reactivates() {
+    let api = Api::populated().await;
+    let bot = directory(&api).await.token;
+    api.user("carl").await;
+    api.by(&bot, "POST", "/groups", json!({"slug": "newsletter"})).await.ok(201);
+    api.by(&bot, "POST", "/users", json!({"username": "dora"})).await.ok(201);
+    api.admin("POST", "/users/carl/suspend", Value::Null).await.ok(200);
+
+    api.by(&bot, "POST", "/users/carl/reactivate", Value::Null).await.ok(200);
+}
+
+#[tokio::test]
 async fn suspension_that_arrives_together_with_a_reactivation_stays() {
     let api = Api::populated().await;
-    // This service has created no user, so only its protocol shows that it is a directory.
+    // This service has given no external id, so only its protocol shows that it is a directory.
     let directory = directory(&api).await;
     api.user("lea").await;
     let at = format!("Users/{}", api.id_of("lea"));

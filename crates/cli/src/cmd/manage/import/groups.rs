@@ -92,11 +92,14 @@ impl Groups {
             if stored.as_ref().is_some_and(|stored| !stored.is_same_group(listed)) {
                 return Err(other_origin(&change.slug));
             }
-            if stored.is_none() && !context.update {
+            // Imports before release 0.5.0 stored no origin, so the importing account's own group may lack it.
+            let is_own_unlinked = stored.is_none() && is_created_by_caller(&current);
+            let may_link = context.update || is_own_unlinked;
+            if stored.is_none() && !may_link {
                 return self.wait_for_link(context, change).await;
             }
             let origin = stored.as_ref().map_or_else(|| listed.clone(), |stored| stored.updated_by(listed));
-            if context.update && stored.as_ref() != Some(&origin) {
+            if may_link && stored.as_ref() != Some(&origin) {
                 let remark = self.link(context, &change.slug, origin, Some(&mut current)).await?;
                 result = match remark {
                     None => LineResult::changed(&["external_id".to_owned()]),
@@ -146,7 +149,8 @@ impl Groups {
         Ok(remark)
     }
 
-    /// A group that has only its slug in common with a directory's group may be another group, with other access.
+    /// Another user's group that has only its slug in common with a directory's group may be another group, with other
+    /// access.
     async fn wait_for_link(&mut self, context: &ImportContext, change: &Change) -> Outcome<LineResult> {
         let members = self.members_of(context, &change.slug).await?;
         let new: Vec<&str> =
@@ -241,6 +245,10 @@ impl Groups {
 
 fn text<'a>(group: &'a ApiResponse, member: &str) -> Option<&'a str> {
     group.body.get(member).and_then(Value::as_str)
+}
+
+fn is_created_by_caller(group: &ApiResponse) -> bool {
+    group.body.get("created_by_caller") == Some(&Value::Bool(true))
 }
 
 async fn rename(context: &ImportContext, change: &Change, current: &ApiResponse) -> Outcome<LineResult> {

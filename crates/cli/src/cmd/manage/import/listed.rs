@@ -31,7 +31,7 @@ pub(super) fn user(user: &mut Members) -> Result<(), String> {
 pub(super) fn group(group: &mut Members) -> Result<(), String> {
     // A list has the number of members, not their names.
     if group.get("members").is_some_and(Value::is_number) {
-        remove(group, &["members", "id", "external_id", "changed_at"]);
+        remove(group, &["members", "id", "external_id", "created_by_caller", "changed_at"]);
     }
     rename(group, "group", "slug")
 }
