@@ -63,6 +63,12 @@ fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
                     "nothing answers at `{server}`: check the host and port, and that the database is running"
                 )
             }
+            io::ErrorKind::InvalidData if is_authority_as_server(io) => format!(
+                "the certificate of `{server}` is marked as an authority (`CA:TRUE`), and Charter can't verify such a \
+                 certificate: give the database a certificate with `CA:FALSE`, and name it or its issuer in \
+                 `sslrootcert`. For a self-signed certificate, add `-addext basicConstraints=critical,CA:FALSE` to \
+                 `openssl req -x509`"
+            ),
             io::ErrorKind::InvalidData => tls_failed(io),
             io::ErrorKind::NotFound if !url.is_socket() => {
                 format!("a file of `sslrootcert`, `sslcert` or `sslkey` is missing ({io}): check its path")
@@ -94,6 +100,17 @@ fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
         },
     };
     not_a_store(url, why)
+}
+
+/// Whether TLS failed because the server's own certificate is marked as an authority. `openssl req -x509` marks
+/// certificates so by default. `psql` accepts them, but `SQLx` has no option for that.
+fn is_authority_as_server(error: &io::Error) -> bool {
+    match error.get_ref().and_then(|cause| cause.downcast_ref()) {
+        Some(rustls::Error::InvalidCertificate(rustls::CertificateError::Other(other))) => {
+            other.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity)
+        }
+        _ => false,
+    }
 }
 
 /// The end of an error message if the address has no role; otherwise empty.

@@ -22,6 +22,8 @@ pub(super) struct Contents {
     pub(super) forbidden: Option<Method>,
     /// Whether the next upload of a backup fails after six seconds.
     pub(super) fails_slowly: bool,
+    /// The status with which an upload that has a checksum is refused. Without it, an upload needs a checksum.
+    pub(super) refuses_checksums: Option<StatusCode>,
 }
 
 #[derive(Clone)]
@@ -82,13 +84,17 @@ async fn answer(
     {
         return refusal(StatusCode::NOT_IMPLEMENTED, "NotImplemented");
     }
+    let has_checksum = headers.contains_key("x-amz-checksum-sha256");
+    if let Some(status) = contents.refuses_checksums.filter(|_| has_checksum) {
+        return refusal(status, "InvalidArgument");
+    }
     match method {
         Method::GET if name.is_empty() => listing(&contents).into_response(),
         Method::GET | Method::HEAD => match contents.objects.get(&name) {
             Some(object) => part_of(object, &headers),
             None => refusal(StatusCode::NOT_FOUND, "NoSuchKey"),
         },
-        Method::PUT if !headers.contains_key("x-amz-checksum-sha256") => {
+        Method::PUT if !has_checksum && contents.refuses_checksums.is_none() => {
             refusal(StatusCode::BAD_REQUEST, "InvalidRequest")
         }
         Method::PUT => {

@@ -1,7 +1,7 @@
 //! The schedule, the metrics, the doctor and the listing say what the place of the backups really holds.
 
 use super::{picky_bucket::PickyBucket, site::*};
-use axum::http::Method;
+use axum::http::{Method, StatusCode};
 use charter_tests::{Caller, DatabaseKind, Installation, Metrics, Server};
 use serde_json::{Value, json};
 
@@ -99,4 +99,22 @@ async fn bucket_needs_only_put_get_list_and_delete_and_its_refusals_are_reported
     until("the refusal is logged", async || server.output().contains("s3:DeleteObject")).await;
     let metrics = Metrics::fetch(&admin.with_url(&server.url)).await.unwrap();
     assert!(metrics.value("charter_backup_failures_total{step=\"deletion\"}").unwrap() > 0.0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "takes long: make test SUITE=slow"]
+async fn bucket_that_refuses_checksums_takes_backups() {
+    for status in [StatusCode::BAD_REQUEST, StatusCode::NOT_IMPLEMENTED] {
+        let bucket = PickyBucket::start().await;
+        bucket.contents.lock().unwrap().refuses_checksums = Some(status);
+        let [site, new] = [(); 2].map(|()| bucket.configure(installation(), "CHARTER_BACKUPS"));
+        let server = Server::start(&site).await.unwrap();
+        let admin = server.set_up().await.unwrap();
+
+        tokio::task::block_in_place(|| charter(&site, &admin, "backup"));
+
+        server.stop().unwrap();
+        assert_eq!(bucket.count(".backup"), 1);
+        assert_eq!(printed(&on_host(&new, "restore --keep-credentials"))["missing_secrets"], json!([]));
+    }
 }

@@ -2,11 +2,16 @@
 
 use super::{Bucket, denied, failure_of, parse_key, unavailable};
 use crate::error::{Error, Result};
-use object_store::{MultipartUpload, ObjectStoreExt};
-use std::io::{Read, Write};
+use bytes::Bytes;
+use object_store::{MultipartUpload, ObjectStore, ObjectStoreExt, PutOptions, path::Path as Key};
+use std::{
+    io::{Read, Write},
+    sync::Arc,
+};
 
 /// S3 takes 10,000 parts, so the largest object has 312 GiB.
-const PART_BYTES: u64 = 32 << 20;
+pub(super) const PART_BYTES: u64 = 32 << 20;
+const PARTS_REMAIN: &str = "the parts of an unfinished upload remain";
 
 impl Bucket {
     /// Writes an object, in parts if it is large. It appears only when it is complete.
@@ -15,15 +20,18 @@ impl Bucket {
     /// Fails in an outage, and if the source can't be read.
     pub async fn upload(&self, key: &str, source: &mut (dyn Read + Send)) -> Result<()> {
         let key = parse_key(key)?;
-        let first_part = read_part(source)?;
+        let first_part = Bytes::from(read_part(source)?);
         if (first_part.len() as u64) < PART_BYTES {
-            return self.store.put(&key, first_part.into()).await.map(drop).map_err(upload_failure);
+            let written = self.put_object(&key, first_part, PutOptions::default()).await;
+            return written.map(drop).map_err(upload_failure);
         }
-        let mut upload = self.store.put_multipart(&key).await.map_err(upload_failure)?;
-        let Err(failure) = upload_parts(upload.as_mut(), first_part, source).await else { return Ok(()) };
+        let begun = self.with_accepted_client(|store| begin_upload(store, &key, first_part.clone())).await;
+        drop(first_part);
+        let mut upload = begun.map_err(upload_failure)?;
+        let Err(failure) = finish_upload(upload.as_mut(), source).await else { return Ok(()) };
         match upload.abort().await {
             Ok(()) => Err(failure),
-            Err(_) => Err(unavailable(format!("the parts of an unfinished upload remain, after: {failure}"))),
+            Err(_) => Err(unavailable(format!("{PARTS_REMAIN}, after: {failure}"))),
         }
     }
 
@@ -69,12 +77,25 @@ impl Bucket {
     }
 }
 
-async fn upload_parts(
-    upload: &mut dyn MultipartUpload,
-    first_part: Vec<u8>,
-    source: &mut (dyn Read + Send),
-) -> Result<()> {
-    let mut part = first_part;
+/// Sends the first part too, because a bucket may refuse a checksum only when a part has it.
+async fn begin_upload(
+    store: Arc<dyn ObjectStore>,
+    key: &Key,
+    first_part: Bytes,
+) -> object_store::Result<Box<dyn MultipartUpload>> {
+    let mut upload = store.put_multipart(key).await?;
+    let Err(failure) = upload.put_part(first_part.into()).await else { return Ok(upload) };
+    match upload.abort().await {
+        Ok(()) => Err(failure),
+        Err(_) => {
+            let source = format!("{PARTS_REMAIN}, after: {failure}").into();
+            Err(object_store::Error::Generic { store: "S3", source })
+        }
+    }
+}
+
+async fn finish_upload(upload: &mut dyn MultipartUpload, source: &mut (dyn Read + Send)) -> Result<()> {
+    let mut part = read_part(source)?;
     while !part.is_empty() {
         upload.put_part(part.into()).await.map_err(upload_failure)?;
         part = read_part(source)?;

@@ -1,5 +1,6 @@
 //! A bucket with conditional writes: a folder, or S3 and compatible servers.
 
+mod checksums;
 mod folder;
 mod large_objects;
 mod probe;
@@ -11,10 +12,11 @@ use crate::{
     format::values::Values,
 };
 use bytes::Bytes;
+use checksums::WithoutChecksums;
 use chrono::{DateTime, Utc};
 use futures_util::{StreamExt, TryStreamExt, stream::BoxStream};
 use object_store::{
-    ObjectStore, ObjectStoreExt, PutMode, PutOptions, UpdateVersion, local::LocalFileSystem,
+    ObjectStore, ObjectStoreExt, PutMode, PutOptions, PutResult, UpdateVersion, local::LocalFileSystem,
     path::Path as Key,
 };
 use std::{
@@ -33,6 +35,7 @@ const SORTED_ENTRIES_MIN: usize = 500;
 #[derive(Clone)]
 pub struct Bucket {
     store: Arc<dyn ObjectStore>,
+    without_checksums: Option<WithoutChecksums>,
     address: String,
     /// `object_store` has no conditional write for folders.
     folder: Option<PathBuf>,
@@ -96,14 +99,15 @@ impl Bucket {
         let store = Arc::new(store.with_fsync(true).with_automatic_cleanup(true));
         Ok(Self {
             store,
+            without_checksums: None,
             address: folder.display().to_string(),
             folder: Some(folder),
             may_list_in_order: false,
         })
     }
 
-    /// Opens an `s3://` address like [`Self::open`]. Uploads have checksums, and a failed request is repeated for up to
-    /// three minutes.
+    /// Opens an `s3://` address like [`Self::open`]. Uploads have checksums if the bucket takes them, and a failed
+    /// request is repeated for up to three minutes.
     ///
     /// # Errors
     /// Fails on another kind of address, and without credentials.
@@ -115,8 +119,10 @@ impl Bucket {
     }
 
     fn open_s3(location: &str, credentials: Option<&Values>, purpose: s3::Purpose) -> Result<Self> {
+        let clients = s3::open(location, credentials, purpose)?;
         Ok(Self {
-            store: s3::open(location, credentials, purpose)?,
+            store: clients.usual,
+            without_checksums: clients.without_checksums.map(WithoutChecksums::new),
             address: format!("s3://{location}"),
             folder: None,
             may_list_in_order: !s3::is_directory_bucket(location),
@@ -162,7 +168,7 @@ impl Bucket {
     /// Fails in an outage.
     pub async fn put(&self, key: &str, bytes: Bytes) -> Result<()> {
         self.require_folder()?;
-        self.store.put(&parse_key(key)?, bytes.into()).await.map(drop).map_err(failure_of)
+        self.put_object(&parse_key(key)?, bytes, PutOptions::default()).await.map(drop).map_err(failure_of)
     }
 
     /// Writes an object unless it exists.
@@ -172,7 +178,7 @@ impl Bucket {
     pub async fn put_if_absent(&self, key: &str, bytes: Bytes) -> Result<()> {
         self.require_folder()?;
         for _ in 0..CREATE_TRIES_MAX {
-            match self.store.put_opts(&parse_key(key)?, bytes.clone().into(), PutMode::Create.into()).await {
+            match self.put_object(&parse_key(key)?, bytes.clone(), PutMode::Create.into()).await {
                 // S3 also says this while another write of the key is under way, which may yet fail.
                 Err(object_store::Error::AlreadyExists { .. }) if !self.contains(key).await? => {}
                 Ok(_) | Err(object_store::Error::AlreadyExists { .. }) => return Ok(()),
@@ -213,13 +219,27 @@ impl Bucket {
         });
         let mut options = PutOptions::from(mode);
         options.extensions.insert(WasAttempted::default());
-        match self.store.put_opts(&key, bytes.into(), options).await {
+        match self.put_object(&key, bytes, options).await {
             Ok(written) => Ok(written.e_tag),
             Err(object_store::Error::Precondition { .. } | object_store::Error::AlreadyExists { .. }) => {
                 Err(Error::Conflict)
             }
             Err(error) => Err(failure_of(error)),
         }
+    }
+
+    async fn put_object(
+        &self,
+        key: &Key,
+        bytes: Bytes,
+        options: PutOptions,
+    ) -> object_store::Result<PutResult> {
+        let bytes = &bytes;
+        let options = &options;
+        self.with_accepted_client(|store| async move {
+            store.put_opts(key, bytes.clone().into(), options.clone()).await
+        })
+        .await
     }
 
     /// Copies an object inside the bucket.
@@ -326,7 +346,7 @@ fn unavailable(error: impl fmt::Display) -> Error {
     let (before_body, body) = text.split_once('<').unwrap_or((&text, ""));
     let code = transport::error_code(body).unwrap_or_default();
     // These codes say nothing without their message, which names the header or the feature and no credential.
-    let needs_message = matches!(code, "InvalidRequest" | "NotImplemented");
+    let needs_message = matches!(code, "InvalidArgument" | "InvalidRequest" | "NotImplemented");
     let message = body.split_once("<Message>").and_then(|(_, rest)| rest.split('<').next());
     match message.filter(|_| needs_message) {
         Some(message) => {

@@ -24,12 +24,14 @@ pub(super) enum Purpose {
     Backups,
 }
 
+pub(super) struct Clients {
+    pub(super) usual: Arc<dyn ObjectStore>,
+    /// Present if the usual client sends checksums that the operator has not asked for.
+    pub(super) without_checksums: Option<Arc<dyn ObjectStore>>,
+}
+
 /// Opens `NAME[/PREFIX][?OPTIONS]`.
-pub(super) fn open(
-    address: &str,
-    credentials: Option<&Values>,
-    purpose: Purpose,
-) -> Result<Arc<dyn ObjectStore>> {
+pub(super) fn open(address: &str, credentials: Option<&Values>, purpose: Purpose) -> Result<Clients> {
     // It fails only if the program has installed one already.
     drop(rustls::crypto::aws_lc_rs::default_provider().install_default());
     if address.contains('@') {
@@ -63,25 +65,28 @@ pub(super) fn open(
     if !may_use_instance {
         require_credentials(&builder)?;
     }
-    // A bucket with Amazon's Object Lock refuses an upload without a checksum.
-    if purpose == Purpose::Backups && builder.get_config_value(&Setting::Checksum).is_none() {
-        builder = builder.with_checksum_algorithm(Checksum::SHA256);
-    }
     let retries = match purpose {
         Purpose::Deploys => {
             RetryConfig { max_retries: RETRIES_MAX, retry_timeout: RETRY_TIME_MAX, ..RetryConfig::default() }
         }
         Purpose::Backups => RetryConfig::default(),
     };
-    let store = builder
+    let builder = builder
         .with_bucket_name(name)
         .with_conditional_put(S3ConditionalPut::ETagMatch)
         .with_config(Setting::Client(ClientConfigKey::Timeout), REQUEST_TIME_MAX)
         .with_http_connector(Connector)
         .with_disable_bulk_delete(true)
-        .with_retry(retries)
-        .build()
-        .map_err(|error| Error::Invalid(error.to_string()))?;
+        .with_retry(retries);
+    if purpose == Purpose::Deploys || builder.get_config_value(&Setting::Checksum).is_some() {
+        return Ok(Clients { usual: client(builder, prefix)?, without_checksums: None });
+    }
+    let usual = client(builder.clone().with_checksum_algorithm(Checksum::SHA256), prefix)?;
+    Ok(Clients { usual, without_checksums: Some(client(builder, prefix)?) })
+}
+
+fn client(builder: AmazonS3Builder, prefix: &str) -> Result<Arc<dyn ObjectStore>> {
+    let store = builder.build().map_err(|error| Error::Invalid(error.to_string()))?;
     Ok(Arc::new(PrefixStore::new(store, prefix)))
 }
 

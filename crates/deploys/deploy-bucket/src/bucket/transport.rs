@@ -1,12 +1,12 @@
-//! Sits below `object_store`, and recognises two answers that it does not tell from others: too many requests, and a
-//! bucket that does not exist.
+//! Sits below `object_store`, and recognises three answers that it does not tell from others: too many requests, a
+//! bucket that does not exist, and the refusal of an upload that has a checksum.
 
 use futures_util::TryStreamExt;
 use object_store::{
     ClientOptions,
     client::{
-        HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpService,
-        ReqwestConnector,
+        HttpClient, HttpConnector, HttpError, HttpErrorKind, HttpRequest, HttpResponse, HttpResponseBody,
+        HttpService, ReqwestConnector,
     },
 };
 use std::{
@@ -24,7 +24,7 @@ pub(super) const RETRY_TIME_MAX: Duration = Duration::from_secs(5);
 const THROTTLED_PAUSE: Duration = Duration::from_millis(350);
 const ERROR_BODY_BYTES_MAX: usize = 16 * 1024;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Refused {
     #[error("it answered 429 Too Many Requests for {RETRY_TIME_MAX:?}")]
     TooManyRequests {
@@ -33,11 +33,13 @@ pub(super) enum Refused {
     },
     #[error("it answered NoSuchBucket")]
     NoSuchBucket,
+    #[error("it answered {status} to an upload with a checksum: {body}")]
+    UploadWithChecksum { status: u16, body: String },
 }
 
 impl Refused {
     pub(super) fn behind(error: &(dyn Error + 'static)) -> Option<Self> {
-        error.downcast_ref().copied().or_else(|| Self::behind(error.source()?))
+        error.downcast_ref().cloned().or_else(|| Self::behind(error.source()?))
     }
 }
 
@@ -74,6 +76,7 @@ impl HttpService for Transport {
             let response = self.0.execute(request.clone()).await?;
             match response.status().as_u16() {
                 404 => return require_bucket(response).await,
+                400 | 501 if has_checksum(&request) => return refused_upload(response).await,
                 429 if began.elapsed() < RETRY_TIME_MAX => tokio::time::sleep(THROTTLED_PAUSE).await,
                 429 => return Err(Refused::TooManyRequests { after_other_failure }.into()),
                 _ => return Ok(response),
@@ -82,9 +85,31 @@ impl HttpService for Transport {
     }
 }
 
+fn has_checksum(request: &HttpRequest) -> bool {
+    request.headers().keys().any(|name| name.as_str().starts_with("x-amz-checksum-"))
+}
+
+/// A bucket that finds the checksum wrong has understood it, so that answer is passed on as it is.
+async fn refused_upload(response: HttpResponse) -> Result<HttpResponse, HttpError> {
+    let (head, body) = response.into_parts();
+    let body = error_text(body).await?;
+    if matches!(error_code(&body), Some("BadDigest" | "XAmzContentChecksumMismatch")) {
+        return Ok(HttpResponse::from_parts(head, body.into()));
+    }
+    Err(Refused::UploadWithChecksum { status: head.status.as_u16(), body }.into())
+}
+
 /// A missing key and a missing bucket have the same status.
 async fn require_bucket(not_found: HttpResponse) -> Result<HttpResponse, HttpError> {
     let (head, body) = not_found.into_parts();
+    let text = error_text(body).await?;
+    if error_code(&text) == Some("NoSuchBucket") {
+        return Err(Refused::NoSuchBucket.into());
+    }
+    Ok(HttpResponse::from_parts(head, text.into()))
+}
+
+async fn error_text(body: HttpResponseBody) -> Result<String, HttpError> {
     let mut chunks = body.bytes_stream();
     let mut bytes = Vec::new();
     while bytes.len() < ERROR_BODY_BYTES_MAX
@@ -92,11 +117,7 @@ async fn require_bucket(not_found: HttpResponse) -> Result<HttpResponse, HttpErr
     {
         bytes.extend_from_slice(&chunk);
     }
-    let text = String::from_utf8_lossy(&bytes).into_owned();
-    if error_code(&text) == Some("NoSuchBucket") {
-        return Err(Refused::NoSuchBucket.into());
-    }
-    Ok(HttpResponse::from_parts(head, text.into()))
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 /// Returns the element `Code` in the body of an S3 error.

@@ -98,6 +98,28 @@ async fn named_authority_is_verified_in_every_mode_with_tls() {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: make test SUITE=databases"]
+async fn self_signed_authority_is_refused_with_a_remedy_that_works() {
+    let fixture = Fixture::start().await;
+    let install = |is_ca: IsCa| {
+        let key = KeyPair::generate().unwrap();
+        let mut params = CertificateParams::default();
+        params.is_ca = is_ca;
+        fixture.write("server.crt", &params.self_signed(&key).unwrap().pem());
+        fixture.write("server.key", &key.serialize_pem());
+    };
+    let pinned = "sslmode=require&sslrootcert=@server.crt";
+    install(IsCa::Ca(BasicConstraints::Unconstrained));
+    fixture.turn_tls_on().await;
+    fixture.assert_refused(pinned, "give the database a certificate with `CA:FALSE`").await;
+
+    install(IsCa::ExplicitNoCa);
+    fixture.postgres.restart().unwrap();
+
+    fixture.open(pinned).await.close().await;
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn renewed_authority_and_client_certificate_count_after_a_restart_of_the_database() {
     let fixture = Fixture::start().await;
     let install = |authority: &Authority| {
