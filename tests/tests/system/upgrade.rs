@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test")]
 
 mod answers;
+mod containers;
 mod delegation;
 mod factors;
 mod features;
@@ -120,6 +121,22 @@ const POSTGRES_0_4: Fixture = Fixture {
     state_digest: "e94cb0d23f862897e6b0728918eb42a186e5a9d58512fe6fcb226a6a6e7aab55",
 };
 
+/// Written by 50fa33d3, with the features that release 0.5.0 added. Its schema is still 5.
+const SQLITE_0_5: Fixture = Fixture {
+    folder: "sqlite-5-0.5.0",
+    head: 200,
+    head_hash: "b21cb4f62a9a687271700663ca9e521d74886f9e17710a9d24e80c1cb62ceccf",
+    state_digest: "ec30e1876a26fcd2fabcb2e0d106d607c3b8a40b6973fa577fde5c48b7d0e618",
+};
+
+/// Written by the same build as `SQLITE_0_5`, on PostgreSQL.
+const POSTGRES_0_5: Fixture = Fixture {
+    folder: "postgres-5-0.5.0",
+    head: 200,
+    head_hash: "ca653331c4df270504088bc4cc488529375a6fb620d4694acf2e36b5db921ae1",
+    state_digest: "baa0e37219a08f8cedd0665276275ddbd51dc5f18ee63413e1bf27f10f472510",
+};
+
 impl Fixture {
     fn path(&self, file: &str) -> PathBuf {
         PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(self.folder).join(file)
@@ -177,7 +194,8 @@ fn check_log_and_state(installation: &Installation, fixture: &Fixture) {
     assert_eq!(found, (&expected.0, &expected.1, &expected.2));
     let doctor = installation.run_ok(&["doctor"]).unwrap();
     // The snapshot of a recent build is used for as long as the code that folds events stays the same.
-    let is_recent = [SQLITE_4.folder, SQLITE_5.folder, SQLITE_0_4.folder].contains(&fixture.folder);
+    let is_recent =
+        [SQLITE_4.folder, SQLITE_5.folder, SQLITE_0_4.folder, SQLITE_0_5.folder].contains(&fixture.folder);
     assert!(is_recent || doctor.contains("without a snapshot"), "{doctor}");
     assert!(doctor.contains(fixture.state_digest) && !doctor.contains("WRONG"), "{doctor}");
 }
@@ -218,7 +236,7 @@ async fn check_server(installation: &Installation, fixture: &Fixture) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn data_folder_of_each_earlier_schema_can_be_used() {
-    for fixture in [&SQLITE_1, &SQLITE_2, &SQLITE_3, &SQLITE_4, &SQLITE_5, &SQLITE_0_4] {
+    for fixture in [&SQLITE_1, &SQLITE_2, &SQLITE_3, &SQLITE_4, &SQLITE_5, &SQLITE_0_4, &SQLITE_0_5] {
         let installation = copy_data_folder(fixture);
 
         check_log_and_state(&installation, fixture);
@@ -233,7 +251,9 @@ async fn data_folder_of_each_earlier_schema_can_be_used() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs PostgreSQL: make test SUITE=databases"]
 async fn each_earlier_schema_can_be_used_on_postgres() {
-    for fixture in [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3, &POSTGRES_4, &POSTGRES_5, &POSTGRES_0_4] {
+    for fixture in
+        [&POSTGRES_1, &POSTGRES_2, &POSTGRES_3, &POSTGRES_4, &POSTGRES_5, &POSTGRES_0_4, &POSTGRES_0_5]
+    {
         let installation = restore_dump(fixture);
 
         // The roles are those of this PostgreSQL cluster, so `migrate` has to grant the server its privileges.
