@@ -68,7 +68,7 @@ pub(crate) fn require_keys_applicable(
                     format!("permission `{key}` can only be granted platform-wide, not on an object");
                 return Err(Refusal::for_field(Code::TypeMismatch, "keys", detail));
             }
-            if !object.is_folder && !listed() {
+            if !object.is_container() && !listed() {
                 let detail =
                     format!("permission `{key}` does not apply to objects of type `{}`", object.object_type);
                 return Err(Refusal::for_field(Code::TypeMismatch, "keys", detail));

@@ -141,7 +141,7 @@ impl Reach {
     pub const ALL: Self = Self { affects: Affects::All, child_types: ChildTypes::All };
 
     /// Whether a grant reaches an object `distance` levels below its scope (0 is the scope itself).
-    pub const fn reaches(self, distance: usize, is_folder: bool) -> bool {
+    pub const fn reaches(self, distance: usize, is_container: bool) -> bool {
         let by_distance = match (self.affects, distance) {
             (Affects::All | Affects::SelfOnly | Affects::SelfAndDirectChildren, 0) => return true,
             (Affects::ChildrenOnly | Affects::DirectChildrenOnly, 0) => return false,
@@ -152,8 +152,8 @@ impl Reach {
         by_distance
             && match self.child_types {
                 ChildTypes::All => true,
-                ChildTypes::Objects => !is_folder,
-                ChildTypes::Containers => is_folder,
+                ChildTypes::Objects => !is_container,
+                ChildTypes::Containers => is_container,
             }
     }
 
@@ -219,13 +219,13 @@ mod tests {
                     (ChildTypes::Objects, false, true),
                     (ChildTypes::Containers, true, false),
                 ] {
-                    for (is_folder, fits) in [(true, folder_fits), (false, object_fits)] {
+                    for (is_container, fits) in [(true, folder_fits), (false, object_fits)] {
                         let expected = cell == "yes" || (cell == "fit" && fits);
                         let reach = Reach { affects, child_types };
                         assert_eq!(
-                            reach.reaches(distance, is_folder),
+                            reach.reaches(distance, is_container),
                             expected,
-                            "{reach:?} at {distance}, folder {is_folder}"
+                            "{reach:?} at {distance}, folder {is_container}"
                         );
                     }
                 }

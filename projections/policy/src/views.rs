@@ -101,7 +101,7 @@ pub struct ObjectView<'a> {
     pub owner: Option<UserId>,
     /// Whether the object inherits the grants of the folders above it.
     pub inherits: bool,
-    /// Whether the object holds other objects: see [`crate::Policy::is_container_type`].
+    /// The earlier name of [`ObjectView::is_container`]. It is true for every container, and not only for a folder.
     pub is_folder: bool,
     /// When the object was created.
     pub created_at: Timestamp,

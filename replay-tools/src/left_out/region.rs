@@ -146,11 +146,11 @@ impl Search<'_> {
     fn targets_at(&self, tree: &Policy, scope: Scope, region: &Region) -> Vec<TargetForUsers> {
         let object = scope.object().and_then(|id| tree.object(id));
         let is_contained_leaf =
-            region.has_contents && object.is_some_and(|it| !it.is_folder && it.parent.is_some());
+            region.has_contents && object.is_some_and(|it| !it.is_container() && it.parent.is_some());
         let only = (is_contained_leaf && !region.places.contains(&scope))
             .then(|| self.users_with_own_rules(tree, scope));
         let mut targets = vec![TargetForUsers { target: Target::Known(scope), only: only.flatten() }];
-        if let Some(container) = object.filter(|it| it.is_folder && region.has_contents) {
+        if let Some(container) = object.filter(|it| it.is_container() && region.has_contents) {
             let children = unregistered_children(tree, container.id).into_iter().map(Target::Unregistered);
             targets.extend(children.map(|target| TargetForUsers { target, only: None }));
         }

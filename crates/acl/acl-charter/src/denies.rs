@@ -102,9 +102,9 @@ impl<'a> DenyChecker<'a> {
     /// Whether a user's own entries allow a key somewhere in the reach of a deny.
     fn beats(&self, own: &[&Entry], deny: &Entry, key: &PermissionKey) -> bool {
         let places = [(0, true), (1, true), (1, false), (2, true), (2, false)];
-        places.into_iter().any(|(distance, is_folder)| {
+        places.into_iter().any(|(distance, is_container)| {
             let applies = |entry: &Entry| {
-                entry.reach.reaches(distance, is_folder) && self.catalog.content_gives(&entry.content, key)
+                entry.reach.reaches(distance, is_container) && self.catalog.content_gives(&entry.content, key)
             };
             let has = |effect| own.iter().any(|entry| entry.effect == effect && applies(entry));
             applies(deny) && has(Effect::Allow) && !has(Effect::Deny)

@@ -44,16 +44,16 @@ pub(crate) fn on(
     above: &[Option<ObjectId>],
     entries: &[Placed],
 ) -> Inherited {
-    let is_folder = object.is_container();
+    let is_container = object.is_container();
     let own_type =
-        catalog.types(is_folder).filter(|known| known.name == object.object_type).collect::<Vec<_>>();
-    let below = catalog.types(false).filter(|_| is_folder).collect();
+        catalog.types(is_container).filter(|known| known.name == object.object_type).collect::<Vec<_>>();
+    let below = catalog.types(false).filter(|_| is_container).collect();
     let mut inherited = Inherited::default();
-    for (levels, is_folder, types) in [(0, is_folder, own_type), (1, false, below)] {
+    for (levels, is_container, types) in [(0, is_container, own_type), (1, false, below)] {
         let effect_at = |scope: Option<ObjectId>, distance: usize, key: &PermissionKey| {
             let naming = entries.iter().filter(|(at, entry)| {
                 *at == scope
-                    && entry.reach.reaches(distance + levels, is_folder)
+                    && entry.reach.reaches(distance + levels, is_container)
                     && catalog.content_gives(&entry.content, key)
             });
             naming.map(|(_, entry)| entry.effect).max_by_key(|effect| *effect == Effect::Deny)

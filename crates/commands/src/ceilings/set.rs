@@ -89,7 +89,7 @@ impl SetCeiling {
     fn folder<'p>(&self, policy: &'p Policy) -> Result<Option<ObjectView<'p>>, Refusal> {
         let Scope::Object(id) = self.scope else { return Ok(None) };
         let object = policy.object(id).ok_or_else(|| Refusal::not_found("scope"))?;
-        if !object.is_folder {
+        if !object.is_container() {
             let detail = "a ceiling is set on a folder or on the whole platform";
             return Err(Refusal::for_field(Code::NotAFolder, "scope", detail));
         }

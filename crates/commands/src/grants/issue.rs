@@ -157,7 +157,7 @@ impl IssueGrant {
 
     fn require_reach_fits(&self, object: Option<&ObjectView<'_>>) -> Result<(), Refusal> {
         match object {
-            Some(object) if !object.is_folder && self.reach() != Reach::ALL => Err(Refusal::for_field(
+            Some(object) if !object.is_container() && self.reach() != Reach::ALL => Err(Refusal::for_field(
                 Code::InvalidReach,
                 "affects",
                 "only a grant on a folder can apply to objects below it",

@@ -21,7 +21,7 @@ impl Decide for DeclareHome {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         ctx.guard(Guard::AdministratorForHome, || require_administrator_or_integration(policy, ctx))?;
         let folder = policy.object(self.folder).ok_or_else(|| Refusal::not_found("object"))?;
-        if !folder.is_folder {
+        if !folder.is_container() {
             return Err(Refusal::new(Code::NotAFolder, "only a folder can be a home"));
         }
         if policy.is_home(folder.id) {

@@ -121,12 +121,12 @@ fn widening_grants<'p>(
 
 /// Whether a grant applies to some position of the object from `new` levels above, but not from `old` levels above.
 fn starts_to_apply(reach: Reach, object: &ObjectView<'_>, old: Option<usize>, new: Option<usize>) -> bool {
-    let reached = |distance: Option<usize>, (below, is_folder): (usize, bool)| {
-        distance.is_some_and(|distance| reach.reaches(distance.saturating_add(below), is_folder))
+    let reached = |distance: Option<usize>, (below, is_container): (usize, bool)| {
+        distance.is_some_and(|distance| reach.reaches(distance.saturating_add(below), is_container))
     };
-    let itself = (0, object.is_folder);
+    let itself = (0, object.is_container());
     let inside = [(1, false), (1, true), (2, false), (2, true)];
-    let positions = std::iter::once(itself).chain(inside.into_iter().filter(|_| object.is_folder));
+    let positions = std::iter::once(itself).chain(inside.into_iter().filter(|_| object.is_container()));
     positions.into_iter().any(|position| reached(new, position) && !reached(old, position))
 }
 

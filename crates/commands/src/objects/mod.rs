@@ -45,7 +45,7 @@ fn require_may_create_in(
     };
     let folder = policy.object(parent).ok_or_else(|| Refusal::not_found("parent"))?;
     require_on_object(policy, ctx, "parent", &folder, &definition.create)?;
-    if !folder.is_folder {
+    if !folder.is_container() {
         return Err(Refusal::for_field(Code::NotAFolder, "parent", "the parent must be a folder"));
     }
     Ok(())

@@ -200,7 +200,7 @@ impl CommandGenerator {
     pub(crate) fn folder(&mut self) -> Option<ObjectId> {
         let policy = &self.world.policy;
         let folders: Vec<_> =
-            policy.objects().filter(|object| object.is_folder).map(|object| object.id).collect();
+            policy.objects().filter(|object| object.is_container()).map(|object| object.id).collect();
         if self.rng.percent(25) { None } else { self.rng.any(&folders) }
     }
 
@@ -228,11 +228,11 @@ impl CommandGenerator {
         if not_before >= expires_at && not_before.is_some() {
             expires_at = None;
         }
-        let is_folder = match scope {
-            Scope::Object(id) => self.world.policy.object(id).is_some_and(|object| object.is_folder),
+        let is_container = match scope {
+            Scope::Object(id) => self.world.policy.object(id).is_some_and(|object| object.is_container()),
             Scope::Global => false,
         };
-        let reach = if is_folder && self.rng.percent(50) { self.reach() } else { Reach::ALL };
+        let reach = if is_container && self.rng.percent(50) { self.reach() } else { Reach::ALL };
         let Reach { affects, child_types } = reach;
         IssueGrant { subject, content, scope, effect, not_before, expires_at, affects, child_types }
     }

@@ -46,7 +46,7 @@ pub(crate) struct Baseline {
     /// For each object: its parent, or [`NONE`].
     parents: Vec<u32>,
     inherits: Vec<bool>,
-    is_folder: Vec<bool>,
+    is_container: Vec<bool>,
     is_active: Vec<bool>,
     /// The index of each scope's first entry; the global scope is the last.
     starts: Vec<u32>,
@@ -73,7 +73,7 @@ impl Baseline {
         let mut baseline = Self {
             parents: facts.objects.iter().map(|o| o.parent.unwrap_or(NONE)).collect(),
             inherits: facts.objects.iter().map(|o| o.inherits).collect(),
-            is_folder: facts.objects.iter().map(|o| o.is_folder).collect(),
+            is_container: facts.objects.iter().map(|o| o.is_container).collect(),
             is_active: facts.is_active.clone(),
             starts: vec![0],
             entries: Vec::new(),
@@ -149,11 +149,12 @@ impl Baseline {
         let groups = range(&self.group_starts, user as usize);
         let groups = &self.groups[groups];
         if object != GLOBAL {
-            let is_folder = self.is_folder[object as usize];
+            let is_container = self.is_container[object as usize];
             let mut here = object;
             let mut distance = 0;
             while here != NONE {
-                if let Some(allowed) = self.scope(here as usize, user, groups, key, distance, is_folder, now)
+                if let Some(allowed) =
+                    self.scope(here as usize, user, groups, key, distance, is_container, now)
                 {
                     return allowed;
                 }
@@ -188,7 +189,7 @@ impl Baseline {
         groups: &[u32],
         key: u32,
         distance: usize,
-        is_folder: bool,
+        is_container: bool,
         now: i64,
     ) -> Option<bool> {
         let mut own = None;
@@ -200,7 +201,7 @@ impl Baseline {
             if !applies || !bit(&self.bits, self.words, entry.what >> CONTENT_SHIFT, key) {
                 continue;
             }
-            if entry.what & HAS_TERMS != 0 && !self.counts(index, distance, is_folder, now) {
+            if entry.what & HAS_TERMS != 0 && !self.counts(index, distance, is_container, now) {
                 continue;
             }
             let set = if to_group { &mut through } else { &mut own };
@@ -209,9 +210,11 @@ impl Baseline {
         own.or(through)
     }
 
-    fn counts(&self, index: usize, distance: usize, is_folder: bool, now: i64) -> bool {
+    fn counts(&self, index: usize, distance: usize, is_container: bool, now: i64) -> bool {
         let Conditions { not_before, expires_at, affects, child_types } = self.conditions[index];
-        not_before <= now && now < expires_at && Reach { affects, child_types }.reaches(distance, is_folder)
+        not_before <= now
+            && now < expires_at
+            && Reach { affects, child_types }.reaches(distance, is_container)
     }
 }
 

@@ -43,7 +43,7 @@ impl Grant {
 pub(crate) struct Object {
     pub(crate) parent: Option<u32>,
     pub(crate) inherits: bool,
-    pub(crate) is_folder: bool,
+    pub(crate) is_container: bool,
 }
 
 /// The state of a log, with dense indexes.
@@ -135,7 +135,7 @@ impl Facts {
                 self.objects.push(Object {
                     parent: e.parent.map(|id| self.object_numbers[&id.as_uuid()]),
                     inherits: e.inherits,
-                    is_folder: e.object_type.is_folder(),
+                    is_container: e.object_type.is_folder(),
                 });
             }
             Event::ObjectMoved(e) => {

@@ -40,11 +40,11 @@ impl<'a> Index<'a> {
     /// Selects the data of a question. Time, reach and the contents of roles are already resolved for both peers.
     pub(crate) fn slice(&self, question: &Question) -> Slice<'a> {
         let facts = self.facts;
-        let is_folder = question.object.is_some_and(|object| facts.objects[object as usize].is_folder);
+        let is_container = question.object.is_some_and(|object| facts.objects[object as usize].is_container);
         let matching = |indexes: &[u32], distance: usize| -> Vec<&'a Grant> {
             let grants = indexes.iter().map(|index| &facts.grants[*index as usize]);
             grants
-                .filter(|g| g.is_valid_at(self.now) && g.reach.reaches(distance, is_folder))
+                .filter(|g| g.is_valid_at(self.now) && g.reach.reaches(distance, is_container))
                 .filter(|g| facts.holds(g.content, question.key))
                 .collect()
         };

@@ -78,7 +78,7 @@ impl Fold<'_> {
 
     fn check_terms(&self, e: &GrantIssued, scope: ObjectIx) -> FoldResult {
         let reach = Reach { affects: e.affects, child_types: e.child_types };
-        let on_folder = self.policy.objects.node(scope).is_some_and(Node::is_folder);
+        let on_folder = self.policy.objects.node(scope).is_some_and(Node::is_container);
         if !reach.is_valid() || (!on_folder && reach != Reach::ALL) {
             return Err(self.contradiction(&e.grant, "the reach is not valid there"));
         }

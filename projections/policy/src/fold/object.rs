@@ -129,7 +129,7 @@ impl Fold<'_> {
     pub(super) fn folder(&self, parent: Option<ObjectId>) -> Result<ObjectIx, FoldError> {
         let Some(id) = parent else { return Ok(ObjectIx::NONE) };
         let ix = self.object(id)?;
-        if !self.policy.objects.node(ix).is_some_and(Node::is_folder) {
+        if !self.policy.objects.node(ix).is_some_and(Node::is_container) {
             return Err(self.contradiction(&id, "it is not a folder"));
         }
         Ok(ix)

@@ -154,18 +154,18 @@ impl Policy {
     ) -> Result<Domain, FilterError> {
         let registered = self.object_type(query.object_type).and(self.catalog.type_ix(query.object_type));
         let object_type = registered.ok_or(FilterError::UnknownObjectType)?;
-        let is_folder = |object: &ObjectIx| self.objects.node(*object).is_some_and(Node::is_folder);
+        let is_container = |object: &ObjectIx| self.objects.node(*object).is_some_and(Node::is_container);
         let root = match query.within.or(integration.map(|it| it.folder)) {
             None => ObjectIx::NONE,
             Some(folder) if integration.is_some_and(|it| !self.lies_in(it, folder)) => {
                 return Err(FilterError::NotAFolder);
             }
-            Some(folder) => self.objects.find(folder).filter(is_folder).ok_or(FilterError::NotAFolder)?,
+            Some(folder) => self.objects.find(folder).filter(is_container).ok_or(FilterError::NotAFolder)?,
         };
         let includes_root = integration.is_some() && query.within.is_none();
         Ok(Domain {
             object_type,
-            is_folder_type: self.is_container_type(query.object_type),
+            is_container_type: self.is_container_type(query.object_type),
             root,
             includes_root,
         })

@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Domain {
     pub(super) object_type: TypeIx,
-    pub(super) is_folder_type: bool,
+    pub(super) is_container_type: bool,
     /// The folder that they lie below; [`ObjectIx::NONE`] is the top level.
     pub(super) root: ObjectIx,
     /// Whether the root is one of them. That is so for the folder of an integration, which reaches nothing above it.
@@ -36,7 +36,7 @@ impl Domain {
 
     /// Returns an imaginary object of the type below a folder, which inherits and has no grants.
     const fn below(self, folder: ObjectIx, levels_below: usize) -> Target {
-        Target { object: folder, levels_below, is_folder: self.is_folder_type }
+        Target { object: folder, levels_below, is_container: self.is_container_type }
     }
 }
 
@@ -84,9 +84,9 @@ pub(super) fn select(
         with_deny,
         selection: Selection::default(),
     };
-    let is_folder = |object: &ObjectIx| objects.node(*object).is_some_and(Node::is_folder);
+    let is_container = |object: &ObjectIx| objects.node(*object).is_some_and(Node::is_container);
     let mut pending: Vec<ObjectIx> =
-        with_allow.iter().copied().filter(is_folder).chain([domain.root]).collect();
+        with_allow.iter().copied().filter(is_container).chain([domain.root]).collect();
     let mut visited = BTreeSet::new();
     while let Some(folder) = pending.pop() {
         if visited.insert(folder) {
@@ -151,10 +151,10 @@ impl Walk<'_> {
         let mut children = NotableChildren::default();
         for child in self.objects.contents(folder) {
             let Some(node) = self.objects.node(child) else { continue };
-            if node.is_folder() {
+            if node.is_container() {
                 children.folders.push(child);
             }
-            let has_ceiling = || node.is_folder() && self.access.policy.ceilings.has_any_at(child);
+            let has_ceiling = || node.is_container() && self.access.policy.ceilings.has_any_at(child);
             if self.is_of_type(node) && (!node.inherits || has_ceiling() || self.with_deny.contains(&child)) {
                 children.exceptions.push(child);
             }

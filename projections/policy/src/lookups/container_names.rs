@@ -5,9 +5,14 @@ use crate::{Caller, ObjectView, Policy};
 use charter_events::{ExternalId, ObjectId, names::FOLDER, reference::parse_id};
 
 impl ObjectView<'_> {
+    /// Whether the object holds other objects: it is a folder, or has a container type.
+    pub const fn is_container(&self) -> bool {
+        self.is_folder
+    }
+
     /// Whether the object is a container other than a folder.
     pub fn has_container_type(&self) -> bool {
-        self.is_folder && !self.object_type.is_folder()
+        self.is_container() && !self.object_type.is_folder()
     }
 }
 

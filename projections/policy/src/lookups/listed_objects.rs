@@ -59,7 +59,7 @@ impl Policy {
                 key: stored_key.map(|key| self.written_key(caller, object_type, key)),
                 name: &facts.name,
                 parent: node.parent.to_option().map(|parent| self.object_id(parent)),
-                has_container_type: node.is_folder() && !object_type.is_folder(),
+                has_container_type: node.is_container() && !object_type.is_folder(),
                 is_reached: root.is_none_or(|root| ix == root || self.objects.is_below(ix, root)),
                 position: *position,
             })

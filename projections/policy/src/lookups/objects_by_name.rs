@@ -25,7 +25,7 @@ impl Policy {
     /// Returns the folders that may have a search key in their name or external id.
     pub fn candidate_folders_with(&self, key: String) -> impl Iterator<Item = ObjectView<'_>> {
         self.name_candidates(move |block| block.candidates(&key).intersection(block.folders))
-            .filter(|view| view.is_folder)
+            .filter(|view| view.is_container())
     }
 
     fn name_candidates(&self, select: impl Fn(&Block) -> Places) -> impl Iterator<Item = ObjectView<'_>> {
@@ -61,7 +61,7 @@ impl Policy {
             if let Some(external_id) = view.external_id {
                 block.add_text(place, external_id.as_str());
             }
-            if view.is_folder {
+            if view.is_container() {
                 block.add_folder(place);
             }
         }

@@ -192,7 +192,7 @@ impl Policy {
             if node.object_type() == type_ix {
                 objects.push(scope);
             }
-            if node.is_folder() {
+            if node.is_container() {
                 self.collect_below(scope, flags, type_ix, &mut objects, on_visit)?;
             }
         }
@@ -221,7 +221,7 @@ impl Policy {
                 if node.object_type() == type_ix {
                     objects.push(child);
                 }
-                if is_recursive && node.is_folder() {
+                if is_recursive && node.is_container() {
                     pending.push(child);
                 }
             }

@@ -33,11 +33,11 @@ pub(crate) struct Target {
     /// Levels below the object; 0 is the object itself.
     pub(crate) levels_below: usize,
     /// Whether the target is a folder.
-    pub(crate) is_folder: bool,
+    pub(crate) is_container: bool,
 }
 
 impl Target {
-    pub(crate) const GLOBAL: Self = Self { object: ObjectIx::NONE, levels_below: 0, is_folder: false };
+    pub(crate) const GLOBAL: Self = Self { object: ObjectIx::NONE, levels_below: 0, is_container: false };
 }
 
 /// A user and their groups.
@@ -81,7 +81,7 @@ pub(crate) struct RequestedPermission<'p> {
 struct Question<'p> {
     principal: Principal<'p>,
     requested: RequestedPermission<'p>,
-    is_folder: bool,
+    is_container: bool,
 }
 
 /// The result of an evaluation, in dense indexes.
@@ -190,7 +190,7 @@ impl<'p> Evaluator<'p> {
     ) -> Evaluation {
         let mut evaluation = Evaluation::default();
         let visited_before = self.visited;
-        let question = Question { principal, requested, is_folder: target.is_folder };
+        let question = Question { principal, requested, is_container: target.is_container };
         let scopes = self.walk(&question, target, &mut evaluation);
         work::count(
             work::STEPS_OF_EVALUATION + scopes * work::STEPS_OF_SCOPE + (self.visited - visited_before),
@@ -241,7 +241,7 @@ impl<'p> Evaluator<'p> {
     ) {
         if self.content_includes(entry.content, question.requested)
             && question.principal.includes(entry.subject)
-            && entry.flags.reaches(distance, question.is_folder)
+            && entry.flags.reaches(distance, question.is_container)
             && is_active(self.policy, *entry, self.now)
         {
             evaluation.add(*entry, scope);
@@ -272,7 +272,7 @@ impl<'p> Evaluator<'p> {
         requested: RequestedPermission<'p>,
     ) -> Wildcard {
         let mut evaluation = Evaluation::default();
-        let question = Question { principal, requested, is_folder: false };
+        let question = Question { principal, requested, is_container: false };
         self.add_administrator_grants(&question, &mut Vec::new(), &mut evaluation);
         if !evaluation.allowed() {
             return Wildcard::Absent;
@@ -467,7 +467,7 @@ impl Policy {
     #[inline]
     pub(crate) fn target_of_object(&self, object: ObjectIx) -> Option<Target> {
         let node = self.objects.node(object)?;
-        Some(Target { object, levels_below: 0, is_folder: node.is_folder() })
+        Some(Target { object, levels_below: 0, is_container: node.is_container() })
     }
 
     #[inline]

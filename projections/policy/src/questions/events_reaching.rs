@@ -82,7 +82,8 @@ impl<'p> Reached<'p> {
     fn by_any<I: Iterator<Item = Entry>>(&self, select: impl Fn(&'p Entries) -> I) -> bool {
         select(&self.policy.administrators).next().is_some()
             || self.policy.scope_chain(self.target).any(|scope| {
-                select(scope.entries).any(|entry| entry.flags.reaches(scope.distance, self.target.is_folder))
+                select(scope.entries)
+                    .any(|entry| entry.flags.reaches(scope.distance, self.target.is_container))
             })
     }
 
@@ -90,7 +91,7 @@ impl<'p> Reached<'p> {
         let policy = self.policy;
         let Some(grant) = policy.grant(id) else { return false };
         match self.distance_to(grant.scope) {
-            Some(distance) => grant.reach.reaches(distance, self.target.is_folder),
+            Some(distance) => grant.reach.reaches(distance, self.target.is_container),
             None => policy.subject_ix(grant.subject).is_some_and(|subject| {
                 policy.administrators.addressed_to(subject).any(|entry| policy.grant_id(entry.grant) == id)
             }),

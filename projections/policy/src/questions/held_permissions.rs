@@ -159,13 +159,18 @@ impl Policy {
     /// Returns the targets in a reach; `None` if the object does not exist.
     pub(super) fn targets_in_reach(&self, scope: Scope, reach: Reach) -> Option<Targets> {
         let target = self.target(scope)?;
-        if !target.is_folder {
+        if !target.is_container {
             return Some(smallvec![target]);
         }
         let all = [(0, true), (1, true), (1, false), (2, true), (2, false)];
-        let reached =
-            all.into_iter().filter(|(levels_below, is_folder)| reach.reaches(*levels_below, *is_folder));
-        Some(reached.map(|(levels_below, is_folder)| Target { levels_below, is_folder, ..target }).collect())
+        let reached = all
+            .into_iter()
+            .filter(|(levels_below, is_container)| reach.reaches(*levels_below, *is_container));
+        Some(
+            reached
+                .map(|(levels_below, is_container)| Target { levels_below, is_container, ..target })
+                .collect(),
+        )
     }
 
     fn has_covering_grant(
@@ -179,7 +184,7 @@ impl Policy {
             subjects_of(principal).flat_map(|subject| entries.addressed_to(subject)).any(|entry| {
                 work::count(1);
                 !entry.flags.is_deny()
-                    && entry.flags.reaches(distance, target.is_folder)
+                    && entry.flags.reaches(distance, target.is_container)
                     && is_active(self, entry, now)
                     && self.covers_wildcard(entry.content.unpack(), wildcard)
             })

@@ -234,7 +234,7 @@ impl<'p> Search<'p> {
         let depth = |scope: Scope| scope.object().map_or(0, |object| policy.depth(object));
         let distance = depth(scope) - depth(given.scope);
         let is_reached =
-            |target: &Target| given.reach.reaches(distance + target.levels_below, target.is_folder);
+            |target: &Target| given.reach.reaches(distance + target.levels_below, target.is_container);
         let targets: Vec<_> =
             policy.targets_in_reach(scope, Reach::ALL).into_iter().flatten().filter(is_reached).collect();
         for time in [self.now].into_iter().chain(policy.later_boundaries(self.principal, scope, self.now)) {

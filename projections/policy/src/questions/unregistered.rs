@@ -102,7 +102,7 @@ impl Policy {
     fn target_in_parent(&self, object: &ObjectInParent) -> Option<Target> {
         let object_type = object.object_type.as_str();
         self.object_type(object_type)?;
-        let parent = self.target(Scope::Object(object.parent)).filter(|parent| parent.is_folder)?;
+        let parent = self.target(Scope::Object(object.parent)).filter(|parent| parent.is_container)?;
         let is_plain_folder = self.type_of_object(object.parent)?.is_folder();
         if !is_plain_folder && !self.may_hold_type(object.parent, &object.object_type) {
             return None;
@@ -110,7 +110,7 @@ impl Policy {
         Some(Target {
             object: parent.object,
             levels_below: 1,
-            is_folder: self.is_container_type(object_type),
+            is_container: self.is_container_type(object_type),
         })
     }
 }

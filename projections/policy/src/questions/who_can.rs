@@ -161,7 +161,7 @@ impl Policy {
         } else {
             for scope in self.scope_chain(target) {
                 add_entries(scope.entries, &|evaluator, entry| {
-                    entry.flags.reaches(scope.distance, target.is_folder)
+                    entry.flags.reaches(scope.distance, target.is_container)
                         && evaluator.might_allow(entry, requested)
                 });
             }

@@ -132,7 +132,7 @@ fn node(record: &ObjectRecord<'_>) -> Node {
     Node {
         parent: record.parent,
         type_ix: record.type_ix,
-        kind: NodeKind::existing(record.is_folder),
+        kind: NodeKind::existing(record.is_container),
         inherits: record.inherits,
         entries: Entries::default(),
     }
@@ -172,7 +172,7 @@ fn is_tree(objects: &Objects) -> bool {
     while let Some(folder) = folders.pop() {
         for child in objects.contents(folder) {
             reached += 1;
-            if objects.node(child).is_some_and(Node::is_folder) {
+            if objects.node(child).is_some_and(Node::is_container) {
                 folders.push(child);
             }
         }
@@ -187,7 +187,7 @@ fn index_objects(policy: &mut Policy) -> Option<()> {
         let ix = ObjectIx(index);
         let Some(facts) = policy.objects.get(ix) else { continue };
         let object_type = policy.catalog.type_facts(node.object_type())?;
-        if policy.is_container_type(object_type.name.as_str()) != node.is_folder() {
+        if policy.is_container_type(object_type.name.as_str()) != node.is_container() {
             return None;
         }
         if let Some(owner) = facts.owner.to_option() {

@@ -151,7 +151,7 @@ pub(super) struct GroupRecord {
 #[derive(Serialize, Deserialize)]
 pub(super) struct ObjectRecord<'a> {
     pub(super) type_ix: u16,
-    pub(super) is_folder: bool,
+    pub(super) is_container: bool,
     pub(super) parent: ObjectIx,
     pub(super) inherits: bool,
     pub(super) name: &'a str,

@@ -146,7 +146,7 @@ fn object<'a>(node: &Node, facts: &'a ObjectFacts) -> Option<ObjectRecord<'a>> {
     node.exists().then(|| ObjectRecord {
         type_ix: node.type_ix,
         parent: node.parent,
-        is_folder: node.is_folder(),
+        is_container: node.is_container(),
         inherits: node.inherits,
         name: facts.name.as_str(),
         external_id: facts.external_id.as_ref().map(ExternalId::as_str),

@@ -118,8 +118,8 @@ impl GrantFlags {
 
     /// Whether the grant reaches a target this far below its scope. For the default reach this is a single comparison.
     #[inline]
-    pub(crate) const fn reaches(self, distance: usize, is_folder: bool) -> bool {
-        self.0 >> AFFECTS_SHIFT == 0 || self.reach().reaches(distance, is_folder)
+    pub(crate) const fn reaches(self, distance: usize, is_container: bool) -> bool {
+        self.0 >> AFFECTS_SHIFT == 0 || self.reach().reaches(distance, is_container)
     }
 }
 
@@ -147,10 +147,10 @@ mod tests {
                     assert_eq!((flags.effect(), flags.reach(), flags.is_timed()), (effect, reach, timed));
                     assert!(flags.exists() && !GrantFlags::default().exists());
                     for distance in 0..4 {
-                        for is_folder in [true, false] {
+                        for is_container in [true, false] {
                             assert_eq!(
-                                flags.reaches(distance, is_folder),
-                                reach.reaches(distance, is_folder)
+                                flags.reaches(distance, is_container),
+                                reach.reaches(distance, is_container)
                             );
                         }
                     }

@@ -19,15 +19,15 @@ use uuid::{Uuid, fmt::Urn};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NodeKind {
     Deleted,
-    Folder,
+    Container,
     /// An object that can't contain others.
     Leaf,
 }
 
 impl NodeKind {
     /// Returns the kind of an object that exists.
-    pub(crate) const fn existing(is_folder: bool) -> Self {
-        if is_folder { Self::Folder } else { Self::Leaf }
+    pub(crate) const fn existing(is_container: bool) -> Self {
+        if is_container { Self::Container } else { Self::Leaf }
     }
 }
 
@@ -62,8 +62,8 @@ impl Node {
     }
 
     #[inline]
-    pub(crate) fn is_folder(&self) -> bool {
-        self.kind == NodeKind::Folder
+    pub(crate) fn is_container(&self) -> bool {
+        self.kind == NodeKind::Container
     }
 
     pub(crate) fn object_type(&self) -> TypeIx {
@@ -294,7 +294,7 @@ impl ObjectCounts {
             if let Some(count) = counts.of_type.get_mut(object_type) {
                 *count += 1;
             }
-            counts.folders += usize::from(node.is_folder());
+            counts.folders += usize::from(node.is_container());
         }
         counts
     }

@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 #[derive(Debug, Clone, Copy)]
 pub(super) struct ComparedScope {
     pub(super) object: ObjectIx,
-    pub(super) is_folder: bool,
+    pub(super) is_container: bool,
     /// Whether the objects below it are of no interest.
     pub(super) is_alone: bool,
 }
@@ -148,8 +148,8 @@ impl<'s, 'p> Comparison<'s, 'p> {
                 return difference;
             }
         }
-        let itself = [Level { below: 0, is_folder: self.site.is_folder }];
-        let is_uneven = self.has_limited_reach && self.site.is_folder && !self.site.is_alone;
+        let itself = [Level { below: 0, is_container: self.site.is_container }];
+        let is_uneven = self.has_limited_reach && self.site.is_container && !self.site.is_alone;
         for level in if is_uneven { &Level::OF_FOLDER[..] } else { &itself[..] } {
             let [before, after] = PolicyPair::BOTH.map(|side| self.evaluate(side, key, time, *level));
             if before.allowed() == after.allowed() {
@@ -178,8 +178,9 @@ impl<'s, 'p> Comparison<'s, 'p> {
     fn evaluate(&mut self, side: Side, key: KeyIx, time: Option<Timestamp>, level: Level) -> Evaluation {
         let principal = self.states.principal(side, self.user);
         let requested = self.states.policy(side).registered_permission_by_ix(key);
-        let target =
-            self.target(side, level.below).map(|target| Target { is_folder: level.is_folder, ..target });
+        let target = self
+            .target(side, level.below)
+            .map(|target| Target { is_container: level.is_container, ..target });
         let (Some(principal), Some(requested), Some(target)) = (principal, requested, target) else {
             return Evaluation::default();
         };

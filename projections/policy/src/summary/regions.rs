@@ -69,8 +69,8 @@ impl RegionScopes<'_, '_> {
             let children = self.tree.children(top);
             budget.spend(children.len())?;
             for child in children.into_iter().filter(|child| self.follows_its_folder(*child)) {
-                if self.states.node(child).is_some_and(|node| node.is_folder()) {
-                    let extent = extent.seen_from(Level { below: 1, is_folder: true });
+                if self.states.node(child).is_some_and(|node| node.is_container()) {
+                    let extent = extent.seen_from(Level { below: 1, is_container: true });
                     pending.push(Subtree { top: child, extent });
                 } else if extent.covers(1, false) {
                     scopes.push(child);

@@ -31,20 +31,20 @@ pub struct Extent(u8);
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Level {
     pub(super) below: usize,
-    pub(super) is_folder: bool,
+    pub(super) is_container: bool,
 }
 
 impl Level {
     pub(super) const OF_FOLDER: [Self; 5] = [
-        Self { below: 0, is_folder: true },
-        Self { below: 1, is_folder: true },
-        Self { below: 1, is_folder: false },
-        Self { below: 2, is_folder: true },
-        Self { below: 2, is_folder: false },
+        Self { below: 0, is_container: true },
+        Self { below: 1, is_container: true },
+        Self { below: 1, is_container: false },
+        Self { below: 2, is_container: true },
+        Self { below: 2, is_container: false },
     ];
 
     pub(super) const fn extent(self) -> Extent {
-        Extent(match (self.below, self.is_folder) {
+        Extent(match (self.below, self.is_container) {
             (0, _) => 1,
             (1, true) => 1 << 1,
             (1, false) => 1 << 2,
@@ -62,8 +62,8 @@ impl Extent {
     pub(super) const NOTHING: Self = Self(0);
 
     /// Whether it covers an object that is so many levels below; 0 is the object itself.
-    pub const fn covers(self, levels_below: usize, is_folder: bool) -> bool {
-        self.0 & Level { below: levels_below, is_folder }.extent().0 != 0
+    pub const fn covers(self, levels_below: usize, is_container: bool) -> bool {
+        self.0 & Level { below: levels_below, is_container }.extent().0 != 0
     }
 
     pub(super) const fn with(self, other: Self) -> Self {
@@ -72,10 +72,10 @@ impl Extent {
 
     /// Returns the same places, as an object further down has them. One without contents has all of them or none.
     pub(super) fn seen_from(self, object: Level) -> Self {
-        if !object.is_folder {
+        if !object.is_container {
             return if self.covers(object.below, false) { Self::ALL } else { Self::NOTHING };
         }
-        let is_covered = |level: &Level| self.covers(object.below + level.below, level.is_folder);
+        let is_covered = |level: &Level| self.covers(object.below + level.below, level.is_container);
         Level::OF_FOLDER
             .into_iter()
             .filter(is_covered)

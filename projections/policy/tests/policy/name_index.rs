@@ -40,7 +40,7 @@ fn assert_no_match_is_missed(policy: &Policy) {
         });
         assert_complete(policy, policy.candidates_with_any(both), |it| has(it, key) || has(it, other));
         assert_complete(policy, policy.candidate_folders_with(key.to_owned()), |it| {
-            it.is_folder && has(it, key)
+            it.is_container() && has(it, key)
         });
     }
 }

@@ -91,7 +91,7 @@ impl<'a> Order<'a> {
         Self {
             is_permanent: grant.expires_at.is_none(),
             end: grant.expires_at,
-            is_on_leaf: grant.scope != Scope::Global && object.is_none_or(|object| !object.is_folder),
+            is_on_leaf: grant.scope != Scope::Global && object.is_none_or(|object| !object.is_container()),
             depth: object.map_or(0, |object| policy.depth(object.id) + 1),
             name: object.map_or("", |object| object.name.as_str()),
             position: grant.position,
@@ -115,7 +115,8 @@ fn own_grant(
         Subject::User(_) => None,
     };
     let names_group = !denies(grant.effect) || can_see_grant(request, grant);
-    let folder = grant.scope.object().filter(|id| policy.object(*id).is_some_and(|object| object.is_folder));
+    let folder =
+        grant.scope.object().filter(|id| policy.object(*id).is_some_and(|object| object.is_container()));
     dto::OwnGrant {
         id: grant.id.as_uuid(),
         effect: grant.effect,

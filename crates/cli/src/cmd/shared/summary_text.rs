@@ -170,16 +170,16 @@ fn scope(scope: &ScopeRef) -> String {
 
 fn place(place: &SummaryPlace, extent: SummaryExtent) -> String {
     let name = scope(&place.scope);
-    let is_folder = match &place.scope {
+    let is_container = match &place.scope {
         ScopeRef::Object { object } => object.is_container(),
         ScopeRef::Hidden => true,
         ScopeRef::Global => false,
     };
     match contents(extent, place.object_count) {
         Some(_) if place.scope == ScopeRef::Global => EVERYWHERE.to_owned(),
-        Some(contents) if is_folder && extent.itself => format!("{name} and {contents} in it"),
-        Some(contents) if is_folder => format!("{contents} in {name}"),
-        None if is_folder => format!("{name} itself"),
+        Some(contents) if is_container && extent.itself => format!("{name} and {contents} in it"),
+        Some(contents) if is_container => format!("{contents} in {name}"),
+        None if is_container => format!("{name} itself"),
         _ => name,
     }
 }

@@ -125,10 +125,10 @@ impl AcceptedCommand<'_> {
 
     /// Returns the target before the command. A new object maps to the hypothetical content of its folder.
     pub(crate) fn target_before(&self, target: Target) -> Target {
-        let (mut at, mut levels, is_folder) = match target {
+        let (mut at, mut levels, is_container) = match target {
             Target::Global => return target,
             Target::At(id) => (id, 0, self.after.is_container(id)),
-            Target::Below { folder, levels, is_folder } => (folder, levels, is_folder),
+            Target::Below { folder, levels, is_container } => (folder, levels, is_container),
         };
         while !self.before.objects.iter().any(|object| object.id == at) {
             let object = self.after.objects.iter().find(|object| object.id == at);
@@ -138,7 +138,7 @@ impl AcceptedCommand<'_> {
         }
         match levels {
             0 => Target::At(at),
-            _ => Target::Below { folder: at, levels: levels.min(2), is_folder },
+            _ => Target::Below { folder: at, levels: levels.min(2), is_container },
         }
     }
 

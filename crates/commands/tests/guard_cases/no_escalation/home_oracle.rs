@@ -113,8 +113,9 @@ impl AcceptedCommand<'_> {
     pub(super) fn held_as_manager(&self, held: impl Fn(Target) -> KeySet, target: Target) -> KeySet {
         let (Target::At(object) | Target::Below { folder: object, .. }) = target else { return 0 };
         let held_on_whole = |folder| {
-            let below = [1, 2]
-                .map(|levels| [true, false].map(|is_folder| Target::Below { folder, levels, is_folder }));
+            let below = [1, 2].map(|levels| {
+                [true, false].map(|is_container| Target::Below { folder, levels, is_container })
+            });
             below.into_iter().flatten().fold(held(Target::At(folder)), |keys, target| keys & held(target))
         };
         let around =

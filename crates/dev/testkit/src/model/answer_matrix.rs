@@ -126,8 +126,8 @@ impl World {
         for object in &self.objects {
             targets.push(Target::At(object.id));
             if self.is_container_type(object.object_type.as_str()) {
-                for (levels, is_folder) in [(1, false), (1, true), (2, false), (2, true)] {
-                    targets.push(Target::Below { folder: object.id, levels, is_folder });
+                for (levels, is_container) in [(1, false), (1, true), (2, false), (2, true)] {
+                    targets.push(Target::Below { folder: object.id, levels, is_container });
                 }
             }
         }
@@ -136,11 +136,11 @@ impl World {
 
     /// Returns the scopes from a target upwards, each with the target as seen from that scope.
     pub fn scopes_above(&self, target: Target) -> Vec<(Scope, Target)> {
-        let is_folder = self.is_folder(target);
+        let is_container = self.is_container_target(target);
         let seen = |(scope, distance): (Scope, usize)| match scope {
             Scope::Global => (scope, Target::Global),
             Scope::Object(id) if distance == 0 => (scope, Target::At(id)),
-            Scope::Object(folder) => (scope, Target::Below { folder, levels: distance.min(2), is_folder }),
+            Scope::Object(folder) => (scope, Target::Below { folder, levels: distance.min(2), is_container }),
         };
         self.scope_chain(target).into_iter().map(seen).collect()
     }
@@ -169,14 +169,14 @@ impl AnswerMatrix<'_> {
     /// Visits the scopes from a target upwards. Reports which keys each of them allows and denies.
     fn visit_scopes(&self, target: Target, mut decides: impl FnMut(Scope, KeySet, KeySet)) {
         let world = self.world;
-        let is_folder = self.world.is_folder(target);
+        let is_container = self.world.is_container_target(target);
         let mut open = !self.administrator;
         for (scope, distance) in world.scope_chain(target) {
             for own in [true, false] {
                 let mut allows = 0;
                 let mut denies = 0;
                 for entry in self.entries.iter().filter(|entry| entry.own == own) {
-                    if entry.grant.scope == scope && world.reaches(entry.grant, distance, is_folder) {
+                    if entry.grant.scope == scope && world.reaches(entry.grant, distance, is_container) {
                         match entry.grant.effect {
                             Effect::Allow => allows |= entry.keys,
                             Effect::Deny => denies |= entry.keys,

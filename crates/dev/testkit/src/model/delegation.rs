@@ -105,8 +105,8 @@ impl World {
     /// Returns the targets on which a grant must be held.
     fn targets(&self, scope: Scope, affects: Affects, child_types: ChildTypes) -> Vec<Target> {
         let Scope::Object(id) = scope else { return vec![Target::Global] };
-        let is_folder = self.is_container(id);
-        if !is_folder || self.breaks(Mutation::HoldingChecksFolderOnly) {
+        let is_container = self.is_container(id);
+        if !is_container || self.breaks(Mutation::HoldingChecksFolderOnly) {
             return vec![Target::At(id)];
         }
         let mut targets = Vec::new();
@@ -120,10 +120,10 @@ impl World {
         };
         for levels in levels {
             if child_types != ChildTypes::Objects {
-                targets.push(Target::Below { folder: id, levels: *levels, is_folder: true });
+                targets.push(Target::Below { folder: id, levels: *levels, is_container: true });
             }
             if child_types != ChildTypes::Containers {
-                targets.push(Target::Below { folder: id, levels: *levels, is_folder: false });
+                targets.push(Target::Below { folder: id, levels: *levels, is_container: false });
             }
         }
         targets
@@ -150,15 +150,15 @@ impl World {
     /// the target from a scope above it.
     fn has_wildcard(&self, user: UserId, item: &Pattern, target: Target, now: Timestamp) -> bool {
         let scope_chain = self.scope_chain(target);
-        let is_folder = match target {
+        let is_container = match target {
             Target::Global => false,
             Target::At(id) => self.is_container(id),
-            Target::Below { is_folder, .. } => is_folder,
+            Target::Below { is_container, .. } => is_container,
         };
         self.grants.iter().any(|grant| {
             let applies = grant.scope == Scope::Global
                 || scope_chain.iter().any(|(scope, distance)| {
-                    *scope == grant.scope && self.reaches(grant, *distance, is_folder)
+                    *scope == grant.scope && self.reaches(grant, *distance, is_container)
                 });
             applies
                 && grant.effect == Effect::Allow

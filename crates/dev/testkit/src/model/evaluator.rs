@@ -21,7 +21,7 @@ pub enum Target {
         /// Its distance from the folder: 1 or 2 levels.
         levels: usize,
         /// Whether the hypothetical object is a folder.
-        is_folder: bool,
+        is_container: bool,
     },
 }
 
@@ -140,7 +140,7 @@ impl World {
         target: Target,
         now: Timestamp,
     ) -> Option<Answer> {
-        let is_folder = self.is_folder(target);
+        let is_container = self.is_container_target(target);
         let mut scope_chain = self.scope_chain(target);
         if self.breaks(Mutation::FarthestScopeFirst) {
             scope_chain.reverse();
@@ -149,7 +149,7 @@ impl World {
             grant.scope == scope
                 && self.is_grant_active(grant, now)
                 && self.contains_key(grant, key)
-                && self.reaches(grant, distance, is_folder)
+                && self.reaches(grant, distance, is_container)
         };
         if self.breaks(Mutation::DenyAnywhereWins) {
             for (scope, distance) in &scope_chain {
@@ -287,11 +287,11 @@ impl World {
         scope_chain
     }
 
-    pub(super) fn is_folder(&self, target: Target) -> bool {
+    pub(super) fn is_container_target(&self, target: Target) -> bool {
         match target {
             Target::Global => false,
             Target::At(id) => self.is_container(id),
-            Target::Below { is_folder, .. } => is_folder,
+            Target::Below { is_container, .. } => is_container,
         }
     }
 
@@ -345,15 +345,15 @@ impl World {
         includes(pattern.as_str(), key.as_str())
     }
 
-    pub(super) fn reaches(&self, grant: &Grant, distance: usize, is_folder: bool) -> bool {
+    pub(super) fn reaches(&self, grant: &Grant, distance: usize, is_container: bool) -> bool {
         if grant.scope == Scope::Global || self.breaks(Mutation::IgnoreReach) {
             return true;
         }
         let fits = match grant.child_types {
             _ if self.breaks(Mutation::IgnoreChildType) => true,
             ChildTypes::All => true,
-            ChildTypes::Containers => is_folder,
-            ChildTypes::Objects => !is_folder,
+            ChildTypes::Containers => is_container,
+            ChildTypes::Objects => !is_container,
         };
         let fits_here = !self.breaks(Mutation::ChildTypeCheckedAtFolder) || fits;
         let deeper = self.breaks(Mutation::DirectChildrenReachDeeper);

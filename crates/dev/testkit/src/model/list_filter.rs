@@ -48,12 +48,12 @@ impl World {
         {
             return Filter { all: true, ..Filter::default() };
         }
-        let is_folder = self.is_container_type(question.object_type);
+        let is_container = self.is_container_type(question.object_type);
         let folders = self.containers();
         let parents = folders
             .filter(|folder| Some(folder.id) == question.within || self.lies_within(folder, question.within))
             .map(|folder| folder.id)
-            .filter(|folder| check(Target::Below { folder: *folder, levels: 1, is_folder }).allowed)
+            .filter(|folder| check(Target::Below { folder: *folder, levels: 1, is_container }).allowed)
             .collect();
         let top = question.within.is_none() && everywhere.allowed;
         let mut filter = Filter { top, parents, ..Filter::default() };

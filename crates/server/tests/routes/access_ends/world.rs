@@ -145,7 +145,7 @@ impl World {
         let api = Api::populated_with(config).await;
         register_racks(&api).await;
         let ada = api.id_of("ada");
-        let home = api.control.policy().objects().find(|object| object.is_folder).unwrap().id;
+        let home = api.control.policy().objects().find(|object| object.is_container()).unwrap().id;
         let mut world = Self {
             administrator: Staff { id: ada, token: api.token(ada, None).await, keys: &[] },
             directory: Staff::new(&api, "directory", UserKind::Service, &DIRECTORY).await,

@@ -50,7 +50,7 @@ impl Walk<'_, '_> {
         }
         let watched = self.inheritances.watched.intersection(&compared);
         let Some(node) = self.states.node(object).filter(|_| !watched.is_empty()) else { return Ok(found) };
-        let has_ceiling = node.is_folder()
+        let has_ceiling = node.is_container()
             && PolicyPair::BOTH.iter().any(|side| self.states.policy(*side).ceilings.has_any_at(object));
         if !node.inherits || has_ceiling || self.tree.displaced.contains(&object) {
             self.budget.spend(self.inheritances.users.len())?;

@@ -83,7 +83,9 @@ impl<'p> Walk<'_, 'p> {
         };
         let visited = match states.filter.scope {
             Some(scope) => walk.visit_alone(scope),
-            None => walk.visit(ComparedScope { object: ObjectIx::NONE, is_folder: true, is_alone: false }, 0),
+            None => {
+                walk.visit(ComparedScope { object: ObjectIx::NONE, is_container: true, is_alone: false }, 0)
+            }
         };
         Walked { findings: walk.findings, regions: walk.regions, is_complete: visited.is_ok() }
     }
@@ -96,14 +98,14 @@ impl<'p> Walk<'_, 'p> {
             self.entries_at(object).into_iter().for_each(|entries| self.chain.enter(entries));
         }
         self.sources.insert(scope, above);
-        let is_folder = self.states.node(scope).is_some_and(|node| node.is_folder());
-        self.visit(ComparedScope { object: scope, is_folder, is_alone: true }, 0)
+        let is_container = self.states.node(scope).is_some_and(|node| node.is_container());
+        self.visit(ComparedScope { object: scope, is_container, is_alone: true }, 0)
     }
 
     /// The depth of folders is limited, and so is that of this recursion.
     fn visit(&mut self, site: ComparedScope, depth: usize) -> Visited {
         self.budget.spend(1)?;
-        let has_contents = site.is_folder && !site.is_alone;
+        let has_contents = site.is_container && !site.is_alone;
         if self.purpose == Purpose::Regions && !has_contents {
             return self.add_regions_of_sources(site.object);
         }
@@ -150,8 +152,8 @@ impl<'p> Walk<'_, 'p> {
             _ => self.tree.children(folder),
         };
         for object in children {
-            let is_folder = self.states.node(object).is_some_and(|node| node.is_folder());
-            self.visit(ComparedScope { object, is_folder, is_alone: false }, depth)?;
+            let is_container = self.states.node(object).is_some_and(|node| node.is_container());
+            self.visit(ComparedScope { object, is_container, is_alone: false }, depth)?;
         }
         Ok(())
     }
@@ -192,7 +194,7 @@ impl<'p> Walk<'_, 'p> {
         for index in &self.unproven {
             let Some(finding) = self.findings.get_mut(*index) else { continue };
             for unproven in &mut finding.unproven {
-                if !unproven.span.extent.covers(depth - finding.depth, site.is_folder) {
+                if !unproven.span.extent.covers(depth - finding.depth, site.is_container) {
                     continue;
                 }
                 self.budget.spend(unproven.users.len())?;

@@ -95,7 +95,7 @@ impl Walk<'_, '_> {
             }
         }
 
-        let is_needed = record.site.is_folder || !self.unproven.is_empty();
+        let is_needed = record.site.is_container || !self.unproven.is_empty();
         if is_needed && below != above {
             let known = record.inheritances.entry(below);
             let number = *known.or_insert_with_key(|below| self.inheritances.add(below.clone()));
@@ -108,7 +108,7 @@ impl Walk<'_, '_> {
         let Some(finding) = self.findings.get(finding) else { return Timeline::default() };
         finding
             .timeline
-            .seen_from(Level { below: record.depth - finding.depth, is_folder: record.site.is_folder })
+            .seen_from(Level { below: record.depth - finding.depth, is_container: record.site.is_container })
     }
 
     /// Both have the same findings in the same order, and `below` lacks the keys that no longer follow them.

@@ -28,17 +28,17 @@ struct Places(BTreeMap<ObjectId, Placed>);
 
 struct Placed {
     parent: Option<ObjectId>,
-    is_folder: bool,
+    is_container: bool,
 }
 
 impl Places {
     fn of(before: &World, after: &World) -> Self {
         let objects = before.objects.iter().chain(&after.objects);
-        let is_folder = |name: &str| before.is_container_type(name) || after.is_container_type(name);
+        let is_container = |name: &str| before.is_container_type(name) || after.is_container_type(name);
         Self(
             objects
                 .map(|it| {
-                    (it.id, Placed { parent: it.parent, is_folder: is_folder(it.object_type.as_str()) })
+                    (it.id, Placed { parent: it.parent, is_container: is_container(it.object_type.as_str()) })
                 })
                 .collect(),
         )
@@ -55,12 +55,12 @@ impl Places {
     fn expand_line(&self, line: &LineView<'_>) -> Vec<Difference> {
         let mut all = Vec::new();
         let gained = line.change() == DiffChange::Gained;
-        let scopes = self.0.iter().map(|(id, it)| (Scope::Object(*id), it.is_folder));
-        for (scope, is_folder) in scopes.chain([(Scope::Global, true)]) {
+        let scopes = self.0.iter().map(|(id, it)| (Scope::Object(*id), it.is_container));
+        for (scope, is_container) in scopes.chain([(Scope::Global, true)]) {
             let path = self.path(scope);
             for place in line.places() {
                 let levels = path.iter().position(|above| *above == place.scope());
-                if !levels.is_some_and(|levels| line.extent().covers(levels, is_folder)) {
+                if !levels.is_some_and(|levels| line.extent().covers(levels, is_container)) {
                     continue;
                 }
                 let mut excepted = BTreeSet::new();

@@ -110,7 +110,7 @@ fn resolve(request: &AuthenticatedRequest, wanted: dto::MapRequest) -> Result<Qu
 fn resolve_root(request: &AuthenticatedRequest, text: &str) -> Result<ObjectId, Problem> {
     let root = request.object_ref(text, "root", &RequiredPermission::None)?;
     request.require(CorePermission::DecisionRead, Scope::Object(root))?;
-    if request.policy.object(root).is_some_and(|object| object.is_folder) {
+    if request.policy.object(root).is_some_and(|object| object.is_container()) {
         return Ok(root);
     }
     Err(Problem::invalid_member(Code::NotAFolder, "root", "the map has only folders"))

@@ -57,7 +57,7 @@ impl Statement {
         let folder = request.widest_scope().object().ok_or_else(Problem::internal)?;
         let find = |text| request.object_ref(text, "container", &RequiredPermission::None);
         let container = sent.container.as_deref().map(find).transpose()?.unwrap_or(folder);
-        if request.policy.object(container).is_none_or(|object| !object.is_folder) {
+        if request.policy.object(container).is_none_or(|object| !object.is_container()) {
             return Err(Problem::invalid_member(Code::NotAFolder, "container", "holds no other objects"));
         }
         let mut kinds = Vec::new();

@@ -161,6 +161,8 @@ fn reaches(request: &AuthenticatedRequest, granted_on: Scope, reach: Reach, scop
     let Scope::Object(id) = scope else { return granted_on == Scope::Global };
     request.policy.object(id).is_some_and(|object| {
         let chain = scope_chain(request, &object);
-        chain.iter().any(|(level, at)| *at == granted_on && reach.reaches(*level as usize, object.is_folder))
+        chain
+            .iter()
+            .any(|(level, at)| *at == granted_on && reach.reaches(*level as usize, object.is_container()))
     })
 }

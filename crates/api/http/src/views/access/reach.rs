@@ -59,7 +59,7 @@ pub fn scope_chain(request: &AuthenticatedRequest, object: &ObjectView<'_>) -> V
 
 /// Returns whether a grant at a level of the scope chain applies to the object. A global grant always does.
 pub fn reaches_object(view: &GrantView<'_>, level: u32, object: &ObjectView<'_>) -> bool {
-    view.scope == Scope::Global || view.reach.reaches(level as usize, object.is_folder)
+    view.scope == Scope::Global || view.reach.reaches(level as usize, object.is_container())
 }
 
 /// Returns whether the content of a grant matches a key. With `by_wildcard`, only a wildcard counts.

@@ -162,7 +162,7 @@ impl ObjectSearch {
         };
         rank.clear();
         rank.push(fit);
-        rank.push(if view.is_folder { '0' } else { '1' });
+        rank.push(if view.is_container() { '0' } else { '1' });
         rank.push_str(name);
     }
 }

@@ -230,7 +230,7 @@ impl<'a> Selector<'a> {
     /// Returns `None` for an object that is no folder.
     fn object_count(&mut self, folder: ObjectId) -> Option<u64> {
         let policy = self.policy_with(folder);
-        policy.object(folder).filter(|object| object.is_folder)?;
+        policy.object(folder).filter(|object| object.is_container())?;
         let count = || policy.subtree(folder).filter(|object| *object != folder).count() as u64;
         Some(*self.object_counts.entry(folder).or_insert_with(count))
     }
