@@ -19,7 +19,6 @@ mod authorize;
 mod batch;
 pub mod catalog;
 pub mod ceilings;
-pub mod changes;
 mod command;
 mod consequences;
 mod context;
@@ -32,6 +31,7 @@ pub mod escalations;
 mod factor_removals;
 pub mod factors;
 mod free_text;
+pub mod goals;
 pub mod grants;
 pub mod groups;
 mod guard;
@@ -193,8 +193,8 @@ commands! {
     "operations.correct_clock" operations::CorrectClock;
     "operations.rotate_keys" operations::RotateKeys;
     "history.undo" history::Undo;
-    "changes.apply" changes::ApplyChanges;
-    "changes.apply_guarded" changes::ApplyGuardedChanges;
-    "changes.repair" changes::RepairDifferences;
+    "changes.apply" goals::ApplyChanges;
+    "changes.apply_guarded" goals::ApplyGuardedChanges;
+    "changes.repair" goals::RepairDifferences;
     "several" batch::CommandBatch;
 }

@@ -8,7 +8,7 @@ use crate::{
     homes::MANAGER,
     integration_fixture::*,
 };
-use charter_commands::{changes::*, *};
+use charter_commands::{goals::*, *};
 use charter_events::{Event, ObjectId, RoleScope, Scope, Timestamp};
 use charter_testkit::{at, history::parsed, ids};
 

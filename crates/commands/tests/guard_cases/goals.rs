@@ -2,7 +2,7 @@
 
 use crate::{commands::*, fixture::*, undo::execute};
 use charter_commands::{
-    changes::{ItemOutcome::*, *},
+    goals::{ItemOutcome::*, *},
     *,
 };
 use charter_events::{Content, Effect, Event, ObjectId, Reach, Scope};
@@ -93,7 +93,7 @@ fn same_removals_again_write_no_event() {
         Goal::NoGroup(parsed("team")),
         Goal::NoObject(named("server:s1")),
         Goal::NoObject(named("folder:acme")),
-        Goal::NoUser(changes::UserRemoval {
+        Goal::NoUser(goals::UserRemoval {
             deletion: schedule("c", "2026-04-01T00:00:00Z"),
             objects: None,
             erase: false,

@@ -7,7 +7,7 @@ use crate::{
     integration_fixture::*,
 };
 use charter_commands::{
-    changes::{ItemOutcome::*, *},
+    goals::{ItemOutcome::*, *},
     *,
 };
 use charter_events::{Content, Event, Scope};

@@ -53,9 +53,9 @@ cases! {
             w.ok("b", to_group(group, &["srv.server.manage"], on_server("o")));
             w.ok("b", deny_to(group, &[DELETE], on_server("o")));
 
-            let membership = changes::Membership { group: group.to_string(), user: user("b") };
+            let membership = goals::Membership { group: group.to_string(), user: user("b") };
             w.accepts("a", RemoveMember { group, user: user("b") });
-            w.accepts("a", ApplyChanges { items: vec![changes::Goal::NoMember(membership)] });
+            w.accepts("a", ApplyChanges { items: vec![goals::Goal::NoMember(membership)] });
             w.accepts("a", addition.undo());
             w.accepts("a", DeleteGroup { group });
         }

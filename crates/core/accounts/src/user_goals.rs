@@ -7,7 +7,7 @@ use crate::{
     slugs::unique_slug,
     users::{PreparedUser, ProfilePatch},
 };
-use charter_commands::{RegisterUser, changes::UserGoal};
+use charter_commands::{RegisterUser, goals::UserGoal};
 use charter_engine::Precondition;
 use charter_events::{DisplayName, ExternalId, Profile, Slug, UserId, UserKind};
 use charter_policy::{Caller, Policy};

@@ -1,7 +1,7 @@
 //! The input and the result of the writer.
 
 use crate::{credential::CredentialCheck, preview::PreviewSlot};
-use charter_commands::{Command, changes::ItemResult, is_link_usable};
+use charter_commands::{Command, goals::ItemResult, is_link_usable};
 use charter_events::{
     CommandId, GroupId, Hash, ObjectId, Offset, Scope, Sealed, Timestamp, TokenId, UserId, Via,
 };

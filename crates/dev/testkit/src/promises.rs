@@ -50,7 +50,7 @@ impl Promises {
     ///
     /// # Errors
     /// Fails if the list can't be written.
-    pub fn add(self, release: &Surface) -> io::Result<()> {
+    pub fn write(self, release: &Surface) -> io::Result<()> {
         let mut lines = self.comments;
         lines.push(release.to_string());
         fs::write(&self.path, lines.join("\n"))
@@ -60,11 +60,12 @@ impl Promises {
     ///
     /// # Panics
     /// If a promise is broken, or the list can't be written.
+    #[expect(clippy::disallowed_methods, reason = "a release is frozen by running the tests with a variable")]
     pub fn assert_kept(self, now: &Surface, why: &str) {
         let breaks = self.broken_by(now, why);
         assert!(breaks.is_empty(), "{}", breaks.join("\n"));
         if std::env::var_os("COMPAT_WRITE").is_some_and(|value| value == "1") {
-            let written = self.add(now);
+            let written = self.write(now);
             assert!(written.is_ok(), "{written:?}");
         }
     }

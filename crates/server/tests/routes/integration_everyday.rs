@@ -1,7 +1,7 @@
 //! What an application does every day takes one request.
 
 use crate::integrations::{Docs, READ, share_with};
-use charter_commands::changes::FOLLOWING_CHANGES_MAX;
+use charter_commands::goals::FOLLOWING_CHANGES_MAX;
 use serde_json::{Value, json};
 
 /// `Docs` with the role `viewer`, and the users `u-1` and `u-2`.

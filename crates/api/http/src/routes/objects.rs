@@ -7,7 +7,7 @@ use crate::views::{
 use charter_api_types as dto;
 use charter_commands::{
     ApplyChanges, Command, CreateObject, DeleteObject, MoveObject, RenameObject, SetInheritance,
-    TransferObject, changes::Goal,
+    TransferObject, goals::Goal,
 };
 use charter_control::Receipt;
 use charter_events::{

@@ -3,7 +3,7 @@
 use crate::random_commands::CommandGenerator;
 use charter_commands::{
     ApplyChanges, ApplyGuardedChanges, Command, RepairDifferences, ScheduleDeletion,
-    changes::{
+    goals::{
         AccessGoal, ContentName, Goal, GrantGoal, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal,
         SubjectName, UserRemoval,
     },

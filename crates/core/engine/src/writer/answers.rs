@@ -6,7 +6,7 @@ use crate::{
     error::CommandError,
     request::{Receipt, RequestMeta},
 };
-use charter_commands::changes::ItemResult;
+use charter_commands::goals::ItemResult;
 use std::sync::atomic::Ordering;
 
 pub(super) struct Accepted {

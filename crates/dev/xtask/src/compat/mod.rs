@@ -146,7 +146,7 @@ pub(crate) fn write() -> anyhow::Result<Vec<String>> {
     let faults = faults_of(&interfaces)?;
     if faults.is_empty() {
         for Interface { file, now, .. } in &interfaces {
-            Promises::read(file)?.add(now).with_context(|| format!("write `{file}`"))?;
+            Promises::read(file)?.write(now).with_context(|| format!("write `{file}`"))?;
         }
     }
     Ok(faults)

@@ -9,7 +9,7 @@ pub(crate) use command::file_command;
 
 use crate::revision::{REVISION, with_revision};
 use charter_api_types as dto;
-use charter_commands::{ApplyCatalogFile, Code, Command, changes::ItemOutcome};
+use charter_commands::{ApplyCatalogFile, Code, Command, goals::ItemOutcome};
 use charter_control::{CommandError, PreviewSlot, Request, RequestMeta};
 use charter_events::{CorePermission, Hash, Namespace};
 use charter_http_core::{

@@ -15,7 +15,7 @@ use crate::{
 use charter_api_types as dto;
 use charter_commands::{
     Code, ScheduleDeletion,
-    changes::{
+    goals::{
         AccessGoal, CHANGES_MAX, CeilingGoal, ContentName, CustomerGoal, CustomerMember, FirstAdministrator,
         Goal, GrantGoal, Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal, RoleName,
         SubjectName, UserRemoval,

@@ -15,7 +15,7 @@ use crate::views::access::{overruled, unserved};
 use charter_api_types as dto;
 use charter_commands::{
     ApplyChanges, ApplyGuardedChanges, Command,
-    changes::{Goal, ItemOutcome},
+    goals::{Goal, ItemOutcome},
 };
 use charter_control::{CommandError, PreviewSlot, Request, RequestMeta};
 use charter_events::{GrantId, ObjectId};

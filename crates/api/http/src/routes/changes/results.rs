@@ -5,7 +5,7 @@
 
 use super::items::ChangeItem;
 use charter_api_types as dto;
-use charter_commands::changes::{self, ItemOutcome};
+use charter_commands::goals::{self, ItemOutcome};
 use charter_events::Offset;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -46,12 +46,12 @@ struct ItemResult {
 
 impl ChangesResponse {
     pub(super) fn of(
-        results: &[changes::ItemResult],
+        results: &[goals::ItemResult],
         dry_run: bool,
         policy_version: Offset,
         warnings: Vec<String>,
     ) -> Self {
-        let to_result = |result: &changes::ItemResult| ItemResult {
+        let to_result = |result: &goals::ItemResult| ItemResult {
             outcome: to_outcome(result.outcome),
             id: result.id.filter(|_| !dry_run),
             changed: result.changed.iter().map(|member| (*member).to_owned()).collect(),

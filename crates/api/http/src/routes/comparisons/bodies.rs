@@ -2,7 +2,7 @@
 
 use crate::routes::changes::ChangeItem;
 use charter_api_types as dto;
-use charter_commands::changes::comparison::Kind;
+use charter_commands::goals::comparison::Kind;
 use charter_events::{ObjectType, Offset};
 use charter_http_core::problem::Problem;
 use serde::{Deserialize, Serialize};

@@ -11,7 +11,7 @@ use bodies::{ComparisonRequest, ComparisonResponse, MirrorDifference};
 use charter_api_types as dto;
 use charter_commands::{
     Code, RepairDifferences,
-    changes::{
+    goals::{
         CHANGES_MAX, Goal, ItemOutcome, ItemResult,
         comparison::{Comparison, Thing, changed_meanwhile},
     },

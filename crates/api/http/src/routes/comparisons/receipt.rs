@@ -4,7 +4,7 @@
 //! The text has a pair `GAP:LENGTH` for each run of consecutive keys. Only texts that [`write`] returned are read,
 //! because the signed cursor has their hash.
 
-use charter_commands::changes::comparison::ThingKey;
+use charter_commands::goals::comparison::ThingKey;
 
 pub(super) fn write(mut keys: Vec<ThingKey>) -> String {
     keys.sort_unstable();

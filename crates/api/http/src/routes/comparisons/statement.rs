@@ -4,7 +4,7 @@ use super::bodies::{ComparedKind, ComparisonRequest};
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use charter_commands::{
     Code,
-    changes::comparison::{Completeness, SurplusPosition, ThingKey},
+    goals::comparison::{Completeness, SurplusPosition, ThingKey},
 };
 use charter_events::{Hash, ObjectId, ObjectType, Offset, Scope, Timestamp};
 use charter_http_core::{

@@ -1,6 +1,6 @@
 //! Writes something that only Charter has as the item that removes it, in the application's own names.
 
-use charter_commands::changes::comparison::Thing;
+use charter_commands::goals::comparison::Thing;
 use charter_events::{GroupId, ObjectId, Subject, UserId};
 use charter_http_core::{request_context::AuthenticatedRequest, views::UserNames};
 use charter_policy::{ContentView, GrantView};

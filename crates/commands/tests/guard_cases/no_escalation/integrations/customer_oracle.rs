@@ -10,7 +10,7 @@ use crate::{
 };
 use charter_commands::{
     ApplyGuardedChanges, Command, CommandEvents,
-    changes::{Goal, comparison::Comparison},
+    goals::{Goal, comparison::Comparison},
 };
 use charter_events::{Area, Event, ObjectId, Scope, Timestamp, UserId};
 use charter_policy::Caller;

@@ -10,7 +10,7 @@ use crate::{
     random_commands::{CommandGenerator, MODULE},
 };
 use charter_commands::{
-    changes::{
+    goals::{
         CustomerGoal, CustomerMember, FirstAdministrator, Goal, Membership, ObjectGoal, ObjectName, RoleGoal,
         RoleName,
     },

@@ -18,7 +18,7 @@ use crate::{
 };
 use charter_commands::{
     ApplyChanges, Command, CreateObject, OpenAccessRequest, RenameObject,
-    changes::{AccessGoal, Goal, GrantGoal, SubjectName},
+    goals::{AccessGoal, Goal, GrantGoal, SubjectName},
 };
 use charter_events::{Effect, Event, GroupId, ObjectCreated, Subject, UserId};
 use charter_policy::{Caller, Policy};

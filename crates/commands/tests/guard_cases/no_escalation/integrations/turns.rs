@@ -11,7 +11,7 @@ use crate::{
     undo::LoggedCommand,
 };
 use charter_commands::{
-    changes::{AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, SubjectName},
+    goals::{AccessGoal, Goal, GrantGoal, Membership, ObjectGoal, SubjectName},
     *,
 };
 use charter_events::{Content, Effect, GroupId, ObjectId, RoleScope, Scope, Subject, UserId};

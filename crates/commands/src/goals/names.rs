@@ -1,7 +1,7 @@
 //! Finds what the names in a goal stand for. A name that finds nothing gives an id that commands report as they report
 //! a hidden thing.
 
-use super::goals::{ContentName, CustomerMember, GrantGoal, Membership, ObjectName, RoleName, SubjectName};
+use super::goal::{ContentName, CustomerMember, GrantGoal, Membership, ObjectName, RoleName, SubjectName};
 use crate::IssueGrant;
 use charter_events::{
     Content, GroupId, ObjectId, QualifiedSlug, RoleId, Scope, Slug, SlugInHome, Subject, Timestamp,

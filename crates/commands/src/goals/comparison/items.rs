@@ -3,7 +3,7 @@
 use super::{Comparison, Thing};
 use crate::{
     IssueGrant,
-    changes::{
+    goals::{
         AccessGoal, CeilingGoal, CustomerGoal, CustomerMember, Goal, GrantGoal, ItemOutcome, Membership,
         ObjectGoal, ObjectName, RoleGoal, RoleName, UserGoal, UserRemoval,
         grants::{GrantDifference, is_other_share},

@@ -3,7 +3,7 @@
 use super::Comparison;
 use crate::{
     ScheduleDeletion,
-    changes::{
+    goals::{
         CeilingGoal, ContentName, CustomerMember, Goal, GrantGoal, Membership, ObjectName, SubjectName,
         UserRemoval,
     },

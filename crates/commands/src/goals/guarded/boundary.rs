@@ -5,7 +5,7 @@
 
 use crate::{
     Code, Refusal,
-    changes::{ContentName, Goal, GrantGoal, ObjectGoal, ObjectName, RoleName, SubjectName, names::Names},
+    goals::{ContentName, Goal, GrantGoal, ObjectGoal, ObjectName, RoleName, SubjectName, names::Names},
 };
 use charter_events::{ObjectId, QualifiedSlug, Scope, SlugInHome};
 use charter_policy::{Integration, Policy};

@@ -9,8 +9,8 @@ use crate::{
     ApplyChanges, Code, CommandEvents, Context, Refusal,
     allowance::{Allowance, SharedSteps, too_costly},
     batch::StagedPolicy,
-    changes::{Goal, ItemResult, require_item_count},
     command::Decide,
+    goals::{Goal, ItemResult, require_item_count},
 };
 use charter_events::Offset;
 use charter_policy::{Policy, work};

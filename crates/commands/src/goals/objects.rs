@@ -1,7 +1,7 @@
 //! Brings an object to its goal.
 
 use super::{
-    goals::{ObjectGoal, ObjectName},
+    goal::{ObjectGoal, ObjectName},
     staged::StagedChanges,
 };
 use crate::{

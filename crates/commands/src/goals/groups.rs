@@ -1,7 +1,7 @@
 //! Brings groups and memberships to their goals. The command is sent even where nothing has to change, so that only a
 //! caller who could make the change learns that.
 
-use super::{goals::Membership, staged::StagedChanges};
+use super::{goal::Membership, staged::StagedChanges};
 use crate::{
     AddMember, CreateGroup, DeleteGroup, RemoveMember, RenameGroup,
     authorize::object_with_permission,

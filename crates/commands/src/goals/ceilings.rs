@@ -1,7 +1,7 @@
 //! Brings a ceiling to its goal. The command is sent even where nothing has to change, so that only a caller who could
 //! make the change learns that.
 
-use super::{goals::CeilingGoal, staged::StagedChanges};
+use super::{goal::CeilingGoal, staged::StagedChanges};
 use crate::{Code, Refusal, RemoveCeiling, SetCeiling, item_result::ItemResult};
 use charter_events::CeilingId;
 

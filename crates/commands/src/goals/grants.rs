@@ -1,7 +1,7 @@
 //! Brings a grant to its goal. A grant is known by its subject, content, scope, effect and reach.
 
 use super::{
-    goals::{AccessGoal, GrantGoal},
+    goal::{AccessGoal, GrantGoal},
     staged::StagedChanges,
 };
 use crate::{

@@ -11,7 +11,7 @@ mod ceilings;
 pub mod comparison;
 mod customer_members;
 mod customers;
-mod goals;
+mod goal;
 mod grants;
 mod groups;
 mod guarded;
@@ -24,7 +24,7 @@ mod users;
 
 pub use crate::item_result::{ItemOutcome, ItemResult};
 pub use comparison::RepairDifferences;
-pub use goals::{
+pub use goal::{
     AccessGoal, CeilingGoal, ContentName, CustomerGoal, CustomerMember, FirstAdministrator, Goal, GrantGoal,
     Leaver, Membership, ObjectGoal, ObjectName, OwnedObjects, RoleGoal, RoleName, SubjectName, UserGoal,
     UserRemoval,

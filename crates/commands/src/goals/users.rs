@@ -1,7 +1,7 @@
 //! Brings a user to their goal.
 
 use super::{
-    goals::{OwnedObjects, UserGoal, UserRemoval},
+    goal::{OwnedObjects, UserGoal, UserRemoval},
     leavers::is_private_creator_role,
     staged::StagedChanges,
 };
