@@ -125,15 +125,26 @@ def acme(charter):
     return items
 
 
+def test_parent_or_allowed_row_that_no_column_can_hold_is_left_out(charter, acme, engine, adapters):
+    charter.create("project:archive", "organisation:1")
+    charter.create("task:readme", "project:2")
+    charter.share("task:readme", "user:ann", permissions=[READ])
+    filter = charter.filter("ann", READ, "task", parent_types=["project"])
+    assert (filter.parents_of("project"), filter.allow) == ({"1", "archive"}, {"readme"})
+    fill(engine, [{"id": 1, "project_id": 1}, {"id": 2, "project_id": 2}, {"id": 7, "project_id": 1}])
+    for select in adapters:
+        assert select(engine, filter, ["project"]) == {1}
+
+
 def test_filter_that_does_not_fit_the_table_is_an_error(charter, acme, engine, adapters):
     charter.create("folder:1", "organisation:1")
-    charter.create("project:project-3", "organisation:1")
+    charter.apply([item("task", "readme", "project:1", inherits=False)])
     for asked, columns, message in [
         (["project", "organisation"], ["project"], "`organisation`, and the table has no column"),
         (["project"], [], "`project`, and the table has no column"),
         (["folder"], [], "`folder`, and the table has no column"),
         (["organisation"], ["project", "organisation"], "leaves out parents of the type `project`"),
-        (["project"], ["project"], "the project 'project-3'"),
+        (["project"], ["project"], "denies the row 'readme'.*private row.*delete an object"),
     ]:
         filter = charter.filter("ann", READ, "task", parent_types=asked)
         for select in adapters:

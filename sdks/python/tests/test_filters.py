@@ -84,7 +84,7 @@ def key_type(request):
 
 @pytest.fixture(scope="module")
 def shared(key_type):
-    """Each type of key has its own server, because a filter with the keys of another type would fit no table."""
+    """Each type of key has its own server, so that a filter names only the rows of one table."""
     with dev_server(CATALOG) as server, Charter(server.url, server.token, timeout=60) as client:
         yield client
 
@@ -178,15 +178,50 @@ def test_other_spelling_of_an_exception_hides_its_row(select, world):
     assert (key in select(filter)) == filter.selects(key, None) == (world.key_type == "text")
 
 
-def test_key_that_the_column_cannot_hold_is_an_error(select, world):
-    misfits = [(name, key) for name in ["allow", "parents", "deny"] for key in ["team-1", "NULL", "9" * 30]]
-    for name, key in [*misfits, ("allow", "007"), ("parents", str(KEY["uuid"](1)).upper())]:
-        filter = replace(NOTHING, **{name: frozenset([key])})
-        if world.key_type == "text":
-            assert select(filter) == set()
-        else:
-            with pytest.raises(ValueError, match=f"'{key}'.*can't hold"):
-                select(filter)
+def test_key_that_no_row_can_have_is_left_out(select, world):
+    key, folder = next((key, folder) for key, folder in world.rows.items() if folder is not None)
+    in_folder = {row for row, parent in world.rows.items() if parent == folder}
+    strangers = frozenset(["readme", "NULL", "8.5", "9" * 30])
+    respelled = {"text": "{} ".format, "bigint": "0{}".format, "uuid": lambda key: str(key).upper()}[world.key_type]
+    allow = strangers | {respelled(key), f"doc-{key}"}
+    parents = strangers | {respelled(folder), f"team-{folder}"}
+    assert select(replace(NOTHING, allow=allow, parents=parents)) == set()
+    assert select(replace(NOTHING, allow=allow | {str(key)})) == {key}
+    assert select(replace(NOTHING, parents=parents | {str(folder)}, deny=strangers)) == in_folder
+
+
+@pytest.mark.parametrize("prefix", ["doc-", "my_doc:", "T"])
+def test_exception_with_a_prefix_is_an_error(select, world, prefix):
+    key = next(key for key, folder in world.rows.items() if folder is None)
+    filter = replace(NOTHING, top=True, deny=frozenset([f"{prefix}{key}"]))
+    if world.key_type == "text":
+        assert key in select(filter)
+    else:
+        with pytest.raises(ValueError, match=f"'{prefix}{key}'.*can't hold.*private row.*as the database prints it"):
+            select(filter)
+
+
+@pytest.fixture(scope="module")
+def numbered_model(django_databases):
+    return django_model("bigint", "numbered")
+
+
+@pytest.mark.parametrize("adapter", [by_sqlalchemy, by_django, by_sql])
+def test_integer_columns_are_listed_below_a_customer_with_a_name(adapter, engine, numbered_model, charter):
+    charter.put_role("admin", ["docs.*"])
+    charter.apply([{"user": {"external_id": "ann"}}])
+    charter.create_customer("acme", "folder:docs", administrator="ann", role="admin")
+    charter.create("folder:17", "folder:acme")
+    charter.create("doc:1", "folder:17")
+    charter.create("doc:readme", "folder:docs")
+    charter.share("doc:readme", "user:ann", permissions=[READ])
+    filter = charter.filter("ann", READ, "doc")
+    assert (filter.parents, filter.allow) == ({"17", "acme"}, {"readme"})
+
+    columns = [sa.Column(name, sa.Integer) for name in ["id", "folder_id"]]
+    world = World("bigint", sa.Table("numbered", sa.MetaData(), *columns), numbered_model, {})
+    with filled(engine, world.table, [{"id": 1, "folder_id": 17}, {"id": 2, "folder_id": 18}]):
+        assert adapter(world, engine, filter, True) == {1}
 
 
 def test_no_column_needs_to_hold_the_folder_of_the_application(select, world, shared):
@@ -195,19 +230,23 @@ def test_no_column_needs_to_hold_the_folder_of_the_application(select, world, sh
     assert select(filter) == {key for key, folder in world.rows.items() if filter.selects(key, folder)}
 
 
-@pytest.mark.parametrize(("name", "key"), [("allow", "007"), ("parents", "team-1"), ("deny", "doc-7")])
-def test_sqlite_fails_if_a_column_that_is_taken_for_text_cannot_hold_a_key(name, key):
-    condition = sql.sqlite(replace(NOTHING, **{name: frozenset([key])}), "id", "folder_id")
+@pytest.mark.parametrize(
+    ("key", "columns"), [("doc-7", {"folder": "folder_id"}), ("readme", {"parents": {"folder": "folder_id"}})]
+)
+def test_sqlite_fails_if_a_column_that_is_taken_for_text_could_miss_an_exception(key, columns):
+    condition = sql.sqlite(replace(NOTHING, parents=frozenset(["1"]), deny=frozenset([key])), "id", **columns)
     with closing(sqlite3.connect(":memory:")) as database:
         database.executescript("CREATE TABLE docs (id integer, folder_id integer); INSERT INTO docs VALUES (7, 1)")
-        with pytest.raises(sqlite3.OperationalError, match="does not fit its column"):
+        with pytest.raises(sqlite3.OperationalError, match=r"does not fit its column.*as the database prints it"):
             database.execute(f"SELECT id FROM docs WHERE {condition.sql}", condition.parameters)
 
 
 @pytest.mark.parametrize(
     ("declared", "id", "stored", "lists", "is_selected"),
     [
-        ("integer", "id", 7, {"allow": ["7"]}, True),
+        ("integer", "id", 7, {"allow": ["007"]}, False),
+        ("integer", "id", 7, {"allow": ["7", "readme"]}, True),
+        ("integer", "id", 7, {"deny": ["readme"]}, True),
         ("integer", "id", 7, {"deny": ["007"]}, False),
         ("", "id", 7, {"deny": ["7"]}, False),
         ("text", "id", "7", {"deny": ["007"]}, True),
@@ -326,8 +365,9 @@ def test_column_that_converts_needs_its_type_and_the_stored_keys(engine):
 
     with pytest.raises(TypeError, match=r"not a Ticket.*id_type"):
         all_but("7")
-    with pytest.raises(ValueError, match="'T-7'"):
-        all_but("T-7", id_type="bigint")
+    for key in ["T-7", "seven"]:
+        with pytest.raises(ValueError, match=f"'{key}'"):
+            all_but(key, id_type="bigint")
     with filled(engine, table, [{"id": "T-7"}, {"id": "T-8"}]):
         assert ids_of(engine, table.c.id, all_but("7", id_type="bigint")) == {8}
 
@@ -361,8 +401,9 @@ def test_other_fields_of_django_need_their_type_and_the_stored_keys(engine, host
     assert all_but("192.0.2.7", "pk", id_type="text") == {"192.0.2.8"}
     with pytest.raises(TypeError, match=r"not a GenericIPAddressField.*id_type"):
         all_but("192.0.2.7", "pk")
-    with pytest.raises(ValueError, match="'T-7'"):
-        all_but("T-7", "ticket")
+    for key in ["T-7", "seven"]:
+        with pytest.raises(ValueError, match=f"'{key}'"):
+            all_but(key, "ticket")
 
 
 def test_filter_of_an_administrator_fails_where_those_of_other_users_do():

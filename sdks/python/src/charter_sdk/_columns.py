@@ -6,12 +6,17 @@ from dataclasses import dataclass
 from typing import Literal, TypeVar
 from uuid import UUID
 
-from ._spellings import as_integer, as_uuid
+from ._spellings import PREFIXED_INTEGER, PREFIXED_UUID, as_integer, as_uuid
 from .filter import Filter
 
 KeyType = Literal["text", "bigint", "uuid"]
 Database = Literal["postgresql", "sqlite"]
 AnyColumn = TypeVar("AnyColumn")
+
+MISFIT_REMEDY = (
+    "The list could show a private row. Tell Charter each id as the database prints it, and delete an object that is "
+    "no row of this table, or give it another type"
+)
 
 
 @dataclass(frozen=True)
@@ -23,15 +28,19 @@ class Lists:
     deny: list[str]
 
     @staticmethod
-    def of(filter: Filter, id_type: KeyType, key_types: Mapping[str, KeyType]) -> "Lists":
-        """Raises a `ValueError` if the filter does not fit the table, because the query would select the wrong rows."""
+    def of(filter: Filter, id_type: KeyType, key_types: Mapping[str, KeyType], *, is_strict: bool) -> "Lists":
+        """Leaves out the keys that no row can have, such as the folder `acme` beside a column of integers.
+
+        Raises a `ValueError` if the filter does not fit the table, because the query would select the wrong rows.
+        """
         _require_columns(filter, key_types)
+        require_exceptions_fit(filter, id_type, is_strict=is_strict)
         # `07` is another object than `7`. It still denies the row 7, in case it was meant for that row.
         exceptions = [as_printed(key, id_type) or key for key in filter.deny]
         return Lists(
-            allow=_fitting(filter, filter.allow, id_type, "row"),
-            parents={name: _fitting(filter, filter.parents_of(name), key_types[name], name) for name in key_types},
-            deny=_fitting(filter, exceptions, id_type, "row"),
+            allow=_fitting(filter.allow, id_type),
+            parents={name: _fitting(filter.parents_of(name), key_types[name]) for name in key_types},
+            deny=_fitting(exceptions, id_type),
         )
 
 
@@ -58,22 +67,33 @@ def _require_columns(filter: Filter, parent_types: Collection[str]) -> None:
             )
 
 
-def is_misfit(filter: Filter, key: str, key_type: KeyType) -> bool:
-    """The application's own folder is no row of its database, so no column needs to hold that folder's key."""
-    return as_printed(key, key_type) != key and key not in (filter.application_folder, filter.root)
+def _fitting(keys: Iterable[str], key_type: KeyType) -> list[str]:
+    return [key for key in keys if as_printed(key, key_type) == key]
 
 
-def _fitting(filter: Filter, keys: Iterable[str], key_type: KeyType, noun: str) -> list[str]:
-    fitting = []
-    for key in keys:
-        if as_printed(key, key_type) == key:
-            fitting.append(key)
-        elif is_misfit(filter, key, key_type):
-            raise ValueError(
-                f"the filter names the {noun} {key!r}, which a column of the type `{key_type}` can't hold: "
-                "tell Charter each id as the database prints it"
-            )
-    return fitting
+def first_misfit(filter: Filter, id_type: KeyType, *, is_strict: bool) -> str | None:
+    """Returns a denied key that may be meant for a row, although the column can't hold it and so can't hide that row.
+
+    That is a value with a prefix, such as `doc-7`. With `is_strict`, it is also any other key, such as `readme`. A call
+    with `folder` is not strict, because programs rely on it to leave such a key out.
+    """
+    prefixed_value = PREFIXED_UUID if id_type == "uuid" else PREFIXED_INTEGER
+    # These folders are no rows of the application's database.
+    roots = (filter.application_folder, filter.root)
+    for key in filter.deny:
+        if as_printed(key, id_type) is not None or key in roots:
+            continue
+        if is_strict or prefixed_value.fullmatch(key):
+            return key
+    return None
+
+
+def require_exceptions_fit(filter: Filter, id_type: KeyType, *, is_strict: bool) -> None:
+    misfit = first_misfit(filter, id_type, is_strict=is_strict)
+    if misfit is not None:
+        raise ValueError(
+            f"the filter denies the row {misfit!r}, which a column of the type `{id_type}` can't hold. {MISFIT_REMEDY}"
+        )
 
 
 def stated_key_types(folder_type: KeyType | None, key_types: Mapping[str, KeyType] | None) -> dict[str, KeyType]:

@@ -1,7 +1,13 @@
 """A column of UUIDs or integers doesn't keep the spelling of a key: `007` comes back as `7`."""
 
+import re
 from contextlib import suppress
 from uuid import UUID
+
+_PREFIX = "[a-z][a-z_:-]*"
+# These match a value with a word in front, such as `doc-7`.
+PREFIXED_INTEGER = re.compile(_PREFIX + "[0-9]+", re.IGNORECASE)
+PREFIXED_UUID = re.compile(_PREFIX + "[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}", re.IGNORECASE)
 
 
 def as_uuid(key: str) -> UUID | None:

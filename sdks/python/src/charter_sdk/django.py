@@ -7,7 +7,14 @@ from django.db import models
 from django.db.backends.base.base import BaseDatabaseWrapper
 from django.db.models.sql.compiler import SQLCompiler
 
-from ._columns import KeyType, database_named, parent_columns, stated_key_types, unknown_key_type
+from ._columns import (
+    KeyType,
+    database_named,
+    parent_columns,
+    require_exceptions_fit,
+    stated_key_types,
+    unknown_key_type,
+)
 from .filter import Filter
 from .sql import Column, condition
 
@@ -30,29 +37,44 @@ def allowed(
     `id_type`, in `folder_type`, or in `key_types` under the type of the parent.
     """
     stated = stated_key_types(folder_type, key_types)
-    return models.Q(_Allowed(filter, id, parent_columns(folder, parents), id_type, stated))
+    fields = parent_columns(folder, parents)
+    return models.Q(_Allowed(filter, id, fields, id_type, stated, has_only_folder=folder is not None))
 
 
 class _Allowed(models.Func):
     def __init__(
-        self, filter: Filter, id: str, parents: dict[str, str], id_type: KeyType | None, key_types: dict[str, KeyType]
+        self,
+        filter: Filter,
+        id: str,
+        parents: dict[str, str],
+        id_type: KeyType | None,
+        key_types: dict[str, KeyType],
+        *,
+        has_only_folder: bool,
     ) -> None:
         super().__init__(*map(models.F, [id, *parents.values()]), output_field=models.BooleanField())
         self.charter_filter = filter
         self.parent_types = list(parents)
         self.id_type = id_type
         self.key_types = key_types
+        self.has_only_folder = has_only_folder
 
     def as_sql(
         self, compiler: SQLCompiler, connection: BaseDatabaseWrapper, *_: object, **__: object
     ) -> tuple[str, Any]:
         id_source, *parent_sources = self.get_source_expressions()
         id = _column(compiler, id_source, self.id_type, "id_type")
+        # Such a field may convert its values, so that a key of any form may be meant for a row.
+        if self.id_type is not None or hasattr(_stored_field(id_source.output_field), "from_db_value"):
+            require_exceptions_fit(self.charter_filter, id.type, is_strict=True)
         parents = {
             name: _column(compiler, source, self.key_types.get(name), "key_types")
             for name, source in zip(self.parent_types, parent_sources, strict=True)
         }
-        return condition(self.charter_filter, id, None, database_named(connection.vendor), "%s", parents=parents)
+        database = database_named(connection.vendor)
+        if self.has_only_folder:
+            return condition(self.charter_filter, id, parents["folder"], database, "%s")
+        return condition(self.charter_filter, id, None, database, "%s", parents=parents)
 
 
 def _column(compiler: SQLCompiler, source: models.Expression, stated_type: KeyType | None, argument: str) -> Column:

@@ -5,13 +5,13 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from ._columns import (
+    MISFIT_REMEDY,
     Database,
     KeyType,
     Lists,
-    as_printed,
     compared_form,
     denied_form,
-    is_misfit,
+    first_misfit,
     parameter,
     parent_columns,
     rows_of,
@@ -74,7 +74,9 @@ def condition(
 
     id = _column(id)
     columns = {name: _column(column) for name, column in parent_columns(folder, parents).items()}
-    lists = Lists.of(filter, id.type, {name: column.type for name, column in columns.items()})
+    key_types = {name: column.type for name, column in columns.items()}
+    is_strict = bool(parents)
+    lists = Lists.of(filter, id.type, key_types, is_strict=is_strict)
 
     # The condition is never NULL, because NULL would hide a row from the negation too.
     parent_allows = "TRUE" if filter.top else "FALSE"
@@ -86,11 +88,7 @@ def condition(
 
     alternatives = ["TRUE"] if filter.all else []
     if database == "sqlite":
-        alternatives += _refusal_of_integers(
-            filter, id, lists.allow + [as_printed(key, "bigint") or key for key in lists.deny]
-        )
-        for name, column in columns.items():
-            alternatives += _refusal_of_integers(filter, column, lists.parents[name])
+        alternatives += _refusal_of_integers(filter, id, is_strict=is_strict)
     alternatives += [is_listed(id), f"({parent_allows} AND {is_no_exception})"]
     parameters = [
         parameter(lists.allow, id.type, database),
@@ -104,12 +102,13 @@ def _column(column: str | Column) -> Column:
     return column if isinstance(column, Column) else Column(column)
 
 
-def _refusal_of_integers(filter: Filter, column: Column, keys: list[str]) -> list[str]:
-    """Fails the query if a column that was taken for text has integers, and a key is no integer.
+def _refusal_of_integers(filter: Filter, id: Column, *, is_strict: bool) -> list[str]:
+    """Fails the query if an id column that was taken for text has integers, and a denied key could miss its row.
 
     PostgreSQL refuses such a column by itself. SQLite has no expression that fails, so this misuses a JSON path.
     """
-    if column.type != "text" or not any(is_misfit(filter, key, "bigint") for key in keys):
+    if id.type != "text" or first_misfit(filter, "bigint", is_strict=is_strict) is None:
         return []
-    message = f"'a Charter filter names an id that does not fit its column of the type ' || typeof({column.name})"
-    return [f"CASE typeof({column.name}) WHEN 'integer' THEN json_extract('{{}}', {message}) END IS NOT NULL"]
+    cause = "a Charter filter denies an id that does not fit its column of the type "
+    message = f"'{cause}' || typeof({id.name}) || '. {MISFIT_REMEDY}'"
+    return [f"CASE typeof({id.name}) WHEN 'integer' THEN json_extract('{{}}', {message}) END IS NOT NULL"]

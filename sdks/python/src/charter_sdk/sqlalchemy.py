@@ -56,9 +56,11 @@ def allowed(
     _refuse_cached_lambda()
     columns = parent_columns(folder, parents)
     stated = stated_key_types(folder_type, key_types)
+    # A column with a stated type may convert its values, so that a key of any form may be meant for a row.
+    is_strict = bool(parents) or id_type is not None
     id_type = id_type or _key_type(id.label(None).type, "id_type")
     key_types = {name: stated.get(name) or _key_type(columns[name].label(None).type, "key_types") for name in columns}
-    lists = Lists.of(filter, id_type, key_types)
+    lists = Lists.of(filter, id_type, key_types, is_strict=is_strict)
     if filter.all:
         return _Everything()
     # The condition is never NULL, because NULL would hide a row from the negation too.
