@@ -1,12 +1,13 @@
 // The one form of a filter in SQL, which the adapters for plain SQL and Drizzle fill in.
 //
-// Columns are compared as text and byte by byte, as Charter compares keys. Only the database knows a column's type. So
-// the query itself fails if a key doesn't fit its column. And because the exception `007` hides the row 7 of an integer
-// column, each exception is sent once for text and once as a value, and the database picks by a prefix.
+// Columns are compared as text and byte by byte, as Charter compares keys, so a key that a column can't hold matches no
+// row. Only the database knows a column's type. So the query itself fails if a denied key could miss its row. And
+// because the exception `007` hides the row 7 of an integer column, each exception is sent once for text and once as a
+// value, and the database picks by a prefix.
 
 import { invalidArgument } from "./errors.js";
 import { type KeyType, printedForms } from "./spellings.js";
-import { firstMisfit, type List, listsOf, type TableFilter } from "./table.js";
+import { firstMisfit, MISFIT_REMEDY, type TableFilter } from "./table.js";
 
 /** The databases that a filter can be written for. */
 export type Dialect = "postgresql" | "sqlite";
@@ -29,7 +30,7 @@ interface Syntax {
 }
 
 const WRONG_TYPE = "'the id column of a Charter filter must be text, an integer or a UUID, and not '";
-const MISFIT = "'a Charter filter names an id that does not fit its column of the type '";
+const MISFIT = "'a Charter filter denies an id that does not fit its column of the type '";
 
 const DIALECTS: Record<Dialect, Syntax> = {
   postgresql: {
@@ -65,7 +66,7 @@ export function conditionOf<Column>(table: TableFilter<Column>, dialect: Dialect
   ]);
   return [
     `(${truth(table.all)} OR `,
-    ...listsOf(table).flatMap((list) => refusalOfMisfits(syntax, list)),
+    ...refusalOfMisfits(syntax, table),
     ...among(syntax, asText(id), table.allow.keys),
     " OR (",
     ...parentAllows(syntax, table),
@@ -106,12 +107,12 @@ function parentAllows<Column>(syntax: Syntax, { parents, top }: TableFilter<Colu
 }
 
 // Returns an alternative that is false or fails. The database can't leave a row out without evaluating it.
-function refusalOfMisfits<Column>(syntax: Syntax, list: List<Column>): Piece<Column>[] {
-  const unfit = syntax.valueTypes.filter(({ keyType }) => firstMisfit(list, keyType) !== undefined);
+function refusalOfMisfits<Column>(syntax: Syntax, table: TableFilter<Column>): Piece<Column>[] {
+  const unfit = syntax.valueTypes.filter(({ keyType }) => firstMisfit(table, keyType) !== undefined);
   if (unfit.length === 0) return [];
   const names = unfit.flatMap((type) => type.names).join("', '");
-  const type = syntax.typeOf(list.column);
-  const failure = syntax.failure([`${MISFIT} || `, ...type]);
+  const type = syntax.typeOf(table.deny.column);
+  const failure = syntax.failure([`${MISFIT} || `, ...type, ` || '. ${MISFIT_REMEDY}'`]);
   return ["CASE WHEN ", ...type, ` IN ('${names}') THEN `, ...failure, " END IS NOT NULL OR "];
 }
 

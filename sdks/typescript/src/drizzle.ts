@@ -5,7 +5,7 @@ import { conditionOf, type Dialect } from "./condition.js";
 import { invalidArgument } from "./errors.js";
 import type { Filter } from "./filter.js";
 import type { KeyType } from "./spellings.js";
-import { type Columns, listsOf, requireKeysFit, tableFilter } from "./table.js";
+import { type Columns, listsOf, requireExceptionsFit, tableFilter } from "./table.js";
 
 const INTEGER_TYPES = ["smallint", "integer", "bigint", "smallserial", "serial", "bigserial"];
 
@@ -15,9 +15,9 @@ export function drizzleFilter(filter: Filter, columns: Columns<Column>): SQL {
   const table = tableFilter(filter, columns);
   for (const list of listsOf(table)) {
     if (dialectOf(list.noun, list.column) !== dialect) throw invalidArgument(list.noun, "must be of the same database");
-    // The query would fail too, but its message can't name the key.
-    requireKeysFit(list, keyTypeOf(list.column));
   }
+  // The query would fail too, but its message can't name the key.
+  requireExceptionsFit(table, keyTypeOf(columns.id));
   const chunks = conditionOf(table, dialect).map((piece) => {
     if (typeof piece === "string") return sql.raw(piece);
     return "column" in piece ? piece.column : sql.param(piece.parameter);

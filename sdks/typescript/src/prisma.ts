@@ -1,6 +1,15 @@
 import { invalidArgument } from "./errors.js";
 import type { Filter } from "./filter.js";
-import { type Columns, type List, listsOf, storedKeys, tableFilter } from "./table.js";
+import type { KeyType } from "./spellings.js";
+import {
+  type Columns,
+  type List,
+  listsOf,
+  misfitError,
+  requireExceptionsFit,
+  storedKeys,
+  tableFilter,
+} from "./table.js";
 
 // Prisma binds each id by itself, and takes 32,766 parameters on PostgreSQL. The rest is left for the query's own.
 const KEYS_MAX = 30_000;
@@ -16,6 +25,12 @@ export interface PrismaCondition {
   OR: object[];
 }
 
+/** Marks a field with `@db.Uuid`, which Prisma describes like any other `String`. */
+export function uuidField(field: PrismaField): PrismaField {
+  if (field.typeName !== "String") throw invalidArgument("field", "must have the type String, with `@db.Uuid`");
+  return { name: field.name, typeName: "Uuid" };
+}
+
 /** Returns a filter as a condition for `where`, given the fields with a row's id and with the ids of its parents. */
 export function prismaFilter(filter: Filter, fields: Columns<PrismaField>): PrismaCondition {
   const table = tableFilter(filter, fields);
@@ -23,6 +38,7 @@ export function prismaFilter(filter: Filter, fields: Columns<PrismaField>): Pris
   if (count > KEYS_MAX) {
     throw invalidArgument("filter", `has ${count} ids, and Prisma takes ${KEYS_MAX}: use \`within\` or \`sqlFilter\``);
   }
+  requireExceptionsFit(table, keyTypeOf(fields.id));
   const parentAllows: object[] = [];
   const nearerAreNull: object[] = [];
   for (const list of table.parents) {
@@ -42,20 +58,26 @@ function comparison(list: List<PrismaField>, operator: "in" | "notIn"): object {
   return { [list.column.name]: { [operator]: valuesOf(list) } };
 }
 
-function valuesOf(list: List<PrismaField>): (string | number | bigint)[] {
-  switch (list.column.typeName) {
+function keyTypeOf(field: PrismaField): KeyType {
+  switch (field.typeName) {
     case "String":
-      return storedKeys(list, "text");
+      return "text";
+    case "Uuid":
+      return "uuid";
     case "BigInt":
-      return storedKeys(list, "integer").map(BigInt);
     case "Int":
-      return storedKeys(list, "integer").map(exactNumber);
+      return "integer";
     default:
       throw invalidArgument("fields", "must have the type String, Int or BigInt, such as `prisma.task.fields.id`");
   }
 }
 
-function exactNumber(key: string): number {
-  if (Number.isSafeInteger(Number(key))) return Number(key);
-  throw invalidArgument("filter", `names the id \`${key}\`, which does not fit its column of the type Int`);
+function valuesOf(list: List<PrismaField>): (string | number | bigint)[] {
+  const keys = storedKeys(list, keyTypeOf(list.column));
+  if (list.column.typeName === "BigInt") return keys.map(BigInt);
+  if (list.column.typeName !== "Int") return keys;
+  // A number would round such a key, and so name another row.
+  const inexact = keys.find((key) => !Number.isSafeInteger(Number(key)));
+  if (list.hides && inexact !== undefined) throw misfitError(inexact, "Int");
+  return keys.map(Number).filter(Number.isSafeInteger);
 }

@@ -1,6 +1,8 @@
 // A column of UUIDs or integers doesn't keep the spelling of a key: `007` comes back as `7`.
 
 const UUID_DIGITS = /^([0-9a-f]{8})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{12})$/;
+const PREFIXED_INTEGER = /^[a-z][a-z_:-]*[0-9]+$/i;
+const PREFIXED_UUID = /^[a-z][a-z_:-]*[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$/i;
 
 /** Returns the key as a database prints it if it is a UUID, and if it is an integer. */
 export function printedForms(key: string): string[] {
@@ -15,6 +17,11 @@ export function printedAs(key: string, type: KeyType): string | undefined {
   if (type === "uuid") return asUuid(key);
   const integer = asInteger(key);
   return integer !== undefined && BigInt.asIntN(64, BigInt(integer)) === BigInt(integer) ? integer : undefined;
+}
+
+/** Whether the key is a value of this type with a word in front, such as `doc-7`. */
+export function isPrefixedValue(key: string, type: KeyType): boolean {
+  return (type === "uuid" ? PREFIXED_UUID : PREFIXED_INTEGER).test(key);
 }
 
 function asUuid(key: string): string | undefined {

@@ -1,9 +1,13 @@
-// Matches the lists of a filter with the columns of a table, for every adapter. A filter that doesn't fit its table is
-// an error, because the query would select the wrong rows.
+// Matches the lists of a filter with the columns of a table, for every adapter. A key that no row can have is left out
+// where that only shortens a list, and is an error where it could show a private row.
 
 import { invalidArgument } from "./errors.js";
 import { Filter, parentsByType, requireParentType } from "./filter.js";
-import { type KeyType, printedAs } from "./spellings.js";
+import { isPrefixedValue, type KeyType, printedAs } from "./spellings.js";
+
+export const MISFIT_REMEDY =
+  "The list could show a private row. Tell Charter each id as the database prints it, and delete an object that is " +
+  "no row of this table, or give it another type";
 
 /** The columns of a table. A table without a parent has only `id`. */
 export interface Columns<Column> {
@@ -25,8 +29,6 @@ export interface List<Column> {
   noun: string;
   /** Whether the list hides rows. There `007` also stands for the row 7, in case it was meant for that row. */
   hides: boolean;
-  /** The folders that are no rows of the application's database, so that no column needs to hold their keys. */
-  roots: readonly (string | undefined)[];
 }
 
 export interface TableFilter<Column> {
@@ -35,6 +37,10 @@ export interface TableFilter<Column> {
   allow: List<Column>;
   parents: List<Column>[];
   deny: List<Column>;
+  /** The folders that are no rows of the application's database, so that no column needs to hold their keys. */
+  roots: readonly (string | undefined)[];
+  /** Whether the id column must hold every denied key. With `folder`, programs rely on `readme` being left out. */
+  isStrict: boolean;
 }
 
 export function tableFilter<Column>(filter: Filter, columns: Columns<Column>): TableFilter<Column> {
@@ -42,20 +48,20 @@ export function tableFilter<Column>(filter: Filter, columns: Columns<Column>): T
   const parents = parentColumns(columns);
   const { id, rootedAt } = columns;
   requireSameTypes(filter, [...Object.keys(parents), ...(rootedAt === undefined ? [] : ["folder"])]);
-  const roots = [filter.applicationFolder, rootedAt];
   const named = parentsByType(filter);
   return {
     all: filter.all,
     top: rootedAt === undefined ? filter.top : filter.parents.includes(rootedAt),
-    allow: { column: id, keys: filter.allow, noun: "row", hides: false, roots },
+    allow: { column: id, keys: filter.allow, noun: "row", hides: false },
     parents: Object.entries(parents).map(([type, column]) => ({
       column,
       keys: named.get(type) ?? [],
       noun: type,
       hides: false,
-      roots,
     })),
-    deny: { column: id, keys: filter.deny, noun: "row", hides: true, roots },
+    deny: { column: id, keys: filter.deny, noun: "row", hides: true },
+    roots: [filter.applicationFolder, rootedAt],
+    isStrict: columns.folder === undefined,
   };
 }
 
@@ -63,21 +69,29 @@ export function listsOf<Column>(table: TableFilter<Column>): List<Column>[] {
   return [table.allow, ...table.parents, table.deny];
 }
 
-/** Returns a key of the list that a column of this type can't hold. */
-export function firstMisfit(list: List<unknown>, type: KeyType): string | undefined {
-  return list.keys.find((key) => storedForm(list, key, type) === undefined && !list.roots.includes(key));
+/**
+ * Returns a denied key that may be meant for a row, although an id column of this type can't hold it and so can't hide
+ * that row. That is a value with a prefix, such as `doc-7`. For a strict table, it is also any other key.
+ */
+export function firstMisfit(table: TableFilter<unknown>, type: KeyType): string | undefined {
+  return table.deny.keys.find((key) => {
+    if (printedAs(key, type) !== undefined || table.roots.includes(key)) return false;
+    return table.isStrict || isPrefixedValue(key, type);
+  });
 }
 
-export function requireKeysFit(list: List<unknown>, type: KeyType): void {
-  const misfit = firstMisfit(list, type);
-  if (misfit === undefined) return;
-  const fault = `names the ${list.noun} \`${misfit}\`, which does not fit its column of the type ${type}`;
-  throw invalidArgument("filter", `${fault}: tell Charter each id as the database prints it`);
+export function requireExceptionsFit(table: TableFilter<unknown>, type: KeyType): void {
+  const misfit = firstMisfit(table, type);
+  if (misfit !== undefined) throw misfitError(misfit, type);
 }
 
-/** Returns the keys of the list as a column of this type has them. */
+export function misfitError(key: string, typeName: string): Error {
+  const cause = `denies the row \`${key}\`, which does not fit its column of the type ${typeName}`;
+  return invalidArgument("filter", `${cause}. ${MISFIT_REMEDY}`);
+}
+
+/** Returns the keys of the list as a column of this type has them, without the keys that it can't hold. */
 export function storedKeys(list: List<unknown>, type: KeyType): string[] {
-  requireKeysFit(list, type);
   return list.keys.flatMap((key) => storedForm(list, key, type) ?? []);
 }
 

@@ -93,14 +93,31 @@ test("empty lists select nothing, and only the nearest parent counts", async () 
   await assertSelects(filterOf({ containerParents: { organisation: ["1"] } }), NEAREST_FIRST, []);
 });
 
+test("a parent or an allowed row that no column can hold is left out", async () => {
+  await table.fill(TWO_TASKS);
+  const strangers = ["readme", "task-1", "01", "9007199254740993", "9".repeat(30)];
+  await assertSelects(filterOf({ containerParents: { project: strangers }, allow: strangers }), ["project"], []);
+  await assertSelects(filterOf({ allow: [...strangers, "2"] }), ["project"], [2]);
+  await assertSelects(filterOf({ containerParents: { project: [...strangers, "1"] } }), ["project"], [1, 2]);
+});
+
+test("Prisma lists UUIDs beside keys that are none", async () => {
+  const key = (n: number) => `abcdef00-0000-4000-8000-00000000000${n}`;
+  await table.fillDocs([1, 2, 3].map((n) => ({ id: key(n), folderId: key(n < 3 ? 8 : 9) })));
+  const lists = { parents: ["acme", key(8)], allow: ["readme", key(3).toUpperCase()] };
+  const deny = ["draft", key(2).toUpperCase()];
+  assert.deepEqual(await table.selectDocs(filterOf({ ...lists, deny })), [key(1)]);
+  await assert.rejects(table.selectDocs(filterOf({ ...lists, deny: [`doc-${key(1)}`] })), /does not fit its column/);
+});
+
 test("a filter that does not fit the table is an error", async () => {
   await table.fill(TWO_TASKS);
   const inOrganisation = filterOf({ containerParents: { organisation: ["1"] } });
   await assertFails(inOrganisation, ["project"], /`organisation`, and the table has no column/);
   await assertFails(filterOf({ parents: ["1"] }), [], /`folder`, and the table has no column/);
   await assertFails(filterOf({ parentTypes: [] }), ["project"], /leaves out parents of the type `project`/);
-  for (const lists of [{ containerParents: { project: ["project-1"] } }, { allow: ["01"] }, { deny: ["task-1"] }]) {
-    await assertFails(filterOf(lists), ["project"], /does not fit its column/);
+  for (const key of ["task-1", "readme"]) {
+    await assertFails(filterOf({ deny: [key] }), ["project"], /does not fit its column.*private row.*delete an object/);
   }
   assert.throws(() => inOrganisation.selects(1, 1), /selectsIn/);
 });

@@ -113,32 +113,58 @@ test("each list may have more ids than a driver takes as parameters", async () =
   await assertSelects(filter, rows, ["a65999", "d66000"]);
 });
 
-test("columns may be numbers or UUIDs, beside the key of the application's folder", async () => {
+test("columns may be numbers or UUIDs, beside keys that no row can have", async () => {
   const keyTypes = [
     { types: { postgresql: "bigint", sqlite: "integer" }, key: (n: number) => `${n}` },
     { types: { postgresql: "uuid", sqlite: "text" }, key: (n: number) => `abcdef00-0000-4000-8000-00000000000${n}` },
   ];
   for (const { types, key } of keyTypes) {
     const rows = [1, 2, 3, 4].map((n) => ({ id: key(n), folder: key(n < 3 ? 8 : 9) }));
-    const filter = filterOf({ parents: ["docs", key(8)], deny: [key(2)], allow: [key(3)], applicationFolder: "docs" });
+    const strangers = ["readme", "8.5", "_", "Infinity", "9".repeat(30)];
+    const filter = filterOf({
+      parents: [key(8), `0${key(9)}`, `team-${key(9)}`, ...strangers],
+      allow: [key(3), `0${key(4)}`, `doc-${key(4)}`, ...strangers],
+      deny: [key(2), ...strangers],
+    });
     await assertSelects(filter, rows, [key(1), key(3)], types);
   }
 });
 
+test("integer columns are listed below a customer with a name", async (t) => {
+  const server = await startServer();
+  t.after(server.stop);
+  const charter = new Charter(server);
+  await charter.putRole("admin", ["docs.*"]);
+  await charter.apply([{ user: { external_id: "ann" } }]);
+  await charter.createCustomer("acme", { parent: "folder:docs", administrator: "ann", role: "admin" });
+  await charter.apply([
+    { object: { type: "folder", external_id: "17", parent: "folder:acme" } },
+    { object: { type: "doc", external_id: "1", parent: "folder:17" } },
+    { object: { type: "doc", external_id: "readme", parent: "folder:docs" } },
+    { grant: { subject: "user:ann", scope: "doc:readme", permissions: [READ] } },
+  ]);
+  const filter = await charter.filter("ann", READ, "doc");
+  assert.deepEqual([filter.parents.toSorted(), filter.allow], [["17", "acme"], ["readme"]]);
+
+  const rows = [
+    { id: "1", folder: "17" },
+    { id: "2", folder: "18" },
+  ];
+  await assertSelects(filter, rows, ["1"], { postgresql: "integer", sqlite: "integer" });
+});
+
 const inNoFolder = (ids: string[]) => ids.map((id) => ({ id, folder: null }));
 
-test("a key that its column can't hold fails the query", async () => {
+test("an exception with a prefix fails the query", async () => {
   const uuid = "abcdef00-0000-4000-8000-000000000001";
-  const misfits = [
-    ...["team-1", "8.5", "_", "Infinity", "9".repeat(30)].flatMap((key) => [{ parents: [key] }, { deny: [key] }]),
-    { allow: ["007"] },
-    { parents: [uuid.toUpperCase()] },
-  ];
   for (const database of databases) {
     const keyByType = database.dialect === "sqlite" ? { integer: "7" } : { integer: "7", uuid };
     for (const [type, key] of Object.entries<string>(keyByType)) {
       await database.fill(type, [{ id: key, folder: key }]);
-      for (const lists of misfits) await assert.rejects(database.select(filterOf(lists)), /does not fit its column/);
+      for (const prefix of ["doc-", "my_doc:", "T"]) {
+        const filter = filterOf({ parents: [key], deny: [prefix + key] });
+        await assert.rejects(database.select(filter), /does not fit its column.*private row.*database prints it/);
+      }
     }
   }
 });

@@ -1,4 +1,5 @@
-// A table of tasks with a column for each type of parent, and each adapter on that table.
+// A table of tasks with a column for each type of parent, and each adapter on that table. Prisma also has a table of
+// documents, whose keys are UUIDs.
 
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
@@ -9,18 +10,24 @@ import pg from "pg";
 import initSqlJs from "sql.js";
 import { drizzleFilter } from "../src/drizzle.js";
 import { type Filter, type ObjectKey, sqlFilter } from "../src/index.js";
-import { type PrismaField, prismaFilter } from "../src/prisma.js";
+import { type PrismaField, prismaFilter, uuidField } from "../src/prisma.js";
 import type { Columns } from "../src/table.js";
 import { PEERS_FOLDER } from "./world.js";
 
 export type ParentType = "project" | "folder" | "organisation";
 export type Task = { id: number; parent: ObjectKey } & Record<`${ParentType}_id`, number | null>;
 type Fields<Column> = Record<"id" | `${ParentType}Id`, Column>;
+type Doc = Record<"id" | "folderId", string>;
 type Adapter = (filter: Filter, types: readonly ParentType[]) => Promise<{ id: number }[]>;
 
 /** What these tests use of Prisma. package.test.ts compiles the adapter with Prisma's own types. */
 interface Prisma {
   task: { fields: Fields<PrismaField>; findMany: (query: object) => Promise<{ id: number }[]> };
+  doc: {
+    fields: Record<keyof Doc, PrismaField>;
+    createMany: (query: { data: Doc[] }) => Promise<unknown>;
+    findMany: (query: object) => Promise<Doc[]>;
+  };
   $disconnect: () => Promise<void>;
 }
 
@@ -52,6 +59,7 @@ export async function openTasks() {
   const postgresql = new pg.Client(url);
   await postgresql.connect();
   await postgresql.query(`CREATE SCHEMA ${schema}; SET search_path = ${schema}; ${CREATE_TABLE}`);
+  await postgresql.query("CREATE TABLE docs (id uuid, folder_id uuid)");
   const sqlite = new (await initSqlJs()).Database().run(CREATE_TABLE);
   const prisma = openPrisma(url, schema);
 
@@ -82,6 +90,17 @@ export async function openTasks() {
     await postgresql.query(statements);
   }
 
+  async function fillDocs(data: Doc[]): Promise<void> {
+    await prisma.doc.createMany({ data });
+  }
+
+  async function selectDocs(filter: Filter): Promise<string[]> {
+    const { id, folderId } = prisma.doc.fields;
+    const where = prismaFilter(filter, { id: uuidField(id), folder: uuidField(folderId) });
+    const docs = await prisma.doc.findMany({ where });
+    return docs.map((doc) => doc.id);
+  }
+
   async function close(): Promise<void> {
     sqlite.close();
     await prisma.$disconnect();
@@ -89,5 +108,5 @@ export async function openTasks() {
     await postgresql.end();
   }
 
-  return { adapters, fill, close };
+  return { adapters, fill, fillDocs, selectDocs, close };
 }
