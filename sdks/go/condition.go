@@ -3,6 +3,7 @@ package charter
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 )
 
@@ -28,8 +29,8 @@ func (f *Filter) PostgreSQL(columns Columns, firstParameter int) (Condition, err
 		typeOf:    "CAST(pg_typeof(COALESCE(%s, NULL)) AS text)",
 		textTypes: []string{"text", "character varying", "character", "citext"},
 		valueTypes: []valueType{
-			{names: []string{"uuid"}, printed: printedUUID},
-			{names: []string{"bigint", "integer", "smallint"}, printed: printedInteger},
+			{names: []string{"uuid"}, printed: printedUUID, prefixed: prefixedUUID},
+			{names: []string{"bigint", "integer", "smallint"}, printed: printedInteger, prefixed: prefixedInteger},
 		},
 		failure: "CAST(CAST(%s AS integer) AS text)",
 	})
@@ -43,7 +44,7 @@ func (f *Filter) SQLite(columns Columns) (Condition, error) {
 		},
 		typeOf:     "typeof(%s)",
 		textTypes:  []string{"text", "null"},
-		valueTypes: []valueType{{names: []string{"integer"}, printed: printedInteger}},
+		valueTypes: []valueType{{names: []string{"integer"}, printed: printedInteger, prefixed: prefixedInteger}},
 		failure:    "json_extract('{}', %s)",
 	})
 }
@@ -65,22 +66,26 @@ type valueType struct {
 	names []string
 	// printed returns a key as such a column prints it, or "" if the key is no value of the type.
 	printed func(key string) string
+	// prefixed matches a value of the type with a word in front.
+	prefixed *regexp.Regexp
 }
 
-// keyList is a list of a filter, with the column that it is compared with.
+// keyList is a list of a filter.
 type keyList struct {
-	column string
-	keys   []string
+	keys []string
 	// In a list that hides rows, `007` also stands for the row 7, in case it was meant for that row.
 	hides bool
 }
 
 const (
 	wrongType = "'the id column of a Charter filter must be text, an integer or a UUID, and not '"
-	misfit    = "'a Charter filter names an id that does not fit its column of the type '"
+	misfit    = "'a Charter filter denies an id that does not fit its column of the type '"
+	remedy    = "'. The list could show a private row. Tell Charter each id as the database prints it, and delete an " +
+		"object that is no row of this table, or give it another type'"
 )
 
-// Columns are compared as text and byte by byte, as Charter compares keys.
+// Columns are compared as text and byte by byte, as Charter compares keys. So a key that a column can't hold
+// matches no row.
 func (f *Filter) condition(columns Columns, sql syntax) (Condition, error) {
 	if f == nil {
 		return Condition{}, invalidArgument("filter", "is nil: handle the error that came with it")
@@ -88,15 +93,12 @@ func (f *Filter) condition(columns Columns, sql syntax) (Condition, error) {
 	if err := columns.check(f); err != nil {
 		return Condition{}, err
 	}
-	lists := []keyList{{column: columns.ID, keys: f.Allow}}
+	lists := []keyList{{keys: f.Allow}}
 	for _, parent := range columns.parents() {
-		lists = append(lists, keyList{column: parent.Column, keys: f.parentsByType()[parent.Type]})
+		lists = append(lists, keyList{keys: f.parentsByType()[parent.Type]})
 	}
-	lists = append(lists, keyList{column: columns.ID, keys: f.Deny, hides: true})
+	lists = append(lists, keyList{keys: f.Deny, hides: true})
 
-	// These folders are no rows of the application's database, so no column needs to hold their keys.
-	roots := setOf([]string{f.ApplicationFolder, columns.RootedAt})
-	alternatives := []string{truth(f.All)}
 	var args []any
 	for _, list := range lists {
 		parameter, err := list.parameter()
@@ -104,8 +106,8 @@ func (f *Filter) condition(columns Columns, sql syntax) (Condition, error) {
 			return Condition{}, invalidArgument("filter", "can't be written as JSON: "+err.Error())
 		}
 		args = append(args, string(parameter))
-		alternatives = append(alternatives, sql.refusalOfMisfits(list, roots)...)
 	}
+	alternatives := append([]string{truth(f.All)}, f.refusalOfMisfits(columns, sql)...)
 	id := asText(columns.ID)
 	isException := sql.among(sql.prefixOf(columns.ID)+" || "+id, len(lists)-1)
 	inherits := fmt.Sprintf("(%s AND NOT (%s))", f.parentAllows(columns, sql), isException)
@@ -129,33 +131,40 @@ func (f *Filter) parentAllows(columns Columns, sql syntax) string {
 	return text + " ELSE " + truth(top) + " END"
 }
 
-// refusalOfMisfits returns an alternative that fails the query if the column's type can't hold a key, and is otherwise
+// refusalOfMisfits returns an alternative that fails the query if a denied key could miss its row, and is otherwise
 // false. The database can't leave a row out without evaluating it.
-func (sql syntax) refusalOfMisfits(list keyList, roots map[string]bool) []string {
+func (f *Filter) refusalOfMisfits(columns Columns, sql syntax) []string {
 	var unfit []string
 	for _, candidate := range sql.valueTypes {
-		if !list.fits(candidate, roots) {
+		if f.deniesMisfit(columns, candidate) {
 			unfit = append(unfit, candidate.names...)
 		}
 	}
 	if len(unfit) == 0 {
 		return nil
 	}
-	columnType := fmt.Sprintf(sql.typeOf, list.column)
-	failure := fmt.Sprintf(sql.failure, misfit+" || "+columnType)
+	columnType := fmt.Sprintf(sql.typeOf, columns.ID)
+	failure := fmt.Sprintf(sql.failure, misfit+" || "+columnType+" || "+remedy)
 	names := strings.Join(unfit, "', '")
 	return []string{fmt.Sprintf("CASE WHEN %s IN ('%s') THEN %s END IS NOT NULL", columnType, names, failure)}
 }
 
-func (list keyList) fits(columnType valueType, roots map[string]bool) bool {
-	for _, key := range list.keys {
-		printed := columnType.printed(key)
-		isHeld := printed == key || (list.hides && printed != "")
-		if !isHeld && !roots[key] {
-			return false
+// deniesMisfit reports whether a denied key may be meant for a row, although an id column of this type can't hold it
+// and so can't hide that row. That is a value with a prefix, such as `doc-7`. It is also any other key, such as
+// `readme`, unless the columns have Folder: there, programs rely on such a key being left out.
+func (f *Filter) deniesMisfit(columns Columns, idType valueType) bool {
+	isStrict := columns.Folder == ""
+	// These folders are no rows of the application's database, so no column needs to hold their keys.
+	roots := setOf([]string{f.ApplicationFolder, columns.RootedAt})
+	for _, key := range f.Deny {
+		if idType.printed(key) != "" || roots[key] {
+			continue
+		}
+		if isStrict || idType.prefixed.MatchString(key) {
+			return true
 		}
 	}
-	return true
+	return false
 }
 
 func (list keyList) parameter() ([]byte, error) {

@@ -11,6 +11,10 @@ import (
 var (
 	uuidPunctuation = regexp.MustCompile(`^urn:uuid:|[{} -]`)
 	uuidDigits      = regexp.MustCompile(`^([0-9a-f]{8})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{12})$`)
+
+	// These match a value with a word in front, such as `doc-7`.
+	prefixedInteger = regexp.MustCompile(`(?i)^[a-z][a-z_:-]*[0-9]+$`)
+	prefixedUUID    = regexp.MustCompile(`(?i)^[a-z][a-z_:-]*[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$`)
 )
 
 // printedForms returns the key as a database prints it if it is a UUID, and if it is an integer. Such a column doesn't

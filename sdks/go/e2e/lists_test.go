@@ -19,8 +19,10 @@ type row struct{ id, folder string }
 type columnTypes struct{ postgresql, sqlite string }
 
 var (
-	text    = columnTypes{postgresql: "text", sqlite: "text COLLATE NOCASE"}
-	columns = charter.Columns{ID: "d.id", Folder: `d."Folder"`}
+	text       = columnTypes{postgresql: "text", sqlite: "text COLLATE NOCASE"}
+	integers   = columnTypes{postgresql: "integer", sqlite: "integer"}
+	columns    = charter.Columns{ID: "d.id", Folder: `d."Folder"`}
+	inProjects = charter.Columns{ID: "d.id", Parents: []charter.ParentColumn{{Type: "project", Column: `d."Folder"`}}}
 )
 
 // table has the same rows in memory and in both databases. There each has a twin, which a query's own condition hides.
@@ -160,22 +162,48 @@ func TestEachListMayHaveMoreIDsThanADriverTakesAsParameters(t *testing.T) {
 	newTable(t, text, rows).expectSelected(t, filter, "a65999", "d66000")
 }
 
-func TestColumnsMayBeNumbersOrUUIDsBesideTheKeyOfTheApplicationsFolder(t *testing.T) {
+func TestColumnsMayBeNumbersOrUUIDsBesideKeysThatNoRowCanHave(t *testing.T) {
 	for prefix, types := range map[string]columnTypes{
 		"":                                    {postgresql: "bigint", sqlite: "integer"},
 		"abcdef00-0000-4000-8000-00000000000": {postgresql: "uuid", sqlite: "text"},
 	} {
 		key := func(n int) string { return fmt.Sprint(prefix, n) }
 		table := newTable(t, types, []row{{key(1), key(8)}, {key(2), key(8)}, {key(3), key(9)}, {key(4), key(9)}})
+		strangers := []string{"readme", "8.5", "NaN", "Inf", strings.Repeat("9", 30)}
 		filter := &charter.Filter{
-			Parents: []string{"docs", key(8)},
-			Deny:    []string{key(2)},
-			Allow:   []string{key(3)},
-
-			ApplicationFolder: "docs",
+			Parents: append([]string{key(8), "0" + key(9), "team-" + key(9)}, strangers...),
+			Deny:    append([]string{key(2)}, strangers...),
+			Allow:   append([]string{key(3), "0" + key(4), "doc-" + key(4)}, strangers...),
 		}
 		table.expectSelected(t, filter, key(1), key(3))
 	}
+}
+
+func TestIntegerColumnsAreListedBelowACustomerWithAName(t *testing.T) {
+	client := clientWithCustomer(t)
+	apply(t, client, object("folder", "17", "acme"), object("doc", "1", "17"))
+	apply(t, client, object("doc", "readme", "docs"), grant("allow", "alice", "doc:readme"))
+	filter, err := client.Filter(ctx, "alice", read, "doc")
+	must(t, err)
+	expect(t, "the parents", sorted(filter.Parents), []string{"17", "acme"})
+	expect(t, "the allowed rows", filter.Allow, []string{"readme"})
+
+	table := newTable(t, integers, []row{{"1", "17"}, {"2", "18"}})
+	table.expectSelected(t, filter, "1")
+}
+
+func TestParentOrAllowedRowThatNoColumnCanHoldIsLeftOut(t *testing.T) {
+	table := newTable(t, integers, []row{{"1", "17"}, {"2", "18"}, {"3", "18"}})
+	filter := &charter.Filter{
+		ContainerParents: map[string][]string{"project": {"17", "018", "archive"}},
+		Allow:            []string{"02", "3", "readme"},
+	}
+	where, err := filter.PostgreSQL(inProjects, 2)
+	must(t, err)
+	expect(t, "in PostgreSQL", selectIDs(t, table.postgresql, "twin <> $1", where), []string{"1", "3"})
+	where, err = filter.SQLite(inProjects)
+	must(t, err)
+	expect(t, "in SQLite", selectIDs(t, table.sqlite, "twin <> ?", where), []string{"1", "3"})
 }
 
 func TestExceptionHidesItsRowHoweverItsNumberIsSpelled(t *testing.T) {
@@ -210,20 +238,31 @@ func TestTextColumnKeepsSpellingsApart(t *testing.T) {
 
 func TestIDColumnOfAnotherTypeFailsTheQuery(t *testing.T) {
 	table := newTable(t, columnTypes{postgresql: "numeric(5, 2)", sqlite: "real"}, []row{{"7", ""}})
-	table.expectFailure(t, &charter.Filter{Top: true, Deny: []string{"7"}}, "must be text, an integer or a UUID")
+	filter := &charter.Filter{Top: true, Deny: []string{"7"}}
+	table.expectFailure(t, filter, columns, "must be text, an integer or a UUID")
 }
 
-func TestKeyThatItsColumnCannotHoldFailsTheQuery(t *testing.T) {
-	table := newTable(t, columnTypes{postgresql: "integer", sqlite: "integer"}, []row{{"7", "1"}})
-	const message = "does not fit its column"
-	table.expectFailure(t, &charter.Filter{Allow: []string{"007"}}, message)
-	for _, key := range []string{"team-1", "8.5", "NaN", "Inf", strings.Repeat("9", 30)} {
-		table.expectFailure(t, &charter.Filter{Parents: []string{key}}, message)
-		table.expectFailure(t, &charter.Filter{Parents: []string{"1"}, Deny: []string{key}}, message)
+func TestExceptionThatCouldMissItsRowFailsTheQuery(t *testing.T) {
+	table := newTable(t, integers, []row{{"7", "1"}})
+	const message = "does not fit its column of the type integer. The list could show a private row. Tell Charter"
+	for _, key := range []string{"doc-7", "my_doc:7", "T7"} {
+		table.expectFailure(t, &charter.Filter{Parents: []string{"1"}, Deny: []string{key}}, columns, message)
+	}
+	for _, key := range []string{"doc-7", "readme", "8.5", strings.Repeat("9", 30)} {
+		table.expectFailure(t, &charter.Filter{Top: true, Deny: []string{key}}, inProjects, message)
 	}
 }
 
-func (table table) expectFailure(t *testing.T, filter *charter.Filter, message string) {
+func TestExceptionWithAPrefixBeforeAUUIDFailsTheQuery(t *testing.T) {
+	const key = "abcdef00-0000-4000-8000-000000000001"
+	table := newTable(t, columnTypes{postgresql: "uuid", sqlite: "text"}, []row{{key, ""}})
+	where, err := (&charter.Filter{Top: true, Deny: []string{"doc-" + key}}).PostgreSQL(columns, 1)
+	must(t, err)
+	_, err = table.postgresql.Exec("SELECT id FROM docs d WHERE "+where.SQL, where.Args...)
+	expect(t, fmt.Sprint(err), strings.Contains(fmt.Sprint(err), "does not fit its column of the type uuid"), true)
+}
+
+func (table table) expectFailure(t *testing.T, filter *charter.Filter, columns charter.Columns, message string) {
 	expectFailure := func(db *sql.DB, where charter.Condition) {
 		var id string
 		err := db.QueryRow("SELECT id FROM docs d WHERE "+where.SQL, where.Args...).Scan(&id)
