@@ -315,8 +315,10 @@ sdk-versions:
 snippets:
 	tests/snippets.sh
 
+# the commits of the releases whose SDKs and tests run; all when it is empty
+SDK_COMMITS ?=
 sdk-compat:
-	tests/compat/sdks.sh
+	$(BUILT)/debug/charter-services --without-nats run -- tests/compat/sdks.sh $(SDK_COMMITS)
 
 sdk-rust:
 	$(SDK_CASES) --driver 'rust=$(BUILT)/debug/charter-sdk-driver'
