@@ -90,23 +90,20 @@ impl Filter {
     /// Returns the condition that selects the rows of a table. `parameter` is the number of its parameter, from 1.
     ///
     /// # Errors
-    /// `invalid_argument` if the filter names a type of container that the table has no column for, or an id that its
-    /// column can't hold. Only the application's own folder need not fit its column. The same error is returned if the
-    /// filter was requested without one of the table's types of parent.
+    /// `invalid_argument` if the filter names a type of container that the table has no column for, or denies an id
+    /// that the column can't hold. The same error is returned if the filter was requested without one of the table's
+    /// types of parent. Any other id that its column can't hold is left out, because it selects no row.
     pub fn to_sql(&self, table: &Table, dialect: Dialect, parameter: usize) -> Result<Condition, Error> {
         self.require_columns(table)?;
         self.require_parent_types(table)?;
+        self.require_denied_ids_to_fit(table.id)?;
         let mut lists = IdLists { dialect, parameter, lists: Vec::new() };
-        let allowed = lists.contains(table.id, self.allow.iter())?;
-        let denied = lists.contains(table.id, self.deny.iter())?;
+        let allowed = lists.contains(table.id, self.allow.iter());
+        let denied = lists.contains(table.id, self.deny.iter());
         let mut in_parents = Vec::new();
         let mut without_nearer = String::new();
         for ParentColumn { parent_type, column } in &table.parents {
-            let is_own_folder =
-                |id: &String| *parent_type == FOLDER && self.application_folder.as_ref() == Some(id);
-            let named = self.parents_of_type(parent_type).into_iter().flatten();
-            let in_parent =
-                lists.contains(*column, named.filter(|id| !is_own_folder(id) || column.can_hold(id)))?;
+            let in_parent = lists.contains(*column, self.parents_of_type(parent_type).into_iter().flatten());
             // The condition is never NULL, because NULL would hide a row from the negation too.
             in_parents.push(format!("({without_nearer}{} IS NOT NULL AND {in_parent})", column.name()));
             without_nearer = format!("{without_nearer}{} IS NULL AND ", column.name());
@@ -115,6 +112,16 @@ impl Filter {
         let sql =
             format!("({} OR {allowed} OR (({}) AND NOT ({denied})))", self.all, in_parents.join(" OR "));
         Ok(Condition { sql, parameter: Value::Array(lists.lists).to_string() })
+    }
+
+    /// A denied id that matches no row may be another name for a private row, which the list would then show.
+    fn require_denied_ids_to_fit(&self, column: Column) -> Result<(), Error> {
+        let Some(id) = self.deny.iter().find(|id| !column.can_hold(id)) else { return Ok(()) };
+        Err(Error::invalid_argument(format!(
+            "the filter denies the id `{id}`, which `{}` can't hold, so the list could show a private row: register \
+             the row under the id that the database prints, or delete the object if it is no row of this table",
+            column.name()
+        )))
     }
 
     /// The unregistered rows in a type of parent that was not requested would be missing from the list.
@@ -149,19 +156,11 @@ struct IdLists {
 }
 
 impl IdLists {
-    /// Adds a list, and returns the SQL that tests whether the list contains the column's value.
-    fn contains<'a>(
-        &mut self,
-        column: Column,
-        ids: impl Iterator<Item = &'a String>,
-    ) -> Result<String, Error> {
+    /// Adds a list of the ids that the column can hold, and returns the SQL that tests whether the list contains the
+    /// column's value.
+    fn contains<'a>(&mut self, column: Column, ids: impl Iterator<Item = &'a String>) -> String {
         let name = column.name();
-        let ids: Vec<&str> = ids.map(String::as_str).collect();
-        if let Some(id) = ids.iter().find(|id| !column.can_hold(id)) {
-            return Err(Error::invalid_argument(format!(
-                "the filter names the id `{id}`, which `{name}` can't hold"
-            )));
-        }
+        let ids: Vec<&str> = ids.map(String::as_str).filter(|id| column.can_hold(id)).collect();
         let index = self.lists.len();
         let parameter = self.parameter;
         self.lists.push(ids.into());
@@ -180,6 +179,6 @@ impl IdLists {
             (Column::Text(_), Dialect::Sqlite) => format!("{name} COLLATE BINARY"),
             (Column::Integer(_) | Column::Uuid(_), _) => name.to_owned(),
         };
-        Ok(format!("{compared} IN (SELECT {value} FROM {list})"))
+        format!("{compared} IN (SELECT {value} FROM {list})")
     }
 }

@@ -51,8 +51,7 @@ fn filter_that_does_not_fit_the_table_is_refused() {
     for (member, value, cause) in [
         ("container_parents", json!({"project": ["1"]}), "`project`"),
         ("parents", json!(["1"]), "`folder`"),
-        ("container_parents", json!({"team": ["team-1"]}), "`team_id`"),
-        ("allow", json!(["07"]), "`07`"),
+        ("deny", json!(["07"]), "register the row under the id that the database prints"),
         ("deny", json!(["99999999999999999999"]), "`id`"),
     ] {
         let mut members = json!({
@@ -63,6 +62,20 @@ fn filter_that_does_not_fit_the_table_is_refused() {
         let error = filter.to_sql(&table, Dialect::Postgres, 1).unwrap_err();
         assert!(error.to_string().contains(cause), "{error}");
     }
+}
+
+#[test]
+fn key_that_no_row_can_have_is_left_out_of_allows_and_parents() {
+    let table = Table::new(Column::Integer("id")).parent("folder", Column::Integer("folder_id"));
+    let members = json!({
+        "all": false, "top": false, "parents": ["17", "acme"], "allow": ["1", "readme"], "deny": ["2"],
+        "complete": true, "policy_version": 1,
+    });
+    let filter: Filter = serde_json::from_value(members).unwrap();
+
+    let condition = filter.to_sql(&table, Dialect::Postgres, 1).unwrap();
+
+    assert_eq!(condition.parameter, r#"[["1"],["2"],["17"]]"#);
 }
 
 #[test]
