@@ -111,7 +111,7 @@ endef
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   images package-charts charts lint-packaging example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
-  sdk-versions sdk-compat snippets lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
+  sdk-versions sdk-compat sdk-compat-rust snippets lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
   bench-writes release-check release-status release-check-test rolling-upgrade year short-year keycloak lint-keycloak \
@@ -319,6 +319,9 @@ snippets:
 SDK_COMMITS ?=
 sdk-compat:
 	$(BUILT)/debug/charter-services --without-nats run -- tests/compat/sdks.sh $(SDK_COMMITS)
+
+sdk-compat-rust:
+	tests/compat/rust-sdk.sh $(FLAGS) $(TESTED)
 
 sdk-rust:
 	$(SDK_CASES) --driver 'rust=$(BUILT)/debug/charter-sdk-driver'
