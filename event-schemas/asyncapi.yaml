@@ -519,7 +519,7 @@ channels:
   credential.password_changed:
     address: charter.{log}.credential.password_changed
     title: credential.password_changed
-    description: "A user's password was set, changed or removed."
+    description: "A user's password was set, changed or removed. If the actor is the user, and another user caused their last `credential.sessions_ended`, the password may have been set with a link from that other user."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -543,7 +543,7 @@ channels:
   credential.sessions_ended:
     address: charter.{log}.credential.sessions_ended
     title: credential.sessions_ended
-    description: "All sessions of a user that began before this event were ended, and all links that were sent to them before it."
+    description: "All sessions of a user that began before this event were ended, and all links that were sent to them before it. The event can mean more. For an active or invited person, its actor may have made a new link. For an account that was already inactive, its actor has suspended the account too, unless the event directly follows a change of the account's status, password, identity or factors. Two such events in a row, in one command, mean that the user was offboarded."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -999,7 +999,7 @@ channels:
   history.undone:
     address: charter.{log}.history.undone
     title: history.undone
-    description: "The other events of this command reverse an earlier command."
+    description: "The other events of this command reverse an earlier command. An undo has this event only if the operator has allowed that. The reason of every undo begins with `undoes` and the first offset of the reversed command, such as `undoes 12`."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -1347,7 +1347,7 @@ channels:
   operations.backup_restored:
     address: charter.{log}.operations.backup_restored
     title: operations.backup_restored
-    description: "A backup was restored into an empty store, with the later events that a hash has proved."
+    description: "A backup was restored into an empty store, with the later events that a hash has proved. If its command's `via` is `import`, the restore lost nothing. Otherwise events before it may be lost."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -1515,7 +1515,7 @@ channels:
   user.profile_changed:
     address: charter.{log}.user.profile_changed
     title: user.profile_changed
-    description: "A user's names, address or kind changed."
+    description: "A user's names, address or kind changed. If `changed` is empty and the kind stays, the actor has just opened the account with a limited token or without a fresh proof. If another user sets `email` and `identity` together while the account has no password, token or factor, the account was handed over."
     servers:
       - $ref: '#/servers/nats'
     parameters:
@@ -4095,7 +4095,7 @@ components:
     credential.password_changed.v1:
       name: credential.password_changed.v1
       title: credential.password_changed, version 1
-      summary: "A user's password was set, changed or removed."
+      summary: "A user's password was set, changed or removed. If the actor is the user, and another user caused their last `credential.sessions_ended`, the password may have been set with a link from that other user."
       contentType: application/json
       headers:
         type: object
@@ -4173,7 +4173,7 @@ components:
     credential.sessions_ended.v1:
       name: credential.sessions_ended.v1
       title: credential.sessions_ended, version 1
-      summary: "All sessions of a user that began before this event were ended, and all links that were sent to them before it."
+      summary: "All sessions of a user that began before this event were ended, and all links that were sent to them before it. The event can mean more. For an active or invited person, its actor may have made a new link. For an account that was already inactive, its actor has suspended the account too, unless the event directly follows a change of the account's status, password, identity or factors. Two such events in a row, in one command, mean that the user was offboarded."
       contentType: application/json
       headers:
         type: object
@@ -5655,7 +5655,7 @@ components:
     history.undone.v1:
       name: history.undone.v1
       title: history.undone, version 1
-      summary: "The other events of this command reverse an earlier command."
+      summary: "The other events of this command reverse an earlier command. An undo has this event only if the operator has allowed that. The reason of every undo begins with `undoes` and the first offset of the reversed command, such as `undoes 12`."
       contentType: application/json
       headers:
         type: object
@@ -6786,7 +6786,7 @@ components:
     operations.backup_restored.v1:
       name: operations.backup_restored.v1
       title: operations.backup_restored, version 1
-      summary: "A backup was restored into an empty store, with the later events that a hash has proved."
+      summary: "A backup was restored into an empty store, with the later events that a hash has proved. If its command's `via` is `import`, the restore lost nothing. Otherwise events before it may be lost."
       contentType: application/json
       headers:
         type: object
@@ -7332,7 +7332,7 @@ components:
     user.profile_changed.v1:
       name: user.profile_changed.v1
       title: user.profile_changed, version 1
-      summary: "A user's names, address or kind changed."
+      summary: "A user's names, address or kind changed. If `changed` is empty and the kind stays, the actor has just opened the account with a limited token or without a fresh proof. If another user sets `email` and `identity` together while the account has no password, token or factor, the account was handed over."
       contentType: application/json
       headers:
         type: object

@@ -32,6 +32,8 @@ pub(crate) struct Rows {
     pub(crate) may_hide_rows: Option<bool>,
     /// For the history: the times whose changes may be lost.
     pub(crate) unknown: Vec<charter_api_types::UnknownSpan>,
+    /// For the history: the names in the filters that others have had too.
+    pub(crate) reused_names: Vec<charter_api_types::ReusedName>,
 }
 
 #[derive(serde::Deserialize)]
@@ -39,6 +41,8 @@ struct Page {
     items: Vec<Value>,
     next: Option<String>,
     complete: Option<bool>,
+    #[serde(default)]
+    reused_names: Vec<charter_api_types::ReusedName>,
     #[serde(default)]
     unknown: Vec<charter_api_types::UnknownSpan>,
 }
@@ -216,6 +220,7 @@ impl Client {
             found.rows.extend(page.items);
             found.may_hide_rows = found.may_hide_rows.max(page.complete.map(|complete| !complete));
             found.unknown = page.unknown;
+            found.reused_names = page.reused_names;
             cursor = page.next;
             if cursor.is_none() || found.rows.len() >= rows_max {
                 found.rows.truncate(rows_max);

@@ -18,6 +18,8 @@ pub mod names;
 mod position;
 pub mod reference;
 pub mod registry;
+#[doc(hidden)]
+pub mod shell;
 mod text;
 pub mod time;
 pub mod unicode;

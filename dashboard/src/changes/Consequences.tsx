@@ -14,7 +14,7 @@ import { PreviewMap } from "../screens/map/PreviewMap";
 import { OverruledNote } from "./Overruling";
 import { RefusedRequests } from "./RefusedRequests";
 import { SummaryLines } from "./Summary";
-import { numbers } from "./summaryWords";
+import { isEmpty, numbers } from "./summaryWords";
 import { UnservedNote } from "./Unserved";
 
 type Preview = Schema<"PreviewWithUnserved">;
@@ -40,7 +40,7 @@ export function usePreview(request: ApiRequest | undefined, isAutomatic = true) 
 /** Whether a preview has something that the user should read before they save. */
 export function hasConsequences({ summary, warnings = [] }: Preview): boolean {
   if (summary?.refused_requests?.requests) return true;
-  return !summary?.exact || summary.line_count + summary.hidden_lines + warnings.length > 0;
+  return !summary || !isEmpty(summary) || warnings.length > 0;
 }
 
 /** The numbers for the button that saves. A screen reader has heard them from the preview. */

@@ -148,7 +148,7 @@ export function SummaryLines(props: SummaryProps) {
           {summary.caller_loses && <strong className="marked">{t("You lose access yourself.")}</strong>}
         </p>
       )}
-      {!hasAccessLines && summary.exact && <p>{t("No one gains or loses access.")}</p>}
+      {words.isEmpty(summary) && <p>{t("No one gains or loses access.")}</p>}
       {hasAccessLines && (
         <>
           <Lines title={t("Who loses")} isOf={isOf(false, "lost")} empty={withoutLosses} {...shared} />
@@ -158,6 +158,14 @@ export function SummaryLines(props: SummaryProps) {
       <Lines title={t("Who may no longer ask")} isOf={isOf(true, "lost")} {...shared} />
       <Lines title={t("Who may ask from now on")} isOf={isOf(true, "gained")} {...shared} />
       {button}
+      {summary.approvals?.map((it, index) => (
+        <p key={index}>{words.approval(it)}</p>
+      ))}
+      {!!summary.more_approvals && (
+        <p>
+          {t("{count} more line is not shown.|{count} more lines are not shown.", { count: summary.more_approvals })}
+        </p>
+      )}
     </>
   );
 }

@@ -8,6 +8,7 @@ import { t, type Text } from "../i18n/texts";
 
 export type Summary = Schema<"AccessSummary">;
 export type Line = Schema<"SummaryLine">;
+type Approval = Schema<"SummaryApproval">;
 type Describe = (key: string) => string;
 
 /** How many items of a list a line names at first. */
@@ -100,9 +101,9 @@ export function where({ places, place_count, extent }: Line, max = NAMES_SHOWN):
   return few(names, place_count, max, "; ");
 }
 
-export function when({ from, until, kind, invited }: Line): string {
+export function when({ from, until, kind, invited, once_accepted }: Line): string {
   const parts = [
-    kind === "access_once_accepted" ? t("Once they accept their invitation.") : [],
+    once_accepted || kind === "access_once_accepted" ? t("Once they accept their invitation.") : [],
     from ? t("From {time}.", { time: fullTime(from) }) : [],
     until ? t("Until {time}.", { time: fullTime(until) }) : [],
     invited ? t("Also {names}, once they accept their invitation.", { names: users(invited, NAMES_SHOWN) }) : [],
@@ -110,7 +111,9 @@ export function when({ from, until, kind, invited }: Line): string {
   return parts.flat().join(" ");
 }
 
-const exceptionCount = (line: Line) => line.places.reduce((sum, it) => sum + it.exception_count, 0);
+/** Places where the users end up as in the rest of the line are no exceptions for a reader. */
+const exceptionCount = (line: Line) =>
+  line.places.reduce((sum, it) => sum + it.exception_count - (it.holds_anyway_count ?? 0), 0);
 
 /** A user whose account ends keeps nothing. Places where they had no access would read as kept, so none is named. */
 export function hasExceptions(line: Line): boolean {
@@ -126,9 +129,10 @@ export function exceptions(line: Line, describe: Describe, max = 3): string {
     const details = limitedTo.flat().join(": ");
     return details ? `${scopeName(scope)} (${details})` : scopeName(scope);
   };
-  const texts = line.places.flatMap((it) => it.exceptions).map(text);
+  const all = line.places.flatMap((it) => it.exceptions);
+  const texts = all.filter((it) => !it.holds_anyway).map(text);
   if (texts.length === 0 || !hasExceptions(line)) return "";
-  return t("Unchanged: {places}", { places: few(texts, exceptionCount(line), max, "; ") });
+  return t("Except: {places}", { places: few(texts, exceptionCount(line), max, "; ") });
 }
 
 /** For each kind of cause: if its grant decides only before, and if only afterwards. */
@@ -151,6 +155,28 @@ export function causes(line: Line, describe: Describe, max = 3): string {
     return t(CAUSES[kind][decides_after ? "after" : "before"], { grant: named });
   });
   return texts.length === 0 ? "" : few(texts, line.cause_count, max, "; ");
+}
+
+/** Whether it is certain that no one gains or loses access, the right to ask, or the right to approve. */
+export function isEmpty(summary: Summary): boolean {
+  const { exact, complete, gaining, losing, line_count, hidden_lines, approvals = [] } = summary;
+  return exact && complete && gaining + losing + line_count + hidden_lines + approvals.length === 0;
+}
+
+export function approval({ change, users: all, eligibilities, eligibility_count, once_accepted }: Approval): string {
+  const named = eligibilities.map((it) =>
+    t("{role} on {scope}", {
+      role: it.role_display_name ?? it.role,
+      scope: it.scope === "global" ? t("the platform") : (it.scope_display_name ?? it.scope),
+    }),
+  );
+  const requests = named.length > 0 ? few(named, eligibility_count, 4, "; ") : t("roles that you may not see");
+  const values = { names: users(all, NAMES_SHOWN), requests };
+  const sentence =
+    change === "gained"
+      ? t("{names} may approve requests for {requests}.", values)
+      : t("{names} may no longer approve requests for {requests}.", values);
+  return once_accepted ? `${sentence} ${t("Once they accept their invitation.")}` : sentence;
 }
 
 export function changeName({ kind, change }: Line): string {

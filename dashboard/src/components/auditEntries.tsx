@@ -96,7 +96,7 @@ const SENTENCES: Partial<Record<string, Text>> = {
 const NAMING_SENTENCES: Partial<Record<string, Text>> = {
   "access_request.opened": "{user} asked for {name} on {scope}",
   "access_request.granted": "{actor} granted the request of {user} for {name} on {scope}",
-  "access_review.answered": "{actor} answered in the review {name}",
+  "access_review.answered": "{actor} kept {kept} and revoked {revoked} in the review {name}",
   "access_review.closed": "{actor} closed the review {name}",
   "access_review.started": "{actor} started the review {name}",
   "ceiling.removed": "{actor} removed the ceiling {name} on {scope}",
@@ -163,11 +163,31 @@ export function Author({ entry }: { entry: AuditEntry }) {
   return author ? <UserLink user={author} /> : <span className="name">{entry.actor.module ?? "Charter"}</span>;
 }
 
+/** Tells the deeds that the server has read from an event together with the state before it. */
+function accountSentence(entry: AuditEntry): Text | undefined {
+  const before: Members = entry.old ?? {};
+  const after: Members = entry.new ?? {};
+  if (after.offboarded) return "{actor} offboarded {user}";
+  if (after.suspended_again)
+    return "{actor} ended all sessions of the inactive user {user}, which counts as suspending them";
+  if (after.may_make_link) return "{actor} ended all sessions and links of {user}, and may have made a new link";
+  if (entry.type === "user.erased" && before.status === "invited") return "{actor} withdrew the invitation of {user}";
+  if (entry.type === "user.registered" && after.link_from && !entry.actor.user)
+    return "{user} accepted their invitation, whose last link was from {maker}";
+  if (entry.type !== "credential.password_changed") return undefined;
+  if (after.has_password === false) return "{actor} removed the password of {user}";
+  if (after.link_proven) return "The password of {user} was set with a link that {maker} had made";
+  if (after.link_from) return "The password of {user} was set, perhaps with a link that {maker} had made";
+  return authorOf(entry)?.id === entry.user?.id ? "{user} set their own password" : undefined;
+}
+
 function sentenceOf(entry: AuditEntry, hasActor: boolean): Text | undefined {
   const after: Members = entry.new ?? {};
   if (isAboutApp(entry) && !hasActor) return "{actor} found another version of {app} in the bucket";
   // A direct escalation has no role of Charter's, and perhaps no user, so its summary says more.
   if (after.direct === true) return undefined;
+  if (entry.type === "escalation.eligibility_given" && entry.old)
+    return "{actor} changed the rules by which {subject} may ask for {role} on {scope}";
   if (after.keeps_administrator === true) return "{actor} required the customer {scope} to keep an administrator";
   if (after.handover === true) return "{actor} handed over the account of {user}";
   if (after.untrusted_keeper === true)
@@ -205,7 +225,7 @@ export function Sentence({ entry, describe, otherUsers: count = 0 }: SentencePro
     <Link to={objectPage({ ...parseReference(reference), id })}>{name}</Link>
   ));
   const actor = <Author entry={entry} />;
-  const sentence = sentenceOf(entry, authorOf(entry) !== undefined);
+  const sentence = accountSentence(entry) ?? sentenceOf(entry, authorOf(entry) !== undefined);
   if (sentence) {
     const { permission, permissions = permission && [permission], kind }: Members = { ...entry.old, ...after };
     const keys = Array.isArray(permissions) ? permissions.map((key) => `“${describe(String(key))}”`).join(", ") : "";
@@ -221,6 +241,9 @@ export function Sentence({ entry, describe, otherUsers: count = 0 }: SentencePro
           {textOf(entry, "name") ?? textOf(entry, "content")?.split(", ").map(describe).join(", ")}
         </span>
       ),
+      maker: after.link_from ? <UserLink user={after.link_from as UserRef} /> : undefined,
+      kept: valueText(after.kept),
+      revoked: valueText(after.revoked),
       factor: t(FACTORS[String(kind)] ?? "a second factor"),
       app: <span className="name">{valueText(after.app)}</span>,
       scope: object ?? t("the platform"),
@@ -266,6 +289,12 @@ const UNSHOWN = [
   "request",
   "review",
   "grant",
+  // The sentence tells these.
+  "offboarded",
+  "suspended_again",
+  "may_make_link",
+  "link_from",
+  "link_proven",
 ];
 
 export function Values({ entry }: { entry: AuditEntry }) {

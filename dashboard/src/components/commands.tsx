@@ -43,6 +43,18 @@ export function CommandSentence({ command, describe }: { command: AuditCommand; 
     case "for_users":
       return <Sentence entry={main} describe={describe} otherUsers={changes - 1} />;
     case "several":
+      if (command.given?.length)
+        return (
+          <>
+            {change}
+            {command.given.map((entry) => (
+              <span key={entry.offset}>
+                ; <Sentence entry={entry} describe={describe} />
+              </span>
+            ))}
+            {changes - 1 > command.given.length && "; …"}
+          </>
+        );
       if (main.type === "grant.expired") return t("{count} grants expired", { count: changes });
       if (main.type === "escalation.expired") return t("{count} temporary roles ended", { count: changes });
       return rich("{change}, with {count} more change|{change}, with {count} more changes", {

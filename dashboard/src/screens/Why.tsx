@@ -33,6 +33,7 @@ import {
   subjectName,
   userName,
 } from "../components/names";
+import { addedBy, givenBy } from "../components/origins";
 import { current, Loaded, Note } from "../components/states";
 import { fullTime, shortTime } from "../i18n/format";
 import { rich, t } from "../i18n/texts";
@@ -220,7 +221,16 @@ function Rules({ outcome, object }: Answer) {
             head: t("What"),
             cell: (grant) => (grant.role ? <RoleLink role={grant.role} /> : grantContent(grant, describe)),
           },
-          { head: t("Time"), cell: (grant) => period(grant) || t("no end") },
+          {
+            head: t("Time"),
+            cell: (grant) => (
+              <>
+                {period(grant) || t("no end")}
+                {grant.origin && <small>{givenBy(grant.origin)}</small>}
+                {grant.membership && <small>{addedBy(grant.membership)}</small>}
+              </>
+            ),
+          },
         ]}
       />
     </Section>

@@ -70,7 +70,7 @@ test("a deny never looks like access, and a set's grants are marked", async ({ s
   const ending = ada.section("Grants that end this week").getByRole("listitem").filter({ hasText: "Sam Okafor" });
   await expect(ending).toContainText(/^Denied Sam Okafor .* on Europe \/ Production/);
   await expect(ending).toContainText("The deny ends, and Sam Okafor may then: Read a server's console, on Europe");
-  await expect(ending).toContainText("Unchanged: Europe / Production / Player data.");
+  await expect(ending).toContainText("Except: Europe / Production / Player data.");
   // No other grant allows this, so its end gives nothing.
   const deny = { subject: "user:noah.berg", permissions: [RESTART], scope: "folder:eu", effect: "deny" };
   await site.api("POST", "/grants", { ...deny, expires_at: inSeconds(7_200) });

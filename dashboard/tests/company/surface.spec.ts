@@ -41,7 +41,7 @@ test("earlier addresses lead on with their query, and a move warns of a namesake
   await ada.press("Move");
   await ada.pick("Folder", "Europe", ada.dialog);
   await expect(ada.dialog).toContainText("That folder has a “Production” already.");
-  await expect(ada.dialog).toContainText("Unchanged: ");
+  await expect(ada.dialog).toContainText("Except: ");
   await expect(ada.dialog.getByRole("button", { name: /^Move/ })).toBeInViewport({ ratio: 1 });
   await ada.press("Cancel");
 

@@ -61,7 +61,7 @@ test("a pasted list is invited, and a leaver is offboarded in one step", async (
   await ada.pick("New owner of their objects", "Dev Patel");
   await ada.seesPreview({ loses: "Mia Novák", gains: "Dev Patel" });
   // A leaver keeps nothing, so no place may read as kept.
-  await expect(ada.dialog.getByRole("group", { name: "Who loses" })).not.toContainText("Unchanged");
+  await expect(ada.dialog.getByRole("group", { name: "Who loses" })).not.toContainText("Except");
   await ada.activate(ada.dialog.getByText("Show it on the map"));
   await expect(ada.dialog.getByRole("row", { name: /^Europe/ })).toContainText(/Game viewer, set here.*Not set/);
   await ada.inspect("offboard");

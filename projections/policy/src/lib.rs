@@ -51,7 +51,9 @@ pub use lookups::{
     escalations::{escalation_grant, potential_grants},
     integration_types::long_type_name,
     listed_objects::ListedObject,
+    name_holders::{NameHolder, NoNameHolder, PastName},
     privileges::{PRIVILEGED_KEYS, Privilege, privileged_keys_in},
+    signs::{SessionsEnd, UsedLink},
 };
 pub use query_types::{
     AllowedObjects, AllowedUser, Decision, DecisionReason, EffectiveEntry, EffectiveState, MISSING_ITEMS_MAX,
@@ -73,8 +75,8 @@ pub use state::{
     users::UserStatus,
 };
 pub use summary::{
-    Cause, CauseKind, Completeness, DiffBound, DiffChange, DiffFilter, ExceptionView, Extent, GroupOfLine,
-    LineKind, LineView, PlaceView, Summary, SummaryOptions, Totals,
+    ApprovalChange, Cause, CauseKind, Completeness, DiffBound, DiffChange, DiffFilter, ExceptionView, Extent,
+    GroupOfLine, LineKind, LineView, PlaceView, Summary, SummaryOptions, Totals,
 };
 pub use views::{
     ContentView, GrantView, GroupView, ObjectTypeView, ObjectView, PermissionView, RoleView, TokenView,
@@ -125,6 +127,8 @@ pub struct Policy {
     clock_corrections: Arc<Vec<ClockCorrection>>,
     backups: Arc<Backups>,
     recent_changes: RecentChanges,
+    origins: state::origins::Origins,
+    name_history: state::name_history::NameHistory,
 }
 
 impl Policy {

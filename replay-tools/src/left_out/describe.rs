@@ -129,7 +129,9 @@ impl Describer<'_> {
 
     fn user(&self, id: UserId) -> String {
         let states = [&self.comparison.having, &self.comparison.lacking];
-        let name = states.iter().find_map(|state| (self.usernames)(id, state.user(id)?.profile?));
+        let name = states.iter().find_map(|state| {
+            (self.usernames)(id, state.user(id)?.profile?, state.integration_of_user(id).map(|it| &it.name))
+        });
         name.unwrap_or_else(|| id.to_string())
     }
 

@@ -1,15 +1,16 @@
 //! Says what a later event did. The names are those of the backup, or of the later event that created a thing.
 
 use charter_events::{
-    Content, Effect, Event, GrantId, GroupId, ObjectId, Pattern, RoleId, Scope, SealedProfile, SlugInHome,
-    StoredEvent, Subject, UserId,
+    Content, Effect, Event, GrantId, GroupId, IntegrationResource, Namespace, ObjectId, Pattern, RoleId,
+    Scope, SealedProfile, SlugInHome, StoredEvent, Subject, UserId,
 };
 use charter_policy::{ContentView, Policy};
 use std::collections::HashMap;
 use uuid::Uuid;
 
 /// Decrypts a username, if the user's key is at hand.
-pub type Usernames<'a> = &'a dyn Fn(UserId, &SealedProfile) -> Option<String>;
+pub type Usernames<'a> =
+    &'a dyn Fn(UserId, &SealedProfile, Option<&charter_events::Namespace>) -> Option<String>;
 
 pub struct Words<'a> {
     backup: &'a Policy,
@@ -18,11 +19,19 @@ pub struct Words<'a> {
     created: HashMap<Uuid, String>,
     /// How a slug would name each object that was created after the backup, if the object became a home.
     home_names: HashMap<ObjectId, String>,
+    /// The integration of each service and each user that was created after the backup.
+    integrations: HashMap<UserId, Namespace>,
 }
 
 impl<'a> Words<'a> {
     pub fn new(backup: &'a Policy, usernames: Usernames<'a>) -> Self {
-        Self { backup, usernames, created: HashMap::new(), home_names: HashMap::new() }
+        Self {
+            backup,
+            usernames,
+            created: HashMap::new(),
+            home_names: HashMap::new(),
+            integrations: HashMap::new(),
+        }
     }
 
     /// Describes the events in their order, so that later events can name what earlier events have created.
@@ -33,7 +42,21 @@ impl<'a> Words<'a> {
         }
     }
 
+    fn note_integration(&mut self, event: &Event) {
+        match event {
+            Event::IntegrationCreated(it) => self.integrations.extend([(it.integration, it.name.clone())]),
+            Event::IntegrationResourceAdded(it) => {
+                let IntegrationResource::User(user) = it.resource else { return };
+                let of_backup = self.backup.integration_of_service(it.integration).map(|it| &it.name);
+                let name = of_backup.or(self.integrations.get(&it.integration)).cloned();
+                self.integrations.extend(name.map(|name| (user, name)));
+            }
+            _ => {}
+        }
+    }
+
     pub fn describe_decoded(&mut self, event: &Event) -> String {
+        self.note_integration(event);
         if let Event::ObjectCreated(it) = event
             && let Some(key) = &it.external_id
         {
@@ -51,8 +74,8 @@ impl<'a> Words<'a> {
 
     fn name_given_by(&self, event: &Event) -> Option<(Uuid, String)> {
         Some(match event {
-            Event::UserInvited(it) => (it.user.as_uuid(), (self.usernames)(it.user, &it.profile)?),
-            Event::UserRegistered(it) => (it.user.as_uuid(), (self.usernames)(it.user, &it.profile)?),
+            Event::UserInvited(it) => (it.user.as_uuid(), self.new_user(it.user, &it.profile)?),
+            Event::UserRegistered(it) => (it.user.as_uuid(), self.new_user(it.user, &it.profile)?),
             Event::GroupCreated(it) => (it.group.as_uuid(), self.slug(it.slug.as_str())),
             Event::RoleCreated(it) => (it.role.as_uuid(), self.slug(it.slug.as_str())),
             Event::ObjectCreated(it) => (it.object.as_uuid(), format!("the {} {}", it.object_type, it.name)),
@@ -167,7 +190,16 @@ impl<'a> Words<'a> {
     }
 
     fn user(&self, id: UserId) -> String {
-        self.name(id.as_uuid(), self.backup.user(id).and_then(|user| (self.usernames)(id, user.profile?)))
+        let integration = self.backup.integration_of_user(id).map(|it| &it.name);
+        self.name(
+            id.as_uuid(),
+            self.backup.user(id).and_then(|user| (self.usernames)(id, user.profile?, integration)),
+        )
+    }
+
+    fn new_user(&self, id: UserId, profile: &SealedProfile) -> Option<String> {
+        let of_backup = || self.backup.integration_of_user(id).map(|it| &it.name);
+        (self.usernames)(id, profile, self.integrations.get(&id).or_else(of_backup))
     }
 
     fn group(&self, id: GroupId) -> String {

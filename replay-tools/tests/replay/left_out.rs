@@ -135,7 +135,7 @@ impl Outcome {
 }
 
 fn kinds(comparison: &Comparison) -> Vec<&'static str> {
-    comparison.rows(&|_, _| None).iter().map(|row| row.kind).collect()
+    comparison.rows(&|_, _, _| None).iter().map(|row| row.kind).collect()
 }
 
 fn allows(policy: &Policy, user: &str, key: &str, folder: &str) -> bool {
@@ -260,7 +260,7 @@ fn grant_that_begins_later_is_taken_away_too() {
 
     let outcome = Outcome::on(&restored, History::empty().revoked("future"));
 
-    assert!(outcome.judgement.additional.rows(&|_, _| None)[0].text.contains(", from 2030-01-01"));
+    assert!(outcome.judgement.additional.rows(&|_, _, _| None)[0].text.contains(", from 2030-01-01"));
     assert!(outcome.after.grant(ids::grant("future")).is_none());
 }
 
@@ -415,7 +415,7 @@ fn groups_of_earlier_and_later_homes_are_named_as_users_write_them() {
         History::empty().folder(name, None).event(HomeDeclared { folder }).event(group)
     };
     let restored = folded(backup(), &with_home("eu"));
-    let mut words = Words::new(&restored, &|_, _| None);
+    let mut words = Words::new(&restored, &|_, _, _| None);
 
     let events = with_home("us").joined("eu", "bob").into_events();
     let texts: Vec<String> = events.iter().map(|(_, event)| words.describe_decoded(event)).collect();
@@ -450,7 +450,7 @@ impl Decisions {
     }
 
     fn are_reported_by(&self, comparison: &Comparison) -> bool {
-        let rows = comparison.rows(&|_, _| None);
+        let rows = comparison.rows(&|_, _, _| None);
         self.0.iter().all(|(user, _, _)| rows.iter().any(|row| row.users.contains(user)))
     }
 }

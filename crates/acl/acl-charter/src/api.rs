@@ -250,7 +250,7 @@ pub(crate) fn reference_of(object: &ObjectRow) -> String {
 }
 
 pub(crate) fn name_of(user: &UserRef) -> String {
-    user.username.clone().unwrap_or_else(|| user.id.to_string())
+    user.to_string()
 }
 
 /// Describes an object as it was read, so that the server can tell whether it has changed since.

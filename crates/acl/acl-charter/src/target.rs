@@ -11,6 +11,7 @@ use crate::{
 use charter_acl::{Applied, Cause, Error, Location, Plan, Pulled, Record, Set, Target};
 use charter_api_types::{GrantBatch, UndoRequest, UndoResponse};
 use charter_client::{Client, Response};
+use charter_events::suggested_command;
 use serde::de::IgnoredAny;
 use std::collections::BTreeSet;
 
@@ -141,7 +142,8 @@ impl Target for CharterTarget {
         let request = UndoRequest { offset };
         let lockouts = effects::lockouts(&self.api, UNDO_ROUTE, &api::to_json(&request)?).await?;
         if let Some(lockout) = lockouts.into_iter().next() {
-            return Err(Error::Refused(format!("{}; `charter undo {id}` insists", Error::Lockout(lockout))));
+            let command = suggested_command!("charter undo {}", id);
+            return Err(Error::Refused(format!("{}; `{command}` insists", Error::Lockout(lockout))));
         }
         let undone: UndoResponse = self.api.change(UNDO_ROUTE, &request, reason).await?.body;
         Ok(Applied { id: undone.last.to_string(), paths, warnings: Vec::new() })

@@ -36,7 +36,7 @@ pub struct AccessFeedChange {
     pub gained: Vec<AccessFeedRow>,
     /// Who no longer has the permission, and where.
     pub lost: Vec<AccessFeedRow>,
-    /// Whether more rows of this change may follow on the next page.
+    /// Whether more rows of this version and time may follow, with another cause or on the next page.
     pub continues: bool,
     /// Where the feed continues after these rows.
     pub cursor: String,
@@ -70,7 +70,7 @@ pub struct AccessFeedRow {
 pub struct AccessFeedCause {
     /// The kind of cause, which decides what other members can be present.
     pub kind: AccessFeedCauseKind,
-    /// The type of the command's first event, such as `grant.issued`.
+    /// The type of the event that decided these rows, such as `grant.issued`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub event: Option<String>,
     /// The id of the user who sent the command. Absent for a command of a module or of the server.

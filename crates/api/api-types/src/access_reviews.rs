@@ -338,6 +338,10 @@ pub struct ReviewItem {
     pub expires_at: Option<Timestamp>,
     /// Whether revoking it lifts a deny: it is one, or a membership of a group that has one which the caller can see.
     pub lifts_deny: bool,
+    /// Who gave it, when and why. Absent if the log can't be read now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub origin: Option<crate::Origin>,
     /// How it compared with its last review.
     pub since_last: ReviewItemChange,
     /// Its last use, as known now. Absent once it has ended.

@@ -97,6 +97,10 @@ pub struct AuditCommand {
     /// The event that the sentence is about. Its `new` also has the `reason` of a step of an escalation, the `content`
     /// of an access request, or the `name` of a review or a ceiling.
     pub main: AuditEntry,
+    /// If the command only invited or created the user of `main` and gave them access: the first 100 of those grants,
+    /// memberships and eligibilities. There are `changes` minus one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub given: Vec<AuditEntry>,
     /// Whether more events match the filters than `matched` has.
     pub more_matched: bool,
     /// The last 100 events of the command that match the filters, oldest first.
@@ -121,7 +125,7 @@ pub enum AuditAction {
     ForUsers,
     /// It made different changes, of which `main` is only an example.
     Several,
-    /// It ended the account of the user of `main`, and took access from them.
+    /// It offboarded the user of `main`. An offboarding by a release before 0.5.0 counts as `several`.
     Offboarding,
     /// It undid the command that `main.undoes` names.
     Undo,
@@ -154,6 +158,61 @@ pub struct AuditActor {
     /// The name of the integration that made the change for the user.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub through: Option<String>,
+}
+
+/// Prints the user, `module:NAME` or `system`, and the integration that acted for the user.
+impl std::fmt::Display for AuditActor {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match (&self.user, &self.module) {
+            (Some(user), _) => write!(f, "{user}")?,
+            (None, Some(module)) => write!(f, "module:{module}")?,
+            (None, None) => f.write_str(&self.kind)?,
+        }
+        self.through.iter().try_for_each(|integration| write!(f, " through {integration}"))
+    }
+}
+
+/// Who issued a grant, gave an eligibility or added a member, when, and why.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Origin {
+    /// The offset of the event.
+    #[schema(value_type = u64)]
+    pub offset: Offset,
+    /// When the event was recorded.
+    #[schema(value_type = String, format = DateTime)]
+    pub at: Timestamp,
+    /// Who made the change. An application and its customers get `system` for the installation's staff.
+    pub by: AuditActor,
+    /// The reason that was given for the change, or else the reason of the request that the change answered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// Whether the caller may not know if there is a reason. Reasons are for their authors, for auditors, and for users
+    /// who manage the grant or the group.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub reason_hidden: bool,
+}
+
+/// Prints the author, the time to the second, and the reason.
+impl std::fmt::Display for Origin {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} at {:.19}Z", self.by, self.at.to_string())?;
+        match &self.reason {
+            Some(reason) => write!(f, ": \"{reason}\""),
+            None if self.reason_hidden => f.write_str(" (you may not see reasons)"),
+            None => Ok(()),
+        }
+    }
+}
+
+/// A name in a question about the past that has had several holders. The answer is about one of them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ReusedName {
+    /// The name, as the question has it.
+    pub name: String,
+    /// The id of the user, group or object that the answer is about.
+    pub holder: Uuid,
+    /// The ids of the last ten others that have had the name, the latest first.
+    pub others: Vec<Uuid>,
 }
 
 /// A group, role or object that an entry is about. It may no longer exist.

@@ -76,6 +76,9 @@ pub struct DiffResponse {
     pub summary: Option<AccessSummary>,
     /// The single changes, ordered by the users' creation, then by scope, then by permission key. Empty with `rows=0`.
     pub changes: Vec<AccessChange>,
+    /// The names in the question that others have had too. The answer is not about those others.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reused_names: Vec<crate::ReusedName>,
 }
 
 /// A command to preview, described as the request that would send it.

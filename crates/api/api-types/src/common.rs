@@ -64,6 +64,10 @@ pub(crate) fn is_false(value: &bool) -> bool {
     !*value
 }
 
+pub(crate) fn is_zero(value: &u64) -> bool {
+    *value == 0
+}
+
 /// A user, with their names.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UserRef {
@@ -80,6 +84,16 @@ pub struct UserRef {
     /// The user's key in an application. Present only for the integration that the user belongs to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_id: Option<String>,
+}
+
+/// Prints the name by which the caller finds the user again. That is the id if the user has no name for the caller.
+impl std::fmt::Display for UserRef {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match &self.username {
+            Some(name) => f.pad(name),
+            None => f.pad(&self.id.to_string()),
+        }
+    }
 }
 
 /// A group, with its names.
@@ -136,6 +150,13 @@ impl ObjectRef {
     }
 }
 
+/// Prints `TYPE:ID`.
+impl std::fmt::Display for ObjectRef {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}:{}", self.object_type, self.external_id)
+    }
+}
+
 /// The subject of a grant: a user or a group. Exactly one of the members is present.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SubjectRef {
@@ -145,6 +166,17 @@ pub struct SubjectRef {
     /// The group, if the subject is a group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group: Option<GroupRef>,
+}
+
+/// Prints `user:NAME` or `group:SLUG`.
+impl std::fmt::Display for SubjectRef {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match (&self.user, &self.group) {
+            (Some(user), _) => write!(f, "user:{user}"),
+            (None, Some(group)) => write!(f, "group:{}", group.slug),
+            (None, None) => Ok(()),
+        }
+    }
 }
 
 /// The kind of subject that the deciding grants are for.

@@ -80,6 +80,9 @@ pub enum DecisionGapCause {
 pub struct RecordedDecisionList {
     /// What is known of the time that was asked for.
     pub coverage: DecisionCoverage,
+    /// The names in the filters that others have had too. The decisions are not about those others.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reused_names: Vec<crate::ReusedName>,
     /// The decisions of this page. With filters, a page can be short or empty, and still have a `next`.
     pub items: Vec<RecordedDecision>,
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.

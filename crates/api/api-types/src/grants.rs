@@ -60,6 +60,15 @@ pub struct Grant {
     /// Who issued the grant.
     #[schema(value_type = IssuerSchema)]
     pub issued_by: Actor,
+    /// In an explanation: who issued the grant, when and why. Absent if the log can't be read now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub origin: Option<crate::Origin>,
+    /// In an explanation, for a group's grant: who added the user to the group, when and why. Absent for a built-in
+    /// group, and if the caller may not read the group.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub membership: Option<crate::Origin>,
     /// The policy version of the last change. It is also the `ETag`.
     #[schema(value_type = u64)]
     pub changed_at: Offset,

@@ -30,6 +30,10 @@ pub struct Group {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub created_by_caller: Option<bool>,
+    /// What a user gets by joining the group. Only the request for one group has this member, with `details=true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub gives: Option<GroupAccess>,
     /// The number of users in the group.
     pub members: u64,
     /// The policy version of the last change. It is also the `ETag`.
@@ -77,4 +81,33 @@ pub struct MembersChange {
     #[serde(default)]
     #[schema(max_items = 1000)]
     pub remove: Vec<String>,
+}
+
+/// What a user gets by joining a group. Each list has at most 500 items.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct GroupAccess {
+    /// How many items of these lists the caller may not see.
+    pub hidden: u64,
+    /// How many further items the lists would have.
+    pub more: u64,
+    /// The group's grants that have not ended. Some may be denies.
+    pub grants: Vec<crate::Grant>,
+    /// What members may ask for.
+    pub eligibilities: Vec<crate::Eligibility>,
+    /// The eligibilities whose requests members approve, or whose use they oversee.
+    pub approves: Vec<crate::Eligibility>,
+    /// The ceilings that bind or except the members.
+    pub ceilings: Vec<crate::Ceiling>,
+}
+
+/// A member of a group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct GroupMember {
+    /// The user.
+    #[serde(flatten)]
+    pub user: crate::UserRef,
+    /// Who added the user, when and why. Absent for a built-in group, and if the log can't be read now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub origin: Option<crate::Origin>,
 }

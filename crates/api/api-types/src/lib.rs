@@ -81,7 +81,9 @@ pub use apps::{
     AppSummary, AppSwitch, AppVersion, CollectRequest, CollectResult, DEPLOY_COMPONENTS_BYTES_MAX,
     DeployRequest, DeployResult, DeployWarning, RollbackRequest,
 };
-pub use audit::{AuditAction, AuditActor, AuditCommand, AuditEntry, AuditResource, AuditUndo};
+pub use audit::{
+    AuditAction, AuditActor, AuditCommand, AuditEntry, AuditResource, AuditUndo, Origin, ReusedName,
+};
 pub use catalog::{
     CatalogApplied, CatalogChange, CatalogChangeKind, CatalogDocument, CatalogFile, CatalogObjectType,
     CatalogPart, CatalogPermission, CatalogRole, NamespaceNode, ObjectTypeInfo, Permission, Permissions,
@@ -127,7 +129,7 @@ pub use goals::{
 pub use grants::{
     Grant, GrantBatch, GrantBatchResponse, GrantCreate, InheritanceChange, ObjectVersion, OwnerChange,
 };
-pub use groups::{Group, GroupCreate, GroupPatch, MembersChange};
+pub use groups::{Group, GroupAccess, GroupCreate, GroupMember, GroupPatch, MembersChange};
 pub use homes::HomeRemoval;
 pub use integrations::{
     Integration, IntegrationCounts, IntegrationCreate, IntegrationCreated, IntegrationPatch,
@@ -161,7 +163,8 @@ pub use oidc::{
 pub use own_access::{OwnAccess, OwnGrant};
 pub use parent_checks::{CheckBatchWithParents, CheckItemWithParent, CheckWithParent};
 pub use periods::{
-    AccessPeriod, AccessPeriods, PeriodCause, PeriodCommand, PeriodGrant, SpanEnd, UnknownSpan,
+    AccessPeriod, AccessPeriods, PeriodCause, PeriodCommand, PeriodGrant, PeriodMembership, SpanEnd,
+    UnknownSpan,
 };
 pub use projections::{
     BackupResult, Operation, Projection, ProjectionFault, ProjectionGeneration, RebuildRequest, SkipRequest,
@@ -190,8 +193,8 @@ pub use session::{
 };
 pub use sign_ins::{SignInEntry, SignInList, SignInOutcome, SignInProof};
 pub use summary::{
-    AccessSummary, CountedUsers, OverruledDenies, SummaryCause, SummaryCauseKind, SummaryException,
-    SummaryExtent, SummaryGroup, SummaryLine, SummaryLineKind, SummaryPlace,
+    AccessSummary, CountedUsers, OverruledDenies, SummaryApproval, SummaryCause, SummaryCauseKind,
+    SummaryException, SummaryExtent, SummaryGroup, SummaryLine, SummaryLineKind, SummaryPlace,
 };
 pub use terminal::{TerminalConfirmation, TerminalRedirect, TerminalSignIn};
 pub use undo::{UndoBlocker, UndoRequest, UndoResponse};

@@ -14,6 +14,9 @@ pub struct AccessPeriods {
     pub to: SpanEnd,
     /// The times that the log does not cover. Other users may have had access then.
     pub unknown: Vec<UnknownSpan>,
+    /// The names in the question that others have had too. The answer is not about those others.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reused_names: Vec<crate::ReusedName>,
     /// The periods. All periods of one user on one scope are on the same page, in the order of the log.
     pub items: Vec<AccessPeriod>,
     /// With `commands`: the newest 300 commands that began or ended these periods, as the audit history has them.
@@ -76,6 +79,9 @@ pub struct AccessPeriod {
     pub through: Vec<PeriodGrant>,
     /// Whether further grants gave the access.
     pub through_more: bool,
+    /// The first 20 memberships by which those grants reached the user. A built-in group has none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub memberships: Vec<PeriodMembership>,
     /// With `contents`: whether the user was allowed on only a part of the folder at some time.
     pub partial: bool,
     /// Whether the access existed under a clock that was later corrected. Its times are then uncertain.
@@ -108,7 +114,7 @@ pub struct PeriodCommand {
     /// The offset of the command's first event.
     #[schema(value_type = u64)]
     pub first_offset: Offset,
-    /// The offset of the first event that bears on the period.
+    /// The offset of the event that decided the change.
     #[schema(value_type = u64)]
     pub offset: Offset,
     /// The type of that event.
@@ -143,4 +149,17 @@ pub struct PeriodGrant {
     pub issued_at: Timestamp,
     /// Who issued the grant.
     pub issued_by: AuditActor,
+    /// The reason that was given for issuing the grant, or else the reason of the request that the grant answered.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+}
+
+/// A membership by which a group's grant reached the user of a period.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PeriodMembership {
+    /// The id of the group.
+    #[schema(value_type = Uuid)]
+    pub group: charter_events::GroupId,
+    /// Who added the user, when and why.
+    pub origin: crate::Origin,
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     Grant,
-    common::{Change, GroupRef, RoleRef, ScopeRef, UserRef},
+    common::{Change, GroupRef, RoleRef, ScopeRef, UserRef, is_false, is_zero},
 };
 use charter_events::{EligibilityId, PermissionKey, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -29,6 +29,13 @@ pub struct AccessSummary {
     pub line_count: u64,
     /// One page of the lines: access before eligibilities, losses before gains, and many users before few.
     pub lines: Vec<SummaryLine>,
+    /// Who can approve more requests than before, or fewer, as a member of an eligibility's approvers. It has as many
+    /// entries as a page can have lines. Users who approve by a permission are in `lines`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub approvals: Vec<SummaryApproval>,
+    /// How many entries of `approvals` are left out.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub more_approvals: u64,
     /// The value of `lines_from` for the next page. Absent on the last one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<u64>,
@@ -54,11 +61,38 @@ impl Default for AccessSummary {
             hidden_lines: 0,
             line_count: 0,
             lines: Vec::new(),
+            approvals: Vec::new(),
+            more_approvals: 0,
             next: None,
             refused_requests: None,
             overruled: None,
         }
     }
+}
+
+impl AccessSummary {
+    /// Whether it is certain that no user gains or loses anything: access now or after accepting an invitation, the
+    /// right to ask for access, or the right to approve.
+    pub const fn is_empty(&self) -> bool {
+        let counts = self.gaining + self.losing + self.line_count + self.hidden_lines + self.more_approvals;
+        self.exact && self.complete && counts == 0 && self.approvals.is_empty()
+    }
+}
+
+/// Some users begin or cease to approve the requests under some eligibilities.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SummaryApproval {
+    /// Whether the users gain or lose the right to approve.
+    pub change: Change,
+    /// The users.
+    pub users: CountedUsers,
+    /// Whether the users are invited, so that this holds only once they accept.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub once_accepted: bool,
+    /// How many eligibilities there are, with those that the caller may not see.
+    pub eligibility_count: u64,
+    /// The first eligibilities that the caller may see.
+    pub eligibilities: Vec<crate::Eligibility>,
 }
 
 /// What the users of a line gain or lose.
@@ -82,6 +116,9 @@ pub struct SummaryLine {
     pub change: Change,
     /// The users.
     pub users: CountedUsers,
+    /// Whether all these users are invited, so that the line holds only once they accept.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub once_accepted: bool,
     /// The users for whom the line also holds once they accept their invitation. They are not in the numbers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -163,7 +200,10 @@ pub struct SummaryPlace {
     pub object_count: Option<u64>,
     /// How many exceptions it has.
     pub exception_count: u64,
-    /// The first exceptions, those with most users first.
+    /// How many of those exceptions have `holds_anyway`.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub holds_anyway_count: u64,
+    /// The first exceptions, those with most users first. Those with `holds_anyway` come last.
     pub exceptions: Vec<SummaryException>,
 }
 
@@ -180,6 +220,10 @@ pub struct SummaryException {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>)]
     pub permissions: Option<Vec<PermissionKey>>,
+    /// Whether the result there is the same as in the rest of the line: the users already had what the line gives, or
+    /// never had what it takes. Absent also if that is not known, or if the caller may not know it.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub holds_anyway: bool,
 }
 
 /// What differs between the states, so that a grant decides in only one of them.

@@ -8,16 +8,17 @@ use axum::{
 };
 use charter_commands::{Command, Undoes};
 use charter_control::{
-    Authenticated, ClientKey, HistoricalPolicy, PreviewSlot, Receipt, Request, RequestMeta, SignInMethod,
-    SignInOrigin,
+    Authenticated, ClientKey, HistoricalPolicy, Preview, PreviewSlot, Receipt, Request, RequestMeta,
+    SignInMethod, SignInOrigin,
 };
 use charter_events::{
-    CorePermission, Hash, Head, ObjectId, ObjectReference, Offset, Pattern, PermissionKey, Scope, Timestamp,
-    UserId, Via, envelope::REASON_BYTES_MAX,
+    CorePermission, Hash, Head, ObjectId, ObjectReference, Offset, Pattern, PermissionKey, Profile, Scope,
+    Timestamp, UserId, Via, envelope::REASON_BYTES_MAX,
 };
 use charter_policy::{AccessControl, AccessError, Caller, ObjectInParent, ObjectView, Policy, work};
 use charter_store::as_of::AsOf;
 use std::{
+    collections::HashMap,
     net::IpAddr,
     ops::Deref,
     sync::{Arc, atomic::AtomicUsize},
@@ -76,6 +77,8 @@ pub struct RequestContext {
     pub headers: HeaderMap,
     /// Receives the preview, if the command is only previewed.
     pub preview: Option<PreviewSlot>,
+    /// The profiles of the users who exist only in the preview that this request describes.
+    pub previewed_users: HashMap<UserId, Arc<Profile>>,
     /// How many credentials ended with the command, because their account passed into other hands.
     pub credentials_ended: Arc<AtomicUsize>,
 }
@@ -251,8 +254,20 @@ impl AuthenticatedRequest {
         Ok(self.with_state(Arc::new(policy), self.as_of, self.now))
     }
 
+    /// Returns the same request for one of the two policies of a preview.
+    pub fn with_previewed_policy(&self, preview: &Preview, policy: &Arc<Policy>) -> Self {
+        let previewed_users = self.app.control.accounts().profiles_of_new_users(preview);
+        let context =
+            RequestContext { previewed_users, ..self.context_with(Arc::clone(policy), None, preview.now) };
+        Self { context: Arc::new(context), ..self.clone() }
+    }
+
     fn with_state(&self, policy: Arc<Policy>, as_of: Option<Head>, now: Timestamp) -> Self {
-        let context = RequestContext {
+        Self { context: Arc::new(self.context_with(policy, as_of, now)), ..self.clone() }
+    }
+
+    fn context_with(&self, policy: Arc<Policy>, as_of: Option<Head>, now: Timestamp) -> RequestContext {
+        RequestContext {
             app: self.app.clone(),
             policy,
             as_of,
@@ -265,9 +280,9 @@ impl AuthenticatedRequest {
             if_match: None,
             headers: HeaderMap::new(),
             preview: None,
+            previewed_users: self.previewed_users.clone(),
             credentials_ended: Arc::default(),
-        };
-        Self { context: Arc::new(context), ..self.clone() }
+        }
     }
 
     /// Refuses unless the caller has one of core's keys at the scope. A request for a historical state passes, because

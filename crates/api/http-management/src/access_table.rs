@@ -8,12 +8,16 @@ use crate::{
     },
     applications::{catalog_file, demo, integrations, permissions},
     first_application::{connection, draft},
-    history::{audit, audit_commands, diff, home_history, periods, preview, transparency_log, undo},
+    history::{
+        audit, audit_commands, break_glass_history, diff, home_history, periods, preview, transparency_log,
+        undo,
+    },
     revision::REVISION,
     sign_in::{attempt, oidc, proofs, provider_sign_out, session, setup, terminal, visitors},
     upkeep::{backups, clock, keys, operations, projections},
 };
 use charter_events::CorePermission;
+use charter_http::views::access::question_details::DETAILS;
 use charter_http::views::lists::search;
 use charter_http_core::{
     feature::Feature,
@@ -123,12 +127,14 @@ static ROUTES: &[Route] = routes! {
            [LIMIT, CURSOR, search::TEXT, search::SORT, homes::HOME, AS_OF], groups::list + ForUsers;
     write  POST   "/api/v1/groups", Key(CorePermission::GroupCreate), [], groups::create + ForUsers;
     read   GET    "/api/v1/groups/{id}", Key(CorePermission::GroupRead),
-           [AS_OF], groups::get + ForUsers + Names("group");
+           [AS_OF, DETAILS], groups::get + ForUsers + Names("group");
     change PATCH  "/api/v1/groups/{id}", Key(CorePermission::GroupEdit), [], groups::patch + ForUsers + Names("group");
     change DELETE "/api/v1/groups/{id}", Key(CorePermission::GroupDelete), [],
            groups::delete + ForUsers + Names("group");
     read   GET    "/api/v1/groups/{id}/members", Key(CorePermission::GroupRead),
            [LIMIT, CURSOR, AS_OF], groups::members + ForUsers + Names("group");
+    read   GET    "/api/v1/groups/{id}/memberships", Key(CorePermission::GroupRead),
+           [LIMIT, CURSOR, AS_OF], groups::memberships + ForUsers + Names("group");
     write  POST   "/api/v1/groups/{id}/members", Key(CorePermission::GroupManage), [],
            groups::change_members + ForUsers + Names("group");
     write  PUT    "/api/v1/groups/{id}/members/{user}", Key(CorePermission::GroupManage), [],
@@ -233,6 +239,7 @@ static ROUTES: &[Route] = routes! {
            audit_commands::list;
     read   GET    "/api/v1/homes/{id}/history", Key(CorePermission::GrantRead), [LIMIT, CURSOR],
            home_history::list + ForUsers;
+    read   GET    "/api/v1/escalations/{id}/changes", SignedIn, [LIMIT, CURSOR], break_glass_history::list;
 
     write  POST   "/api/v1/history/undo", Key(CorePermission::AuditRead), [], undo::undo;
 

@@ -33,9 +33,10 @@ pub struct ChangePassword {
 impl Decide for ChangePassword {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         let mut events = self.events(policy, ctx)?;
+        // The fold takes a new password for the use of the pending link, unless that link has ended before.
         if ctx.caller.user() == Some(self.user)
             && self.has_password
-            && self.link_would_change_keepers(policy, ctx)
+            && policy.would_link_change_keepers(self.user, ctx.now)
         {
             events.insert(0, CredentialSessionsEnded { user: self.user }.into());
         }
@@ -44,13 +45,6 @@ impl Decide for ChangePassword {
 }
 
 impl ChangePassword {
-    /// The fold takes a new password for the use of the pending link, unless that link has ended before.
-    fn link_would_change_keepers(&self, policy: &Policy, ctx: &Context<'_>) -> bool {
-        policy.links_made_by(self.user).is_some_and(|maker| {
-            !policy.keepers(self.user, ctx.now).contains(&maker) || policy.has_only_created(maker, self.user)
-        })
-    }
-
     /// Applies the guards, and returns the change itself.
     pub(super) fn events(&self, policy: &Policy, ctx: &Context<'_>) -> Result<Vec<Event>, Refusal> {
         let own = ctx.caller.user() == Some(self.user);

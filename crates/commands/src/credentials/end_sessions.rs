@@ -7,7 +7,7 @@
 use super::require_may_end_credentials;
 use crate::{CommandEvents, Context, command::Decide, refusal::Refusal};
 use charter_events::{CredentialSessionsEnded, UserId};
-use charter_policy::Policy;
+use charter_policy::{Policy, UserStatus};
 
 /// Ends all sessions of a user.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,6 +19,12 @@ pub struct EndSessions {
 impl Decide for EndSessions {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
         require_may_end_credentials(policy, ctx, self.user)?;
+        // The sessions and links of an inactive account ended with its suspension. A further event would count as a
+        // second suspension, which the directory that made the first suspension could not lift.
+        let status = policy.user(self.user).map(|user| user.status);
+        if matches!(status, Some(UserStatus::Suspended | UserStatus::AwaitingDeletion)) {
+            return Ok(CommandEvents::unchanged());
+        }
         Ok(CommandEvents::single(CredentialSessionsEnded { user: self.user }))
     }
 }

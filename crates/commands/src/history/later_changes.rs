@@ -5,10 +5,9 @@
 
 use super::inverse::Inverse;
 use charter_events::{
-    Area, CeilingEvent, Effect, Event, GrantEvent, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern,
-    RoleEvent, RoleId, Scope, Slug, Subject, UserEvent, UserId,
+    Area, CeilingEvent, Event, GrantEvent, GroupEvent, GroupId, ObjectEvent, ObjectId, Pattern, RoleEvent,
+    RoleId, Scope, Slug, Subject, UserEvent, UserId,
 };
-use charter_policy::Policy;
 use std::collections::BTreeSet;
 
 /// The part of the state that an event changes or an undo restores, as specific as undoing requires.
@@ -104,48 +103,6 @@ impl UndoTarget {
     }
 }
 
-/// Finds the suspensions and offboardings of accounts that were already inactive. Their only trace is
-/// `credential.sessions_ended`, which an offboarding writes twice in a row.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct LaterLockOuts {
-    /// The user whose sessions end as a mere consequence of the previous event.
-    explained: Option<UserId>,
-    /// The user whose sessions the previous event has ended.
-    just_ended: Option<UserId>,
-    offboarded: BTreeSet<UserId>,
-}
-
-impl LaterLockOuts {
-    /// Takes each later event in order. Returns the account that the event suspends again.
-    pub(super) fn observe(&mut self, event: &Event) -> Option<UndoTarget> {
-        let ended = if let Event::CredentialSessionsEnded(e) = event { Some(e.user) } else { None };
-        let suspended_again = ended.filter(|user| self.explained != Some(*user));
-        self.offboarded.extend(ended.filter(|user| self.just_ended == Some(*user)));
-        self.just_ended = ended;
-        self.explained = match event {
-            Event::CredentialPasswordChanged(e) => Some(e.user),
-            Event::UserProfileChanged(e) => Some(e.user),
-            Event::UserDeletionScheduled(e) => Some(e.user),
-            Event::FactorRemoved(e) => Some(e.user),
-            _ => None,
-        };
-        suspended_again.map(UndoTarget::User)
-    }
-
-    /// Whether an inverse would restore an allow or a membership that a later offboarding would have taken away.
-    pub(super) fn would_have_ended(&self, policy: &Policy, inverse: &Inverse) -> bool {
-        let has_left = |user: UserId| self.offboarded.contains(&user) && policy.has_left(user);
-        match inverse {
-            Inverse::MemberRemoved { group, user } => has_left(*user) && !policy.is_bound_by_ceiling(*group),
-            Inverse::GrantRemoved { issue } => {
-                issue.effect == Effect::Allow
-                    && matches!(issue.subject, Subject::User(user) if has_left(user))
-            }
-            _ => false,
-        }
-    }
-}
-
 /// What later events decided again about the target of an undo.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct LaterChanges {
@@ -209,10 +166,6 @@ impl LaterChanges {
             | (Inverse::MemberAdded { .. }, Event::GroupMemberRemoved(_))
             | (Inverse::MemberRemoved { .. }, Event::GroupMemberAdded(_))
             | (Inverse::Suspended { .. }, Event::UserReactivated(_))
-            | (
-                Inverse::Suspended { .. } | Inverse::DeletionScheduled { .. },
-                Event::CredentialSessionsEnded(_),
-            )
             | (Inverse::Reactivated { .. }, Event::UserSuspended(_))
             | (Inverse::DeletionScheduled { .. }, Event::UserDeletionCancelled(_))
             | (Inverse::DeletionCancelled { .. }, Event::UserDeletionScheduled(_)) => true,

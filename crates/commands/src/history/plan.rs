@@ -16,8 +16,8 @@ use crate::{
     TransferObject, groups::ChangeGroupSlug, module_with_files_of,
 };
 use charter_events::{
-    CeilingSet, Content, GroupId, ObjectId, Offset, Pattern, RoleId, Scope, Slug, Subject, Timestamp, UserId,
-    UserKind,
+    CeilingSet, Content, Effect, GroupId, ObjectId, Offset, Pattern, RoleId, Scope, Slug, Subject, Timestamp,
+    UserId, UserKind,
 };
 use charter_policy::{GrantView, Policy, UserStatus};
 use std::collections::BTreeMap;
@@ -79,8 +79,34 @@ impl UndoContext<'_> {
     /// Returns how an inverse applies to the current state.
     pub(super) fn plan(&self, inverse: &Inverse, later: &LaterChanges) -> InversePlan {
         match self.plan_inverse(inverse, later).unwrap_or_else(|now| now) {
-            InversePlan::Run(_) if later.value => InversePlan::Impossible(NotUndoableReason::Superseded),
+            InversePlan::Run(_) if later.value || self.is_suspended_again(inverse) => {
+                InversePlan::Impossible(NotUndoableReason::Superseded)
+            }
+            InversePlan::Run(_) if self.would_have_ended(inverse) => {
+                InversePlan::NotNeeded(NotUndoableReason::Offboarded)
+            }
             now => now,
+        }
+    }
+
+    /// Whether an inverse would reopen an account that a later command has suspended too.
+    fn is_suspended_again(&self, inverse: &Inverse) -> bool {
+        matches!(inverse, Inverse::Suspended { user } | Inverse::DeletionScheduled { user, .. }
+            if self.policy.is_suspended_again_after(*user, self.last))
+    }
+
+    /// Whether an inverse would restore an allow or a membership that a later offboarding would have taken away.
+    fn would_have_ended(&self, inverse: &Inverse) -> bool {
+        let has_left = |user: UserId| self.policy.has_left_after(user, self.last);
+        match inverse {
+            Inverse::MemberRemoved { group, user } => {
+                has_left(*user) && !self.policy.is_bound_by_ceiling(*group)
+            }
+            Inverse::GrantRemoved { issue } => {
+                issue.effect == Effect::Allow
+                    && matches!(issue.subject, Subject::User(user) if has_left(user))
+            }
+            _ => false,
         }
     }
 

@@ -9,7 +9,7 @@
 use super::{
     UNDO_EVENTS_MAX,
     inverse::{CommandEffects, Inverse, Undoability},
-    later_changes::{LaterChanges, LaterLockOuts, UndoTarget},
+    later_changes::{LaterChanges, UndoTarget},
     not_undoable::{NotUndoable, NotUndoableReason, UndoBlocker},
     plan::{InversePlan, RecreatedIds, UndoContext, UndoSubcommand},
 };
@@ -33,7 +33,6 @@ pub struct Undo {
     inverses: Vec<UndoableEvent>,
     /// The indexes in `inverses` of the changes to each target.
     by_target: BTreeMap<UndoTarget, Vec<usize>>,
-    lock_outs: LaterLockOuts,
     /// The last event that this undo observed.
     last_observed: Offset,
 }
@@ -122,7 +121,6 @@ impl Undo {
                 effects,
                 by_target: index_by_target(&inverses),
                 inverses,
-                lock_outs: LaterLockOuts::default(),
                 last_observed: last,
             }),
         }
@@ -135,9 +133,9 @@ impl Undo {
             return;
         }
         self.last_observed = offset;
-        let suspended_again = self.lock_outs.observe(event);
-        let changed = suspended_again.or_else(|| UndoTarget::changed_by(event));
-        let Some(target) = changed.or_else(|| self.place_of_revoked(event)) else { return };
+        let Some(target) = UndoTarget::changed_by(event).or_else(|| self.place_of_revoked(event)) else {
+            return;
+        };
         for index in self.by_target.get(&target).into_iter().flatten() {
             if let Some(UndoableEvent { inverse, later, .. }) = self.inverses.get_mut(*index) {
                 later.record(inverse, event);
@@ -205,9 +203,6 @@ impl Undo {
         let mut planned = PlannedEvents::default();
         for undone in self.inverses.iter().rev() {
             match context.plan(&undone.inverse, &undone.later) {
-                InversePlan::Run(_) if self.lock_outs.would_have_ended(policy, &undone.inverse) => {
-                    planned.not_needed.push(undone.reason(NotUndoableReason::Offboarded))
-                }
                 InversePlan::Run(subcommand) => planned.subcommands.push((undone, *subcommand)),
                 InversePlan::NotNeeded(reason) => planned.not_needed.push(undone.reason(reason)),
                 InversePlan::Impossible(reason) => planned.impossible.push(undone.reason(reason)),

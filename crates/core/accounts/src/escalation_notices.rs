@@ -4,7 +4,7 @@ use crate::{
     accounts::Accounts,
     notices::{Notice, QueueShare},
 };
-use charter_events::{Area, EscalationEvent, Event, Offset, UserId, duration_text};
+use charter_events::{Area, EscalationEvent, Event, Offset, UserId, duration_text, suggested_command};
 use charter_policy::{Escalation, Policy};
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -70,12 +70,13 @@ impl Accounts {
             let subject = format!("{headline}: {requester} as {role_name}");
             let text = format!(
                 "The {kind} of {requester} {}\n\nRole: {role_name} on {scope_name}\nLength: {}\nReason: {}\n\
-                 Ticket: {}\nState: {}\nEnd: {ends_at}\n\n    charter escalate {verb} {id}\n",
+                 Ticket: {}\nState: {}\nEnd: {ends_at}\n\n    {command}\n",
                 event.summary(),
                 duration_text(request.seconds),
                 request.reason,
                 request.ticket.as_deref().unwrap_or("none"),
-                escalation.state(self.engine.now()).as_str()
+                escalation.state(self.engine.now()).as_str(),
+                command = suggested_command!("charter escalate {} {}", verb, id),
             );
             let recipients = users.into_iter().filter(|user| Some(*user) != actor).collect();
             let share = match event {

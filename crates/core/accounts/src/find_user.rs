@@ -6,7 +6,7 @@ use charter_events::{
     reference::{REFERENCE_BYTES_MAX, parse_id},
     unicode::{composed, decomposed},
 };
-use charter_policy::{Caller, Policy};
+use charter_policy::{PastName, Policy};
 
 /// Whether a reference is an id, and not a name.
 pub fn is_id(text: &str) -> bool {
@@ -77,14 +77,17 @@ impl Accounts {
         self.profile_cipher.purpose_tag("cluster", &format!("{cluster}\0{user}\0{name}"))
     }
 
-    /// Resolves a user in a historical question: by id, by their current name, or by a name they had then, if no
-    /// user of that time has it now. Users that were erased since are found only by id, as everywhere.
+    /// Returns the tags with which [`Policy::holder_of_name`] finds a user.
+    pub fn name_tags(&self, policy: &Policy, text: &str) -> Vec<NameTag> {
+        self.profile_cipher.name_tags(policy, text)
+    }
+
+    /// Finds the user who had a name at an earlier version, or else the name's latest holder if they existed then.
+    /// Users who were erased since are found only by id, as everywhere.
     pub fn resolve_historical_user(&self, historical: &Policy, text: &str) -> Option<UserId> {
-        let now = self.engine.policy();
-        let existed = |user: &UserId| historical.user(*user).is_some();
-        let has_name = |user: &UserId| now.user(*user).is_some_and(|view| view.profile.is_some());
-        // No integration asks about the past, so names are those of the installation.
-        let find_in = |policy: &Policy| self.resolve_user_for(policy, &Caller::System, text);
-        find_in(&now).filter(existed).or_else(|| find_in(historical).filter(has_name))
+        let newest = self.engine.policy();
+        let name = PastName::User { text, tags: &self.name_tags(&newest, text) };
+        let holder = newest.holder_of_name(name, Some(historical.version()..=historical.version())).ok()?;
+        Some(historical.user(UserId::new(holder.id))?.id)
     }
 }

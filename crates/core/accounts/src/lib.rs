@@ -79,7 +79,7 @@ pub use new_names::is_email_address;
 pub use notices::{Notice, QueueShare};
 pub use one_time_links::{INVITATION_PREFIX, PendingLink, RESET_PREFIX, is_invitation_secret};
 pub use passwords::{PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN};
-pub use profile_encryption::{EMAIL_BYTES_MAX, LOGIN_NAME_CHARS_MAX, decrypt_profile, name_tag};
+pub use profile_encryption::{EMAIL_BYTES_MAX, LOGIN_NAME_CHARS_MAX, decrypt_profile, name_tags};
 pub use provision::{AccountChange, GroupChange, MemberChange, NewAccount, NewGroup, is_in_directory};
 pub use secret::{OneTimeLink, SESSION_PREFIX, SecretText, TOKEN_PREFIX};
 pub use sessions::SessionInfo;

@@ -15,6 +15,7 @@ use chacha20poly1305::{
 };
 use charter_commands::Code;
 use charter_events::{Identity, LogId, NameTag, Profile, Sealed, SealedProfile, UserId};
+use charter_policy::Policy;
 use charter_store::{Key32, UserKey};
 use hmac::{Hmac, Mac};
 use sha2::Sha256;
@@ -66,7 +67,12 @@ impl ProfileCipher {
 
     /// The tag of a username or external id in the space of the integration with this service.
     pub(crate) fn integration_tag(&self, service: UserId, text: &str) -> NameTag {
-        self.tagger.tag(&[b"charter-integration\0", service.as_uuid().as_bytes(), text.as_bytes()])
+        self.tagger.integration_tag(service, text)
+    }
+
+    /// See [`name_tags`].
+    pub(crate) fn name_tags(&self, policy: &Policy, text: &str) -> Vec<NameTag> {
+        self.tagger.name_tags(policy, text)
     }
 
     /// The tag of a text for one purpose, such as counting attempts. It equals no tag for another purpose and no tag of
@@ -138,10 +144,10 @@ pub(crate) fn open(key: &UserKey, associated: &[u8], sealed: &[u8]) -> Option<Ze
         .map(Zeroizing::new)
 }
 
-/// The tag of a username or external id with the key of an installation. With it, a user is found by name in a log,
-/// which contains no names.
-pub fn name_tag(key: &Key32, text: &str) -> NameTag {
-    Tagger::new(key).name_tag(text)
+/// Returns the tags that a user's name may have in a log, which contains no names. The name is a username, an external
+/// id, or `docs:alice` for the user of an integration. The most likely tag comes first.
+pub fn name_tags(key: &Key32, policy: &Policy, text: &str) -> Vec<NameTag> {
+    Tagger::new(key).name_tags(policy, text)
 }
 
 /// An HMAC that has read its key. That takes as long as a tag itself, and each check by a name needs a tag.
@@ -157,6 +163,18 @@ impl Tagger {
 
     fn name_tag(&self, text: &str) -> NameTag {
         self.tag(&[b"charter-name\0", text.as_bytes()])
+    }
+
+    fn integration_tag(&self, service: UserId, text: &str) -> NameTag {
+        self.tag(&[b"charter-integration\0", service.as_uuid().as_bytes(), text.as_bytes()])
+    }
+
+    fn name_tags(&self, policy: &Policy, text: &str) -> Vec<NameTag> {
+        let in_integration = text.split_once(':').and_then(|(integration, name)| {
+            let tag = self.integration_tag(policy.integration(integration)?.service, name);
+            Some([tag, tag.set_aside()])
+        });
+        [self.name_tag(text)].into_iter().chain(in_integration.into_iter().flatten()).collect()
     }
 
     fn tag(&self, parts: &[&[u8]]) -> NameTag {
@@ -244,7 +262,7 @@ mod tests {
         assert_eq!(tags.len(), pairs.len());
         let names =
             ["a", "aa", "https://id.example.orga", "https://id.example.org a", "https://id.example.org\0a"];
-        tags.extend(names.iter().map(|name| name_tag(&key, name)));
+        tags.extend(names.iter().map(|name| Tagger::new(&key).name_tag(name)));
         assert_eq!(tags.len(), pairs.len() + names.len());
     }
 }

@@ -1,6 +1,7 @@
 //! Decrypted profiles, for display. They are decrypted on request and cached in memory.
 
 use crate::{accounts::Accounts, name_index::encrypted_profile_of};
+use charter_engine::Preview;
 use charter_events::{Profile, Sealed, UserId};
 use charter_policy::Policy;
 use charter_store::{StoreError, causes};
@@ -35,6 +36,15 @@ impl Accounts {
             tracing::error!(error = %causes(&error), "the names of users can't be read");
         }
         found
+    }
+
+    /// Returns the profiles of the users whom a previewed command would create.
+    pub fn profiles_of_new_users(&self, preview: &Preview) -> HashMap<UserId, Arc<Profile>> {
+        let profiles = preview.new_user_keys.iter().filter_map(|(user, key)| {
+            let encrypted = encrypted_profile_of(&preview.after, *user)?;
+            Some((*user, Arc::new(self.profile_cipher.decrypt(*user, key, encrypted)?)))
+        });
+        profiles.collect()
     }
 
     /// Brings profiles into the cache, for a caller that must fail rather than show users without their names.

@@ -5,8 +5,9 @@
 //! slot of the request. The caller gets [`CommandError::Previewed`](crate::CommandError::Previewed). So nothing is
 //! queued, and nothing happens that follows an accepted command. Must not know who may see which part of the result.
 
-use charter_events::{StoredEvent, Timestamp};
+use charter_events::{StoredEvent, Timestamp, UserId};
 use charter_policy::Policy;
+use charter_store::UserKey;
 use std::sync::{Arc, OnceLock};
 use uuid::Uuid;
 
@@ -24,6 +25,8 @@ pub struct Preview {
     pub events: Vec<StoredEvent>,
     /// The random id of the main resource that would be created.
     pub created: Option<Uuid>,
+    /// The keys of the users who would be created. The store does not have them, and the users' names need them.
+    pub new_user_keys: Vec<(UserId, UserKey)>,
 }
 
 /// Stores the preview of one request. A request that has a slot writes nothing.

@@ -4,7 +4,7 @@ use crate::error::{Result, unavailable};
 use charter_commands::{Code, Refusal, StartDeploy};
 use charter_control::{ClientKey, ControlPlane, PermitPool, Permits, Request, RequestMeta};
 use charter_deploy_bucket::{App, AppName, Bucket, Error, Plan};
-use charter_events::{ExternalId, Via};
+use charter_events::{ExternalId, Via, suggested_command};
 use charter_policy::{AppDeploys, Caller};
 use std::{
     collections::BTreeMap,
@@ -72,9 +72,9 @@ impl Apps {
         }
         let detail = format!(
             "the versions of the app would have {mebibytes} MiB, and may have {} MiB: delete old ones with \
-             `charter deploy collect --app {} --keep 1 --older-than 0`, or raise the server's --app-mebibytes-max",
+             `{}`, or raise the server's --app-mebibytes-max",
             self.app_mebibytes_max,
-            app.name()
+            suggested_command!("charter deploy collect --app {} --keep 1 --older-than 0", app.name())
         );
         Err(Refusal::new(Code::LimitExceeded, detail).into())
     }

@@ -2,6 +2,7 @@
 
 use charter_commands::Refusal;
 use charter_control::CommandError;
+use charter_events::suggested_command;
 
 pub(crate) type Result<T> = std::result::Result<T, AppError>;
 
@@ -16,8 +17,9 @@ pub enum AppError {
     Bucket(#[from] charter_deploy_bucket::Error),
     /// Nothing can be built on the current version, because its manifest can't be read.
     #[error(
-        "{cause}. This is the current version: choose another from `charter deploy ls --app {app}`, \
-         and run `charter deploy --app {app} --rollback --to VERSION`"
+        "{cause}. This is the current version: choose another from `{}`, and run `{}`",
+        suggested_command!("charter deploy ls --app {}", .app),
+        suggested_command!("charter deploy --app {} --rollback --to VERSION", .app)
     )]
     CurrentIsDamaged { app: charter_deploy_bucket::AppName, cause: charter_deploy_bucket::Error },
     /// The bucket failed while `current` was written.

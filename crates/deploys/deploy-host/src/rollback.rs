@@ -6,6 +6,7 @@ use crate::{
     summary::recorded_version,
 };
 use charter_deploy_bucket::{App, Error, Plan, VersionId};
+use charter_events::suggested_command;
 
 impl Apps {
     /// Only a version that the log shows as once current is taken: the bucket also has the uploads of refused deploys.
@@ -24,8 +25,8 @@ impl Apps {
             }
         }
         let name = app.name();
-        let message =
-            format!("version {id} is not in the history that `charter deploy ls --app {name}` lists");
+        let command = suggested_command!("charter deploy ls --app {}", name);
+        let message = format!("version {id} is not in the history that `{command}` lists");
         Err(Error::Invalid(message).into())
     }
 }

@@ -10,6 +10,9 @@ use crate::{
 
 payload! {
     /// A user's password was set, changed or removed.
+    ///
+    /// If the actor is the user, and another user caused their last `credential.sessions_ended`, the password may have
+    /// been set with a link from that other user.
     CredentialPasswordChanged {
         /// The user.
         user: UserId,
@@ -67,6 +70,11 @@ payload! {
 
 payload! {
     /// All sessions of a user that began before this event were ended, and all links that were sent to them before it.
+    ///
+    /// The event can mean more. For an active or invited person, its actor may have made a new link. For an account
+    /// that was already inactive, its actor has suspended the account too, unless the event directly follows a change
+    /// of the account's status, password, identity or factors. Two such events in a row, in one command, mean that the
+    /// user was offboarded.
     CredentialSessionsEnded {
         /// The user.
         user: UserId,

@@ -4,6 +4,9 @@ use crate::{names::ExternalId, position::Offset, registry::payload};
 
 payload! {
     /// The other events of this command reverse an earlier command.
+    ///
+    /// An undo has this event only if the operator has allowed that. The reason of every undo begins with `undoes` and
+    /// the first offset of the reversed command, such as `undoes 12`.
     HistoryUndone {
         /// The first event of the earlier command.
         first: Offset,

@@ -58,6 +58,8 @@ payload! {
 
 payload! {
     /// A backup was restored into an empty store, with the later events that a hash has proved.
+    ///
+    /// If its command's `via` is `import`, the restore lost nothing. Otherwise events before it may be lost.
     BackupRestored {
         /// The last event that was restored.
         head: Offset,

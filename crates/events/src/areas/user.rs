@@ -33,6 +33,10 @@ payload! {
 
 payload! {
     /// A user's names, address or kind changed.
+    ///
+    /// If `changed` is empty and the kind stays, the actor has just opened the account with a limited token or without
+    /// a fresh proof. If another user sets `email` and `identity` together while the account has no password, token or
+    /// factor, the account was handed over.
     UserProfileChanged {
         /// The user.
         user: UserId,

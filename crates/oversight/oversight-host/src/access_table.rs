@@ -1,8 +1,10 @@
 //! The access table of requests, reviews, findings and recorded decisions.
 
 use crate::{
-    findings::routes as findings, recorded_decisions::routes as recorded_decisions,
-    requests::routes as access_requests, reviews::routes as access_reviews,
+    findings::routes as findings,
+    recorded_decisions::{break_glass, routes as recorded_decisions},
+    requests::routes as access_requests,
+    reviews::routes as access_reviews,
 };
 use charter_events::CorePermission;
 use charter_http_core::{
@@ -46,6 +48,7 @@ static ROUTES: &[Route] = routes! {
             recorded_decisions::FROM, recorded_decisions::TO],
            recorded_decisions::list;
     read   GET    "/api/v1/decisions/{id}", Key(CorePermission::AuditRead), [], recorded_decisions::explain;
+    read   GET    "/api/v1/escalations/{id}/decisions", SignedIn, [LIMIT, CURSOR], break_glass::list;
 
     read   GET    "/api/v1/findings", Key(CorePermission::AuditRead),
            [LIMIT, CURSOR, findings::DAYS, findings::KIND, findings::ID, findings::APPROVERS], findings::list;

@@ -18,7 +18,7 @@ use crate::{
 };
 use charter_bus_nats::Bus;
 use charter_control::NotReady;
-use charter_events::{LogId, Offset};
+use charter_events::{LogId, Offset, suggested_command};
 use charter_store::Store;
 use evidence::Evidence;
 use log_view::LogView;
@@ -80,8 +80,8 @@ impl Loss {
     /// Says what the operator can do.
     pub fn advice(&self) -> String {
         format!(
-            "bring the events back, or agree to continue without them: `charter accept-loss {}`",
-            self.range()
+            "bring the events back, or agree to continue without them: `{}`",
+            suggested_command!("charter accept-loss {}", self.range())
         )
     }
 

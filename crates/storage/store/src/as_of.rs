@@ -9,6 +9,7 @@ use crate::{
 };
 use charter_events::{ClockCorrected, Event, Head, Offset, StoredEvent, Timestamp, Via};
 use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 use std::{fmt, str::FromStr};
 
 /// The offset or time that a historical question refers to.
@@ -258,6 +259,31 @@ pub async fn event_at(log: &dyn LogStore, at: Offset) -> Result<StoredEvent, Sto
     let page = log.read(before, 1).await?;
     let found = page.into_iter().next().filter(|event| event.offset == at);
     found.ok_or_else(|| Fault::new(at, FaultKind::Missing).into())
+}
+
+/// Reads the events at some offsets. Offsets that lie close together take one read.
+///
+/// # Errors
+/// If the log can't be read, or lacks one of the events.
+pub async fn events_at(
+    log: &dyn LogStore,
+    offsets: &BTreeSet<Offset>,
+) -> Result<BTreeMap<Offset, StoredEvent>, StoreError> {
+    const EVENTS_OF_READ_MAX: u64 = 200;
+    let mut found = BTreeMap::new();
+    for first in offsets.iter().copied() {
+        if found.contains_key(&first) {
+            continue;
+        }
+        let nearby = offsets.range(first..).take_while(|it| it.get() - first.get() < EVENTS_OF_READ_MAX);
+        let count = nearby.last().map_or(1, |last| last.get() - first.get() + 1);
+        let page = log.read(offset(first.get().saturating_sub(1)), count as usize).await?;
+        found.extend(page.into_iter().filter(|it| offsets.contains(&it.offset)).map(|it| (it.offset, it)));
+        if !found.contains_key(&first) {
+            return Err(Fault::new(first, FaultKind::Missing).into());
+        }
+    }
+    Ok(found)
 }
 
 /// Converts a number between two valid offsets.

@@ -89,7 +89,6 @@ function Invite() {
           <FirstAccessFields />
         </>
       )}
-      preview="none"
       request={({ display_name, username = slugOf(display_name), email, ...values }) =>
         post("/invitations", { body: { username, display_name, email, ...firstAccessOf(values) } })
       }
@@ -119,7 +118,6 @@ function NewUser({ kind }: { kind: User["kind"] }) {
           <UsernameField name={display_name} />
         </>
       )}
-      preview="none"
       request={({ display_name, username = slugOf(display_name) }) =>
         post("/users", { body: { username, display_name, kind } })
       }

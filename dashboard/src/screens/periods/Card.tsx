@@ -6,7 +6,7 @@ import { t } from "../../i18n/texts";
 import { Cause } from "./Cause";
 import type { Drawing } from "./drawing";
 import { type Bar, fractionOf, intervalOf, type Period } from "./rows";
-import { permissionsOf, remarksOf, sourcesOf } from "./words";
+import { originsOf, permissionsOf, remarksOf, sourcesOf } from "./words";
 
 /** The width of the card with its distance from the bar. */
 const CARD_PIXELS = 386;
@@ -29,6 +29,11 @@ function Facts({ period, drawing }: { period: Period; drawing: Drawing }) {
       <dd>
         {sourcesOf(period).map((source) => (
           <p key={source}>{source}</p>
+        ))}
+        {originsOf(period).map((origin, index) => (
+          <p className="small" key={index}>
+            {origin}
+          </p>
         ))}
       </dd>
       {drawing.isOfUser && (

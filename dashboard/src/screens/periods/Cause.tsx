@@ -7,7 +7,7 @@ import { t, type Text } from "../../i18n/texts";
 import { address, Link } from "../../shell/address";
 import type { Drawing } from "./drawing";
 import type { Period } from "./rows";
-import { actorName } from "./words";
+import { actorName } from "../../components/origins";
 
 interface Props {
   period: Period;

@@ -8,7 +8,7 @@ import { t } from "../../i18n/texts";
 import { Cause } from "./Cause";
 import type { Drawing } from "./drawing";
 import type { Row } from "./rows";
-import { permissionsOf, remarksOf, sourcesOf } from "./words";
+import { originsOf, permissionsOf, remarksOf, sourcesOf } from "./words";
 
 /** The table may have thousands of rows, so it exists only from the moment that the browser prints. */
 function useWasPrinted(): boolean {
@@ -60,7 +60,7 @@ export function PrintedPeriods({ rows, drawing }: { rows: Row[]; drawing: Drawin
               cell: (it) => (
                 <>
                   {sourcesOf(it).join("; ")}
-                  <small>{remarksOf(it).join(" ")}</small>
+                  <small>{[originsOf(it).join("; "), ...remarksOf(it)].join(" ")}</small>
                 </>
               ),
             },

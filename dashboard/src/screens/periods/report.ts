@@ -5,10 +5,11 @@ import { get } from "../../api/requests";
 import type { AuditCommand } from "../../components/commands";
 import { type Cell, type Export, readPages, type Stamp } from "../../components/files";
 import { scopeName, userName } from "../../components/names";
+import { actorName } from "../../components/origins";
 import { periodText } from "../history/span";
 import { unknownText } from "../history/unknownText";
 import { clamp, type Interval, type Period } from "./rows";
-import { actorName, sourcesOf } from "./words";
+import { originsOf, sourcesOf } from "./words";
 
 export interface Question extends Partial<Record<"user" | "object" | "permission" | "to", string>> {
   from: string;
@@ -70,6 +71,7 @@ const COLUMNS: Columns = {
   through: (it) => sourcesOf(it).join("; "),
   partial: (it) => String(it.partial),
   clock_corrected: (it) => String(it.clock_corrected),
+  given_by: (it) => originsOf(it).join("; "),
 };
 
 export function exportOf(

@@ -5,13 +5,12 @@ import { few } from "../../changes/summaryWords";
 import { isCore } from "../../components/catalog";
 import type { AuditCommand } from "../../components/commands";
 import type { IconName } from "../../components/Icon";
-import { groupName, onScope, userName } from "../../components/names";
+import { groupName, onScope } from "../../components/names";
+import { addedBy, givenBy } from "../../components/origins";
 import { locale, t } from "../../i18n/texts";
 import type { Period } from "./rows";
 
 type Grant = Schema<"PeriodGrant">;
-
-export const actorName = ({ user, module }: Schema<"AuditActor">) => (user ? userName(user) : (module ?? "Charter"));
 
 const UNITS = [
   { unit: "day", seconds: 86_400, from: 2 },
@@ -43,6 +42,16 @@ export function sourcesOf({ through, through_more }: Period): string[] {
     return group ? t("{what}, as a member of {group}", { what, group: groupName(group) }) : what;
   });
   return [...new Set(sources), ...(through_more ? [t("Further grants")] : [])];
+}
+
+/** Says who gave each grant. The command that began the period may have been about another grant. */
+export function originsOf({ through, memberships = [] }: Period): string[] {
+  return through.map(({ group, role, scope, issued_by, issued_at, reason }) => {
+    const added = memberships.filter((it) => it.group === group?.id).map((it) => addedBy(it.origin));
+    const given = givenBy({ by: issued_by, at: issued_at, reason });
+    const source = through.length > 1 ? [`${role?.name ?? t("Single permissions")} ${onScope(scope)}`] : [];
+    return [...source, given, ...added].join(" · ");
+  });
 }
 
 export function permissionsOf({ permissions }: Period, describe: (key: string) => string, max = Infinity): string {

@@ -8,6 +8,7 @@ import { shortTime } from "../../i18n/format";
 import { t } from "../../i18n/texts";
 import { address, Link } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
+import { givenBy } from "../../components/origins";
 import { Answer, type AnswerProps } from "./Answer";
 import { IfRevoked } from "./IfRevoked";
 import { isDoubtful, type Item } from "./review";
@@ -80,6 +81,7 @@ function Row(props: AnswerProps) {
       <td>
         <DenyMark grant={item} />
         {contentOf(item, describe)} <small>{termsOf(item)}</small>
+        {item.origin && <small>{givenBy(item.origin)}</small>}
       </td>
       <td data-of={t("Last used")}>
         <LastUse item={item} />

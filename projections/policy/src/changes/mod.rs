@@ -2,8 +2,10 @@
 //!
 //! Access changes only at a command, or where a grant begins or ends. The events or grants of such a step say which
 //! decisions may differ (`regions`). The evaluator makes those decisions before and after the step (`rows`), so this
-//! module has no rule about who is allowed. [`AccessReplay`] takes the steps of a log one after the other.
+//! module has no rule about who is allowed. Its reasons also lead to the event that decided a row (`causes`).
+//! [`AccessReplay`] takes the steps of a log one after the other.
 
+mod causes;
 mod filter;
 mod regions;
 mod replay;

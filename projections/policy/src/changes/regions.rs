@@ -4,15 +4,18 @@
 use super::filter::{AccessFilter, Resolved, find_grant, grant_of, user_of};
 use crate::{
     Policy,
-    containers::index::{ContentIx, GrantIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
+    containers::index::{ContentIx, ObjectIx, RoleOrKeys, SubjectIx, UserIx, UserOrGroup},
     questions::evaluator::subjects_of,
     state::grants::Grant,
 };
 use charter_events::{
     Area, CatalogEvent, CeilingEvent, CeilingId, Event, EventMeta, GroupEvent, GroupId, ObjectEvent,
-    ObjectId, Offset, PermissionKey, RoleEvent, Timestamp, UserId,
+    ObjectId, PermissionKey, RoleEvent, Timestamp, UserId,
 };
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// A policy, and the time at which it is evaluated.
 #[derive(Debug, Clone)]
@@ -23,8 +26,7 @@ pub struct AccessState {
     pub now: Timestamp,
 }
 
-/// Users, each with the first event of the command that concerns them.
-type ChangedUsers = BTreeMap<UserIx, Offset>;
+type ChangedUsers = BTreeSet<UserIx>;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Users {
@@ -40,21 +42,13 @@ pub(super) struct Region {
     pub(super) users: Users,
     /// `None` for all permissions.
     pub(super) content: Option<ContentIx>,
-    pub(super) grant: Option<GrantIx>,
-    /// `None` if the grant's time came, and for listed users.
-    pub(super) event: Option<Offset>,
 }
 
 impl Region {
-    const WHOLE: Self = Self { users: Users::Everyone, content: None, grant: None, event: None };
+    const WHOLE: Self = Self { users: Users::Everyone, content: None };
 
-    /// Returns the grant, if the region exists because the grant's time came.
-    pub(super) fn timed_grant(&self) -> Option<GrantIx> {
-        self.grant.filter(|_| self.event.is_none() && matches!(self.users, Users::Of(_)))
-    }
-
-    const fn of_grant(ix: GrantIx, grant: &Grant, event: Option<Offset>) -> Self {
-        Self { users: Users::Of(grant.subject), content: Some(grant.content), grant: Some(ix), event }
+    const fn of_grant(grant: &Grant) -> Self {
+        Self { users: Users::Of(grant.subject), content: Some(grant.content) }
     }
 }
 
@@ -83,8 +77,8 @@ pub(super) fn of_step(
     for side in [before, after].into_iter().filter_map(|state| filter.resolve(&state.policy)) {
         let mut search =
             Search { side, before, after, regions: &mut regions, changed_users: BTreeMap::new() };
-        for (meta, event) in events {
-            search.add_event(event, meta.offset);
+        for (_, event) in events {
+            search.add_event(event);
         }
         search.add_changed_users();
         search.add_timed_grants();
@@ -113,91 +107,86 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    fn add_event(&mut self, event: &Event, offset: Offset) {
+    fn add_event(&mut self, event: &Event) {
         let policy = self.side.policy;
         match event.area() {
             Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => {
-                e.permissions.iter().for_each(|definition| self.add_key(&definition.key, offset));
+                e.permissions.iter().for_each(|definition| self.add_key(&definition.key));
             }
             Area::Catalog(CatalogEvent::PermissionsRemoved(e)) => {
-                e.keys.iter().for_each(|key| self.add_key(key, offset));
+                e.keys.iter().for_each(|key| self.add_key(key));
             }
             Area::Role(RoleEvent::PermissionsChanged(e)) => {
                 let grants = policy.role_ix(e.role).and_then(|role| policy.roles.grants(role));
-                for (ix, grant) in self.side.look_up(grants.into_iter().flat_map(|grants| grants.iter())) {
-                    self.add_grant(ix, grant, Some(offset));
+                for (_, grant) in self.side.look_up(grants.into_iter().flat_map(|grants| grants.iter())) {
+                    self.add_grant(grant);
                 }
             }
             Area::Grant(event) => {
-                if let Some((ix, grant)) = find_grant(policy, grant_of(event)) {
-                    self.add_grant(ix, grant, Some(offset));
+                if let Some((_, grant)) = find_grant(policy, grant_of(event)) {
+                    self.add_grant(grant);
                 }
             }
-            Area::Group(GroupEvent::MemberAdded(e)) => self.note_membership(e.group, e.user, offset),
-            Area::Group(GroupEvent::MemberRemoved(e)) => self.note_membership(e.group, e.user, offset),
-            Area::User(event) => self.note_account(user_of(event), offset),
-            Area::Object(ObjectEvent::Created(e)) => self.add_object(e.object, offset),
-            Area::Object(ObjectEvent::Moved(e)) => self.add_object(e.object, offset),
-            Area::Object(ObjectEvent::InheritanceChanged(e)) => self.add_object(e.object, offset),
-            Area::Object(ObjectEvent::Deleted(e)) => self.add_object(e.object, offset),
-            Area::Ceiling(CeilingEvent::Set(e)) => self.add_ceiling(e.ceiling, offset),
-            Area::Ceiling(CeilingEvent::Removed(e)) => self.add_ceiling(e.ceiling, offset),
+            Area::Group(GroupEvent::MemberAdded(e)) => self.note_membership(e.group, e.user),
+            Area::Group(GroupEvent::MemberRemoved(e)) => self.note_membership(e.group, e.user),
+            Area::User(event) => self.note_account(user_of(event)),
+            Area::Object(ObjectEvent::Created(e)) => self.add_object(e.object),
+            Area::Object(ObjectEvent::Moved(e)) => self.add_object(e.object),
+            Area::Object(ObjectEvent::InheritanceChanged(e)) => self.add_object(e.object),
+            Area::Object(ObjectEvent::Deleted(e)) => self.add_object(e.object),
+            Area::Ceiling(CeilingEvent::Set(e)) => self.add_ceiling(e.ceiling),
+            Area::Ceiling(CeilingEvent::Removed(e)) => self.add_ceiling(e.ceiling),
             // `AccessFilter::is_affected_by` names the other events, so the compiler asks there about a new event.
             _ => {}
         }
     }
 
-    fn add_key(&mut self, key: &PermissionKey, offset: Offset) {
+    fn add_key(&mut self, key: &PermissionKey) {
         let Some(key) = self.side.policy.catalog.registered_key(key.as_str()) else { return };
         if self.side.key.is_none_or(|followed| followed == key) {
             let content = Some(ContentIx::new(RoleOrKeys::Key(key)));
-            add(
-                self.regions,
-                self.side,
-                ObjectIx::NONE,
-                Region { content, event: Some(offset), ..Region::WHOLE },
-            );
+            add(self.regions, self.side, ObjectIx::NONE, Region { content, ..Region::WHOLE });
         }
     }
 
-    fn add_grant(&mut self, ix: GrantIx, grant: &Grant, event: Option<Offset>) {
+    fn add_grant(&mut self, grant: &Grant) {
         if self.side.depends_on(grant) {
-            add(self.regions, self.side, grant.scope, Region::of_grant(ix, grant, event));
+            add(self.regions, self.side, grant.scope, Region::of_grant(grant));
         }
     }
 
-    fn add_object(&mut self, object: ObjectId, offset: Offset) {
+    fn add_object(&mut self, object: ObjectId) {
         if let Some(object) = self.side.policy.objects.find(object) {
-            add(self.regions, self.side, object, Region { event: Some(offset), ..Region::WHOLE });
+            add(self.regions, self.side, object, Region::WHOLE);
         }
     }
 
-    fn add_ceiling(&mut self, ceiling: CeilingId, offset: Offset) {
+    fn add_ceiling(&mut self, ceiling: CeilingId) {
         if let Some(ceiling) = self.side.policy.ceilings.get(ceiling) {
-            add(self.regions, self.side, ceiling.scope, Region { event: Some(offset), ..Region::WHOLE });
+            add(self.regions, self.side, ceiling.scope, Region::WHOLE);
         }
     }
 
-    fn note_membership(&mut self, group: GroupId, user: UserId, offset: Offset) {
+    fn note_membership(&mut self, group: GroupId, user: UserId) {
         let policy = self.side.policy;
         if let Some((group, user)) = policy.group_ix(group).zip(policy.user_ix(user)) {
-            self.note_user(SubjectIx::group(group), user, offset);
+            self.note_user(SubjectIx::group(group), user);
         }
     }
 
-    fn note_account(&mut self, user: UserId, offset: Offset) {
+    fn note_account(&mut self, user: UserId) {
         let Some(principal) = self.side.policy.active_principal(user) else { return };
         let is_same = |state: &AccessState| {
             state.policy.active_principal(user).is_some_and(|other| other.groups == principal.groups)
         };
         if !(is_same(self.before) && is_same(self.after)) {
-            subjects_of(principal).for_each(|subject| self.note_user(subject, principal.user, offset));
+            subjects_of(principal).for_each(|subject| self.note_user(subject, principal.user));
         }
     }
 
-    fn note_user(&mut self, subject: SubjectIx, user: UserIx, offset: Offset) {
+    fn note_user(&mut self, subject: SubjectIx, user: UserIx) {
         if self.side.principal.is_none_or(|followed| followed.user == user) {
-            self.changed_users.entry(subject).or_default().entry(user).or_insert(offset);
+            self.changed_users.entry(subject).or_default().insert(user);
         }
     }
 
@@ -206,8 +195,8 @@ impl Search<'_> {
     fn add_changed_users(&mut self) {
         for (subject, users) in std::mem::take(&mut self.changed_users) {
             let users = Users::Listed(Arc::new(users));
-            for (ix, grant) in self.side.grants_to(subject) {
-                let region = Region { users: users.clone(), ..Region::of_grant(ix, grant, None) };
+            for (_, grant) in self.side.grants_to(subject) {
+                let region = Region { users: users.clone(), ..Region::of_grant(grant) };
                 add(self.regions, self.side, grant.scope, region);
             }
             let UserOrGroup::Group(group) = subject.unpack() else { continue };
@@ -221,9 +210,9 @@ impl Search<'_> {
         if self.before.now == self.after.now {
             return;
         }
-        for (ix, grant) in self.side.timed_grants() {
+        for (_, grant) in self.side.timed_grants() {
             if grant.is_active(self.before.now) != grant.is_active(self.after.now) {
-                self.add_grant(ix, grant, None);
+                self.add_grant(grant);
             }
         }
     }

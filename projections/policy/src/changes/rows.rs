@@ -1,6 +1,7 @@
 //! One step of a log, and its rows: the decisions that the evaluator makes differently before and after the step.
 
 use super::{
+    causes::{ChangedDecision, ChangedFacts, Side},
     filter::{AccessFilter, Places, Resolved, entries_above, includes_key, scopes_above},
     regions::{self, AccessState, Region, Regions, Users},
 };
@@ -59,11 +60,11 @@ pub struct AccessRows {
     pub next: Option<RowPosition>,
 }
 
-/// The parts of a step that bear on one row.
+/// What decided one row of a step.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct RowCauses {
-    /// The events of the command, in order.
-    pub events: Vec<Offset>,
+    /// The deciding event of the command.
+    pub event: Option<Offset>,
     /// The grants whose time came.
     pub grants: Vec<GrantId>,
 }
@@ -75,6 +76,7 @@ pub struct AccessChange {
     before: AccessState,
     after: AccessState,
     regions: Regions,
+    facts: ChangedFacts,
 }
 
 impl AccessChange {
@@ -86,14 +88,14 @@ impl AccessChange {
         events: &[(EventMeta, Event)],
     ) -> Self {
         let regions = regions::of_step(filter, &before, &after, events);
-        Self { filter: filter.clone(), before, after, regions }
+        Self { filter: filter.clone(), before, after, regions, facts: ChangedFacts::of(events) }
     }
 
     /// Returns the change in which all access of a state is gained.
     pub fn from_nothing(filter: &AccessFilter, state: AccessState) -> Self {
         let regions = regions::of_state(filter, &state.policy);
         let before = AccessState { policy: Policy::new(), now: state.now };
-        Self { filter: filter.clone(), before, after: state, regions }
+        Self { filter: filter.clone(), before, after: state, regions, facts: ChangedFacts::default() }
     }
 
     /// Returns the state before the change.
@@ -144,35 +146,22 @@ impl AccessChange {
         AccessRows { rows, next: None }
     }
 
-    /// Returns what bears on a row. If the step concerns a grant that decides before or after it, only that counts.
+    /// Returns what decided a row. Nothing did if the decision is the same in both states.
     pub fn causes(&self, position: RowPosition) -> RowCauses {
         let scope = scope_of_place(position.place);
-        let comparison = self.comparison(scope, KeyIx(position.permission), self.covering(scope));
+        let key = KeyIx(position.permission);
         let user = UserIx(position.user);
-        let evaluations = [comparison.before(user), comparison.after(user)];
-        let decides = |region: &&Region| {
-            region.grant.is_some_and(|grant| evaluations.iter().any(|it| it.grants.contains(&grant)))
-        };
-        let mut regions: Vec<&Region> = comparison.regions().filter(|it| self.has_user(it, user)).collect();
-        // An allow that expires can't cause a gain, and an allow that begins can't cause a loss.
-        // For denies, the reverse holds.
-        let is_gain = comparison.after(user).allowed();
-        regions.retain(|region| {
-            let timed = region.timed_grant().and_then(|grant| self.after.policy.grants.get(grant));
-            timed.is_none_or(|grant| (grant.is_active(self.after.now) != grant.flags.is_deny()) == is_gain)
-        });
-        if regions.iter().any(decides) {
-            regions.retain(decides);
+        let comparison = self.comparison(scope, key, self.covering(scope));
+        let before = Side { state: &self.before, evaluation: &comparison.before(user) };
+        let after = Side { state: &self.after, evaluation: &comparison.after(user) };
+        let is_gain = after.evaluation.allowed();
+        if before.evaluation.allowed() == is_gain {
+            return RowCauses::default();
         }
-        let event_of = |region: &&Region| match &region.users {
-            Users::Listed(users) => users.get(&user).copied(),
-            Users::Everyone | Users::Of(_) => region.event,
-        };
-        let timed = regions.iter().filter_map(|region| region.timed_grant());
-        RowCauses {
-            events: sorted(regions.iter().filter_map(event_of).collect()),
-            grants: sorted(timed.map(|grant| self.pair().grant_id(grant)).collect()),
-        }
+        let (allowing, refusing) = if is_gain { (after, before) } else { (before, after) };
+        let decision = ChangedDecision { facts: &self.facts, user, key, scope, is_gain, allowing, refusing };
+        let timed = decision.timed_grants().into_iter().map(|grant| self.pair().grant_id(grant));
+        RowCauses { event: decision.event(), grants: sorted(timed.collect()) }
     }
 
     fn pair(&self) -> PolicyPair<'_> {
@@ -236,7 +225,7 @@ impl AccessChange {
     fn has_user(&self, region: &Region, user: UserIx) -> bool {
         match &region.users {
             Users::Everyone => true,
-            Users::Listed(users) => users.contains_key(&user),
+            Users::Listed(users) => users.contains(&user),
             Users::Of(subject) => match subject.unpack() {
                 UserOrGroup::User(own) => own == user,
                 UserOrGroup::Group(group) => {
@@ -365,7 +354,7 @@ impl<'a> Comparison<'a> {
         for region in self.regions() {
             match &region.users {
                 Users::Of(subject) => subjects.push(*subject),
-                Users::Listed(list) if read_lists.insert(Arc::as_ptr(list)) => users.extend(list.keys()),
+                Users::Listed(list) if read_lists.insert(Arc::as_ptr(list)) => users.extend(list.iter()),
                 Users::Listed(_) | Users::Everyone => {}
             }
         }

@@ -130,6 +130,7 @@ impl Fold<'_> {
         let policy = &mut *self.policy;
         policy.remove_from_indexes(ix, &grant);
         policy.grants.remove(ix);
+        policy.origins.remove_grant(ix);
         if let Some(facts) = policy.objects.get_mut(grant.scope)
             && facts.owner_grant == ix
         {
@@ -166,6 +167,7 @@ impl Fold<'_> {
             *hot = changed;
         }
         if let Some(facts) = policy.grants.facts.get_mut(ix.as_usize()) {
+            policy.origins.keep_for_grant(ix, facts.changed_at);
             facts.changed_at = self.meta.offset;
         }
         Ok(())

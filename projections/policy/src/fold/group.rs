@@ -79,6 +79,7 @@ impl Fold<'_> {
         if !self.policy.set_membership(group, user, true) {
             return Err(self.contradiction(&e.group, "the user is already a member"));
         }
+        self.policy.origins.add_membership(group, user, self.meta.offset);
         self.touch_group(group);
         Ok(())
     }
@@ -89,6 +90,7 @@ impl Fold<'_> {
         if !self.policy.set_membership(group, user, false) {
             return Err(self.contradiction(&e.group, "the user is not a member"));
         }
+        self.policy.origins.remove_membership(group, user);
         self.touch_group(group);
         Ok(())
     }

@@ -12,6 +12,7 @@ mod escalation;
 mod grant;
 mod group;
 mod keepers;
+mod name_history;
 mod object;
 pub(crate) mod reverse_index;
 mod role;
@@ -64,6 +65,14 @@ impl Fold<'_> {
         self.policy.note_for_open_reviews(event, self.meta.offset);
         self.policy.count_for_integrations(event, self.meta.offset);
         self.policy.note_recent_change(event, self.meta.offset);
+        self.note_names(event);
+        match event {
+            Event::EligibilityGiven(e) => {
+                self.policy.origins.set_eligibility(e.eligibility.id, Some(self.meta.offset))
+            }
+            Event::EligibilityWithdrawn(e) => self.policy.origins.set_eligibility(e.eligibility, None),
+            _ => {}
+        }
         match event.area() {
             Area::Installation(InstallationEvent::Created(e)) => self.installation_created(e),
             Area::Catalog(CatalogEvent::PermissionsRegistered(e)) => self.permissions_registered(e),

@@ -2,8 +2,7 @@
 //! stop earlier followers at the moment when access is taken away.
 
 use super::Fold;
-use crate::{UserStatus, containers::index::UserIx, state::suspensions::Suspension};
-use charter_events::Actor;
+use crate::{SessionsEnd, UserStatus, containers::index::UserIx, state::suspensions::Suspension};
 
 impl Fold<'_> {
     /// Call this before the status changes.
@@ -33,13 +32,11 @@ impl Fold<'_> {
         }
     }
 
-    /// Ending the sessions of a suspended or deleted account counts as suspending it again, unless they end because of
-    /// a new password, a new identity or a removed factor. Only an offboarding ends them twice in a row. Call this
-    /// before the event's offset is stored.
+    /// Call this before the event's offset is stored.
     pub(super) fn note_repeated_suspension(&mut self, user: UserIx) {
         let actor = self.acting_user_ix();
-        let previous_event = self.policy.version;
-        let is_same_instant = self.policy.recorded_at == self.meta.recorded_at;
+        let offset = Some(self.meta.offset);
+        let meaning = self.policy.meaning_of_ended_sessions(self.meta, self.policy.user_id(user));
         let Some(Some(facts)) = self.policy.users.facts.get_mut(user.as_usize()) else { return };
         let suspension = &mut facts.suspension;
         let only_by = match facts.status {
@@ -47,15 +44,17 @@ impl Fold<'_> {
             UserStatus::AwaitingDeletion => suspension.deleted_only_by,
             UserStatus::Active | UserStatus::Invited | UserStatus::Erased => return,
         };
-        let follows_changed_way_in = suspension.way_in_changed == Some(previous_event) && is_same_instant;
-        if only_by != actor && !follows_changed_way_in {
+        suspension.sessions_ended_by = actor;
+        match meaning {
+            SessionsEnd::Plain | SessionsEnd::MayMakeLink => return,
+            SessionsEnd::SuspendsAgain => {}
+            SessionsEnd::Offboards => suspension.left_at = offset,
+        }
+        suspension.repeated_at = offset;
+        if only_by != actor {
             suspension.suspended_only_by = None;
             suspension.deleted_only_by = None;
         }
-        let repeats_previous_event =
-            facts.sessions_ended == Some(previous_event) && suspension.sessions_ended_by == actor;
-        suspension.has_left |= repeats_previous_event && is_same_instant;
-        suspension.sessions_ended_by = actor;
     }
 
     /// Call this when a person or a group gets an external id.
@@ -70,9 +69,6 @@ impl Fold<'_> {
     }
 
     fn acting_user_ix(&self) -> Option<UserIx> {
-        match &self.meta.actor {
-            Actor::User(id) | Actor::Service(id) => self.policy.user_ix(*id),
-            Actor::Module(_) | Actor::System => None,
-        }
+        self.policy.acting_user_ix(&self.meta.actor)
     }
 }

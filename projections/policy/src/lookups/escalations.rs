@@ -274,6 +274,24 @@ impl Policy {
             })
     }
 
+    /// Whether a caller may review a use of break-glass: as an approver or by a permission, but not their own use.
+    #[doc(hidden)]
+    pub fn may_review_escalation(
+        &self,
+        caller: &Caller,
+        request: &EscalationRequest,
+        now: Timestamp,
+    ) -> bool {
+        let Some(user) = caller.user().filter(|user| self.is_other_person(*user, request.user, now)) else {
+            return false;
+        };
+        let key = CorePermission::EscalationApprove.key();
+        let exists = request.scope.object().is_none_or(|object| self.object(object).is_some());
+        let scope = if exists { request.scope } else { Scope::Global };
+        (self.is_approver(request, user) && caller.token_allows(key))
+            || self.at(now).require(caller, key, scope).is_ok()
+    }
+
     /// Whether `user` is an active person who does not [count as one](Self::count_as_one) with `other`.
     pub fn is_other_person(&self, user: UserId, other: UserId, now: Timestamp) -> bool {
         self.user(user).is_some_and(|user| user.is_active() && user.kind == UserKind::Person)

@@ -1,7 +1,7 @@
 //! Who has suspended or deleted an account, and whether its user has left.
 
 use crate::{Policy, state::suspensions::Suspension};
-use charter_events::{UserId, UserKind};
+use charter_events::{Offset, UserId, UserKind};
 
 impl Policy {
     /// Returns the user who suspended an account, unless another caller has suspended it too.
@@ -16,7 +16,19 @@ impl Policy {
 
     /// Whether a user was offboarded, and has not been active since. Offboardings before release 0.5.0 don't count.
     pub fn has_left(&self, user: UserId) -> bool {
-        self.suspension(user).is_some_and(|suspension| suspension.has_left)
+        self.suspension(user).is_some_and(|suspension| suspension.left_at.is_some())
+    }
+
+    /// Whether a user was offboarded after an event, and has not been active since.
+    #[doc(hidden)]
+    pub fn has_left_after(&self, user: UserId, offset: Offset) -> bool {
+        self.suspension(user).is_some_and(|suspension| suspension.left_at > Some(offset))
+    }
+
+    /// Whether an inactive account was suspended again or offboarded after an event.
+    #[doc(hidden)]
+    pub fn is_suspended_again_after(&self, user: UserId, offset: Offset) -> bool {
+        self.suspension(user).is_some_and(|suspension| suspension.repeated_at > Some(offset))
     }
 
     /// Whether a user is a service that has given a person or a group an external id, and is no integration.

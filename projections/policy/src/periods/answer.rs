@@ -38,10 +38,21 @@ pub struct Period {
     pub through: Vec<Arc<PeriodGrant>>,
     /// Whether further grants decided.
     pub through_more: bool,
+    /// The memberships by which those grants reached the user. A user who left a group and joined again has both.
+    pub memberships: Vec<PeriodMembership>,
     /// For a folder as a whole: whether the user lacked the permission on a part of the folder at some time.
     pub partial: bool,
     /// Whether the access existed under a clock that was later corrected.
     pub clock_corrected: bool,
+}
+
+/// A user's membership in a group.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PeriodMembership {
+    /// The group.
+    pub group: GroupId,
+    /// The event that added the user.
+    pub origin: Offset,
 }
 
 /// What the evaluator said when a period ended.
@@ -87,7 +98,7 @@ pub struct PeriodCause {
 pub struct CommandCause {
     /// The command's first event.
     pub first_offset: Offset,
-    /// The first event that bears on the period.
+    /// The event that decided the change.
     pub offset: Offset,
     /// The type of that event.
     pub type_name: &'static str,
@@ -208,8 +219,10 @@ pub struct PeriodGrant {
     pub issued_at: Timestamp,
     /// Who issued the grant.
     pub issued_by: Actor,
-    /// The event that issued the grant, unless a later event removed keys from the grant.
-    pub changed_at: Offset,
+    /// The event that issued the grant.
+    pub origin: Offset,
+    /// The reason of the request or escalation from which the grant resulted.
+    pub reason_of_request: Option<String>,
 }
 
 impl PeriodGrant {
@@ -233,7 +246,8 @@ impl PeriodGrant {
             expires_at: grant.expires_at,
             issued_at: grant.issued_at,
             issued_by: grant.issued_by.clone(),
-            changed_at: grant.changed_at,
+            origin: policy.origin_of_grant(id)?,
+            reason_of_request: policy.reason_of_request_for(id).map(str::to_owned),
         })
     }
 }

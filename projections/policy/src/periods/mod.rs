@@ -12,7 +12,7 @@ mod window;
 
 pub use answer::{
     CommandCause, EndReason, GRANTS_MAX, GrantKind, Named, NamedObject, Period, PeriodCause, PeriodGrant,
-    PeriodPage,
+    PeriodMembership, PeriodPage,
 };
 pub use question::{Misdated, PageLimits, PeriodError, PeriodQuestion, Point, Span};
 pub use tracker::PeriodTracker;

@@ -52,7 +52,6 @@ impl<'a> Step<'a> {
             return None;
         }
         let mut causes = self.change.causes(row);
-        causes.events.truncate(1);
         causes.grants.truncate(GRANTS_MAX);
         if let Some(known) = self.causes.get(&causes) {
             return Some(Arc::clone(known));
@@ -67,9 +66,9 @@ impl<'a> Step<'a> {
         Some(Arc::clone(self.causes.entry(causes).or_insert(Arc::new(cause))))
     }
 
-    /// No event bears on a row that changed because the clock was set back. The last event is named then.
+    /// No event decides a row that changed because the clock was set back. The last event is named then.
     fn describe(&self, command: &LoggedCommand, causes: &RowCauses) -> Option<CommandCause> {
-        let offset = causes.events.first().copied().unwrap_or(command.head.offset);
+        let offset = causes.event.unwrap_or(command.head.offset);
         let index = command.events.binary_search_by_key(&offset, |(meta, _)| meta.offset).ok()?;
         let (_, event) = command.events.get(index)?;
         let (first, _) = command.events.first()?;

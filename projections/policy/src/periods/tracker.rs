@@ -1,7 +1,7 @@
 //! Opens a period when a user becomes allowed, and closes the period when they no longer are.
 
 use super::{
-    answer::{EndReason, GRANTS_MAX, NamedObject, Period, PeriodCause, PeriodPage},
+    answer::{EndReason, GRANTS_MAX, NamedObject, Period, PeriodCause, PeriodMembership, PeriodPage},
     question::{Misdated, PageLimits, PeriodError, PeriodQuestion, PeriodRows, Span},
     step::{Step, StepKind},
     window::{ListedPeriod, OpenPeriod, PagedBy, Window},
@@ -12,7 +12,7 @@ use crate::{
         AccessChange, AccessReplay, AccessState, LoggedCommand, RowPosition,
         rows::{Comparison, scope_of_place},
     },
-    containers::index::{KeyIx, UserIx},
+    containers::index::{KeyIx, UserIx, UserOrGroup},
     questions::evaluator::{Evaluation, Ruling},
     work,
 };
@@ -186,6 +186,7 @@ impl PeriodTracker {
         if self.is_in_span {
             open.is_listed = open.is_listed || is_listed();
             add_grants(open, step, &evaluation);
+            add_memberships(open, &step.change.after().policy, user, &evaluation);
         }
     }
 
@@ -231,6 +232,7 @@ impl PeriodTracker {
             ended_because,
             through: open.through,
             through_more: open.through_more,
+            memberships: open.memberships,
             partial: open.partial,
         };
         self.window.listed.push(ListedPeriod { position, first_step: open.first_step, period });
@@ -247,6 +249,17 @@ fn add_grants(open: &mut OpenPeriod, step: &mut Step<'_>, evaluation: &Evaluatio
             open.through.extend(step.grant(id));
         } else {
             open.through_more = true;
+        }
+    }
+}
+
+fn add_memberships(open: &mut OpenPeriod, policy: &Policy, user: UserIx, evaluation: &Evaluation) {
+    for grant in evaluation.grants.iter().filter_map(|grant| policy.grants.get(*grant)) {
+        let UserOrGroup::Group(group) = grant.subject.unpack() else { continue };
+        let Some(origin) = policy.origins.of_membership(group, user) else { continue };
+        let membership = PeriodMembership { group: policy.group_id(group), origin };
+        if open.memberships.len() < GRANTS_MAX && !open.memberships.contains(&membership) {
+            open.memberships.push(membership);
         }
     }
 }

@@ -22,6 +22,7 @@ pub(super) struct OpenPeriod {
     pub(super) places: i64,
     pub(super) through: Vec<Arc<PeriodGrant>>,
     pub(super) through_more: bool,
+    pub(super) memberships: Vec<super::answer::PeriodMembership>,
     pub(super) partial: bool,
     pub(super) is_listed: bool,
 }
@@ -142,6 +143,7 @@ fn joined(periods: &[ListedPeriod]) -> Vec<Period> {
                 && other.ended_because == period.ended_because
                 && other.through == period.through
                 && other.through_more == period.through_more
+                && other.memberships == period.memberships
         };
         match joined.iter_mut().find(is_alike) {
             Some(other) => other.permissions.extend_from_slice(&period.permissions),

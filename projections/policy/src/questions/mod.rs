@@ -12,6 +12,7 @@ mod caps;
 mod check;
 pub(crate) mod evaluator;
 mod events_reaching;
+mod explaining;
 pub(crate) mod held_permissions;
 mod hidden_in_homes;
 mod integration_callers;

@@ -18,6 +18,7 @@ use crate::{
         roles::RoleFacts,
         users::{GroupFacts, UserFacts},
     },
+    state::{name_history::NameHistory, origins::Origins},
 };
 use charter_events::{SessionId, TokenId};
 use uuid::Uuid;
@@ -37,6 +38,12 @@ impl Head {
             clock_corrections: std::sync::Arc::new(self.clock_corrections),
             backups: std::sync::Arc::new(self.backups),
             recent_changes: RecentChanges::after(self.version),
+            origins: Origins {
+                memberships: set_of(self.origins_of_memberships),
+                eligibilities: set_of(self.origins_of_eligibilities),
+                changed_grants: set_of(self.origins_of_changed_grants),
+            },
+            name_history: NameHistory(set_of(self.name_history)),
             ..Policy::default()
         };
         keys(&mut policy, self.keys)?;
@@ -162,4 +169,11 @@ fn groups(policy: &mut Policy, records: Vec<(u128, Option<GroupRecord>)>) -> Rea
         }
     }
     Ok(())
+}
+
+/// A snapshot has its sets in order, so sorting costs one pass.
+fn set_of<T: Copy + Ord + Default>(mut values: Vec<T>) -> PersistentSet<T> {
+    values.sort_unstable();
+    values.dedup();
+    PersistentSet::from_sorted(values)
 }

@@ -36,6 +36,10 @@ pub(super) struct Head {
     pub(super) escalations: crate::state::escalations::Escalations,
     pub(super) features: crate::features::Features,
     pub(super) ceilings: crate::state::ceilings::Ceilings,
+    pub(super) origins_of_memberships: Vec<crate::state::origins::Joining>,
+    pub(super) origins_of_changed_grants: Vec<crate::state::origins::Issuing>,
+    pub(super) origins_of_eligibilities: Vec<crate::state::origins::Giving>,
+    pub(super) name_history: Vec<crate::state::name_history::NameChange>,
 }
 
 #[derive(Serialize, Deserialize)]

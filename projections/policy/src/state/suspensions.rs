@@ -14,6 +14,8 @@ pub(crate) struct Suspension {
     pub(crate) sessions_ended_by: Option<UserIx>,
     /// The last event that changed the password, the identity or the factors of the suspended or deleted account.
     pub(crate) way_in_changed: Option<Offset>,
-    /// Whether the user was offboarded, and has not been active since.
-    pub(crate) has_left: bool,
+    /// The last event that suspended the account while it was already inactive. An offboarding counts too.
+    pub(crate) repeated_at: Option<Offset>,
+    /// The last event that completed an offboarding, unless the user has been active since.
+    pub(crate) left_at: Option<Offset>,
 }

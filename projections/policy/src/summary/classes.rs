@@ -109,7 +109,7 @@ fn subjects_on_chain(states: &States<'_>, chain: &ChainSubjects, user: UserIx) -
         signature.extend(groups.map(|group| group.0));
         signature.push(match node.active {
             true => END_OF_PART,
-            false if states.is_invited(user) => INVITED,
+            false if states.is_invited_in(side, user) => INVITED,
             false => INACTIVE,
         });
     }

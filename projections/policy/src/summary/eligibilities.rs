@@ -95,7 +95,7 @@ fn offer(states: &States<'_>, side: Side, id: EligibilityId, suspects: Option<&[
         |user| policy.is_wholly_capped(Subject::User(user), content, eligibility.scope, state.now);
     let can_ask = |user: &UserIx| {
         states.filter.user.is_none_or(|only| only == *user)
-            && policy.active_principal_by_ix(*user).is_some_and(|principal| principal.includes(subject))
+            && states.principal(side, *user).is_some_and(|principal| principal.includes(subject))
             && !policy.has_ended_for_giver(eligibility, policy.user_id(*user), state.now)
             && !is_capped(policy.user_id(*user))
     };
@@ -123,15 +123,15 @@ impl OfferComparison<'_, '_> {
         let other_users = other.map_or(&no_users, |other| &other.users);
         let only_here: Vec<UserIx> = own.users.difference(other_users).copied().collect();
         let in_both: Vec<UserIx> = own.users.intersection(other_users).copied().collect();
-        let mut lines = Vec::from_iter(self.line(side, only_here, &own.keys, vec![own.scope]));
+        let mut lines = self.lines_for(side, &only_here, &own.keys, vec![own.scope]);
         let Some(other) = other else { return lines };
-        lines.extend(self.line(side, in_both.clone(), &own.keys.without(&other.keys), vec![own.scope]));
+        lines.extend(self.lines_for(side, &in_both, &own.keys.without(&other.keys), vec![own.scope]));
         let is_reached_only_here = |object: &ObjectIx| {
             self.reaches(side, own, *object) && !self.reaches(side.other(), other, *object)
         };
         let objects = self.moved.iter().copied().filter(is_reached_only_here).collect();
         let keys = own.keys.intersection(&other.keys).without(&other.administrator_keys);
-        lines.extend(self.line(side, in_both, &keys, objects));
+        lines.extend(self.lines_for(side, &in_both, &keys, objects));
         lines
     }
 
@@ -142,7 +142,8 @@ impl OfferComparison<'_, '_> {
         chain.any(|scope| scope.object == offer.scope)
     }
 
-    fn line(&self, side: Side, users: Vec<UserIx>, keys: &KeySet, mut scopes: Vec<ObjectIx>) -> Option<Line> {
+    /// Returns a line for the active users, and a line for the invited users.
+    fn lines_for(&self, side: Side, users: &[UserIx], keys: &KeySet, mut scopes: Vec<ObjectIx>) -> Vec<Line> {
         if let Some(only) = self.states.filter.scope {
             scopes.retain(|scope| self.tree.path(only).any(|above| above == *scope));
         }
@@ -150,14 +151,20 @@ impl OfferComparison<'_, '_> {
         scopes.iter().for_each(|scope| applicable.add(&self.states.keys_at(*scope)));
         let keys = keys.intersection(&applicable);
         let change = if side == Side::After { DiffChange::Gained } else { DiffChange::Lost };
-        (!users.is_empty() && !keys.is_empty()).then(|| Line {
-            kind: LineKind::Eligibility(self.id),
-            span: Span { change, extent: Extent::ALL, from: None, until: None },
-            users,
-            invited: Vec::new(),
-            keys,
-            places: scopes.into_iter().map(|scope| Place { scope, exceptions: Vec::new() }).collect(),
-            causes: Vec::new(),
-        })
+        let line = |is_for_invited: bool| {
+            let is_listed = |user: &UserIx| self.states.is_invited(*user) == is_for_invited;
+            let users: Vec<UserIx> = users.iter().copied().filter(is_listed).collect();
+            (!users.is_empty() && !keys.is_empty()).then(|| Line {
+                kind: LineKind::Eligibility(self.id),
+                span: Span { change, extent: Extent::ALL, from: None, until: None },
+                users,
+                invited: Vec::new(),
+                is_for_invited,
+                keys: keys.clone(),
+                places: scopes.iter().map(|scope| Place { scope: *scope, exceptions: Vec::new() }).collect(),
+                causes: Vec::new(),
+            })
+        };
+        [false, true].into_iter().filter_map(line).collect()
     }
 }

@@ -1,6 +1,7 @@
 //! A line of a summary with ids in place of indexes. A line can have thousands of users and exceptions, so each part is
 //! converted only when it is read.
 
+use super::pair::PolicyAt;
 use super::{
     causes::Cause,
     findings::Exception,
@@ -12,6 +13,8 @@ use super::{
 use crate::{
     DiffChange, Policy,
     containers::index::{GroupIx, RoleOrKeys, UserIx},
+    questions::evaluator::{Evaluator, Principal},
+    state::ancestry::Ancestry,
 };
 use charter_events::{GroupId, ObjectId, PermissionKey, RoleId, Scope, Timestamp, UserId};
 
@@ -91,6 +94,38 @@ impl<'s> LineView<'s> {
     /// users count for them.
     pub fn invited(&self) -> impl ExactSizeIterator<Item = UserId> + use<'s> {
         user_ids(self.pair.later(), &self.line.invited)
+    }
+
+    /// Whether all its users are invited, so that it holds only once they accept.
+    pub const fn is_once_accepted(&self) -> bool {
+        self.line.is_for_invited
+    }
+
+    /// Whether an exception of this line hides nothing: on its object and on all that the object contains, its users
+    /// already have what the line gives, or never had what the line takes. It is `false` also if finding that out takes
+    /// more evaluations than are left.
+    pub fn holds_anyway(&self, exception: &ExceptionView<'_>, evaluations_left: &mut usize) -> bool {
+        let PolicyAt { policy, now } = self.pair.after;
+        let Exception { object, users, keys } = exception.exception;
+        let is_gain = self.change() == DiffChange::Gained;
+        let mut evaluator = Evaluator::new(policy, self.from().unwrap_or(now));
+        let principals = users.iter().filter_map(|user| {
+            let node = policy.users.node(*user).filter(|node| node.active || self.line.is_for_invited)?;
+            Some(Principal::new(*user, node))
+        });
+        let objects = std::iter::once(*object).chain(policy.objects.below(*object).map(|(below, _)| below));
+        for target in objects.filter_map(|object| policy.target_of_object(object)) {
+            for principal in principals.clone() {
+                for requested in keys.iter().filter_map(|key| policy.registered_permission_by_ix(key)) {
+                    let Some(left) = evaluations_left.checked_sub(1) else { return false };
+                    *evaluations_left = left;
+                    if evaluator.evaluate(principal, requested, target).allowed() != is_gain {
+                        return false;
+                    }
+                }
+            }
+        }
+        true
     }
 
     /// Whether a user is one of its users.

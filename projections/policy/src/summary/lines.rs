@@ -33,6 +33,8 @@ pub(super) struct Line {
     pub(super) users: Vec<UserIx>,
     /// The users for whom it also holds once they accept their invitation.
     pub(super) invited: Vec<UserIx>,
+    /// Whether all its users are invited, so that it holds only once they accept.
+    pub(super) is_for_invited: bool,
     pub(super) keys: KeySet,
     pub(super) places: Vec<Place>,
     pub(super) causes: Vec<CauseIx>,
@@ -72,6 +74,7 @@ pub(super) fn of_findings(findings: Vec<Finding>) -> Vec<Line> {
                     span,
                     users,
                     invited: Vec::new(),
+                    is_for_invited: finding.is_for_invited,
                     keys: key.keys.clone(),
                     places: Vec::new(),
                     causes: Vec::new(),

@@ -9,9 +9,11 @@
 //!    each, in both states. Where the [`timeline`] is not what the folder says, the line from above gets an exception,
 //!    and a new one begins.
 //! 4. [`lines`] joins what has the same users and keys, and [`eligibilities`] adds who could ask for more or less.
+//!    [`approvals`] adds who could approve more or less.
 //!
 //! The single rows of [`Policy::diff`] come from the same walk, through [`regions`].
 
+mod approvals;
 mod budget;
 mod causes;
 mod changed;
@@ -31,6 +33,7 @@ mod timeline;
 mod tree;
 mod walk;
 
+pub use approvals::ApprovalChange;
 pub use budget::DiffBound;
 pub use causes::{Cause, CauseKind};
 pub use line_view::{ExceptionView, GroupOfLine, LineView, PlaceView};
@@ -97,6 +100,8 @@ pub struct Summary<'p> {
     pub steps: u64,
     /// The denies that stay, and that no longer decide for some user because an allow beats them.
     pub overruled_denies: Vec<GrantId>,
+    /// Who begins or ceases to be an approver.
+    pub approvals: Vec<ApprovalChange>,
     pair: PolicyPair<'p>,
     lines: Vec<Line>,
 }
@@ -127,6 +132,7 @@ impl Policy {
             completeness: Completeness::Whole,
             steps: 0,
             overruled_denies: Vec::new(),
+            approvals: Vec::new(),
             pair,
             lines: Vec::new(),
         };
@@ -140,9 +146,11 @@ impl Policy {
         summary.steps = budget.spent();
         let mut budget = Budget::new(options.steps_max);
         let has_eligibilities = eligibilities::add_lines(&states, &mut summary.lines, &mut budget).is_ok();
-        if !has_eligibilities {
+        let approvals = approvals::changes(&states, &mut budget);
+        if !has_eligibilities || approvals.is_err() {
             summary.completeness = Completeness::NumbersOnly;
         }
+        summary.approvals = approvals.unwrap_or_default();
         if !walked.is_complete {
             let counted = Walk::run(&states, &tree, Purpose::Numbers, &mut budget);
             let recounted = totals(&lines::of_findings(counted.findings));

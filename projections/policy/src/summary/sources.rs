@@ -86,7 +86,11 @@ pub(super) fn find(
 /// Returns the users who count in only one state, or whose groups differ.
 pub(super) fn changed_users<'s>(states: &'s States<'_>) -> impl Iterator<Item = UserIx> + 's {
     let [before, after] = PolicyPair::BOTH.map(|side| &states.policy(side).users.nodes);
-    before.unshared_indexes(after).map(|at| UserIx(at as u32)).filter(move |user| {
+    // The status of an invited user can change while their node stays the same.
+    let [facts_before, facts_after] = PolicyPair::BOTH.map(|side| &states.policy(side).users.facts);
+    let accounts = facts_before.unshared_indexes(facts_after).take_while(|_| states.looks_ahead);
+    let suspects: BTreeSet<usize> = before.unshared_indexes(after).chain(accounts).collect();
+    suspects.into_iter().map(|at| UserIx(at as u32)).filter(move |user| {
         let groups = |side: Side| states.principal(side, *user).map(|principal| principal.groups);
         states.filter.user.is_none_or(|only| only == *user) && groups(Side::Before) != groups(Side::After)
     })

@@ -77,13 +77,20 @@ impl<'p> States<'p> {
     /// Returns a user who is active in a state, or who will be once they accept their invitation.
     pub(super) fn principal(&self, side: Side, user: UserIx) -> Option<Principal<'p>> {
         let node = self.policy(side).users.node(user)?;
-        (node.active || self.is_invited(user)).then(|| Principal::new(user, node))
+        (node.active || self.is_invited_in(side, user)).then(|| Principal::new(user, node))
     }
 
-    /// Whether the summary looks ahead, and the user is invited in both states.
+    /// Whether the summary looks ahead, and the user is invited in a state and active in neither. What such a user
+    /// gains or loses counts once they accept. An invitation that is made or withdrawn has only one such state.
     pub(super) fn is_invited(&self, user: UserIx) -> bool {
+        PolicyPair::BOTH.into_iter().any(|side| self.is_invited_in(side, user))
+    }
+
+    pub(super) fn is_invited_in(&self, side: Side, user: UserIx) -> bool {
         let status = |side: Side| self.policy(side).users.get(user).map(|facts| facts.status);
-        self.looks_ahead && PolicyPair::BOTH.into_iter().all(|side| status(side) == Some(UserStatus::Invited))
+        self.looks_ahead
+            && status(side) == Some(UserStatus::Invited)
+            && status(side.other()) != Some(UserStatus::Active)
     }
 
     /// Returns a grant that counts in a state at one of the times that are compared.

@@ -51,16 +51,17 @@ fn creations(events: u64) -> impl Iterator<Item = ObjectCreated> {
 }
 
 #[test]
-fn snapshot_grows_by_less_than_eight_bytes_for_each_event() {
+fn snapshot_grows_by_less_than_fifteen_bytes_for_each_event() {
     let young = aged(20_000);
     let old = aged(120_000);
     assert_eq!(old.existing_object_count(), young.existing_object_count());
     assert_eq!(old.existing_grant_count(), young.existing_grant_count());
-    assert!(snapshot_growth(&young, &old) < 8 * 100_000);
+    let growth = snapshot_growth(&young, &old);
+    assert!(growth < 15 * 100_000, "{growth}");
 }
 
 #[test]
-fn snapshot_stays_as_small_if_documents_have_only_two_events() {
+fn snapshot_grows_by_less_than_eight_bytes_for_each_event_if_documents_have_no_external_id() {
     let young = aged(0);
     let mut old = young.clone();
     for created in creations(60_000).skip(young.object_count()) {
@@ -77,7 +78,7 @@ fn snapshot_stays_as_small_if_documents_have_only_two_events() {
 fn dead_items_take_no_more_of_a_snapshot_than_the_manual_says() {
     const ROUNDS: usize = 5_000;
     for (kind, bytes_max) in [
-        (Turnover::Document, 14),
+        (Turnover::Document, 78),
         (Turnover::Grant, 0),
         (Turnover::Token, 0),
         (Turnover::AccessRequest, 280),

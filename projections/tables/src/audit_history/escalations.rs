@@ -8,7 +8,14 @@ impl Entry<'_> {
         let before = self.before;
         let (entry, noun) = match event {
             EscalationEvent::Notified(e) => return self.new_value("through", e.through.get()),
-            EscalationEvent::EligibilityGiven(e) => (self.eligibility(Some(&e.eligibility)), "eligibility"),
+            EscalationEvent::EligibilityGiven(e) => {
+                let earlier_rules =
+                    before.eligibility(e.eligibility.id).map(|it| serde_json::json!(it.rules));
+                (
+                    self.eligibility(Some(&e.eligibility)).optional_old_value("rules", earlier_rules),
+                    "eligibility",
+                )
+            }
             EscalationEvent::EligibilityWithdrawn(e) => {
                 (self.eligibility(before.eligibility(e.eligibility)), "eligibility")
             }

@@ -12,6 +12,7 @@ mod homes;
 mod members;
 mod objects;
 mod operations;
+mod signs;
 mod tables;
 mod users;
 
@@ -35,7 +36,7 @@ pub struct AuditHistory;
 pub static AUDIT_HISTORY: Spec = Spec {
     name: "audit_history",
     about: "The history: who changed what, when and why.",
-    version: 5,
+    version: 6,
     tables: tables::TABLES,
 };
 
@@ -52,7 +53,7 @@ impl Projection for AuditHistory {
     ) -> Result<(), ApplyError> {
         let row = entry_of(Entry::new(before), recorded.event)?
             .through(recorded)
-            .mark_handover(recorded)
+            .with_signs(recorded)
             .in_home(recorded.event)
             .row(recorded.stored);
         out.insert(tables::AUDIT_ENTRIES, tables::KEY_COLUMNS, row);

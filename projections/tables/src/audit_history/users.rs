@@ -1,12 +1,9 @@
 //! Audit entries for users, groups and credentials. For a profile they list which members changed, never their values.
 
 use super::entry::Entry;
-use crate::{
-    column_values::missing,
-    projection::{ApplyError, RecordedEvent},
-};
+use crate::{column_values::missing, projection::ApplyError};
 use charter_events::{
-    CredentialPasswordChanged, CredentialTokenIssued, CredentialTokenRevoked, Event, ExternalId,
+    CredentialPasswordChanged, CredentialTokenIssued, CredentialTokenRevoked, ExternalId,
     GroupBuiltInCreated, GroupCreated, GroupExternalIdChanged, GroupId, GroupRenamed, GroupSlugChanged,
     Pattern, ProfileField, TokenId, UserDeletionScheduled, UserId, UserInvited, UserProfileChanged,
     UserRegistered,
@@ -32,31 +29,12 @@ impl<'a> Entry<'a> {
 
     pub(super) fn user_profile_changed(self, e: &UserProfileChanged) -> Result<Self, ApplyError> {
         let kind = self.known_user(e.user)?.kind;
-        let is_mark = self.before.marks_unvouched_opening(e);
         let entry = self.user(e.user).new_list("changed", e.changed.iter().copied().map(field));
-        if is_mark {
-            let summary = "opened the account with a limited token or without step-up";
-            return Ok(entry
-                .new_value("untrusted_keeper", true)
-                .new_value("summary", summary)
-                .search_term(summary));
-        }
         Ok(if kind == e.kind {
             entry
         } else {
             entry.old_value("kind", kind.as_str()).new_value("kind", e.kind.as_str())
         })
-    }
-
-    /// Marks the change of a profile that hands the account over. Readers of the history lack the earlier policy, so
-    /// they can't recognise a handover themselves.
-    pub(super) fn mark_handover(self, recorded: RecordedEvent<'_>) -> Self {
-        let Event::UserProfileChanged(change) = recorded.event else { return self };
-        if !self.before.is_handover_by(&recorded.stored.command.actor, change) {
-            return self;
-        }
-        let summary = "handed over the account";
-        self.new_value("handover", true).new_value("summary", summary).search_term(summary)
     }
 
     pub(super) fn status_changed(self, id: UserId, to: &str) -> Result<Self, ApplyError> {

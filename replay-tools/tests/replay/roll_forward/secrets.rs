@@ -216,7 +216,10 @@ async fn time_of_an_earlier_restore_can_be_corrected_in_both_directions() {
             site.recover(&Survivors::default(), &Goal { trusted_hashes: vec![heads[2].hash], ..goal }).await;
         let later = later.unwrap().recovery;
         assert_eq!(later.head, heads[2]);
-        assert_eq!(later.beyond_declined.iter().flat_map(|it| it.rows(&|_, _| None)).collect::<Vec<_>>(), []);
+        assert_eq!(
+            later.beyond_declined.iter().flat_map(|it| it.rows(&|_, _, _| None)).collect::<Vec<_>>(),
+            []
+        );
     }
 
     let secrets = site.restore(&Survivors::default(), &until(0), Kept::Credentials).await;
@@ -266,7 +269,7 @@ async fn signed_head_needs_consent_only_if_its_events_give_access() {
             site.recover(&survivors, &Goal { trusted_hashes, ..Goal::default() }).await.unwrap().recovery;
         assert_eq!(recovery.head, head);
         assert_eq!(recovery.needs_consent, needs_consent);
-        let gains = recovery.by_signed_head.unwrap().gains.rows(&|_, _| None);
+        let gains = recovery.by_signed_head.unwrap().gains.rows(&|_, _, _| None);
         assert_eq!(gains.iter().any(|row| row.users == [ids::user("bob")]), head == giving, "{gains:?}");
     }
 }
@@ -326,6 +329,6 @@ async fn trusted_sources_that_disagree_stop_the_restore_until_the_operator_choos
     assert!(matches!(undecided, Err(RecoveryError::Disagreement(_))));
     let recovery = decided.unwrap().recovery;
     assert_eq!(recovery.head, chosen);
-    let beyond = recovery.beyond_declined.unwrap().rows(&|_, _| None);
+    let beyond = recovery.beyond_declined.unwrap().rows(&|_, _, _| None);
     assert!(beyond.iter().any(|row| row.users == [ids::user("bob")]), "{beyond:?}");
 }

@@ -249,6 +249,39 @@ async fn interrupted_restore_goes_on_and_credentials_are_replaced_in_bulk(old: I
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn restore_names_the_user_of_an_application_by_their_key() {
+    let backups = tempfile::tempdir().unwrap();
+    let [old, new] = [(); 2].map(|()| {
+        configured(empty(DatabaseKind::Sqlite), backups.path(), "none")
+            .with_env("CHARTER_BACKUP_CHANGES_EVERY", "1s")
+    });
+    let server = Server::start(&old).await.unwrap();
+    let admin = server.set_up().await.unwrap();
+    let catalog = json!({"permissions": [{"key": "docs.page.read", "description": "Read", "object_types": ["folder"]}]});
+    post(&admin, "integrations", json!({"name": "docs", "folder": "docs", "catalog": catalog})).await;
+    let token =
+        charter(&old, &admin, "token create mirror --user docs")["secret"].as_str().map(str::to_owned);
+    let application = Caller::new(&server.url, token);
+    let share =
+        json!({"subject": "user:customer-4711", "permissions": ["docs.page.read"], "scope": "folder:docs"});
+    post(
+        &application,
+        "changes",
+        json!({"changes": [{"user": {"external_id": "customer-4711"}}, {"grant": share}]}),
+    )
+    .await;
+    let shared = Log::read(&admin, 0).await.unwrap().head();
+    post(&application, "changes", json!({"changes": [{"grant": share, "remove": true}]})).await;
+    server.stop().unwrap();
+
+    let report =
+        needing_operator(&on_host(&new, &format!("restore --take-over --keep-credentials --until {shared}")));
+
+    assert!(report["abandoned"]["additional"].to_string().contains("docs:customer-4711"), "{report}");
+    assert!(!report.to_string().contains("user-0"), "{report}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn restore_stops_before_a_faulty_script_and_no_later_restore_brings_the_script_back() {
     let backups = tempfile::tempdir().unwrap();
     let [old, first, second] = [(); 3].map(|()| {

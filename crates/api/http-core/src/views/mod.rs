@@ -29,4 +29,4 @@ pub use resources::{
     as_user, can_see_grant, denies, grant, grants, group, group_ref, parse_grant_id, permission, role,
     role_ref, subject_ref, user, user_ref, user_without_profile,
 };
-pub use user_names::UserNames;
+pub use user_names::{UserNames, printed_name};

@@ -69,6 +69,7 @@ pub fn user(request: &AuthenticatedRequest, view: &UserView<'_>, names: &UserNam
 /// Converts a group.
 pub fn group(request: &AuthenticatedRequest, view: &GroupView<'_>) -> dto::Group {
     dto::Group {
+        gives: None,
         created_by_caller: None,
         id: view.id,
         slug: request.slug(view.reference),
@@ -159,6 +160,8 @@ fn grant_among(folders: &mut Folders<'_>, view: &GrantView<'_>, names: &UserName
         ContentView::Keys(keys) => (None, Some(keys.iter().map(|key| (*key).clone()).collect())),
     };
     dto::Grant {
+        origin: None,
+        membership: None,
         id: view.id,
         subject: subject_ref(request, view.subject, names),
         role,

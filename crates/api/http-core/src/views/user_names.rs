@@ -26,7 +26,9 @@ impl UserNames {
         if request.is_for_customer() {
             ids.retain(|user| !request.is_staff(*user));
         }
-        let profiles = request.app.control.accounts().shared_profiles(&ids).await;
+        let mut profiles = request.app.control.accounts().shared_profiles(&ids).await;
+        let previewed = request.previewed_users.iter().filter(|(user, _)| ids.binary_search(user).is_ok());
+        profiles.extend(previewed.map(|(user, profile)| (*user, Arc::clone(profile))));
         let (own_users, others): (Vec<UserId>, Vec<UserId>) =
             ids.into_iter().partition(|user| request.is_own_user(*user));
         let with_integration = |user| Some((user, request.policy.integration_of_user(user)?.name.clone()));
@@ -59,20 +61,23 @@ impl UserNames {
                 .filter(|_| is_own)
                 .and_then(|p| p.external_id.as_ref())
                 .map(ToString::to_string),
-            username: profile.map(|p| self.as_written(id, self.telling_name(id, p))),
+            username: profile.map(|p| printed_name(p, self.integrations.get(&id), self.shows_keys)),
             display_name: profile.and_then(|p| p.display_name.as_ref()).map(ToString::to_string),
         }
     }
+}
 
-    /// Returns the key of an integration's user who got no username from it. Both find the user, and a generated
-    /// username tells a reader nothing.
-    fn telling_name<'a>(&self, id: UserId, profile: &'a Profile) -> &'a str {
-        let username = profile.username.as_str();
-        let may_show_key = self.shows_keys && self.integrations.contains_key(&id);
-        match &profile.external_id {
-            Some(key) if may_show_key && is_generated(username) => key.as_str(),
-            _ => username,
+/// Returns the name by which a user is printed, and found again. Outside their integration, a user of one has its name
+/// in front. If the user got no username from it, their key is printed, because a generated username tells a reader
+/// nothing.
+pub fn printed_name(profile: &Profile, integration: Option<&Namespace>, may_show_key: bool) -> String {
+    let username = profile.username.as_str();
+    match (integration, &profile.external_id) {
+        (None, _) => username.to_owned(),
+        (Some(integration), Some(key)) if may_show_key && is_generated(username) => {
+            format!("{integration}:{key}")
         }
+        (Some(integration), _) => format!("{integration}:{username}"),
     }
 }
 

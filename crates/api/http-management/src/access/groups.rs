@@ -3,7 +3,7 @@
 use super::{homes, roles::slug_as_name};
 use crate::{
     own_resources,
-    views::{self, UserNames},
+    views::{self, UserNames, group_access::group_access},
 };
 use charter_api_types as dto;
 use charter_commands::{
@@ -16,7 +16,13 @@ use charter_events::{
 };
 use charter_http::{
     handler_parts::{named_member, naming_home},
-    views::lists::search,
+    views::{
+        access::{
+            origins::{Given, Origins},
+            question_details::DETAILS,
+        },
+        lists::search,
+    },
 };
 use charter_http_core::{
     body::{Body, NoBody, Patch},
@@ -105,13 +111,17 @@ pub(crate) async fn create(request: AuthenticatedRequest, body: Body<GroupCreate
 }
 
 /// Returns a group.
+///
+/// With `details=true`, it also says what a user gets by joining the group.
 #[describe(operation_id = "get_group", tag = "groups",
     params(("id" = String, Path, description = "The group's id or slug")),
     responses((status = 200, description = "The group", body = dto::Group)))]
 pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Group> {
     let view = path_group(&request, CorePermission::GroupRead)?;
     let created_by_caller = Some(request.policy.has_created_group(request.user, view.id));
-    let group = dto::Group { created_by_caller, ..views::group(&request, &view) };
+    let gives =
+        if request.params.is_true(DETAILS)? { Some(group_access(&request, view.id).await) } else { None };
+    let group = dto::Group { created_by_caller, gives, ..views::group(&request, &view) };
     let changed_at = group.changed_at;
     Ok(ApiResponse::ok(request.policy.version(), group).etag(changed_at))
 }
@@ -188,18 +198,42 @@ pub(crate) async fn delete(request: AuthenticatedRequest, body: NoBody) -> ApiRe
     responses((status = 200, description = "One page of members", body = dto::List<dto::UserRef>)))]
 pub(crate) async fn members(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::UserRef>> {
     let group = path_group(&request, CorePermission::GroupRead)?;
+    Ok(ApiResponse::ok(request.policy.version(), page_of_members(&request, group.id).await?))
+}
+
+/// Lists the members of a group with who added them, when and why, oldest account first.
+#[describe(operation_id = "list_memberships", tag = "groups",
+    params(("id" = String, Path, description = "The group's id or slug")),
+    responses((status = 200, description = "One page of members", body = dto::List<dto::GroupMember>)))]
+pub(crate) async fn memberships(request: AuthenticatedRequest) -> ApiResult<dto::List<dto::GroupMember>> {
+    let group = path_group(&request, CorePermission::GroupRead)?.id;
+    let dto::List { items, next } = page_of_members(&request, group).await?;
+    let origins = Origins::of(&request, items.iter().map(|user| Given::Membership(group, user.id))).await;
+    let member = |user: dto::UserRef| dto::GroupMember {
+        origin: origins.get(Given::Membership(group, user.id)),
+        user,
+    };
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        dto::List { items: items.into_iter().map(member).collect(), next },
+    ))
+}
+
+async fn page_of_members(
+    request: &AuthenticatedRequest,
+    group: GroupId,
+) -> Result<dto::List<dto::UserRef>, Problem> {
     let page = request.page_from_query()?;
     let mut rest: Vec<(Position, UserId)> = request
         .policy
-        .members(group.id)
+        .members(group)
         .filter_map(|user| request.policy.user(user).map(|view| (view.position, user)))
         .filter(|(position, _)| page.after().is_none_or(|after| *position > after))
         .collect();
     rest.sort_unstable_by_key(|(position, _)| *position);
     let (rows, next) = page.take_page(rest.into_iter(), |(position, _)| *position);
-    let names = UserNames::of(&request, rows.iter().map(|(_, user)| *user)).await;
-    let items = rows.iter().map(|(_, user)| names.user(*user)).collect();
-    Ok(ApiResponse::ok(request.policy.version(), dto::List { items, next }))
+    let names = UserNames::of(request, rows.iter().map(|(_, user)| *user)).await;
+    Ok(dto::List { items: rows.iter().map(|(_, user)| names.user(*user)).collect(), next })
 }
 
 /// Adds a user to a group.

@@ -2,7 +2,6 @@
 
 use charter_api_types as dto;
 use charter_events::{Effect, PermissionKey, Scope, Subject, Timestamp, UserId};
-use charter_http::views::access::reach::grants_reaching;
 use charter_http_core::{
     last_calls::{Answer, Cause, Check, Outcome},
     request_context::AuthenticatedRequest,
@@ -169,7 +168,7 @@ fn other_roles(
         ContentView::Role(role) => Some(role),
         ContentView::Keys(_) => None,
     };
-    let grants = grants_reaching(request, Subject::User(user), scope);
+    let grants = request.policy.grants_reaching(Subject::User(user), None, scope);
     let ids: BTreeSet<_> = grants.into_iter().filter(is_known_allow).filter_map(role_of).collect();
     let roles = ids.into_iter().filter_map(|id| request.policy.role(id));
     let lacking = roles.filter(|role| !role.permissions.iter().any(|item| item.matches(permission)));

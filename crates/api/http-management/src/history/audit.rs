@@ -2,14 +2,15 @@
 
 use super::{
     audit_entries::entries,
+    audit_names::FilterNames,
     audit_rows::{Found, Selection, area_filters, int},
     inherited_history, undo_offers,
 };
 use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};
 use charter_events::{
-    CorePermission, EVENT_TYPES, GroupId, Namespace, ObjectReference, Offset, Profile, Scope,
-    SubjectReference, UserId, unicode::search_key,
+    CorePermission, EVENT_TYPES, GroupId, Namespace, Offset, Profile, Scope, SubjectReference, UserId,
+    unicode::search_key,
 };
 use charter_http::views::{
     lists::{filters, search::TEXT},
@@ -20,7 +21,7 @@ use charter_http_core::{
     describe,
     parameter::Parameter,
     problem::Problem,
-    request_context::{AuthenticatedRequest, PageRequest, RequiredPermission},
+    request_context::{AuthenticatedRequest, PageRequest},
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::Position;
@@ -79,6 +80,9 @@ pub(crate) struct EntryPage {
     /// The times in the requested range whose changes may be lost, and are then not listed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unknown: Vec<dto::UnknownSpan>,
+    /// The names in the filters that others have had too. The entries are not about those others.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    reused_names: Vec<dto::ReusedName>,
     /// The items of this page.
     items: Vec<dto::AuditEntry>,
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
@@ -104,8 +108,10 @@ pub(crate) struct EntryPage {
 /// folders and the platform, of the ceilings over it, of the groups and roles that those name, and moves and
 /// inheritance of its folders. A page can then be short or empty, and still have a `next`.
 ///
-/// Entries show current names, or the last names of deleted resources. Erased users have no name. A deleted group or
-/// object can be named by its id in `subject` and `object`.
+/// Entries show current names, or the last names of deleted resources. Erased users have no name.
+///
+/// With `from` or `to`, a name in a filter means its holder in that range, and is refused if several had it. Otherwise
+/// it means its latest holder, who may be deleted. Both take `core.audit.read` platform-wide.
 #[describe(operation_id = "audit", tag = "history",
     responses((status = 200, description = "One page of entries", body = EntryPage)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<EntryPage> {
@@ -116,7 +122,10 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<EntryPage> 
     undo_offers::mark(&request, &found.rows, &mut items).await?;
     let next = found.continues_before.map(|offset| page.next_cursor(Position::new(offset)));
     let unknown = unknown_spans(&request).await?;
-    Ok(ApiResponse::ok(request.policy.version(), EntryPage { unknown, items, next }))
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        EntryPage { unknown, reused_names: search.reused_names, items, next },
+    ))
 }
 
 /// The entries that the parameters of a request select.
@@ -126,22 +135,34 @@ pub(super) struct Search {
     /// The object whose inherited history is requested. The selection is then not limited to that object.
     inherited_by: Option<Uuid>,
     selection: Selection,
+    pub(super) reused_names: Vec<dto::ReusedName>,
 }
 
 impl Search {
     pub(super) async fn of(request: &AuthenticatedRequest) -> Result<Self, Problem> {
-        let (object, may_read_all) = object_filter(request)?;
+        let may_read_all = request.has_core_permission(CorePermission::AuditRead, Scope::Global);
+        if request.params.text(OBJECT).is_none() {
+            request.require(CorePermission::AuditRead, Scope::Global)?;
+        }
+        let range = range_filters(request).await?;
+        let mut names = FilterNames::of(request, may_read_all).await?;
+        let object = request.params.text(OBJECT).map(|text| names.object(text)).transpose()?;
         let inherited_by = inheriting_object(request, object)?;
         let own = object.filter(|_| inherited_by.is_none());
         let mut filters: Vec<Filter> =
             own.iter().map(|id| Filter::Is("object_id", Value::Uuid(*id))).collect();
-        let actors = actor_filters(request)?;
-        filters.extend(subject_filter(request)?);
+        let actors = actor_filters(request, &mut names)?;
+        filters.extend(subject_filter(request, &mut names)?);
         let types = type_filters(request)?;
-        filters.extend(range_filters(request).await?);
+        filters.extend(range);
         let texts = text_filters(request, may_read_all).await?;
         let selection = Selection::of(filters).and_any_of(&actors).and_any_of(&types).and_any_of(&texts);
-        Ok(Self { readable_object: object.filter(|_| !may_read_all), inherited_by, selection })
+        Ok(Self {
+            readable_object: object.filter(|_| !may_read_all),
+            inherited_by,
+            selection,
+            reused_names: names.into_reused(),
+        })
     }
 
     /// Returns the newest rows before an offset.
@@ -191,32 +212,11 @@ fn inheriting_object(request: &AuthenticatedRequest, object: Option<Uuid>) -> Re
     Ok(Some(object))
 }
 
-/// Returns the requested object, and whether the caller may read all entries. Refuses callers who may
-/// read none.
-///
-/// Callers who may read all entries can also name a deleted object by its id.
-fn object_filter(request: &AuthenticatedRequest) -> Result<(Option<Uuid>, bool), Problem> {
-    let may_read_all = request.has_core_permission(CorePermission::AuditRead, Scope::Global);
-    let Some(text) = request.params.text(OBJECT) else {
-        request.require(CorePermission::AuditRead, Scope::Global)?;
-        return Ok((None, may_read_all));
-    };
-    match request.object_ref(text, "object", &RequiredPermission::Core(CorePermission::AuditRead)) {
-        Ok(id) => {
-            request.require(CorePermission::AuditRead, Scope::Object(id))?;
-            Ok((Some(id.as_uuid()), may_read_all))
-        }
-        Err(problem) if may_read_all => {
-            let deleted =
-                ObjectReference::parse(text).and_then(|object| object.name.parse().ok()).ok_or(problem)?;
-            Ok((Some(deleted), may_read_all))
-        }
-        Err(problem) => Err(problem),
-    }
-}
-
 /// Returns the alternatives for the actor.
-fn actor_filters(request: &AuthenticatedRequest) -> Result<Vec<Vec<Filter>>, Problem> {
+fn actor_filters(
+    request: &AuthenticatedRequest,
+    names: &mut FilterNames<'_>,
+) -> Result<Vec<Vec<Filter>>, Problem> {
     let Some(text) = request.params.text(ACTOR) else { return Ok(vec![Vec::new()]) };
     match text.split_once(':') {
         None if text == "system" => Ok(vec![vec![Filter::Is("actor_kind", Value::text("system"))]]),
@@ -226,42 +226,38 @@ fn actor_filters(request: &AuthenticatedRequest) -> Result<Vec<Vec<Filter>>, Pro
             filters::require_namespace(request, "actor", &name)?;
             Ok(vec![vec![Filter::Is("actor_module", Value::text(name.as_str()))]])
         }
-        Some(("user", name)) => acting_user_filters(request, name),
-        None | Some(_) => acting_user_filters(request, text),
+        Some(("user", name)) => Ok(acting_user_filters(request, names.user(ACTOR, name)?)),
+        None | Some(_) => Ok(acting_user_filters(request, names.user(ACTOR, text)?)),
     }
 }
 
 /// Returns the alternatives for what a user did. The service of an integration also did what it sent for its users.
-fn acting_user_filters(request: &AuthenticatedRequest, name: &str) -> Result<Vec<Vec<Filter>>, Problem> {
-    let user = filters::user(request, ACTOR.name, name)?;
+fn acting_user_filters(request: &AuthenticatedRequest, user: Option<UserId>) -> Vec<Vec<Filter>> {
     let mut alternatives = vec![vec![Filter::Is("asked_by_id", id_value(user.map(UserId::as_uuid)))]];
     if let Some(integration) = user.and_then(|user| request.policy.integration_of_service(user)) {
         // No name of a resource can contain this, because JSON escapes its quotes.
         let member = format!(r#""through":"{}""#, integration.name);
         alternatives.push(vec![Filter::Contains(vec!["names"], member)]);
     }
-    Ok(alternatives)
+    alternatives
 }
 
 fn id_value(found: Option<Uuid>) -> Value {
     Value::Uuid(found.unwrap_or(UNKNOWN_ID))
 }
 
-/// Returns the filter for the affected user or group. A deleted group is named by its id.
-fn subject_filter(request: &AuthenticatedRequest) -> Result<Option<Filter>, Problem> {
+/// Returns the filter for the affected user or group.
+fn subject_filter(
+    request: &AuthenticatedRequest,
+    names: &mut FilterNames<'_>,
+) -> Result<Option<Filter>, Problem> {
     let Some(text) = request.params.text(SUBJECT) else { return Ok(None) };
     match SubjectReference::parse(text) {
-        Some(SubjectReference::User(name)) => Ok(Some(Filter::Is(
-            "user_id",
-            id_value(filters::user(request, SUBJECT.name, name)?.map(UserId::as_uuid)),
-        ))),
+        Some(SubjectReference::User(name)) => {
+            Ok(Some(Filter::Is("user_id", id_value(names.user(SUBJECT, name)?.map(UserId::as_uuid)))))
+        }
         Some(SubjectReference::Group(name)) => {
-            let deleted = || name.parse::<Uuid>().ok();
-            let found = match filters::group(request, "subject", name) {
-                Ok(found) => found.map(GroupId::as_uuid).or_else(deleted),
-                Err(problem) => Some(deleted().ok_or(problem)?),
-            };
-            Ok(Some(Filter::Is("group_id", id_value(found))))
+            Ok(Some(Filter::Is("group_id", id_value(names.group(name)?.map(GroupId::as_uuid)))))
         }
         None => {
             let rule = "must be `user:<id, username or external id>` or `group:<id or slug>`";
@@ -331,7 +327,7 @@ pub(super) async fn unknown_spans(request: &AuthenticatedRequest) -> Result<Vec<
     range.unknown_spans(request, &request.app.control.lost_times().await?).await
 }
 
-fn parse_bound(request: &AuthenticatedRequest, bound: Parameter) -> Result<Option<AsOf>, Problem> {
+pub(super) fn parse_bound(request: &AuthenticatedRequest, bound: Parameter) -> Result<Option<AsOf>, Problem> {
     let Some(text) = request.params.text(bound) else { return Ok(None) };
     let read =
         text.parse().map_err(|error: InvalidAsOf| Problem::invalid_parameter(bound.name, error.to_string()));

@@ -42,6 +42,9 @@ pub(crate) struct CommandPage {
     /// The times in the requested range whose changes may be lost, and are then not listed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unknown: Vec<dto::UnknownSpan>,
+    /// The names in the filters that others have had too. The entries are not about those others.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    reused_names: Vec<dto::ReusedName>,
     /// The items of this page.
     items: Vec<dto::AuditCommand>,
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
@@ -88,7 +91,10 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<CommandPage
     }
     let next = continues_before.map(|offset| page.next_cursor(Position::new(offset)));
     let unknown = unknown_spans(&request).await?;
-    Ok(ApiResponse::ok(request.policy.version(), CommandPage { unknown, items, next }))
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        CommandPage { unknown, reused_names: search.reused_names, items, next },
+    ))
 }
 
 /// Describes the commands that begin at these offsets, without `matched`. The caller must be allowed to read the whole
@@ -139,15 +145,22 @@ async fn command_at(
     {
         new.entry(name).or_insert(value);
     }
+    let given: Vec<Row> = described.given.iter().take(MATCHED_MAX).map(|row| row.0.clone()).collect();
     let if_in_part = |row: Option<&Cells<'_>>| row.and_then(Cells::offset).filter(|_| !complete);
     Ok(dto::AuditCommand {
         complete,
         first: if_in_part(cells.first()).unwrap_or(first),
         last: if_in_part(cells.last()).unwrap_or(as_offset(first.get() + size - 1)),
         event_count,
-        action: if has_all_rows { described.action } else { dto::AuditAction::Several },
+        // The sign of an offboarding is its last event, so the newest rows of a long command have it too.
+        action: if has_all_rows || described.action == dto::AuditAction::Offboarding {
+            described.action
+        } else {
+            dto::AuditAction::Several
+        },
         changes: if has_all_rows { described.changes as u64 } else { event_count },
         main,
+        given: if has_all_rows { entries(request, &given, complete).await } else { Vec::new() },
         more_matched: matched.len() > MATCHED_MAX,
         matched: shown,
         undoable,

@@ -15,7 +15,7 @@ use serde_json::{Map, Value as Json};
 use uuid::Uuid;
 
 /// Members of the old and new values that contain a user id.
-const USER_MEMBERS: [&str; 2] = ["owner", "asked_by"];
+const USER_MEMBERS: [&str; 3] = ["owner", "asked_by", "link_from"];
 
 /// Converts rows to audit entries. A caller who may only read the history of one object (`may_read_all` is `false`)
 /// does not see folders that they may not know.

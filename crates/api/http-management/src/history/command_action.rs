@@ -57,6 +57,8 @@ pub(super) struct CommandAction<'a> {
     pub(super) action: AuditAction,
     pub(super) main: Cells<'a>,
     pub(super) changes: usize,
+    /// What a command gave to the user whom it invited or created.
+    pub(super) given: Vec<Cells<'a>>,
 }
 
 /// Takes the rows of one command, oldest first. Returns `None` if there are none.
@@ -64,16 +66,17 @@ pub(super) fn action_of<'a>(rows: &[Cells<'a>]) -> Option<CommandAction<'a>> {
     let changes = changes_among(rows);
     let first = *changes.first()?;
     let purpose = first.text("reason").and_then(|reason| RecordedReason::parse(reason).purpose);
-    let ended_account = offboarded(rows, &changes);
+    let leaving = rows.iter().copied().find(offboards);
     let action = match purpose {
         Some(Purpose::Undo(_)) => AuditAction::Undo,
         Some(Purpose::ApplySet(_)) => AuditAction::Set,
-        None if ended_account.is_some() => AuditAction::Offboarding,
+        None if leaving.is_some() => AuditAction::Offboarding,
         None if changes.len() == 1 => AuditAction::Single,
         None if differ_only_in_user(first, &changes) => AuditAction::ForUsers,
         None => AuditAction::Several,
     };
-    Some(CommandAction { action, main: ended_account.unwrap_or(first), changes: changes.len() })
+    let main = end_of_account(&changes).or(leaving).unwrap_or(first);
+    Some(CommandAction { action, main, changes: changes.len(), given: given_to_new_user(&changes) })
 }
 
 /// Returns the rows that don't merely follow from other rows.
@@ -88,7 +91,7 @@ fn changes_among<'a>(rows: &[Cells<'a>]) -> Vec<Cells<'a>> {
     }
     let causes = Causes::among(rows);
     let changes: Vec<_> = rows.iter().copied().filter(|row| !causes.explain(*row)).collect();
-    if changes.is_empty() { of_first_type(CONSEQUENCES).unwrap_or_default() } else { changes }
+    if changes.is_empty() { of_first_type(CONSEQUENCES).unwrap_or_else(|| rows.to_vec()) } else { changes }
 }
 
 /// A user together with an object, or with the platform.
@@ -139,6 +142,10 @@ impl Causes {
             "grant.revoked" | "grant.expired" => {
                 row.id("role_id").is_some() && self.ended_escalations.contains(&Holding::of(row))
             }
+            // The mark of an unvouched opening changes nothing.
+            "user.profile_changed" => {
+                row.json("new_value").is_some_and(|it| it.contains_key("untrusted_keeper"))
+            }
             "group.member_removed" => has("group_id") || has("user_id"),
             "credential.password_changed" | "user.deletion_scheduled" | "factor.removed" => has("user_id"),
             name => CONSEQUENCES.contains(&name),
@@ -146,43 +153,30 @@ impl Causes {
     }
 }
 
-/// Returns the row that ends an account, if the command otherwise only takes away what that user had or knew.
-fn offboarded<'a>(rows: &[Cells<'a>], changes: &[Cells<'a>]) -> Option<Cells<'a>> {
-    let ends_account =
-        |row: &&Cells<'_>| matches!(row.event_type(), "user.suspended" | "user.deletion_scheduled");
-    let mark = mark_of_leaving(rows);
-    let end = rows.iter().find(ends_account).copied().or(mark)?;
-    let leaver = end.id("user_id")?;
-    let was_owner = |row: &Cells<'_>| {
-        let old = row.json("old_value").unwrap_or_default();
-        old.get("owner").and_then(|id| id.as_str()?.parse().ok()) == Some(leaver)
-    };
-    // Release 0.4.0 wrote no mark, so its offboardings differ from suspensions only by what they take.
-    let mut takes_something = false;
-    for row in changes {
-        let is_of_leaver = row.id("user_id") == Some(leaver);
-        match row.event_type() {
-            "grant.revoked" | "group.member_removed" if is_of_leaver => takes_something = true,
-            "object.transferred" if was_owner(row) => takes_something = true,
-            "user.suspended" | "user.deletion_scheduled" | "user.erased" if is_of_leaver => {}
-            "credential.password_changed" => {}
-            name if CONSEQUENCES.contains(&name) => {}
-            _ => return None,
-        }
-    }
-    (takes_something || mark.is_some()).then_some(end)
+/// Whether the fold took the row's event for the end of an offboarding.
+fn offboards(row: &Cells<'_>) -> bool {
+    row.event_type() == "credential.sessions_ended"
+        && row.json("new_value").is_some_and(|values| values.contains_key("offboarded"))
 }
 
-/// Returns the row that marks a user as having left: an offboarding ends their sessions twice in a row.
-fn mark_of_leaving<'a>(rows: &[Cells<'a>]) -> Option<Cells<'a>> {
-    let signed_out =
-        |row: &Cells<'_>| row.id("user_id").filter(|_| row.event_type() == "credential.sessions_ended");
-    rows.windows(2).find_map(|pair| match pair {
-        [first, second] if signed_out(first).is_some() && signed_out(first) == signed_out(second) => {
-            Some(*second)
-        }
-        _ => None,
-    })
+/// Returns the row that suspends or deletes an account, if the command does that to only one user.
+fn end_of_account<'a>(changes: &[Cells<'a>]) -> Option<Cells<'a>> {
+    let ends_account =
+        |row: &&Cells<'_>| matches!(row.event_type(), "user.suspended" | "user.deletion_scheduled");
+    let mut ends = changes.iter().filter(ends_account);
+    let first = *ends.next()?;
+    ends.all(|row| row.id("user_id") == first.id("user_id")).then_some(first)
+}
+
+/// Returns the further changes, if the first change makes an account and all others give access to that account.
+fn given_to_new_user<'a>(changes: &[Cells<'a>]) -> Vec<Cells<'a>> {
+    let Some((first, others)) = changes.split_first() else { return Vec::new() };
+    let gives = |row: &Cells<'_>| {
+        matches!(row.event_type(), "group.member_added" | "grant.issued" | "escalation.eligibility_given")
+            && row.id("user_id") == first.id("user_id")
+    };
+    let is_new_user = matches!(first.event_type(), "user.invited" | "user.registered");
+    if is_new_user && others.iter().all(gives) { others.to_vec() } else { Vec::new() }
 }
 
 fn differ_only_in_user(first: Cells<'_>, changes: &[Cells<'_>]) -> bool {

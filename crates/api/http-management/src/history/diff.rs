@@ -4,7 +4,10 @@ use crate::views::{self, SummaryPage, SummaryRequest, UserNames, access_summary,
 use charter_api_types as dto;
 use charter_control::HistoricalPolicy;
 use charter_events::{CorePermission, PermissionKey, Scope};
-use charter_http::views::BeforeAndAfter;
+use charter_http::views::{
+    BeforeAndAfter,
+    past_names::{PastNameError, PastNames},
+};
 use charter_http_core::{
     codes::error_codes,
     describe,
@@ -106,7 +109,11 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffRe
         before: request.with_historical_policy(from.clone()),
         after: request.with_historical_policy(to.clone()),
     });
-    let filter = filter(&sides, &request)?;
+    let newest = request.app.control.policy();
+    let compared = [from.policy.version(), to.policy.version()];
+    let mut past =
+        PastNames::during(&newest, Some(compared[0].min(compared[1])..=compared[0].max(compared[1])));
+    let filter = filter(&sides, &request, &mut past)?;
     let mut changes = Vec::new();
     if rows_max > 0 {
         let control = &request.app.control;
@@ -122,7 +129,10 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffRe
     let summary = Some(access_summary(&sides, wanted).await?.summary);
     require_still_allowed(&request).await?;
     let [from, to] = versions;
-    Ok(ApiResponse::ok(request.policy.version(), dto::DiffResponse { from, to, summary, changes }))
+    Ok(ApiResponse::ok(
+        request.policy.version(),
+        dto::DiffResponse { from, to, summary, changes, reused_names: past.reused },
+    ))
 }
 
 /// Checks the permission and the credential again. A comparison can take long, and either may have been revoked.
@@ -156,19 +166,28 @@ async fn historical_policy(
     ))
 }
 
-/// Returns the filters of the request. Names are resolved in the later version, else in the earlier.
-fn filter(sides: &BeforeAndAfter, request: &AuthenticatedRequest) -> Result<DiffFilter, Problem> {
-    let either = [&sides.after, &sides.before];
+/// Returns the filters of the request. A user or an object must exist in one of the two versions.
+fn filter(
+    sides: &BeforeAndAfter,
+    request: &AuthenticatedRequest,
+    past: &mut PastNames<'_>,
+) -> Result<DiffFilter, Problem> {
+    let either = [&sides.after.policy, &sides.before.policy];
     let user = request.params.text(USER).map(|text| {
-        either
-            .iter()
-            .find_map(|side| side.find_user(text))
-            .ok_or_else(|| Problem::no_such("user", text).with_field("user"))
+        let user = past.user_in_request(request, text).map_err(|error| error.of_parameter(USER))?;
+        let exists = either.iter().any(|policy| policy.user(user).is_some());
+        exists.then_some(user).ok_or_else(|| Problem::no_such("user", text).with_field(USER.name))
     });
     let scope = request.params.text(OBJECT).map(|text| {
-        let found = either.map(|side| side.scope_ref(text, "object", &RequiredPermission::None));
-        let [after, before] = found;
-        after.or(before)
+        let scope = match past.scope(text) {
+            // The usual refusal also says what is wrong with the form of the name.
+            Err(PastNameError::Unknown { .. }) => {
+                sides.after.scope_ref(text, OBJECT.name, &RequiredPermission::None)?
+            }
+            found => found.map_err(|error| error.of_parameter(OBJECT))?,
+        };
+        let exists = scope.object().is_none_or(|id| either.iter().any(|policy| policy.object(id).is_some()));
+        exists.then_some(scope).ok_or_else(|| Problem::no_such("object", text).with_field(OBJECT.name))
     });
     let key = request.params.get::<PermissionKey>(PERMISSION)?;
     if let Some(key) = &key {

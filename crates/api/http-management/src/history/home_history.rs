@@ -26,15 +26,15 @@ const AREAS: [&str; 7] = ["ceiling.", "grant.", "group.", "home.", "integration.
 pub(crate) struct HomeHistory {
     /// The times whose changes may be lost, and are then not listed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    unknown: Vec<dto::UnknownSpan>,
+    pub(super) unknown: Vec<dto::UnknownSpan>,
     /// The items of this page.
-    items: Vec<dto::AuditEntry>,
+    pub(super) items: Vec<dto::AuditEntry>,
     /// The cursor of the next page, to be sent as `cursor`. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
-    next: Option<String>,
+    pub(super) next: Option<String>,
     /// `false` if the list may leave out items that the caller may not see. Earlier releases don't send it.
     #[schema(required = false)]
-    complete: bool,
+    pub(super) complete: bool,
 }
 
 /// Lists the changes in a home, newest first.

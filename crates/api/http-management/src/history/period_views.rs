@@ -1,14 +1,16 @@
 //! Converts periods of access to API responses. The offline tool prints the same form.
 
 use charter_api_types as dto;
-use charter_events::{Actor, UserId};
-use charter_policy::periods::{Named, NamedObject, Period, PeriodCause, PeriodGrant};
+use charter_events::{Actor, Offset, UserId};
+use charter_http::views::access::origins::{self, user_of};
+use charter_policy::periods::{Named, NamedObject, Period, PeriodCause, PeriodGrant, PeriodMembership};
 use charter_replay_tools::periods::{Periods, ResolvedSpan};
 use std::collections::BTreeSet;
 
 /// Returns all users whom a page names.
 pub fn users_in_periods(periods: &Periods) -> BTreeSet<UserId> {
-    let mut users = BTreeSet::new();
+    let mut users: BTreeSet<UserId> =
+        periods.origins.values().filter_map(|it| user_of(&it.command.actor)).collect();
     for period in &periods.page.periods {
         let causes = || period.began.iter().chain(&period.ended);
         let grants = causes().flat_map(|cause| &cause.grants).chain(&period.through);
@@ -38,6 +40,7 @@ pub fn periods_response(
         to: dto::SpanEnd { at: span.to, policy_version: span.states.last.version },
         unknown: unknown.collect(),
         items: periods.page.periods.iter().map(|period| views.period(period)).collect(),
+        reused_names: Vec::new(),
         commands: Vec::new(),
         next: None,
     }
@@ -59,6 +62,7 @@ impl Views<'_> {
             ended_because: period.ended_because.map(|reason| reason.as_str().to_owned()),
             through: period.through.iter().map(|grant| self.grant(grant)).collect(),
             through_more: period.through_more,
+            memberships: period.memberships.iter().filter_map(|it| self.membership(it)).collect(),
             partial: period.partial,
             clock_corrected: period.clock_corrected,
         }
@@ -67,7 +71,7 @@ impl Views<'_> {
     fn cause(&self, cause: &PeriodCause) -> dto::PeriodCause {
         let reason = match &cause.command {
             Some(command) => command.reason.clone(),
-            None => cause.grants.first().and_then(|grant| self.periods.reasons.get(&grant.id)?.clone()),
+            None => cause.grants.first().and_then(|grant| self.reason_of(grant)),
         };
         let command = cause.command.as_ref().map(|command| dto::PeriodCommand {
             first_offset: command.first_offset,
@@ -92,29 +96,24 @@ impl Views<'_> {
             expires_at: grant.expires_at,
             issued_at: grant.issued_at,
             issued_by: self.actor(&grant.issued_by),
+            reason: self.reason_of(grant),
         }
     }
 
     fn actor(&self, actor: &Actor) -> dto::AuditActor {
-        let kind = match actor {
-            Actor::User(_) => "user",
-            Actor::Service(_) => "service",
-            Actor::Module(_) => "module",
-            Actor::System => "system",
-        };
-        dto::AuditActor {
-            kind: kind.to_owned(),
-            user: user_of(actor).map(self.name),
-            module: if let Actor::Module(module) = actor { Some(module.to_string()) } else { None },
-            through: None,
-        }
+        origins::actor(actor, self.name)
     }
-}
 
-const fn user_of(actor: &Actor) -> Option<UserId> {
-    match actor {
-        Actor::User(user) | Actor::Service(user) => Some(*user),
-        Actor::Module(_) | Actor::System => None,
+    fn origin(&self, offset: Offset, reason_of_request: Option<String>) -> Option<dto::Origin> {
+        Some(origins::origin(self.periods.origins.get(&offset)?, reason_of_request, self.name))
+    }
+
+    fn reason_of(&self, grant: &PeriodGrant) -> Option<String> {
+        self.origin(grant.origin, grant.reason_of_request.clone())?.reason
+    }
+
+    fn membership(&self, it: &PeriodMembership) -> Option<dto::PeriodMembership> {
+        Some(dto::PeriodMembership { group: it.group, origin: self.origin(it.origin, None)? })
     }
 }
 

@@ -9,7 +9,8 @@ use crate::views::{UserNames, require_in_catalog};
 use charter_api_types as dto;
 use charter_commands::{Allowance, CHEAP_QUERY_STEPS};
 use charter_control::{AsOfError, LoadError};
-use charter_events::{CorePermission, Offset, PermissionKey, Scope, Timestamp, UserId};
+use charter_events::{CorePermission, Offset, PermissionKey, Scope, Timestamp};
+use charter_http::views::past_names::PastNames;
 use charter_http_core::{
     codes::error_codes,
     describe,
@@ -78,6 +79,8 @@ pub(crate) const ROWS: Parameter = Parameter::number(
 /// a period in which an object only inherited the access to the scope directly above. Each period names what began and
 /// ended it. Causes are searched up to 100,000 events before the span.
 ///
+/// A name means the user or object that had it during the span. If several had it, the request is refused.
+///
 /// A span has at most 2,000,000 events, and one user or object at most 10,000 periods. Each page reads the whole span,
 /// so use few, large pages. All pages are about the log as the first page saw it.
 #[describe(operation_id = "periods", tag = "history",
@@ -105,10 +108,14 @@ pub(crate) async fn periods(request: AuthenticatedRequest) -> ApiResult<dto::Acc
         KnownLog { store: store.as_ref(), head, policy: &current.policy, now: bookmark.now, ends_at: None };
     let span = find_span(log, &asked).await?.with_lost_times(&control.lost_times().await?);
     let limits = PageLimits { first: bookmark.first, rows: asked.rows, steps_max: PAGE_STEPS_MAX };
-    let found = read_page(&request, &asked, log, &span, limits).await?;
+    let mut past =
+        PastNames::during(&current.policy, Some(span.states.first.version..=span.states.last.version));
+    let question = asked.question(&request, &mut past)?;
+    let found = read_page(&request, &question, log, &span, limits).await?;
 
     let names = UserNames::of(&request, users_in_periods(&found)).await;
     let mut response = periods_response(&span, &found, &|user| names.user(user));
+    response.reused_names = past.reused;
     response.next =
         found.page.next.map(|first| page.next_cursor_by_key(&Bookmark { first, ..bookmark }.text()));
     if asked.commands {
@@ -129,16 +136,11 @@ fn newest_commands(periods: &[dto::AccessPeriod]) -> Vec<Offset> {
 struct Asked {
     from: AsOf,
     to: Option<AsOf>,
-    about: About,
+    permission: Option<PermissionKey>,
     contents: bool,
     every_place: bool,
     commands: bool,
     rows: usize,
-}
-
-enum About {
-    Permission(PermissionKey),
-    User { user: UserId, permission: Option<PermissionKey> },
 }
 
 impl Asked {
@@ -153,22 +155,11 @@ impl Asked {
         if let Some(key) = permission.as_ref().filter(|key| !request.policy.has_had_permission(key)) {
             require_in_catalog(request, key, PERMISSION.name)?;
         }
-        let about = match (params.text(USER), permission) {
-            (Some(text), permission) => {
-                let found = request.app.control.accounts().resolve_historical_user(&request.policy, text);
-                let user = found.ok_or_else(|| Problem::no_such("user", text).with_field(USER.name))?;
-                About::User { user, permission }
-            }
-            (None, Some(permission)) => About::Permission(permission),
-            (None, None) => {
-                return Err(Problem::invalid_parameter(PERMISSION.name, "is required without `user`"));
-            }
-        };
         let contents = params.is_true(CONTENTS)?;
         Ok(Self {
             from,
             to: params.get(TO)?,
-            about,
+            permission,
             contents,
             every_place: params.is_true(EVERY_PLACE)?,
             commands: params.is_true(COMMANDS)?,
@@ -176,16 +167,24 @@ impl Asked {
         })
     }
 
-    fn question(&self, scope: Option<Scope>) -> PeriodQuestion {
-        let question = match &self.about {
-            About::Permission(key) => {
-                PeriodQuestion::who(key.clone(), scope.unwrap_or(Scope::Global), self.contents)
+    fn question(
+        &self,
+        request: &AuthenticatedRequest,
+        past: &mut PastNames<'_>,
+    ) -> Result<PeriodQuestion, Problem> {
+        let scope = request.params.text(OBJECT).map(|text| past.scope(text)).transpose();
+        let scope = scope.map_err(|error| error.of_parameter(OBJECT))?;
+        let question = match (request.params.text(USER), self.permission.clone()) {
+            (Some(text), permission) => {
+                let user = past.user_in_request(request, text).map_err(|error| error.of_parameter(USER))?;
+                PeriodQuestion::what(user, permission, scope, self.contents)
             }
-            About::User { user, permission } => {
-                PeriodQuestion::what(*user, permission.clone(), scope, self.contents)
+            (None, Some(key)) => PeriodQuestion::who(key, scope.unwrap_or(Scope::Global), self.contents),
+            (None, None) => {
+                return Err(Problem::invalid_parameter(PERMISSION.name, "is required without `user`"));
             }
         };
-        question.with_every_place(self.every_place)
+        Ok(question.with_every_place(self.every_place))
     }
 }
 
@@ -230,24 +229,19 @@ async fn find_span(log: KnownLog<'_>, asked: &Asked) -> Result<ResolvedSpan, Pro
 /// If the events before the span make the page too costly, the page is read again without those events.
 async fn read_page(
     request: &AuthenticatedRequest,
-    asked: &Asked,
+    question: &PeriodQuestion,
     log: KnownLog<'_>,
     span: &ResolvedSpan,
     limits: PageLimits,
 ) -> Result<Periods, Problem> {
     let reader = reader_before_span(request, log, span, EARLIER_EVENTS_MAX).await?;
-    let scope = match request.params.text(OBJECT) {
-        Some(text) => Some(reader.find_scope(text).await.map_err(problem)?),
-        None => None,
-    };
-    let question = asked.question(scope);
-    let page = reader.page(&question, limits).await;
+    let page = reader.page(question, limits).await;
     let is_too_large = matches!(page, Err(PeriodsError::Periods(PeriodError::TooLarge)));
     if is_too_large && reader.start_head.offset < span.states.first.version {
         drop(reader);
         return reader_before_span(request, log, span, 0)
             .await?
-            .page(&question, limits)
+            .page(question, limits)
             .await
             .map_err(problem);
     }
@@ -271,8 +265,6 @@ async fn reader_before_span<'a>(
 
 fn problem(error: PeriodsError) -> Problem {
     match error {
-        PeriodsError::NoSuchObject(text) => Problem::no_such("object", &text).with_field(OBJECT.name),
-        PeriodsError::SeveralObjects(_) => Problem::invalid_parameter(OBJECT.name, error.to_string()),
         PeriodsError::Periods(PeriodError::TooLarge) => Problem::new(PERIOD_TOO_LARGE, error.to_string()),
         PeriodsError::Log(ToolError::Store(error)) => unreadable(error),
         PeriodsError::Log(_) | PeriodsError::Periods(PeriodError::Fold(_)) => {

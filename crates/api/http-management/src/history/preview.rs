@@ -174,8 +174,8 @@ async fn to_preview_response(
     options: PreviewOptions,
 ) -> ApiResult<PreviewWithUnserved> {
     let sides = Arc::new(BeforeAndAfter {
-        before: request.with_policy(Arc::clone(&preview.before), preview.now),
-        after: request.with_policy(Arc::clone(&preview.after), preview.now),
+        before: request.with_previewed_policy(preview, &preview.before),
+        after: request.with_previewed_policy(preview, &preview.after),
     });
     work::count(STEPS_TO_DECODE_EVENT * preview.events.len() as u64);
     let all = decode_all(&preview.events)?;
@@ -187,7 +187,7 @@ async fn to_preview_response(
     let filter = if leaves_others_out { own_filter.clone() } else { options.filter.clone() };
     let of_summary =
         SummaryRequest { filter, looks_ahead: true, hides_others: others_hidden, page: options.page };
-    let Summarized { mut summary, later_starts } = access_summary(&sides, of_summary).await?;
+    let Summarized { mut summary, later_starts, eligibilities } = access_summary(&sides, of_summary).await?;
     summary.exact &= !leaves_others_out;
     summary.complete &= !leaves_others_out;
     let overruling = warn_of_overruled_denies(&sides, &all, &mut summary).await;
@@ -205,7 +205,7 @@ async fn to_preview_response(
         changes: Vec::new(),
         others_hidden,
         later: None,
-        eligibilities: sides.eligibility_changes(&all).await,
+        eligibilities: eligibilities.describe(&sides, &all).await,
         map: None,
         reviewers: None,
     };

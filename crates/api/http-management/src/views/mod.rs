@@ -1,6 +1,7 @@
 //! The views that only the routes of this crate need, beside those that all protocols share.
 
 pub(crate) mod changes;
+pub(crate) mod group_access;
 pub(crate) mod map;
 mod object_access;
 pub(crate) mod own_access;

@@ -4,11 +4,7 @@
 use crate::views::{UserNames, as_user, grant, object_ref, subject_ref};
 use charter_api_types as dto;
 use charter_events::{CorePermission, Scope, Subject};
-use charter_http::views::access::{
-    eligible_access,
-    reach::{evaluated_scopes, reaches_object, scope_chain},
-    subject_access,
-};
+use charter_http::views::access::{eligible_access, scopes::evaluated_scopes, subject_access};
 use charter_http_core::{
     parameter::CURSOR,
     request_context::{AuthenticatedRequest, PageRequest},
@@ -58,14 +54,19 @@ pub(crate) async fn object_access(
 
 /// Counts the grants that apply to the object from scopes where the caller may not read grants.
 fn hidden_grants(request: &AuthenticatedRequest, object: &ObjectView<'_>) -> usize {
-    let hidden = scope_chain(request, object)
-        .into_iter()
-        .filter(|(_, scope)| !request.has_core_permission(CorePermission::GrantRead, *scope));
-    hidden
-        .map(|(level, scope)| {
-            request.policy.grants_at(scope).filter(|view| reaches_object(view, level, object)).count()
-        })
-        .sum()
+    let scope = Scope::Object(object.id);
+    let chain = request.policy.scopes_of_check(scope).into_iter();
+    let hidden = chain.filter(|above| !request.has_core_permission(CorePermission::GrantRead, *above));
+    hidden.map(|above| listed_grants(request, above, scope).len()).sum()
+}
+
+/// An object's own grants are listed even if they are only for its contents.
+fn listed_grants(request: &AuthenticatedRequest, above: Scope, scope: Scope) -> Vec<GrantView<'_>> {
+    if above == scope {
+        request.policy.grants_at(scope).collect()
+    } else {
+        request.policy.grants_reaching_from(above, scope).collect()
+    }
 }
 
 /// Returns the one subject that is asked for, with the groups of a user if the caller may know them.
@@ -90,19 +91,14 @@ fn entries<'a>(
 ) -> (Vec<Entry<'a>>, Option<String>) {
     let wanted = wanted_subjects(request, object, only);
     let mut found: Vec<Entry<'a>> = Vec::new();
-    for (level, scope) in scope_chain(request, object) {
+    for (level, scope) in (0..).zip(request.policy.scopes_of_check(Scope::Object(object.id))) {
         if level < page.start.part || !request.has_core_permission(CorePermission::GrantRead, scope) {
             continue;
         }
         let after = if level == page.start.part { page.after() } else { None };
-        let mut here: Vec<_> = request
-            .policy
-            .grants_at(scope)
-            .filter(|view| wanted.as_ref().is_none_or(|wanted| wanted.contains(&view.subject)))
-            .filter(|view| {
-                reaches_object(view, level, object) && after.is_none_or(|after| view.position > after)
-            })
-            .collect();
+        let mut here = listed_grants(request, scope, Scope::Object(object.id));
+        here.retain(|view| wanted.as_ref().is_none_or(|wanted| wanted.contains(&view.subject)));
+        here.retain(|view| after.is_none_or(|after| view.position > after));
         here.sort_by_key(|view| view.position);
         for view in here {
             if found.len() == page.limit {

@@ -108,6 +108,7 @@ pub(super) async fn authorize(
         if_match: if_match(&headers, route)?,
         headers,
         preview,
+        previewed_users: Default::default(),
         credentials_ended: Arc::default(),
         app: app.clone(),
     });

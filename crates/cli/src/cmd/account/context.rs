@@ -7,6 +7,7 @@ use crate::{
     exit::{Exit, Failure, Outcome},
     output::{TableLayout, as_sent, column},
 };
+use charter_events::suggested_command;
 use serde_json::{Value, json};
 
 #[derive(Debug, clap::Subcommand)]
@@ -76,7 +77,10 @@ pub(crate) fn run(app: &App, verb: Verb) -> Outcome {
             let context = Context { server: url, username: None, secret: None, expires_at: None };
             all.contexts.insert(name.clone(), context);
             all.save(&path)?;
-            app.out.note(&format!("Context {name} created. Sign in with `charter login --context {name}`."));
+            app.out.note(&format!(
+                "Context {name} created. Sign in with `{command}`.",
+                command = suggested_command!("charter login --context {}", name)
+            ));
         }
         Verb::Rm { name } => {
             all.named(&name)?;

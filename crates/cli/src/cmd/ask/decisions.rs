@@ -22,7 +22,7 @@ use charter_api_types::{
     AllowedObjectsRequest, CheckRequest, Decision, DecisionReason, EffectiveRequest, EligibleAccess,
     Explanation, WhoCanRequest,
 };
-use charter_events::PermissionKey;
+use charter_events::{PermissionKey, suggested_command};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -158,11 +158,12 @@ pub(crate) async fn check(app: &App, args: Check) -> Outcome {
 
 pub(super) async fn explain(app: &App, args: Check) -> Outcome {
     let is_platform_wide = args.object.is_none();
-    let how_to_ask = args
-        .object
-        .as_ref()
-        .filter(|_| args.as_of.is_now())
-        .map(|object| format!("To ask for it: charter request ask {object} -p {}", args.permission));
+    let how_to_ask = args.object.as_ref().filter(|_| args.as_of.is_now()).map(|object| {
+        format!(
+            "To ask for it: {command}",
+            command = suggested_command!("charter request ask {} -p {}", object, args.permission)
+        )
+    });
     let answer = args.send(app, "/explain").await?;
     let explanation: Explanation = answer.parse()?;
     let decision = explanation.decision;

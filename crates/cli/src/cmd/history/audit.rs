@@ -3,7 +3,7 @@
 use super::audit_sentences::{COMMAND, rows_of};
 use crate::{
     app::App,
-    client::{Client, Rows},
+    client::Rows,
     cmd::shared::{
         args::LimitArgs,
         heading::{Heading, HeadingArgs},
@@ -62,8 +62,7 @@ pub(crate) struct Args {
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let client = app.client()?;
     let subject = match args.subject {
-        Some(text) if text.starts_with("group:") => Some(group_subject(&client, text).await?),
-        Some(text) if text.starts_with("user:") => Some(text),
+        Some(text) if text.starts_with("group:") || text.starts_with("user:") => Some(text),
         Some(text) => Some(format!("user:{}", user_name(&client, &text).await?)),
         None => None,
     };
@@ -103,7 +102,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     }
     let found = client.list("/audit", &query, limit).await?;
     heading = heading.omissions(found.unknown.iter().map(unknown_changes).collect());
-    heading.cut(found.has_more, limit).print(app, args.heading)?;
+    heading.reused_names(&found.reused_names).cut(found.has_more, limit).print(app, args.heading)?;
     app.out.rows(&AUDIT, &found.rows)?;
     Ok(Exit::Done)
 }
@@ -119,7 +118,10 @@ fn print_commands(app: &App, mut heading: Heading, args: HeadingArgs, found: Row
     if commands.iter().any(|command| !command.complete) {
         heading = heading.omission("You see only what each command did to this object.");
     }
-    heading.omissions(found.unknown.iter().map(unknown_changes).collect()).print(app, args)?;
+    heading
+        .omissions(found.unknown.iter().map(unknown_changes).collect())
+        .reused_names(&found.reused_names)
+        .print(app, args)?;
     app.out.rows(&COMMAND, &commands.iter().flat_map(rows_of).collect::<Vec<_>>())?;
     Ok(Exit::Done)
 }
@@ -130,21 +132,4 @@ fn date_with_same_digits(bound: AsOf) -> Option<String> {
     let digits = offset.get();
     let date = format!("{}-{:02}-{:02}", digits / 10_000, digits / 100 % 100, digits % 100);
     (date.starts_with("20") && date.parse::<WrittenTime>().is_ok()).then_some(date)
-}
-
-/// The API names a deleted group by its id. This finds the one that was deleted last with a slug.
-async fn group_subject(client: &Client, subject: String) -> Outcome<String> {
-    let slug = subject.trim_start_matches("group:");
-    let probe = client.get("/audit", &[("subject", subject.clone()), ("limit", "1".to_owned())]).await;
-    if !probe.is_err_and(|failure| failure.status == Some(404)) {
-        return Ok(subject);
-    }
-    let deletions = client
-        .list("/audit", &[("type", "group.deleted".to_owned()), ("q", slug.to_owned())], usize::MAX)
-        .await?
-        .rows;
-    let deleted = deletions.iter().find(|entry| entry.pointer("/old/slug").is_some_and(|old| old == slug));
-    Ok(deleted
-        .and_then(|entry| entry.pointer("/group/id")?.as_str())
-        .map_or(subject, |id| format!("group:{id}")))
 }

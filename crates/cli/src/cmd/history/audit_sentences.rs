@@ -1,14 +1,17 @@
 //! The history as a table with one sentence for each command.
 
 use crate::{
-    cmd::shared::table_layouts::AUDIT,
+    cmd::shared::{table_layouts::AUDIT, values::counted},
     output::{TableLayout, as_sent, column, text_of},
 };
-use charter_api_types::{AuditAction, AuditCommand, AuditEntry, AuditResource};
+use charter_api_types::{AuditAction, AuditCommand, AuditEntry, AuditResource, UserRef};
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 /// The most events that are listed beneath a sentence.
 const EVENTS_SHOWN_MAX: usize = 10;
+/// The most grants and groups that the sentence about a new user names.
+const GIVEN_SHOWN_MAX: usize = 5;
 
 pub(super) const COMMAND: TableLayout = TableLayout {
     columns: &[
@@ -37,7 +40,11 @@ pub(super) fn rows_of(command: &AuditCommand) -> Vec<Value> {
     })];
     let is_main_matched =
         command.more_matched || command.matched.iter().any(|entry| entry.offset == main.offset);
-    if is_main_matched && matches!(command.action, AuditAction::Single | AuditAction::Offboarding) {
+    let tells_all = matches!(command.action, AuditAction::Single | AuditAction::Offboarding)
+        || command.given.len() as u64 + 1 == command.changes
+            && command.given.len() <= GIVEN_SHOWN_MAX
+            && !has_purpose;
+    if is_main_matched && tells_all {
         return rows;
     }
     let beneath = |text: String| json!({"offset": "", "recorded_at": "", "events": "", "what": format!("  {text}"), "reason": ""});
@@ -48,6 +55,11 @@ pub(super) fn rows_of(command: &AuditCommand) -> Vec<Value> {
     }
     rows.extend(changes.iter().take(EVENTS_SHOWN_MAX).map(|entry| beneath(Words::of(entry).sentence())));
     rows
+}
+
+/// Describes one event.
+pub(crate) fn sentence_of(entry: &AuditEntry) -> String {
+    Words::of(entry).sentence()
 }
 
 fn sentence_of_command(command: &AuditCommand) -> String {
@@ -62,6 +74,20 @@ fn sentence_of_command(command: &AuditCommand) -> String {
             Words { subject: format!("{} users", command.changes), ..words }.sentence()
         }
         (AuditAction::Offboarding, ..) => format!("{who} offboarded {}", words.subject),
+        _ if !command.given.is_empty() => {
+            let mut given: Vec<String> =
+                command.given.iter().take(GIVEN_SHOWN_MAX).map(|it| Words::of(it).gift()).collect();
+            let more = command.changes.saturating_sub(1 + given.len() as u64);
+            given.extend((more > 0).then(|| format!("and {more} more")));
+            format!("{}, with {}", words.sentence(), given.join("; "))
+        }
+        _ if matches!(main.type_name.as_str(), "user.suspended" | "user.deletion_scheduled") => {
+            format!(
+                "{}, with {}",
+                words.sentence(),
+                counted(command.changes.saturating_sub(1), "more change")
+            )
+        }
         _ => format!("{who} made {} changes", command.changes),
     }
 }
@@ -83,8 +109,7 @@ impl<'a> Words<'a> {
         let sent = json!(entry);
         let row = (AUDIT.view)(&sent);
         let cell = |name: &str| row.get(name).and_then(Value::as_str).map(str::to_owned);
-        let user =
-            entry.user.as_ref().map(|user| user.username.clone().unwrap_or_else(|| user.id.to_string()));
+        let user = entry.user.as_ref().map(ToString::to_string);
         Self {
             entry,
             who: cell("who").unwrap_or_default(),
@@ -94,8 +119,24 @@ impl<'a> Words<'a> {
         }
     }
 
-    fn removes_password(&self) -> bool {
-        self.entry.new.as_ref().and_then(|new| new.get("has_password")) == Some(&Value::Bool(false))
+    fn is_own(&self) -> bool {
+        self.entry.actor.user.as_ref().is_some_and(|actor| Some(actor) == self.entry.user.as_ref())
+    }
+
+    fn was_invited(&self) -> bool {
+        self.entry.old.as_ref().and_then(|old| old.get("status")).is_some_and(|status| status == "invited")
+    }
+
+    fn new_member(&self, name: &str) -> Option<&Value> {
+        self.entry.new.as_ref()?.get(name)
+    }
+
+    fn link_maker(&self) -> Option<UserRef> {
+        UserRef::deserialize(self.new_member("link_from")?).ok()
+    }
+
+    fn is_deny(&self) -> bool {
+        self.value("effect").as_deref() == Some("deny")
     }
 
     fn value(&self, name: &str) -> Option<String> {
@@ -117,17 +158,38 @@ impl<'a> Words<'a> {
         words.join(" ")
     }
 
+    /// Names what a new user got.
+    fn gift(&self) -> String {
+        match self.entry.type_name.as_str() {
+            "group.member_added" => {
+                name("membership of group:", self.entry.group.as_ref()).unwrap_or_default()
+            }
+            "escalation.eligibility_given" => format!("the right to ask for {}", self.access()),
+            _ if self.is_deny() => format!("a deny of {}", self.access()),
+            _ => self.access(),
+        }
+    }
+
     fn sentence(&self) -> String {
+        if self.value("direct").is_some() {
+            return self.summary();
+        }
+        let sentence =
+            self.about_access().or_else(|| self.about_account()).or_else(|| self.about_escalation());
+        let sentence = sentence.or_else(|| self.about_installation());
+        sentence.unwrap_or_else(|| self.summary())
+    }
+
+    fn about_access(&self) -> Option<String> {
         let Self { entry, who, subject, .. } = self;
         let group = name("group:", entry.group.as_ref()).unwrap_or_default();
         let role = name("the role ", entry.role.as_ref()).unwrap_or_default();
         let place = self.place();
         let access = self.access();
-        let is_deny = self.value("effect").as_deref() == Some("deny");
+        let is_deny = self.is_deny();
         let grant = if is_deny { "deny" } else { "grant" };
         let change = self.change.as_ref().map(|text| format!(": {text}")).unwrap_or_default();
-        match entry.type_name.as_str() {
-            _ if self.value("direct").is_some() || self.value("handover").is_some() => self.summary(),
+        Some(match entry.type_name.as_str() {
             "grant.issued" if is_deny => format!("{who} denied {subject} {access}"),
             "grant.issued" => format!("{who} gave {subject} {access}"),
             "grant.revoked" if is_deny => format!("{who} lifted the deny to {subject} of {access}"),
@@ -137,6 +199,8 @@ impl<'a> Words<'a> {
             "group.created" => format!("{who} created {group}"),
             "group.deleted" => format!("{who} deleted {group}"),
             "group.renamed" | "group.slug_changed" => format!("{who} renamed {group}{change}"),
+            "group.external_id_changed" => format!("{who} changed {group}{change}"),
+            "home.declared" => format!("{who} made {place} a home"),
             "group.member_added" => format!("{who} added {subject} to {group}"),
             "group.member_removed" => format!("{who} removed {subject} from {group}"),
             "role.created" => format!("{who} created {role}"),
@@ -150,23 +214,82 @@ impl<'a> Words<'a> {
                 None => format!("{who} moved {place}"),
             },
             "object.transferred" => format!("{who} transferred {place} to {subject}"),
+            _ => return None,
+        })
+    }
+
+    fn about_account(&self) -> Option<String> {
+        let Self { entry, who, subject, .. } = self;
+        let change = self.change.as_ref().map(|text| format!(": {text}")).unwrap_or_default();
+        Some(match entry.type_name.as_str() {
             "user.invited" => format!("{who} invited {subject}"),
+            "user.registered" if self.was_invited() && (entry.actor.user.is_none() || self.is_own()) => {
+                let link = self.link_maker().map(|maker| format!(", whose last link was from {maker}"));
+                format!("{subject} accepted their invitation{}", link.unwrap_or_default())
+            }
             "user.registered" => format!("{who} registered {subject}"),
+            "user.profile_changed" if self.value("handover").is_some() => {
+                format!("{who} handed over the account of {subject}")
+            }
+            "user.profile_changed" if self.value("untrusted_keeper").is_some() => {
+                format!("{who} opened the account of {subject} with a limited token or without a fresh proof")
+            }
+            "keeper.replaced" => format!("{who} accepted the account of {subject}"),
             "user.profile_changed" => format!("{who} changed the profile of {subject}{change}"),
             "user.suspended" => format!("{who} suspended {subject}"),
             "user.reactivated" => format!("{who} reactivated {subject}"),
             "user.deletion_scheduled" => format!("{who} scheduled the deletion of {subject}"),
             "user.deletion_cancelled" => format!("{who} restored {subject}"),
+            "user.erased" if self.was_invited() => format!("{who} withdrew the invitation of {subject}"),
             "user.erased" => format!("{who} erased {subject}"),
-            "credential.password_changed" if self.removes_password() => {
-                format!("{who} removed the password of {subject}")
-            }
-            "credential.password_changed" => format!("{who} changed the password of {subject}"),
+            "credential.password_changed" => self.about_password(),
             "credential.token_issued" => format!("{who} issued a token for {subject}"),
             "credential.token_renewed" => format!("{who} renewed a token of {subject}"),
             "credential.token_revoked" => format!("{who} revoked a token of {subject}"),
             "credential.session_ended" => format!("{who} ended a session of {subject}"),
+            "credential.sessions_ended" if self.value("offboarded").is_some() => {
+                format!("{who} offboarded {subject}")
+            }
+            "credential.sessions_ended" if self.value("suspended_again").is_some() => {
+                format!(
+                    "{who} ended all sessions of the inactive user {subject}, which counts as suspending them"
+                )
+            }
+            "credential.sessions_ended" if self.value("may_make_link").is_some() => {
+                format!("{who} ended all sessions and links of {subject}, and may have made a new link")
+            }
             "credential.sessions_ended" => format!("{who} ended all sessions of {subject}"),
+            _ => return None,
+        })
+    }
+
+    fn about_password(&self) -> String {
+        let Self { who, subject, .. } = self;
+        let is_true = |name: &str| self.new_member(name) == Some(&Value::Bool(true));
+        match self.link_maker() {
+            _ if !is_true("has_password") => format!("{who} removed the password of {subject}"),
+            Some(maker) if is_true("link_proven") => {
+                format!("the password of {subject} was set with a link that {maker} had made")
+            }
+            Some(maker) => {
+                format!("the password of {subject} was set, perhaps with a link that {maker} had made")
+            }
+            None if self.is_own() => format!("{who} set their own password"),
+            None => format!("{who} changed the password of {subject}"),
+        }
+    }
+
+    fn about_escalation(&self) -> Option<String> {
+        let Self { entry, who, subject, .. } = self;
+        let access = self.access();
+        Some(match entry.type_name.as_str() {
+            "escalation.eligibility_given" if entry.old.is_some() => {
+                format!("{who} changed the rules by which {subject} may ask for {access}")
+            }
+            "escalation.eligibility_given" => format!("{who} let {subject} ask for {access}"),
+            "escalation.eligibility_withdrawn" => format!("{who} no longer lets {subject} ask for {access}"),
+            "escalation.cancelled" => format!("{who} cancelled the request of {subject} for {access}"),
+            "escalation.reviewed" => format!("{who} reviewed the use of {access} by {subject}"),
             "escalation.requested" => format!("{subject} asked for {access}"),
             "escalation.approved" => format!("{who} approved {access} for {subject}"),
             "escalation.denied" => format!("{who} refused {access} to {subject}"),
@@ -174,8 +297,30 @@ impl<'a> Words<'a> {
             "escalation.alarm_raised" => format!("{subject} used break-glass for {access}"),
             "escalation.revoked" => format!("{who} ended the escalation of {subject} to {access}"),
             "escalation.expired" => format!("the escalation of {subject} to {access} expired"),
-            _ => self.summary(),
-        }
+            _ => return None,
+        })
+    }
+
+    fn about_installation(&self) -> Option<String> {
+        let deed = match self.entry.type_name.as_str() {
+            "installation.created" => "created the installation",
+            "catalog.permissions_registered" => "registered permissions",
+            "catalog.permissions_deprecated" => "deprecated permissions",
+            "catalog.permissions_removed" => "removed permissions",
+            "catalog.object_types_registered" | "catalog.container_types_registered" => {
+                "registered object types"
+            }
+            "catalog.object_types_removed" => "removed object types",
+            "operations.backup_taken" => "took a backup",
+            "operations.backup_restored" => "restored a backup",
+            "operations.clock_corrected" => "corrected the clock",
+            "operations.key_rotated" => "replaced a key of the installation",
+            "operations.projection_rebuilt" => "rebuilt a projection",
+            "operations.projection_skipped" => "let a projection skip an event",
+            _ => return None,
+        };
+        let change = self.change.as_ref().map(|text| format!(": {text}")).unwrap_or_default();
+        Some(format!("{} {deed}{change}", self.who))
     }
 
     /// Describes an entry that has no sentence here, by the server's summary or else by its type and values.

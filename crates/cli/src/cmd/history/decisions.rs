@@ -7,8 +7,8 @@ use crate::{
     client::Client,
     cmd::shared::{
         args::LimitArgs,
-        decision_log_text::{user_text, what_is_missing},
-        heading::{Heading, HeadingArgs},
+        decision_log_text::what_is_missing,
+        heading::{Heading, HeadingArgs, other_holders},
         names::{parse_permission, user_name},
         table_layouts::{GRANT, scope_name},
         times::{parse_first_version, parse_last_version},
@@ -148,13 +148,13 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
             let mut is_first = true;
             let print = |page: &RecordedDecisionList| {
                 if std::mem::take(&mut is_first) {
-                    app.out.warn(&what_is_missing(&page.coverage).join("\n"));
+                    app.out.warn(&omissions(page).join("\n"));
                 }
                 page.items
                     .iter()
                     .try_for_each(|item| app.out.line(&ocsf::api_activity(item, page.log_id).to_string()))
             };
-            read_pages(&client, &filter.into_query(&client).await?, usize::MAX, print).await?;
+            read_pages(&client, "/decisions", &filter.into_query(&client).await?, usize::MAX, print).await?;
         }
     }
     Ok(Exit::Done)
@@ -171,11 +171,11 @@ async fn list(
     let mut rows = Vec::new();
     let mut missing = None;
     let collect = |page: &RecordedDecisionList| {
-        missing.get_or_insert_with(|| what_is_missing(&page.coverage));
+        missing.get_or_insert_with(|| omissions(page));
         rows.extend(page.items.iter().map(|item| json!(item)));
         Ok(())
     };
-    let has_more = read_pages(client, &filters, rows_max, collect).await?;
+    let has_more = read_pages(client, "/decisions", &filters, rows_max, collect).await?;
     Heading::new("What was Charter asked, and what did it answer?")
         .query(&filters)
         .omissions(missing.unwrap_or_default())
@@ -184,9 +184,31 @@ async fn list(
     app.out.rows(&DECISION, &rows)
 }
 
+/// Prints the decisions that a route without filters lists, after what they lack.
+pub(crate) async fn print_from(app: &App, client: &Client, path: &str, rows_max: usize) -> Outcome<()> {
+    let mut rows = Vec::new();
+    let mut missing = None;
+    let collect = |page: &RecordedDecisionList| {
+        missing.get_or_insert_with(|| omissions(page));
+        rows.extend(page.items.iter().map(|item| json!(item)));
+        Ok(())
+    };
+    let has_more = read_pages(client, path, &[], rows_max, collect).await?;
+    missing.iter().flatten().try_for_each(|sentence| app.out.line(sentence))?;
+    if has_more {
+        app.out.line(&format!("Only the newest {rows_max} are listed."))?;
+    }
+    app.out.rows(&DECISION, &rows)
+}
+
+fn omissions(page: &RecordedDecisionList) -> Vec<String> {
+    what_is_missing(&page.coverage).into_iter().chain(page.reused_names.iter().map(other_holders)).collect()
+}
+
 /// Hands over the pages. Returns whether there may be more rows.
 async fn read_pages(
     client: &Client,
+    path: &str,
     filters: &[(&str, String)],
     mut rows_left: usize,
     mut take: impl FnMut(&RecordedDecisionList) -> Outcome<()>,
@@ -196,7 +218,7 @@ async fn read_pages(
         let mut query = filters.to_vec();
         query.push(("limit", rows_left.clamp(1, ROWS_PER_REQUEST).to_string()));
         query.extend(cursor.clone().map(|cursor| ("cursor", cursor)));
-        let page: RecordedDecisionList = client.get("/decisions", &query).await?.parse()?;
+        let page: RecordedDecisionList = client.get(path, &query).await?.parse()?;
         take(&page)?;
         rows_left = rows_left.saturating_sub(page.items.len());
         cursor = page.next;
@@ -238,8 +260,8 @@ async fn explain(app: &App, client: &Client, id: Uuid) -> Outcome<()> {
 
 fn explanation_text(app: &App, explained: &RecordedExplanation) -> String {
     let recorded = &explained.recorded;
-    let caller = recorded.caller.as_ref().map_or_else(|| "An erased user".to_owned(), user_text);
-    let user = user_text(&recorded.user);
+    let caller = recorded.caller.as_ref().map_or_else(|| "An erased user".to_owned(), ToString::to_string);
+    let user = recorded.user.to_string();
     let question = match (&recorded.permission, place_of(&json!(recorded))) {
         (Some(key), Some(place)) => format!("whether {user} has {key} on {place}"),
         (Some(key), None) => format!("where {user} has {key}"),

@@ -67,7 +67,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         app.out.value(&answer.body, String::new)?;
         return Ok(Exit::Done);
     }
-    let DiffResponse { from, to, summary, .. } = answer.parse()?;
+    let DiffResponse { from, to, summary, reused_names, .. } = answer.parse()?;
     let mut summary = required(summary)?;
     // The present moves on between the pages.
     query.push(("to", args.to.map_or_else(|| to.at.to_string(), |to| to.to_string())));
@@ -79,6 +79,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         summary.next = page.next;
     }
     heading::of_comparison(from.policy_version, from.at, to.policy_version, to.at)
+        .reused_names(&reused_names)
         .filter("user", args.user)
         .filter("object", args.object)
         .filter("permission", args.permission)

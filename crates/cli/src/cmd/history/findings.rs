@@ -5,8 +5,7 @@ use crate::{
     client::{ApiResponse, Client},
     cmd::shared::{
         args::{ConfirmArgs, LimitArgs},
-        decision_log_text::{user_text, what_is_missing},
-        eligible_access,
+        decision_log_text::what_is_missing,
         heading::{Heading, HeadingArgs},
         previews::{preview_text, show_preview},
         table_layouts::grant_in_words,
@@ -190,7 +189,7 @@ fn what_is_not_listed(page: &FindingList) -> Vec<String> {
         ));
     }
     if followers.permissions.contains(&Pattern::all()) && followers.log_reader_count > 0 {
-        let names: Vec<_> = followers.log_readers.iter().map(user_text).collect();
+        let names: Vec<_> = followers.log_readers.iter().map(ToString::to_string).collect();
         let users = counted(followers.log_reader_count, "user");
         lines.push(format!("  {users} read the log with a token, among them {}.", names.join(", ")));
         lines.push("  `charter serve --follower-permissions` says what they decide.".to_owned());
@@ -253,9 +252,6 @@ async fn fix(app: &App, client: &Client, steps: &[FixStep], is_confirmed: bool) 
         }
         let preview: PreviewResponse = response.parse()?;
         app.out.warn(&preview_text(&preview));
-        if let Some(changes) = &preview.eligibilities {
-            eligible_access::print_changes(app, changes)?;
-        }
     }
     if app.is_preview() {
         return Ok(Exit::Done);

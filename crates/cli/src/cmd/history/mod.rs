@@ -1,7 +1,7 @@
 //! The verbs that read and undo the history.
 
 pub(crate) mod audit;
-mod audit_sentences;
+pub(crate) mod audit_sentences;
 pub(crate) mod decisions;
 pub(crate) mod diff;
 pub(crate) mod events;

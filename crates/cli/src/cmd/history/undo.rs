@@ -7,7 +7,7 @@ use crate::{
     exit::{Exit, Failure, Outcome, ResultExt},
 };
 use charter_api_types::{AuditEntry, UndoRequest, UndoResponse};
-use charter_events::Offset;
+use charter_events::{Offset, suggested_command};
 use reqwest::Method;
 use serde_json::to_value;
 
@@ -71,7 +71,10 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     app.out.value(&answer.body, || {
         let undid = range(undone.undone_first, undone.undone_last);
         let by = range(undone.first, undone.last);
-        format!("Undid {undid} with {by}. `charter undo {}` reverses this.", undone.last)
+        format!(
+            "Undid {undid} with {by}. `{command}` reverses this.",
+            command = suggested_command!("charter undo {}", undone.last)
+        )
     })?;
     Ok(Exit::Done)
 }

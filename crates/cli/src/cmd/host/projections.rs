@@ -9,6 +9,7 @@ use crate::{
     output::{Progress, TableLayout, column},
 };
 use charter_api_types::{Operation, Projection, RebuildRequest, SkipRequest};
+use charter_events::suggested_command;
 use indicatif::HumanDuration;
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -178,7 +179,10 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Cancel { name } => {
             let id = running_operation(&client, &name).await?;
             client.send(Method::POST, &route(&["operations", &id, "cancel"])?).await?;
-            app.out.note(&format!("Cancelled. `charter system projections resume {name}` continues it."));
+            app.out.note(&format!(
+                "Cancelled. `{command}` continues it.",
+                command = suggested_command!("charter system projections resume {}", name)
+            ));
         }
         Verb::Resume { name, wait } => {
             let id = last_operation(&client, &name).await?;

@@ -16,7 +16,6 @@ use crate::{
 };
 use charter_api_types::{
     Escalation, EscalationApproval, EscalationCreate, EscalationDryRun, EscalationNote, EscalationReason,
-    UserRef,
 };
 use charter_events::duration_text;
 use charter_server::input::parse_seconds;
@@ -46,13 +45,9 @@ pub(super) const ESCALATION: TableLayout = TableLayout {
     view: in_words,
 };
 
-fn name(user: &UserRef) -> String {
-    user.username.clone().unwrap_or_else(|| user.id.to_string())
-}
-
 fn requester(it: &Escalation) -> String {
     let without_account = it.direct.as_ref().and_then(|direct| direct.cluster_user.as_ref());
-    without_account.map_or_else(|| name(&it.user), |name| format!("{name} (no account)"))
+    without_account.map_or_else(|| it.user.to_string(), |name| format!("{name} (no account)"))
 }
 
 /// Returns what is known from the cluster, if anything.
@@ -69,7 +64,7 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
     let note = |note: &EscalationNote| {
         format!(
             "{} at {} {}",
-            note.by.as_ref().map_or_else(|| "the server".to_owned(), name),
+            note.by.as_ref().map_or_else(|| "the server".to_owned(), ToString::to_string),
             note.at,
             note.reason
         )
@@ -188,6 +183,12 @@ enum Verb {
     Review(IdArg),
 }
 
+/// Prints an escalation, and for a use of break-glass also what its user did.
+pub(super) async fn show(app: &App, client: &Client, response: &ApiResponse) -> Outcome<()> {
+    app.out.one(&ESCALATION, &response.body)?;
+    super::break_glass::print_activity(app, client, &response.parse()?).await
+}
+
 pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     let client = &app.client()?;
     let Some(verb) = args.verb else {
@@ -216,7 +217,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         Verb::Show(IdArg { id }) => {
             let response = client.get(&format!("/escalations/{id}"), &[]).await?;
             warn_about_denies(app, response.parse::<Escalation>()?.denies.as_ref());
-            app.out.one(&ESCALATION, &response.body)?
+            show(app, client, &response).await?
         }
         Verb::Approve(ApproveArgs { id, seconds }) => {
             let approval = EscalationApproval { reason: app.reason().unwrap_or_default(), seconds };

@@ -106,7 +106,10 @@ async fn make_home(app: &App, folder: &str) -> Outcome {
     let item = json!({"object": {"type": found.object_type, "external_id": found.id, "home": true}});
     client.post("/changes", &json!({"changes": [item]})).await?;
     let prefix = if found.container { format!("{}:", found.object_type) } else { String::new() };
-    let example = format!("charter group create {prefix}{}/SLUG", found.external_id);
+    let example = charter_events::suggested_command!(
+        "charter group create {}/SLUG",
+        format!("{prefix}{}", found.external_id)
+    );
     app.out.note(&format!("{} is a home. Give it a group with `{example}`.", found.name));
     Ok(Exit::Done)
 }

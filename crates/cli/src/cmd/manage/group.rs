@@ -1,15 +1,14 @@
 //! `charter group`: manages groups and their members.
 
-use super::{homes::HomeArgs, sharing::SharingArgs};
+use super::{group_details, homes::HomeArgs, sharing::SharingArgs};
 use crate::{
     app::App,
     client::{Client, route},
     cmd::shared::{
         args::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs},
-        lists::list,
         names::user_name,
         previews::warn_of_gains,
-        table_layouts::{GROUP, USER_REF},
+        table_layouts::GROUP,
     },
     example::example,
     exit::{Exit, Failure, Outcome},
@@ -123,12 +122,9 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                 )
                 .await?;
         }
-        Verb::Show { group, as_of } => {
-            app.out.one(&GROUP, &client.get(&route(&["groups", &group])?, &as_of.query()).await?.body)?
-        }
+        Verb::Show { group, as_of } => group_details::show(app, &client, &group, &as_of).await?,
         Verb::Members { group, limit, as_of } => {
-            let at = route(&["groups", &group, "members"])?;
-            list(app, &client, &at, &as_of.query(), limit, &USER_REF).await?;
+            group_details::members(app, &client, &group, limit, &as_of).await?
         }
         Verb::Create { slug, name } => {
             let response = client.post("/groups", &json!({"slug": slug, "name": name})).await?;

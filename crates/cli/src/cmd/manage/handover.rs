@@ -7,7 +7,7 @@ use crate::{
     exit::Outcome,
 };
 use charter_api_types::{HandoverRequest, User, UserStatus};
-use charter_events::UserKind;
+use charter_events::{UserKind, suggested_command};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct HandOver {
@@ -57,9 +57,15 @@ pub(super) async fn hand_over(app: &App, client: &Client, args: HandOver) -> Out
     let response = client.post(&path, &HandoverRequest { email, identity, password }).await?;
     let way_in = match (account.kind, account.status) {
         (UserKind::Service, _) => {
-            format!("`charter account token create NAME --user {name}` issues a new token.")
+            format!(
+                "`{command}` issues a new token.",
+                command = suggested_command!("charter account token create NAME --user {}", name)
+            )
         }
-        (_, UserStatus::Invited) => format!("`charter user invitation resend {name}` makes a new link."),
+        (_, UserStatus::Invited) => format!(
+            "`{command}` makes a new link.",
+            command = suggested_command!("charter user invitation resend {}", name)
+        ),
         _ if needs_password => "The new password works for one sign-in.".to_owned(),
         _ => "They sign in at the identity provider.".to_owned(),
     };

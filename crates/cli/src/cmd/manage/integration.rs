@@ -182,7 +182,7 @@ fn details(integration: &Integration, response: &ApiResponse) -> String {
         ("application", name.to_string()),
         ("status", status.to_owned()),
         ("folder", folder_name(integration)),
-        ("service", service.username.clone().unwrap_or_else(|| service.id.to_string())),
+        ("service", service.to_string()),
         ("acts for", format!("its own users{groups}")),
         ("users", format!("{} of {}", usage.users, quota.users)),
         ("groups", format!("{} of {}", usage.groups, quota.groups)),

@@ -14,7 +14,7 @@ use crate::{
     output::{TableLayout, as_sent, column},
 };
 use charter_api_types::{Invitation, InvitationAccept, InvitationCreate, ResetLink, Secret};
-use charter_events::{DisplayName, ExternalId, Slug, Timestamp};
+use charter_events::{DisplayName, ExternalId, Slug, Timestamp, suggested_command};
 use reqwest::Method;
 use serde_json::Value;
 
@@ -196,6 +196,9 @@ async fn accept(app: &App, name: Option<DisplayName>, link: LinkArgs) -> Outcome
     let done = anonymous_client(app)?.post("/invitations/accept", &body).await?;
     let user: charter_api_types::UserRef = done.parse()?;
     let username = user.username.unwrap_or_default();
-    app.out.note(&format!("Your account is ready. Sign in with `charter login {username}`."));
+    app.out.note(&format!(
+        "Your account is ready. Sign in with `{command}`.",
+        command = suggested_command!("charter login {}", username)
+    ));
     Ok(())
 }

@@ -3,6 +3,7 @@
 mod acceptance;
 pub(crate) mod acl;
 pub(crate) mod agent;
+mod break_glass;
 pub(crate) mod catalog;
 mod catalog_types;
 pub(crate) mod ceiling;
@@ -12,6 +13,7 @@ pub(crate) mod escalate;
 pub(crate) mod folder;
 pub(crate) mod grant;
 pub(crate) mod group;
+mod group_details;
 mod handover;
 mod homes;
 mod identity;

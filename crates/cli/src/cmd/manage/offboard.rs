@@ -12,6 +12,7 @@ use crate::{
     exit::Outcome,
 };
 use charter_api_types::{Belongings, CopiedAccess, CopyAccessRequest, KeptAccounts, OffboardRequest};
+use charter_events::suggested_command;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Offboard {
@@ -44,7 +45,7 @@ pub(super) async fn offboard(app: &App, client: &Client, args: Offboard) -> Outc
     let has: Belongings = client.get(&route(&["users", &user, "belongings"])?, &[]).await?.parse()?;
     let fate = if args.keep_issued_tokens { "stays, and they may know it" } else { "ends too" };
     for token in has.issued_tokens.iter().flatten() {
-        let account = token.user.username.clone().unwrap_or_else(|| token.user.id.to_string());
+        let account = token.user.to_string();
         app.out.warn(&format!("warning: the token `{}` that they issued for {account} {fate}", token.name));
     }
     for node in &has.bootstrap_tokens {
@@ -85,7 +86,10 @@ fn warn_of_kept_accounts(app: &App, leaver: &str, kept: &KeptAccounts) {
         app.out.warn(&format!(
             "To keep the credentials of the {acceptable} that {leaver} only created or invited, run:"
         ));
-        app.out.warn(&format!("  charter user accept --from {leaver}"));
+        app.out.warn(&format!(
+            "  {command}",
+            command = suggested_command!("charter user accept --from {}", leaver)
+        ));
     }
     let other_count = kept.count.saturating_sub(kept.acceptable_count);
     if other_count == 0 {
@@ -101,9 +105,12 @@ fn warn_of_kept_accounts(app: &App, leaver: &str, kept: &KeptAccounts) {
     };
     app.out.warn(&format!("To take {which} from them, run:"));
     for account in others {
-        let name = account.user.username.clone().unwrap_or_else(|| account.user.id.to_string());
+        let name = account.user.to_string();
         let remark = if account.privileged { "  # privileged" } else { "" };
-        app.out.warn(&format!("  charter user hand-over {name}{remark}"));
+        app.out.warn(&format!(
+            "  {command}{remark}",
+            command = suggested_command!("charter user hand-over {}", name)
+        ));
     }
 }
 

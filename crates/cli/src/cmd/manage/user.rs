@@ -23,7 +23,7 @@ use crate::{
     output::{Format, text_of},
 };
 use charter_api_types::{CredentialResetRequest, ScheduleDeletionRequest, UserCreate, UserPatch};
-use charter_events::{DisplayName, ExternalId, Slug, Timestamp, UserKind};
+use charter_events::{DisplayName, ExternalId, Slug, Timestamp, UserKind, suggested_command};
 use reqwest::Method;
 
 /// Person or service.
@@ -240,7 +240,8 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             let time = response.body.get("erase_at").filter(|time| !time.is_null()).map(text_of);
             let when = time.map_or_else(|| "later".to_owned(), |time| format!("after {time}"));
             let text = format!(
-                "{user} is suspended, and will be deleted {when}. `charter user restore {user}` cancels this."
+                "{user} is suspended, and will be deleted {when}. `{command}` cancels this.",
+                command = suggested_command!("charter user restore {}", user)
             );
             app.report(&text, &USER, &response.body)?;
         }
@@ -264,7 +265,10 @@ async fn create(app: &App, client: &Client, args: Create) -> Outcome<()> {
     let can_sign_in = body.kind == Some(UserKind::Person) && response.body.get("integration").is_none();
     if can_sign_in && body.password.is_none() && app.out.format() == Format::Table {
         let name = body.username;
-        app.out.note(&format!("To let them choose a password, run `charter user reset-link {name}`."));
+        app.out.note(&format!(
+            "To let them choose a password, run `{command}`.",
+            command = suggested_command!("charter user reset-link {}", name)
+        ));
     }
     Ok(())
 }
@@ -324,6 +328,7 @@ async fn with_owned_objects(client: &Client, user: &str, failure: Failure) -> Fa
             Ok(_) | Err(_) => failure,
         };
     failure.hint(format!(
-        "`charter object ls --owner {user}` lists them; `charter object transfer` gives one away"
+        "`{command}` lists them; `charter object transfer` gives one away",
+        command = suggested_command!("charter object ls --owner {}", user)
     ))
 }

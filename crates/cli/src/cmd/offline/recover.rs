@@ -8,7 +8,7 @@ use crate::{
     exit::{Exit, Failure, Outcome, error_chain},
 };
 use charter_control::{Config, ControlPlane, IdentityError, RecoveryTarget, RequestMeta, SecretText};
-use charter_events::{DisplayName, KeyPurpose, Profile, Slug, UserId, Via};
+use charter_events::{DisplayName, KeyPurpose, Profile, Slug, UserId, Via, suggested_command};
 use charter_server::{
     ErrorKind,
     loss::require_no_loss,
@@ -90,7 +90,11 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     } else {
         "Start the server, then sign in with"
     };
-    app.out.note(&format!("{} {outcome}. {then} `charter login {}`.", args.username, args.username));
+    app.out.note(&format!(
+        "{} {outcome}. {then} `{command}`.",
+        args.username,
+        command = suggested_command!("charter login {}", args.username)
+    ));
     Ok(Exit::Done)
 }
 

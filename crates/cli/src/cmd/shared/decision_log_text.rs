@@ -1,15 +1,11 @@
 //! Says in words what the decision log does not know, and which recorded requests a change would refuse.
 
 use super::{table_layouts::scope_name, values::counted};
-use charter_api_types::{DecisionCoverage, DecisionGap, DecisionGapCause, RefusedRequests, UserRef};
+use charter_api_types::{DecisionCoverage, DecisionGap, DecisionGapCause, RefusedRequests};
 use serde_json::json;
 
 const GAPS_MAX: usize = 5;
 const QUESTIONS_MAX: usize = 10;
-
-pub(crate) fn user_text(user: &UserRef) -> String {
-    user.username.clone().unwrap_or_else(|| user.id.to_string())
-}
 
 /// Returns the lines that come before any report.
 pub(crate) fn what_is_missing(coverage: &DecisionCoverage) -> Vec<String> {
@@ -56,7 +52,7 @@ pub(crate) fn refused_requests(refused: &RefusedRequests) -> Vec<String> {
             for item in items.iter().take(QUESTIONS_MAX) {
                 let scope = scope_name(&json!(item.scope));
                 let times = counted(item.count, "time");
-                lines.push(format!("  {}: {} on {scope}, {times}", user_text(&item.user), item.permission));
+                lines.push(format!("  {}: {} on {scope}, {times}", item.user, item.permission));
             }
             let unlisted = refused.questions.saturating_sub(QUESTIONS_MAX as u64);
             lines.extend((unlisted > 0).then(|| format!("  … and {}", counted(unlisted, "more question"))));

@@ -30,13 +30,10 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
     else {
         return Cow::Borrowed(row);
     };
-    let user =
-        subject.user.map(|user| format!("user:{}", user.username.unwrap_or_else(|| user.id.to_string())));
-    let who = subject.group.map(|group| format!("group:{}", group.slug)).or(user);
+    let who = subject.to_string();
     let mut rules = rules_text(&rules);
     if let Some(giver) = ended_for {
-        let name = giver.username.unwrap_or_else(|| giver.id.to_string());
-        rules.push_str(&format!("; not for {name}, who gave it and lost the role"));
+        rules.push_str(&format!("; not for {giver}, who gave it and lost the role"));
     }
     Cow::Owned(json!({"id": id, "who": who, "role": role, "scope": scope, "rules": rules}))
 }

@@ -6,7 +6,7 @@ use crate::{
     exit::{Outcome, ResultExt},
     output::{Format, as_table},
 };
-use charter_api_types::{Change, EligibilityChanges, EligibleAccess};
+use charter_api_types::EligibleAccess;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -36,33 +36,11 @@ pub(crate) fn print_alone(app: &App, access: &EligibleAccess) -> Outcome<()> {
     app.out.rows(&ELIGIBILITY, &rows(access)?)
 }
 
-/// Prints what a preview says of eligibilities.
-pub(crate) fn print_changes(app: &App, changes: &EligibilityChanges) -> Outcome<()> {
-    warn_of_unlisted(app, changes.hidden, changes.more);
-    for (change, heading) in
-        [(Change::Gained, "Could get more by escalating:"), (Change::Lost, "Could get less by escalating:")]
-    {
-        let mut rows = Vec::new();
-        for item in changes.items.iter().filter(|item| item.change == change) {
-            let mut eligibility = item.eligibility.clone();
-            if let Some(member) = &item.member {
-                eligibility.subject.group = None;
-                eligibility.subject.user = Some(member.clone());
-            }
-            rows.push(serde_json::to_value(eligibility).context("write JSON")?);
-        }
-        if !rows.is_empty() {
-            app.out.text(&format!("\n{heading}\n{}", as_table(&ELIGIBILITY, &rows)))?;
-        }
-    }
-    Ok(())
-}
-
 fn rows(access: &EligibleAccess) -> Outcome<Vec<Value>> {
     access.items.iter().map(|item| serde_json::to_value(item).context("write JSON")).collect()
 }
 
-fn warn_of_unlisted(app: &App, hidden: u64, more: u64) {
+pub(crate) fn warn_of_unlisted(app: &App, hidden: u64, more: u64) {
     let counted =
         |count: u64| if count == 1 { "1 eligibility".to_owned() } else { format!("{count} eligibilities") };
     if hidden > 0 {

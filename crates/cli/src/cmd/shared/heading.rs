@@ -9,6 +9,7 @@ use crate::{
     exit::{Failure, Outcome},
     output::Format,
 };
+use charter_api_types::ReusedName;
 use charter_events::{Offset, Timestamp};
 use charter_store::AsOf;
 use std::fmt::Display;
@@ -76,6 +77,11 @@ impl Heading {
         sentences.into_iter().fold(self, Self::omission)
     }
 
+    /// Says which of the question's names others have had too.
+    pub(crate) fn reused_names(self, names: &[ReusedName]) -> Self {
+        self.omissions(names.iter().map(other_holders).collect())
+    }
+
     /// Adds a sentence about something that no report of this kind shows.
     pub(crate) fn caveat(mut self, sentence: impl Into<String>) -> Self {
         self.caveats.push(sentence.into());
@@ -139,6 +145,14 @@ pub(crate) fn of_comparison(
         .omission(
             "Only two instants are compared. `charter who --from` also lists access that came and went.",
         )
+}
+
+pub(crate) fn other_holders(ReusedName { name, holder, others }: &ReusedName) -> String {
+    let others: Vec<String> = others.iter().map(ToString::to_string).collect();
+    format!(
+        "The name `{name}` means {holder} here. At other times it meant {}, which you can name by id.",
+        others.join(" and ")
+    )
 }
 
 fn in_words(version: AsOf) -> String {

@@ -2,6 +2,7 @@
 
 use super::{
     heading::{Heading, HeadingArgs},
+    table_layouts::set,
     times::{parse_first_version, parse_last_version},
 };
 use crate::{
@@ -10,7 +11,7 @@ use crate::{
     output::{Format, TableLayout, as_sent, column},
 };
 use charter_api_types::{
-    AccessPeriod, AccessPeriods, AuditActor, Change, PeriodCause, PeriodGrant, ScopeRef, UserRef,
+    AccessPeriod, AccessPeriods, AuditActor, Change, PeriodCause, PeriodGrant, ScopeRef,
 };
 use charter_events::PermissionKey;
 use charter_store::AsOf;
@@ -54,6 +55,7 @@ const FILE: TableLayout = TableLayout {
         column("THROUGH", "/through"),
         column("PARTIAL", "/partial"),
         column("CLOCK CORRECTED", "/clock_corrected"),
+        column("GIVEN BY", "/given_by"),
     ],
     ..TABLE
 };
@@ -106,13 +108,16 @@ impl PeriodReport {
                 app.out.rows(&FILE, &rows.context("write JSON")?)?;
             }
             Format::Json | Format::Yaml => {
-                let document = json!({
+                let mut document = json!({
                     "from": answer.from,
                     "to": answer.to,
                     "unknown": answer.unknown,
                     "complete": !is_incomplete,
                     "items": answer.items,
                 });
+                if !answer.reused_names.is_empty() {
+                    set(&mut document, "reused_names", json!(answer.reused_names));
+                }
                 app.out.value(&document, String::new)?;
             }
         }
@@ -134,6 +139,7 @@ impl PeriodReport {
         let mut heading = Heading::new(question)
             .period(Some(AsOf::Time(answer.from.at)), Some(AsOf::Time(answer.to.at)))
             .version(Some(answer.to.policy_version))
+            .reused_names(&answer.reused_names)
             .caveat("Actual use. The report shows what was allowed, and not what was done.");
         for gap in &answer.unknown {
             let why = match gap.restore {
@@ -165,12 +171,12 @@ impl PeriodReport {
         let notes: Vec<&str> =
             partial.into_iter().chain(period.clock_corrected.then_some("clock corrected")).collect();
         json!({
-            "user": self.user.is_none().then(|| user_name(&period.user)),
+            "user": self.user.is_none().then(|| period.user.to_string()),
             "object": (self.user.is_some() || self.period.every_place).then(|| scope_name(&period.scope)),
             "permissions": self.permission.is_none().then_some(permissions),
             "began": began,
             "ended": period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost)),
-            "through": shortened(through(period)),
+            "through": shortened(through(period, with_origin)),
             "note": (!notes.is_empty()).then_some(notes),
         })
     }
@@ -186,13 +192,14 @@ fn shortened(mut items: Vec<String>) -> Vec<String> {
 
 fn file_row(period: &AccessPeriod) -> Value {
     json!({
-        "user": user_name(&period.user),
+        "user": period.user.to_string(),
         "user_id": period.user.id,
         "object": scope_name(&period.scope),
         "permissions": period.permissions,
         "began": period.began.as_ref().map(|cause| cause_cells(cause, Change::Gained)),
         "ended": period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost)),
-        "through": through(period),
+        "through": through(period, |_, grant| source(grant)),
+        "given_by": through(period, with_origin),
         "partial": period.partial,
         "clock_corrected": period.clock_corrected,
     })
@@ -228,29 +235,36 @@ fn boundary_name(grant: &PeriodGrant, change: Change) -> &'static str {
     }
 }
 
-fn through(period: &AccessPeriod) -> Vec<String> {
-    let describe = |grant: &PeriodGrant| {
-        let content =
-            grant.role.as_ref().map_or_else(|| "grant".to_owned(), |role| format!("role {}", role.slug));
-        let group = grant.group.as_ref().map(|group| format!(" of group {}", group.slug)).unwrap_or_default();
-        format!("{content}{group} on {}", scope_name(&grant.scope))
-    };
-    period.through.iter().map(describe).chain(period.through_more.then(|| "and more".to_owned())).collect()
+fn through(period: &AccessPeriod, describe: impl Fn(&AccessPeriod, &PeriodGrant) -> String) -> Vec<String> {
+    let grants = period.through.iter().map(|grant| describe(period, grant));
+    grants.chain(period.through_more.then(|| "and more".to_owned())).collect()
 }
 
-fn user_name(user: &UserRef) -> String {
-    user.username.clone().unwrap_or_else(|| user.id.to_string())
+fn source(grant: &PeriodGrant) -> String {
+    let content =
+        grant.role.as_ref().map_or_else(|| "grant".to_owned(), |role| format!("role {}", role.slug));
+    let group = grant.group.as_ref().map(|group| format!(" of group {}", group.slug)).unwrap_or_default();
+    format!("{content}{group} on {}", scope_name(&grant.scope))
 }
 
+/// Names who gave a grant and who added the user to its group. What began the period may have been another grant.
+fn with_origin(period: &AccessPeriod, grant: &PeriodGrant) -> String {
+    let reason = grant.reason.as_ref().map(|reason| format!(": \"{reason}\"")).unwrap_or_default();
+    let mut parts = vec![format!("from {} at {:.19}Z{reason}", grant.issued_by, grant.issued_at.to_string())];
+    let of_group =
+        period.memberships.iter().filter(|it| grant.group.as_ref().is_some_and(|group| group.id == it.group));
+    parts.extend(of_group.map(|it| format!("added to the group by {}", it.origin)));
+    format!("{} ({})", source(grant), parts.join("; "))
+}
+
+/// A module has no prefix here, because programs read this column.
 fn actor_name(actor: &AuditActor) -> String {
-    let name = actor.user.as_ref().map(user_name).or_else(|| actor.module.clone());
-    let application = actor.through.as_ref().map(|application| format!(" through {application}"));
-    format!("{}{}", name.as_ref().unwrap_or(&actor.kind), application.unwrap_or_default())
+    actor.module.clone().unwrap_or_else(|| actor.to_string())
 }
 
 fn scope_name(scope: &ScopeRef) -> String {
     match scope {
-        ScopeRef::Object { object } => format!("{}:{}", object.object_type, object.external_id),
+        ScopeRef::Object { object } => object.to_string(),
         ScopeRef::Global => "global".to_owned(),
         ScopeRef::Hidden => "hidden".to_owned(),
     }

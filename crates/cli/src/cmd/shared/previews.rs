@@ -35,13 +35,12 @@ pub(crate) fn show_preview(app: &App, preview: &Value) -> Outcome {
         app.out.line(&access_text(&preview))?;
     }
     for load in preview.reviewers.iter().flatten() {
-        let name =
-            load.reviewer.as_ref().map(|user| user.username.clone().unwrap_or_else(|| user.id.to_string()));
-        let reviewer = name.map_or_else(|| "without a reviewer".to_owned(), |name| format!("for {name}"));
+        let reviewer = load.reviewer.as_ref();
+        let reviewer = reviewer.map_or_else(|| "without a reviewer".to_owned(), |user| format!("for {user}"));
         app.out.line(&format!("{} {reviewer}", counted(load.items, "item")))?;
     }
     if let Some(changes) = &preview.eligibilities {
-        eligible_access::print_changes(app, changes)?;
+        eligible_access::warn_of_unlisted(app, changes.hidden, changes.more);
     }
     warnings.for_each(|warning| app.out.warn(&warning));
     app.out.note(&match preview.event_count {
@@ -63,8 +62,9 @@ fn event_types(preview: &PreviewResponse) -> String {
 
 /// Says who would gain and lose by a previewed change.
 pub(crate) fn access_text(preview: &PreviewResponse) -> String {
+    let eligibilities = preview.eligibilities.as_ref().map_or(&[][..], |changes| &changes.items);
     match &preview.summary {
-        Some(summary) => summary_text::whole(summary).join("\n"),
+        Some(summary) => summary_text::with_eligibilities(summary, eligibilities).join("\n"),
         None => {
             "The server is too old to say who gains and loses. `-o json` has the single changes.".to_owned()
         }
@@ -73,7 +73,10 @@ pub(crate) fn access_text(preview: &PreviewResponse) -> String {
 
 /// Describes what a change would do.
 pub(crate) fn preview_text(preview: &PreviewResponse) -> String {
-    let mut text = format!("{}\nThis would append:\n", access_text(preview));
+    let hidden = preview.eligibilities.as_ref().map_or(0, |changes| changes.hidden + changes.more);
+    let hidden =
+        (hidden > 0).then(|| format!("Not shown: {} of eligibilities.\n", counted(hidden, "change")));
+    let mut text = format!("{}{}\nThis would append:\n", hidden.unwrap_or_default(), access_text(preview));
     let mut kinds: Vec<(&str, usize)> = Vec::new();
     for event in &preview.events {
         match kinds.last_mut() {

@@ -1,9 +1,10 @@
 //! Says the summary of a difference in words: who gains and loses what, where, when, and through which grants.
 
-use super::{decision_log_text::refused_requests, values::counted};
+use super::{decision_log_text::refused_requests, eligibility_layouts::rules_text, values::counted};
 use charter_api_types::{
-    AccessSummary, Change, CountedUsers, Grant, ScopeRef, SummaryCause, SummaryCauseKind, SummaryException,
-    SummaryExtent, SummaryLine, SummaryLineKind, SummaryPlace, UserRef,
+    AccessSummary, Change, CountedUsers, Eligibility, EligibilityChange, Grant, ScopeRef, SummaryApproval,
+    SummaryCause, SummaryCauseKind, SummaryException, SummaryExtent, SummaryLine, SummaryLineKind,
+    SummaryPlace,
 };
 use charter_events::{Effect, PermissionKey};
 use std::collections::BTreeMap;
@@ -17,13 +18,63 @@ const COUNTED_KEYS_MAX: usize = 40;
 
 /// Returns the limits that were reached, the numbers, and the lines.
 pub(crate) fn whole(summary: &AccessSummary) -> Vec<String> {
+    with_eligibilities(summary, &[])
+}
+
+/// Like [`whole`], and says the rules of the eligibilities too.
+pub(crate) fn with_eligibilities(
+    summary: &AccessSummary,
+    eligibilities: &[EligibilityChange],
+) -> Vec<String> {
     let mut text = Vec::from_iter(summary.overruled.as_ref().map(|it| format!("Warning: {}.", it.warning)));
-    text.push(headline(summary));
-    text.extend(summary.lines.iter().flat_map(line));
+    if !summary.is_empty() || eligibilities.is_empty() {
+        text.extend(Some(headline(summary)).filter(|headline| !headline.is_empty()));
+    }
+    let mut without_line: BTreeMap<_, _> = eligibilities.iter().map(|it| (it.eligibility.id, it)).collect();
+    for it in &summary.lines {
+        text.extend(line(it));
+        let of_line = it.eligibility.and_then(|id| without_line.remove(&id.as_uuid()));
+        let gained = of_line.filter(|_| it.change == Change::Gained);
+        text.extend(gained.map(|it| format!("    rules: {}", rules_text(&it.eligibility.rules))));
+    }
     let left_out = summary.line_count.saturating_sub(summary.lines.len() as u64);
-    text.extend((left_out > 0).then(|| format!("… and {} more", counted(left_out, "line"))));
+    if left_out > 0 {
+        text.push(format!("… and {} more", counted(left_out, "line")));
+    } else {
+        text.extend(without_line.into_values().map(eligibility_without_line));
+    }
+    text.extend(summary.approvals.iter().map(approval));
+    let more = summary.more_approvals;
+    text.extend((more > 0).then(|| format!("… and {} about approvers", counted(more, "more line"))));
     text.extend(summary.refused_requests.iter().flat_map(refused_requests));
     text
+}
+
+/// Describes an eligibility whose rules alone change, or whose subject has no user who could ask.
+fn eligibility_without_line(it: &EligibilityChange) -> String {
+    let name = format!("The eligibility of {} for {}", it.eligibility.subject, offered(&it.eligibility));
+    match it.change {
+        Change::Gained => format!("{name} has these rules: {}", rules_text(&it.eligibility.rules)),
+        Change::Lost => format!("{name} ends."),
+    }
+}
+
+fn offered(eligibility: &Eligibility) -> String {
+    let scope = if eligibility.scope == "global" { PLATFORM_WIDE } else { &eligibility.scope };
+    format!("the role {} {}", eligibility.role, on(scope))
+}
+
+fn approval(it: &SummaryApproval) -> String {
+    let (sign, verb) = if it.change == Change::Gained { ('+', "may") } else { ('-', "may no longer") };
+    let requests = match it.eligibilities.as_slice() {
+        [] => "some requests that you may not see".to_owned(),
+        all => format!(
+            "requests for {}",
+            listed(all.iter().map(offered), it.eligibility_count, DETAILS_MAX, ", ")
+        ),
+    };
+    let when = if it.once_accepted { ONCE_ACCEPTED } else { "" };
+    format!("{sign} {} {verb} approve {requests}{when}", users(&it.users))
 }
 
 /// Says first what is not known or not shown, and then the numbers.
@@ -46,8 +97,8 @@ pub(crate) fn headline(summary: &AccessSummary) -> String {
         .map(|(count, verb)| format!("{} {}", counted(count, "user"), conjugated(verb, count)))
         .collect();
     match (numbers.is_empty(), summary.exact) {
-        (true, true) => sentences.push("No user gains or loses access.".to_owned()),
-        (true, false) => {}
+        (true, _) if summary.is_empty() => sentences.push("No user gains or loses access.".to_owned()),
+        (true, _) => {}
         (false, true) => sentences.push(format!("{} access.", numbers.join(" and "))),
         (false, false) => sentences.push(format!("At least {} access.", numbers.join(" and "))),
     }
@@ -76,8 +127,8 @@ pub(crate) fn line(line: &SummaryLine) -> Vec<String> {
     let mut sentence = format!("{sign} {} {verb} {what} {}", who(line), on(&places));
     sentence.extend(line.from.map(|time| format!(" from {time}")));
     sentence.extend(line.until.map(|time| format!(" until {time}")));
-    if line.kind == SummaryLineKind::AccessOnceAccepted {
-        sentence.push_str(", once they accept their invitation");
+    if line.once_accepted || line.kind == SummaryLineKind::AccessOnceAccepted {
+        sentence.push_str(ONCE_ACCEPTED);
     }
 
     let mut text = vec![sentence];
@@ -88,15 +139,13 @@ pub(crate) fn line(line: &SummaryLine) -> Vec<String> {
             listed(keys, line.permissions.len() as u64, COUNTED_KEYS_MAX, ", ")
         ));
     }
-    text.extend(
-        line.invited
-            .iter()
-            .map(|invited| format!("    also {}, once they accept their invitation", users(invited))),
-    );
-    let exception_count = line.places.iter().map(|place| place.exception_count).sum();
+    text.extend(line.invited.iter().map(|invited| format!("    also {}{ONCE_ACCEPTED}", users(invited))));
+    let exception_count =
+        line.places.iter().map(|place| place.exception_count - place.holds_anyway_count).sum();
     if exception_count > 0 {
-        let exceptions = line.places.iter().flat_map(|place| &place.exceptions).map(exception);
-        text.push(format!("    unchanged: {}", listed(exceptions, exception_count, DETAILS_MAX, "; ")));
+        let all = line.places.iter().flat_map(|place| &place.exceptions);
+        let exceptions = all.filter(|it| !it.holds_anyway).map(exception);
+        text.push(format!("    except {}", listed(exceptions, exception_count, DETAILS_MAX, "; ")));
     }
     if !line.causes.is_empty() {
         let causes = line.causes.iter().map(cause);
@@ -105,6 +154,7 @@ pub(crate) fn line(line: &SummaryLine) -> Vec<String> {
     text
 }
 
+const ONCE_ACCEPTED: &str = ", once they accept their invitation";
 const EVERYWHERE: &str = "everywhere";
 const PLATFORM_WIDE: &str = "platform-wide";
 
@@ -127,7 +177,8 @@ fn who(line: &SummaryLine) -> String {
     match of_group.except.count {
         0 => format!("{count} (group:{})", of_group.group.slug),
         more => {
-            let except = listed(of_group.except.named.iter().map(username), more, DETAILS_MAX, ", ");
+            let except =
+                listed(of_group.except.named.iter().map(ToString::to_string), more, DETAILS_MAX, ", ");
             format!("{count} (group:{} except {except})", of_group.group.slug)
         }
     }
@@ -137,11 +188,7 @@ fn users(users: &CountedUsers) -> String {
     if users.named.is_empty() {
         return format!("{} whom you may not see", counted(users.count, "user"));
     }
-    listed(users.named.iter().map(username), users.count, NAMED_MAX, ", ")
-}
-
-fn username(user: &UserRef) -> String {
-    user.username.clone().unwrap_or_else(|| user.id.to_string())
+    listed(users.named.iter().map(ToString::to_string), users.count, NAMED_MAX, ", ")
 }
 
 /// Names the permissions, or counts them by namespace if there are many.
@@ -163,7 +210,7 @@ pub(crate) fn permissions(keys: &[PermissionKey]) -> String {
 fn scope(scope: &ScopeRef) -> String {
     match scope {
         ScopeRef::Global => PLATFORM_WIDE.to_owned(),
-        ScopeRef::Object { object } => format!("{}:{}", object.object_type, object.external_id),
+        ScopeRef::Object { object } => object.to_string(),
         ScopeRef::Hidden => "an object that you may not see".to_owned(),
     }
 }
@@ -240,9 +287,7 @@ fn grant(grant: &Grant) -> String {
         (Some(role), Effect::Allow) => format!("the role {}", role.slug),
         (None, Effect::Allow) => "an allow".to_owned(),
     };
-    let user = grant.subject.user.as_ref().map(|user| format!("user:{}", username(user)));
-    let group = grant.subject.group.as_ref().map(|group| format!("group:{}", group.slug));
-    format!("{what} for {} {}", user.or(group).unwrap_or_default(), on(&scope(&grant.scope)))
+    format!("{what} for {} {}", grant.subject, on(&scope(&grant.scope)))
 }
 
 #[cfg(test)]

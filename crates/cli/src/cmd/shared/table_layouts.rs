@@ -113,6 +113,8 @@ pub(crate) const GRANT: TableLayout = TableLayout {
         column("FROM", "/not_before").if_set(),
         column("UNTIL", "/expires_at"),
         column("ACTIVE", "/live").csv("live"),
+        column("GIVEN BY", "/given_by").if_set(),
+        column("ADDED TO THE GROUP BY", "/added_by").if_set(),
     ],
     name: "/id",
     view: grant_in_words,
@@ -224,7 +226,7 @@ const ITEMS_SHOWN_MAX: usize = 3;
 /// The most characters of a value that a table shows.
 const CHARACTERS_SHOWN_MAX: usize = 48;
 
-fn set(row: &mut Value, member: &str, value: Value) {
+pub(crate) fn set(row: &mut Value, member: &str, value: Value) {
     if let Some(members) = row.as_object_mut() {
         members.insert(member.to_owned(), value);
     }
@@ -281,11 +283,17 @@ pub(crate) fn grant_in_words(row: &Value) -> Cow<'_, Value> {
         "reach": reach,
         "live": row.get("live"),
         "issued_by": text("/issued_by/id").or_else(|| text("/issued_by/kind")),
+        "given_by": origin_in_words(row.get("origin")),
+        "added_by": origin_in_words(row.get("membership")),
     });
     for member in ["not_before", "expires_at", "owner_grant", "issued_at"] {
         set(&mut view, member, row.get(member).cloned().unwrap_or(Value::Null));
     }
     Cow::Owned(view)
+}
+
+pub(crate) fn origin_in_words(origin: Option<&Value>) -> Option<String> {
+    serde_json::from_value::<charter_api_types::Origin>(origin?.clone()).ok().map(|origin| origin.to_string())
 }
 
 fn holder_in_words(row: &Value) -> Cow<'_, Value> {

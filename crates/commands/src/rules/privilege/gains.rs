@@ -8,7 +8,7 @@ use crate::{
 };
 use charter_events::{
     Area, Content, CorePermission, Effect, EscalationEvent, Event, GrantEvent, GrantId, GroupEvent, Pattern,
-    RoleEvent, RoleId, Scope, Subject, Timestamp, UserId,
+    RoleEvent, RoleId, Scope, Subject, Timestamp, UserId, suggested_command,
 };
 use charter_policy::{Caller, Policy, Privilege, potential_grants, privileged_keys_in};
 use std::collections::BTreeSet;
@@ -54,14 +54,18 @@ fn privileges(policy: &Policy, user: UserId, now: Timestamp) -> BTreeSet<Privile
 fn needs_confirmation(policy: &Policy, user: UserId, others: &[UserId], ctx: &Context<'_>) -> Refusal {
     let mut sentences = vec![match ctx.caller {
         Caller::System => "Name another account, or a new username".to_owned(),
-        _ => format!("An administrator has to hand the account over first: `charter user hand-over {user}`"),
+        _ => format!(
+            "An administrator has to hand the account over first: `{}`",
+            suggested_command!("charter user hand-over {}", user)
+        ),
     }];
     if ctx.caller.user().is_some() && has_global(policy, ctx, CorePermission::UserRead) {
         let creator =
             policy.untrusted_keepers(user, ctx.now).find(|keeper| policy.has_only_created(*keeper, user));
         sentences.extend(creator.map(|keeper| {
             format!(
-                "A former administrator created it, so try `charter user accept --from {keeper}` before that"
+                "A former administrator created it, so try `{}` before that",
+                suggested_command!("charter user accept --from {}", keeper)
             )
         }));
         if !others.is_empty() {

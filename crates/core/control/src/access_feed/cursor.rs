@@ -57,6 +57,11 @@ impl FeedCursor {
         format!("{body}.{}", checksum(question, &body))
     }
 
+    /// Returns the part of a cursor's text that differs between the histories of a restored installation.
+    pub fn log_hash_in(text: &str) -> Option<&str> {
+        text.split('.').nth(3)
+    }
+
     /// Reads a text that [`Self::to_text`] returned for the same question.
     pub fn from_text(text: &str, question: &str) -> Option<Self> {
         let (body, sent_checksum) = text.rsplit_once('.')?;

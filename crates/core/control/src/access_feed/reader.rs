@@ -127,9 +127,10 @@ impl FeedReader {
         let mut rows_left = rows_max;
         while rows_left > 0 && !page.is_caught_up && Instant::now() < deadline {
             if let Some(step) = self.step.take() {
-                let change = self.deliver(step, rows_left, deadline).await?;
-                rows_left = rows_left.saturating_sub(change.rows.len());
-                page.changes.extend((!change.rows.is_empty()).then_some(change));
+                for change in self.deliver(step, rows_left, deadline).await? {
+                    rows_left = rows_left.saturating_sub(change.rows.len());
+                    page.changes.extend((!change.rows.is_empty()).then_some(change));
+                }
             } else if self.position.state.head.offset < latest.head.offset {
                 self.approach_next_command().await?;
                 tokio::task::consume_budget().await;
@@ -236,24 +237,28 @@ impl FeedReader {
         step: Step,
         rows_max: usize,
         deadline: Instant,
-    ) -> Result<FeedChange, FeedError> {
+    ) -> Result<Vec<FeedChange>, FeedError> {
         let question = Arc::clone(&self.question);
         let searched = step.clone();
-        let found = self.compute(move || searched.rows(&question, rows_max, deadline)).await?;
+        let runs = self.compute(move || searched.rows(&question, rows_max, deadline)).await?;
         let at = step.time_after();
         self.boundary = Boundary::NotComputed;
-        match found.next {
-            Some(next) => self.step = Some(Step { next, ..step }),
-            None => self.time = at,
+        let mut changes = Vec::new();
+        for run in runs {
+            self.step = run.next.map(|next| Step { next, ..step.clone() });
+            if self.step.is_none() {
+                self.time = at;
+            }
+            changes.push(FeedChange {
+                version: self.position.state.head.offset,
+                at,
+                cause: run.cause,
+                rows: run.rows,
+                continues: self.step.is_some(),
+                cursor: self.cursor(),
+            });
         }
-        Ok(FeedChange {
-            version: self.position.state.head.offset,
-            at,
-            cause: found.cause,
-            rows: found.rows,
-            continues: self.step.is_some(),
-            cursor: self.cursor(),
-        })
+        Ok(changes)
     }
 
     async fn compute<T: Send + 'static>(

@@ -14,7 +14,7 @@ use charter_policy::{
     DiffChange, Policy,
     changes::{AccessChange, AccessFilter, AccessRow, AccessState, Places},
 };
-use std::{collections::BTreeSet, sync::Arc, time::Instant};
+use std::{cell::LazyCell, collections::BTreeSet, sync::Arc, time::Instant};
 
 /// After so many steps of work, the search for rows checks whether its time is over.
 const SEARCH_STEPS_MAX: u64 = 20_000_000;
@@ -58,11 +58,19 @@ pub(super) struct Step {
     pub(super) next: NextRow,
 }
 
+/// Consecutive rows of a step that have the same cause.
 pub(super) struct StepRows {
     pub(super) rows: Vec<FeedRow>,
     pub(super) cause: FeedCause,
     /// Absent after the step's last row.
     pub(super) next: Option<NextRow>,
+}
+
+/// A row, with its position and the type of the event that decided it.
+struct FoundRow {
+    row: FeedRow,
+    at: NextRow,
+    event: Option<&'static str>,
 }
 
 #[derive(Clone, Copy)]
@@ -87,18 +95,23 @@ impl Step {
         if corrects_clock { self.state.head.recorded_at } else { self.time }
     }
 
-    /// Returns the next rows. The search always advances, and ends soon after the deadline.
-    pub(super) fn rows(&self, question: &FeedQuestion, rows_max: usize, deadline: Instant) -> StepRows {
+    /// Returns the next rows, in at least one run. The search always advances, and ends soon after the deadline.
+    pub(super) fn rows(&self, question: &FeedQuestion, rows_max: usize, deadline: Instant) -> Vec<StepRows> {
         let renamed = self.command.as_ref().map(|command| question.renamed_by(command)).unwrap_or_default();
         let parts = self.parts(question, &renamed);
+        let known_command = self.command.as_deref().filter(|command| question.may_know(command));
+        let difference = LazyCell::new(|| self.change_of(question, Part::Difference));
         let mut rows = Vec::new();
         let mut timed_grants = BTreeSet::new();
         let mut next = self.next;
         while let Some(&part) = parts.get(next.part) {
-            let change = self.change_of(question, part);
+            let of_selection = (!matches!(part, Part::Difference)).then(|| self.change_of(question, part));
+            let change = of_selection.as_ref().unwrap_or_else(|| &difference);
             let found = change.rows(next.position, rows_max - rows.len(), SEARCH_STEPS_MAX);
             for row in found.rows.iter().filter(|row| part.delivers(row, &renamed)) {
-                rows.push(self.describe(question, part, row));
+                let event = known_command.and_then(|command| deciding_event(command, &difference, part, row));
+                let at = NextRow { position: row.position, ..next };
+                rows.push(FoundRow { row: self.describe(question, part, row), at, event });
                 if self.kind == ChangeKind::Time {
                     timed_grants.extend(change.causes(row.position).grants);
                 }
@@ -111,12 +124,13 @@ impl Step {
                 break;
             }
         }
-        let cause = match (&self.command, self.kind) {
-            (Some(command), _) => cause_of_command(question, command),
-            (None, ChangeKind::Time) => self.cause_of_time(question, timed_grants),
-            (None, _) => FeedCause::State,
+        let cause = |event| match (known_command, self.kind) {
+            (Some(command), _) => cause_of_command(command, event),
+            (None, ChangeKind::Command) => FeedCause::Outside,
+            (None, ChangeKind::Time) => self.cause_of_time(question, &timed_grants),
+            (None, ChangeKind::State) => FeedCause::State,
         };
-        StepRows { rows, cause, next: (next.part < parts.len()).then_some(next) }
+        runs(rows, (next.part < parts.len()).then_some(next), cause)
     }
 
     fn policy_before(&self) -> &Policy {
@@ -173,37 +187,84 @@ impl Step {
         FeedRow { change, user: row.user, may_name_user: question.may_name(policy, row.user), object }
     }
 
-    fn cause_of_time(&self, question: &FeedQuestion, grants: BTreeSet<GrantId>) -> FeedCause {
+    fn cause_of_time(&self, question: &FeedQuestion, grants: &BTreeSet<GrantId>) -> FeedCause {
         let policy = &self.state.policy;
         let is_known =
             |id: &GrantId| policy.grant(*id).is_some_and(|grant| question.reaches(policy, grant.scope));
         let has_ended =
             |id: &GrantId| policy.grant(*id).is_some_and(|grant| grant.expires_at == Some(self.time));
-        let (ended, began) = grants.into_iter().filter(is_known).partition(has_ended);
+        let (ended, began) = grants.iter().copied().filter(is_known).partition(has_ended);
         FeedCause::Time { began, ended }
     }
 }
 
-fn cause_of_command(question: &FeedQuestion, command: &AppliedCommand) -> FeedCause {
-    if !question.may_know(command) {
-        return FeedCause::Outside;
+/// Splits rows where their deciding event changes its type. Each run continues at the first row of the next run.
+fn runs(
+    rows: Vec<FoundRow>,
+    next: Option<NextRow>,
+    cause: impl Fn(Option<&'static str>) -> FeedCause,
+) -> Vec<StepRows> {
+    let mut event = rows.first().and_then(|it| it.event);
+    let mut finished = Vec::new();
+    let mut run = Vec::new();
+    for found in rows {
+        if found.event != event {
+            finished.push(StepRows {
+                rows: std::mem::take(&mut run),
+                cause: cause(event),
+                next: Some(found.at),
+            });
+            event = found.event;
+        }
+        run.push(found.row);
     }
+    finished.push(StepRows { rows: run, cause: cause(event), next });
+    finished
+}
+
+/// Returns the type of the event that changed a row's decision. If the decision is the same as before, the row is sent
+/// because its user or object got another name, or because the feed's folder came or went.
+fn deciding_event(
+    command: &AppliedCommand,
+    difference: &AccessChange,
+    part: Part,
+    row: &AccessRow,
+) -> Option<&'static str> {
+    let decided_at = difference.causes(row.position).event;
+    let index =
+        decided_at.and_then(|at| command.events.binary_search_by_key(&at, |(meta, _)| meta.offset).ok());
+    let events = || command.events.iter().map(|(_, event)| event);
+    let renames = |event: &&Event| match (part, event) {
+        (
+            Part::Removed(Selection::Object(object)) | Part::Added(Selection::Object(object)),
+            Event::ObjectRenamed(e),
+        ) => e.object == object,
+        (Part::Removed(Selection::User(user)) | Part::Added(Selection::User(user)), _) => match event {
+            Event::UserProfileChanged(e) => e.user == user,
+            Event::GroupMemberAdded(e) => e.user == user,
+            Event::GroupMemberRemoved(e) => e.user == user,
+            _ => false,
+        },
+        _ => false,
+    };
     let is_bookkeeping = |event: &Event| {
         matches!(
             event,
             Event::IntegrationActed(_) | Event::IntegrationChecked(_) | Event::IntegrationResourceAdded(_)
         )
     };
-    let first = command.events.iter().find(|(_, event)| !is_bookkeeping(event));
+    let deciding = index.and_then(|index| command.events.get(index)).map(|(_, event)| event);
+    let event =
+        deciding.or_else(|| events().find(renames)).or_else(|| events().find(|event| !is_bookkeeping(event)));
+    event.map(Event::type_name)
+}
+
+fn cause_of_command(command: &AppliedCommand, event: Option<&'static str>) -> FeedCause {
     let actor = match command.meta.actor {
         Actor::User(user) | Actor::Service(user) => Some(user),
         Actor::Module(_) | Actor::System => None,
     };
-    FeedCause::Command {
-        event: first.map(|(_, event)| event.type_name()),
-        actor,
-        reason: command.meta.reason.clone(),
-    }
+    FeedCause::Command { event, actor, reason: command.meta.reason.clone() }
 }
 
 impl Part {

@@ -405,7 +405,7 @@ async fn as_of_with_damaged_event_before_it_fails() {
 }
 
 #[tokio::test]
-async fn name_finds_current_then_historical_user_but_no_erased_one() {
+async fn name_finds_its_holder_then_or_else_its_holder_today_but_no_erased_user() {
     let (fixture, root) = set_up().await;
     let ann = create_user(&fixture, &root, "ann").await;
     let bea = create_user(&fixture, &root, "bea").await;
@@ -424,7 +424,7 @@ async fn name_finds_current_then_historical_user_but_no_erased_one() {
     create_user(&fixture, &root, "cleo").await;
     for (text, found) in [
         ("anna", Some(ann)),
-        ("ann", Some(bea)),
+        ("ann", Some(ann)),
         ("bea", Some(bea)),
         ("cleo", None),
         ("dora", None),

@@ -385,7 +385,12 @@ pub(crate) fn preview(inner: &EngineState, request: &Request, slot: &PreviewSlot
     match stage.decide(inner, request, Cost::High).map(|accepted| accepted.deliver(&request.meta)) {
         Err(error) => error,
         Ok(Receipt { created, .. }) => {
+            let new_user_keys = request.secrets.iter().filter_map(|write| match write {
+                charter_store::SecretWrite::PutUserKey { user, key } => Some((*user, key.clone())),
+                _ => None,
+            });
             slot.fill(Preview {
+                new_user_keys: new_user_keys.collect(),
                 before: Arc::clone(&state.policy),
                 after: Arc::new(stage.policy),
                 now: stage.now,

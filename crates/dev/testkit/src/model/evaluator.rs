@@ -264,7 +264,7 @@ impl World {
     }
 
     /// Returns the scopes from a target upwards, each with its distance from the target.
-    pub(super) fn scope_chain(&self, target: Target) -> Vec<(Scope, usize)> {
+    pub fn scope_chain(&self, target: Target) -> Vec<(Scope, usize)> {
         let (mut at, mut distance) = match target {
             Target::Global => (None, 0),
             Target::At(object) => (Some(object), 0),
@@ -310,7 +310,7 @@ impl World {
             .any(|group| grant.subject == Subject::Group(group.id) && group.members.contains(&user))
     }
 
-    pub(super) fn is_grant_active(&self, grant: &Grant, now: Timestamp) -> bool {
+    pub fn is_grant_active(&self, grant: &Grant, now: Timestamp) -> bool {
         let begun = match grant.not_before {
             None => true,
             Some(_) if self.breaks(Mutation::IgnoreNotBefore) => true,
@@ -345,7 +345,7 @@ impl World {
         includes(pattern.as_str(), key.as_str())
     }
 
-    pub(super) fn reaches(&self, grant: &Grant, distance: usize, is_container: bool) -> bool {
+    pub fn reaches(&self, grant: &Grant, distance: usize, is_container: bool) -> bool {
         if grant.scope == Scope::Global || self.breaks(Mutation::IgnoreReach) {
             return true;
         }

@@ -30,7 +30,7 @@ pub(crate) async fn render(request: &AuthenticatedRequest) -> Result<String, Pro
 fn user_label(it: &Escalation, names: &UserNames) -> String {
     match it.name_without_account() {
         Some(name) => format!("{name} (no account)"),
-        None => names.user(it.request.user).username.unwrap_or_else(|| it.request.user.to_string()),
+        None => names.user(it.request.user).to_string(),
     }
 }
 

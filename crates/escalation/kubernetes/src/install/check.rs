@@ -14,7 +14,7 @@ use crate::{
 };
 use anyhow::{Context, bail, ensure};
 use charter_api_types::{Eligibility, List, UserRef, UserStatus};
-use charter_events::CorePermission;
+use charter_events::{CorePermission, suggested_command};
 use k8s_openapi::api::{
     admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding},
     batch::v1::Job,
@@ -202,9 +202,12 @@ async fn eligible(
     }
     ensure!(
         !subjects.is_empty(),
-        "no user with a name in the cluster is eligible: run `charter eligibility give group:NAME --role {} --on {}`",
-        target.charter_role(),
-        target.object
+        "no user with a name in the cluster is eligible: run `{}`",
+        suggested_command!(
+            "charter eligibility give group:NAME --role {} --on {}",
+            target.charter_role(),
+            target.object
+        )
     );
     subjects.sort();
     subjects.dedup();

@@ -14,6 +14,7 @@ use crate::{
 };
 use anyhow::{Context, bail};
 use charter_api_types::Escalation;
+use charter_events::suggested_command;
 use k8s_openapi::jiff::Timestamp;
 use serde_json::json;
 
@@ -71,7 +72,8 @@ async fn through_charter(account: &Account<'_>, request: &Request) -> anyhow::Re
     let scope = session.settings.scope_in_cluster(&escalation.scope);
     if escalation.state != "active" {
         print(&format!("✓ Requested  requester={user}  role={role}  scope={scope}"))?;
-        return print(&format!("  It waits for approval: charter escalate approve {}", escalation.id));
+        let command = suggested_command!("charter escalate approve {}", escalation.id);
+        return print(&format!("  It waits for approval: {command}"));
     }
     let end = end_in_cluster(&session.settings, &escalation);
     if escalation.seconds < request.duration.0 || end.as_second() < time(escalation.ends_at).as_second() {

@@ -1,4 +1,5 @@
 //! The decision log, as auditors read it.
 
+pub(crate) mod break_glass;
 pub(crate) mod routes;
 pub(crate) mod views;

@@ -6,11 +6,11 @@ use charter_control::{
     AsOfError, HistoricalPolicy,
     decision_log::{Answer, Asked, Report, Row, RowFilter},
 };
-use charter_events::{CorePermission, ObjectId, ObjectReference, PermissionKey, Scope, UserId};
+use charter_events::{CorePermission, ObjectId, PermissionKey, Scope};
 use charter_http::views::{
     access::explanation::{Evaluated, STAND_IN, explanation, without_stand_in},
     decision_coverage::coverage,
-    lists::filters,
+    past_names::{PastNameError, PastNames},
 };
 use charter_http_core::{
     codes::error_codes,
@@ -62,13 +62,17 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Record
         id => Some(id.parse().map_err(|_| Problem::invalid_cursor())?),
     };
     let control = &request.app.control;
-    let search = control.decision_log().search(request.share, row_filter(&request)?, before, page.limit);
+    let from = request.params.get(FROM)?.map(AsOf::Time);
+    let mut past = PastNames::between(&request, from, request.params.get(TO)?.map(AsOf::Time)).await?;
+    let filter = row_filter(&request, &mut past)?;
+    let is_object_unknown = filter.object == Some(ObjectId::UNKNOWN);
+    let search = control.decision_log().search(request.share, filter, before, page.limit);
     let Report { found, coverage: covered } = search.await?;
     // An unregistered object is found, and so is a permission that has left the catalog. But an unknown name that
     // finds nothing is probably misspelt.
     if before.is_none() && found.rows.is_empty() && found.continues_before.is_none() {
-        if let Some(text) = request.params.text(OBJECT) {
-            object_filter(&request, text)?;
+        if let Some(text) = request.params.text(OBJECT).filter(|_| is_object_unknown) {
+            views::question_object(&request, text, OBJECT.name)?;
         }
         if let Some(key) = request.params.get(PERMISSION)? {
             views::require_in_catalog(&request, &key, "permission")?;
@@ -81,34 +85,30 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Record
         items: with_names(&reader, &found.rows).await,
         next: found.continues_before.map(|id| page.next_cursor_by_key(&id.to_string())),
         log_id: control.log_id(),
+        reused_names: past.reused,
     };
     Ok(ApiResponse::ok(reader.policy.version(), list))
 }
 
-fn row_filter(request: &AuthenticatedRequest) -> Result<RowFilter, Problem> {
+fn row_filter(request: &AuthenticatedRequest, past: &mut PastNames<'_>) -> Result<RowFilter, Problem> {
     let params = &request.params;
-    let user = |parameter: Parameter| -> Result<Option<UserId>, Problem> {
-        let Some(name) = params.text(parameter) else { return Ok(None) };
-        Ok(Some(filters::user(request, parameter.name, name)?.unwrap_or(UserId::UNKNOWN)))
+    let mut user = |parameter: Parameter| {
+        let found = params.text(parameter).map(|name| past.user_in_request(request, name));
+        found.transpose().map_err(|error| error.of_parameter(parameter))
     };
     Ok(RowFilter {
         user: user(USER)?,
         caller: user(CALLER)?,
-        object: params.text(OBJECT).map(|text| object_filter(request, text).unwrap_or(ObjectId::UNKNOWN)),
+        object: match params.text(OBJECT).map(|text| past.object(text)) {
+            Some(Err(PastNameError::Unknown { .. })) => Some(ObjectId::UNKNOWN),
+            found => found.transpose().map_err(|error| error.of_parameter(OBJECT))?,
+        },
         object_name: params.text(OBJECT).map(str::to_owned),
         permission: params.get(PERMISSION)?,
         grant: params.get(GRANT)?,
         allowed: params.one_of(VERDICT)?.map(|verdict| verdict == "allow"),
         from: params.get(FROM)?,
         to: params.get(TO)?,
-    })
-}
-
-/// A deleted object is named by its id.
-fn object_filter(request: &AuthenticatedRequest, text: &str) -> Result<ObjectId, Problem> {
-    views::question_object(request, text, "object").or_else(|problem| {
-        let id = ObjectReference::parse(text).and_then(|object| object.name.parse().ok());
-        id.filter(|id| request.policy.ever_had_object(*id)).ok_or(problem)
     })
 }
 

@@ -2,7 +2,9 @@
 
 use charter_commands::CHEAP_QUERY_STEPS;
 use charter_control::{ClientKey, ControlPlane, Notice, QueueShare};
-use charter_events::{AccessRequestEvent, Area, Event, FeatureEvent, Offset, UserId, duration_text};
+use charter_events::{
+    AccessRequestEvent, Area, Event, FeatureEvent, Offset, UserId, duration_text, suggested_command,
+};
 use charter_policy::{AccessRequest, Policy, work};
 use std::sync::Arc;
 
@@ -112,8 +114,9 @@ fn text_of(control: &ControlPlane, policy: &Policy, request: &AccessRequest, new
     let asked = &request.asked;
     let id = request.id();
     let link = control.accounts().public_url().map(|url| format!("    {url}/#/access-requests/{id}\n"));
+    let command = suggested_command!("charter request show {}", id);
     format!(
-        "{}\n\nAccess: {} on {}\nLength: {}\nReason: {}\n\n{}    charter request show {id}\n",
+        "{}\n\nAccess: {} on {}\nLength: {}\nReason: {}\n\n{}    {command}\n",
         news.first_line,
         policy.content_name(&asked.content),
         news.object,

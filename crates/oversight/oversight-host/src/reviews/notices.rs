@@ -3,7 +3,7 @@
 
 use charter_commands::access_reviews::{Assignment, Reviewer};
 use charter_control::{ControlPlane, Notice, QueueShare};
-use charter_events::{AccessReviewId, Event, Offset, UserId};
+use charter_events::{AccessReviewId, Event, Offset, UserId, suggested_command};
 use charter_policy::{AccessReview, Caller, Policy, ReviewOutcome};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -67,7 +67,7 @@ fn to_reviewers(policy: &Policy, review: &AccessReview, headline: &str) -> Vec<M
                 "Please keep or revoke the access that waits for you.\n\nItems: {count}\nDue: {}\n\n{consequence}",
                 started.due_at
             ),
-            command: format!("charter review items {} --mine", review.id()),
+            command: suggested_command!("charter review items {} --mine", review.id()),
         })
     });
     messages.collect()
@@ -86,7 +86,7 @@ fn to_starter(policy: &Policy, review: &AccessReview) -> Option<Message> {
              Unanswered, and revoked: {revoked}",
             review.started.items
         ),
-        command: format!("charter review evidence {} > evidence.json", review.id()),
+        command: suggested_command!("charter review evidence {} > evidence.json", review.id()),
     })
 }
 

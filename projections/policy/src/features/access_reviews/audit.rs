@@ -32,6 +32,8 @@ pub(super) fn details(before: &Policy, event: AccessReviewEvent<'_>) -> AuditDet
         AccessReviewEvent::Answered(e) => {
             let kept = items(e.kept.len());
             AuditDetails::of(format!("kept {kept} and revoked {} in {review}", e.revoked.len()))
+                .new_value("kept", e.kept.len())
+                .new_value("revoked", e.revoked.len())
                 .new_value("note", e.note.as_str())
         }
         AccessReviewEvent::Reminded(_) => AuditDetails::of(format!("reminded the reviewers of {review}")),

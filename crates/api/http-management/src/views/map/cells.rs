@@ -9,7 +9,7 @@ use charter_api_types::{MapEligibility, MapGap};
 use charter_events::{
     Effect, Eligibility, GrantId, Pattern, PermissionKey, RoleId, Scope, Subject, Timestamp,
 };
-use charter_http::views::access::{eligible_access, reach::matches_key, subject_access::is_capped};
+use charter_http::views::access::{eligible_access, subject_access::is_capped};
 use charter_http_core::request_context::AuthenticatedRequest;
 use charter_policy::{CellPart, DecisionReason, GrantView, MapRow};
 use std::collections::{BTreeSet, HashMap};
@@ -110,7 +110,7 @@ impl<'a> Grid<'a> {
     pub(super) fn is_about(&self, grant: &GrantView<'_>) -> bool {
         let request = self.reader.request;
         grant.is_active(request.now)
-            && self.permission.is_none_or(|key| matches_key(request, grant, key, false))
+            && self.permission.is_none_or(|key| request.policy.grant_names(grant.id, key))
     }
 
     pub(super) fn is_about_role(&self, role: RoleId) -> bool {
@@ -245,8 +245,7 @@ impl<'a> Grid<'a> {
 
     fn eligibilities_reaching(&self, scope: Scope) -> Vec<&'a Eligibility> {
         let request = self.reader.request;
-        let matches = |item: &Pattern| self.permission.is_none_or(|key| item.matches(key));
-        let mut found = eligible_access::reaching(request, scope, matches);
+        let mut found = request.policy.eligibilities_reaching(scope, self.permission);
         found.retain(|it| eligible_access::can_see(request, it));
         found
     }

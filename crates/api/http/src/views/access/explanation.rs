@@ -1,6 +1,6 @@
 //! Explains a decision: the grants that decided and those that lost, as far as the caller may see them.
 
-use super::subject_access;
+use super::{origins, subject_access};
 use crate::views::{self, QuestionSubject, UserNames};
 use charter_api_types as dto;
 use charter_events::{CeilingId, PermissionKey, Scope, Subject, UserId};
@@ -63,16 +63,16 @@ pub async fn explanation(
     for cause in &causes {
         summary.push_str(&format!("; {cause}"));
     }
-    let candidates = subject
-        .user
-        .filter(|_| !deciding.is_empty())
-        .map_or_else(Vec::new, |user| subject_access::active_grants(request, Subject::User(user), scope));
-    let overruled: Vec<_> =
-        subject_access::overruled(request, &candidates, permission, deciding).cloned().collect();
+    let overruled = subject.user.filter(|_| !deciding.is_empty()).map_or_else(Vec::new, |user| {
+        subject_access::overruled(request, Subject::User(user), permission, scope, deciding)
+    });
+    let mut overruled = views::grants(request, &overruled).await;
+    let mut grants = views::grants(request, &visible_grants).await;
+    origins::add_to_grants(request, subject.user, grants.iter_mut().chain(&mut overruled).collect()).await;
     dto::Explanation {
         details: None,
         scopes: views::evaluated_scopes(request, scope),
-        overruled: views::grants(request, &overruled).await,
+        overruled,
         user: known_user.map(|id| names.user(id)),
         permission: permission.clone(),
         object: object.map(|view| views::object_ref(request, &view)),
@@ -84,7 +84,7 @@ pub async fn explanation(
         decision_without_ceilings,
         ceilings: visible_ceilings(request, &shown.ceilings),
         decision: shown,
-        grants: views::grants(request, &visible_grants).await,
+        grants,
     }
 }
 

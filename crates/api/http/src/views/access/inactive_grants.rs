@@ -1,7 +1,6 @@
 //! The grants that would apply to a check at another time. The policy forgets a grant soon after it expires, so those
 //! come from the audit history.
 
-use super::reach::{grants_reaching, matches_key, scope_chain};
 use crate::views::{UserNames, as_user, scope_ref, subject_ref};
 use charter_api_types as dto;
 use charter_events::{
@@ -78,10 +77,10 @@ fn in_policy(
     key: &PermissionKey,
     scope: Scope,
 ) -> Vec<Inactive> {
-    let grants = grants_reaching(request, Subject::User(user), scope);
+    let grants = request.policy.grants_reaching(Subject::User(user), Some(key), scope);
     grants
         .iter()
-        .filter(|grant| !grant.is_active(request.now) && matches_key(request, grant, key, false))
+        .filter(|grant| !grant.is_active(request.now))
         .filter_map(|grant| {
             let expired = grant.has_ended(request.now);
             Some(Inactive {
@@ -142,7 +141,7 @@ fn from_row(
         affects: serde_json::from_value(term("affects")).unwrap_or_default(),
         child_types: serde_json::from_value(term("child_types")).unwrap_or_default(),
     };
-    if !has_key || !reaches(request, granted_on, reach, scope) {
+    if !has_key || !request.policy.would_reach(granted_on, reach, scope) {
         return None;
     }
     let user = id("user_id").map(|id| Subject::User(UserId::new(id)));
@@ -154,15 +153,5 @@ fn from_row(
         effect: serde_json::from_value(term("effect")).ok()?,
         expired: true,
         at: terms.get("expires_at")?.as_str()?.parse().ok()?,
-    })
-}
-
-fn reaches(request: &AuthenticatedRequest, granted_on: Scope, reach: Reach, scope: Scope) -> bool {
-    let Scope::Object(id) = scope else { return granted_on == Scope::Global };
-    request.policy.object(id).is_some_and(|object| {
-        let chain = scope_chain(request, &object);
-        chain
-            .iter()
-            .any(|(level, at)| *at == granted_on && reach.reaches(*level as usize, object.is_container()))
     })
 }

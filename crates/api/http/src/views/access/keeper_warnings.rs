@@ -112,8 +112,7 @@ async fn still_keeps(request: &AuthenticatedRequest, keeper: UserId) -> Option<S
 async fn listed(request: &AuthenticatedRequest, users: &[UserId]) -> String {
     let named: Vec<UserId> = users.iter().copied().take(NAMED_MAX).collect();
     let names = UserNames::of(request, named.clone()).await;
-    let texts: Vec<String> =
-        named.iter().map(|user| names.user(*user).username.unwrap_or_else(|| user.to_string())).collect();
+    let texts: Vec<String> = named.iter().map(|user| names.user(*user).to_string()).collect();
     match users.len() - named.len() {
         0 => texts.join(", "),
         more => format!("{} and {more} more", texts.join(", ")),

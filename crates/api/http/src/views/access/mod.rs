@@ -2,6 +2,7 @@
 
 pub(super) mod access_changes;
 pub(crate) mod allowed_objects_json;
+pub mod break_glass;
 pub mod ceiling_warnings;
 pub(crate) mod decision_json;
 pub mod eligibilities;
@@ -10,10 +11,11 @@ pub mod explanation;
 mod inactive_grants;
 mod json_writer;
 pub mod keeper_warnings;
+pub mod origins;
 pub mod overruled;
-pub(crate) mod question_details;
-pub mod reach;
+pub mod question_details;
 pub mod reviews;
+pub mod scopes;
 pub mod subject_access;
 pub mod unserved;
 pub mod warnings;

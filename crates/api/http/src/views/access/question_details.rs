@@ -8,8 +8,8 @@ use charter_http_core::{parameter::Parameter, problem::Problem, request_context:
 use charter_policy::{Decision, DecisionReason};
 use uuid::Uuid;
 
-pub(crate) const DETAILS: Parameter =
-    Parameter::flag("details", "Whether to return the members that take more work than the decision");
+pub const DETAILS: Parameter =
+    Parameter::flag("details", "Whether to return the members that take more work");
 
 /// Whether the request asks for details.
 pub(crate) fn are_wanted(request: &AuthenticatedRequest) -> Result<bool, Problem> {

@@ -1,19 +1,10 @@
 //! The permissions of one user or group on an object, and the grants that they come from.
 
-use super::reach::{grants_reaching, matches_key};
-use crate::views::{can_see_grant, decision_reason, denies, scope_ref};
+use crate::views::{can_see_grant, decision_reason, scope_ref};
 use charter_api_types as dto;
-use charter_events::{CorePermission, GrantId, PermissionKey, Scope, Subject, UserId};
+use charter_events::{CorePermission, GrantId, PermissionKey, Scope, Subject};
 use charter_http_core::{request_context::AuthenticatedRequest, views::decision_for_stranger};
-use charter_policy::{DecisionReason, GrantView, ObjectView};
-
-/// How one permission of a subject was decided.
-struct Outcome {
-    state: dto::PermissionState,
-    reason: DecisionReason,
-    scope: Option<Scope>,
-    grants: Vec<GrantId>,
-}
+use charter_policy::{Decision, DecisionReason, GrantView, ObjectView};
 
 /// Returns the state of each permission that applies to the object, and with `explained` where it comes from.
 pub fn permissions(
@@ -22,64 +13,35 @@ pub fn permissions(
     subject: Subject,
     explained: bool,
 ) -> Vec<dto::PermissionEntry> {
-    let policy = &request.policy;
     let scope = Scope::Object(object.id);
-    let needs_grants = explained || matches!(subject, Subject::Group(_));
-    let grants = if needs_grants { active_grants(request, subject, scope) } else { Vec::new() };
-    // A platform-wide wildcard also reaches an object that does not inherit.
-    let global = if needs_grants { active_grants(request, subject, Scope::Global) } else { Vec::new() };
-    let applicable = policy.permissions().filter(|known| known.applies_to_type(object.object_type));
-    applicable
-        .map(|known| {
-            let outcome = match subject {
-                Subject::User(user) => user_outcome(request, user, known.key, scope),
-                Subject::Group(_) if is_capped(request, subject, known.key, scope) => Outcome {
-                    state: dto::PermissionState::Denied,
-                    reason: DecisionReason::Ceiling,
-                    scope: None,
-                    grants: Vec::new(),
-                },
-                Subject::Group(_) => group_outcome(request, &global, &grants, known.key),
-            };
-            let source = explained.then(|| dto::PermissionSource {
-                reason_code: decision_reason(outcome.reason),
-                scope: outcome.scope.map(|scope| scope_ref(request, scope)),
-                overruled: overruled(request, &grants, known.key, &outcome.grants)
-                    .map(|view| view.id)
-                    .collect(),
-                grants: outcome.grants.clone(),
-            });
-            dto::PermissionEntry { permission: known.key.clone(), state: outcome.state, source }
-        })
-        .collect()
+    let entry = |key: &PermissionKey| {
+        let decision = decision_for(request, subject, key, scope);
+        let source = explained.then(|| dto::PermissionSource {
+            reason_code: decision_reason(decision.because),
+            scope: decision.scope.map(|scope| scope_ref(request, scope)),
+            overruled: overruled(request, subject, key, scope, &decision.grants)
+                .iter()
+                .map(|it| it.id)
+                .collect(),
+            grants: decision.grants.to_vec(),
+        });
+        dto::PermissionEntry { permission: key.clone(), state: state_of(&decision), source }
+    };
+    let applicable = request.policy.permissions().filter(|known| known.applies_to_type(object.object_type));
+    applicable.map(|known| entry(known.key)).collect()
 }
 
-/// Returns the grants that can decide for a subject on a scope, nearest scope first.
-pub(crate) fn active_grants(
-    request: &AuthenticatedRequest,
+/// Returns the active grants that the caller may see, that reach a scope with the permission, and that did not decide.
+pub(crate) fn overruled<'p>(
+    request: &'p AuthenticatedRequest,
     subject: Subject,
+    key: &PermissionKey,
     scope: Scope,
-) -> Vec<GrantView<'_>> {
-    let policy = &request.policy;
-    let mut grants = grants_reaching(request, subject, scope);
-    grants.retain(|view| view.is_active(request.now));
-    grants.sort_by_cached_key(|view| match view.scope {
-        Scope::Global => (usize::MAX, view.position),
-        Scope::Object(id) => (usize::MAX - 1 - policy.depth(id), view.position),
-    });
+    deciding: &[GrantId],
+) -> Vec<GrantView<'p>> {
+    let mut grants = request.policy.grants_reaching(subject, Some(key), scope);
+    grants.retain(|it| it.is_active(request.now) && !deciding.contains(&it.id) && can_see_grant(request, it));
     grants
-}
-
-/// Returns the grants that the caller may see, that name the permission, and that did not decide.
-pub(crate) fn overruled<'a, 'p>(
-    request: &'a AuthenticatedRequest,
-    grants: &'a [GrantView<'p>],
-    key: &'a PermissionKey,
-    deciding: &'a [GrantId],
-) -> impl Iterator<Item = &'a GrantView<'p>> {
-    grants.iter().filter(move |view| {
-        !deciding.contains(&view.id) && matches_key(request, view, key, false) && can_see_grant(request, view)
-    })
 }
 
 /// Whether a ceiling caps a user, or a member of a group who is in no other group.
@@ -97,45 +59,26 @@ pub fn is_capped(
     policy.has_ceilings() && !capping().is_empty()
 }
 
-fn user_outcome(request: &AuthenticatedRequest, user: UserId, key: &PermissionKey, scope: Scope) -> Outcome {
-    let mut decision = request.policy.check(user, key, scope, request.now);
-    if decision.because == DecisionReason::InactiveSubject
-        && !request.has_core_permission(CorePermission::UserRead, Scope::Global)
-    {
-        decision = decision_for_stranger(request, key, scope);
-    }
-    let state = match (decision.allowed(), decision.because) {
+/// A group's decision is that for a member without other groups and grants. An actual member may have other access.
+fn decision_for(
+    request: &AuthenticatedRequest,
+    subject: Subject,
+    key: &PermissionKey,
+    scope: Scope,
+) -> Decision {
+    let decision = match subject {
+        Subject::User(user) => request.policy.check(user, key, scope, request.now),
+        Subject::Group(group) => request.policy.check_member_of(group, key, scope, request.now),
+    };
+    let hides_status = decision.because == DecisionReason::InactiveSubject
+        && !request.has_core_permission(CorePermission::UserRead, Scope::Global);
+    if hides_status { decision_for_stranger(request, key, scope) } else { decision }
+}
+
+fn state_of(decision: &Decision) -> dto::PermissionState {
+    match (decision.allowed(), decision.because) {
         (true, _) => dto::PermissionState::Allowed,
         (false, DecisionReason::Grant | DecisionReason::Ceiling) => dto::PermissionState::Denied,
         (false, _) => dto::PermissionState::NotSet,
-    };
-    Outcome { state, reason: decision.because, scope: decision.scope, grants: decision.grants.to_vec() }
-}
-
-/// Returns what a group gives: the nearest scope with a matching grant decides, and a deny wins over an allow. This is
-/// the result for a member without other grants. The access of an actual member has to be checked for the member.
-fn group_outcome(
-    request: &AuthenticatedRequest,
-    global: &[GrantView<'_>],
-    grants: &[GrantView<'_>],
-    key: &PermissionKey,
-) -> Outcome {
-    let by_wildcard: Vec<_> =
-        global.iter().filter(|view| matches_key(request, view, key, true)).map(|view| view.id).collect();
-    if !by_wildcard.is_empty() {
-        let state = dto::PermissionState::Allowed;
-        let reason = DecisionReason::Administrator;
-        return Outcome { state, reason, scope: None, grants: by_wildcard };
     }
-    let matching: Vec<_> = grants.iter().filter(|view| matches_key(request, view, key, false)).collect();
-    let scope = matching.first().map(|view| view.scope);
-    let nearest = || matching.iter().filter(|view| Some(view.scope) == scope);
-    let is_denied = nearest().any(|view| denies(view.effect));
-    let (state, reason) = match scope {
-        None => (dto::PermissionState::NotSet, DecisionReason::NotSet),
-        Some(_) if is_denied => (dto::PermissionState::Denied, DecisionReason::Grant),
-        Some(_) => (dto::PermissionState::Allowed, DecisionReason::Grant),
-    };
-    let grants = nearest().filter(|view| denies(view.effect) == is_denied).map(|view| view.id).collect();
-    Outcome { state, reason, scope, grants }
 }

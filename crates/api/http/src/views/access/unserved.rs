@@ -3,7 +3,9 @@
 
 use crate::views::{UserNames, as_user, subject_ref};
 use charter_api_types as dto;
-use charter_events::{CorePermission, Effect, GrantId, GroupId, Scope, Subject, UserId, UserKind};
+use charter_events::{
+    CorePermission, Effect, GrantId, GroupId, Scope, Subject, UserId, UserKind, suggested_command,
+};
 use charter_http_core::{budget::run_part, request_context::AuthenticatedRequest};
 use charter_policy::{ContentView, GrantView, Integration, Policy};
 
@@ -168,8 +170,9 @@ fn describe(
         Some(cure) => {
             let present = application.acts_for.iter().filter_map(|group| policy.group(*group));
             let slugs = present.map(|group| group.reference).chain([cure.slug.as_str()]);
-            let options: String = slugs.map(|slug| format!(" --acts-for {slug}")).collect();
-            format!("to change that, run `charter application edit {name}{options}`")
+            let options: String = slugs.map(|slug| suggested_command!(" --acts-for {}", slug)).collect();
+            let command = suggested_command!("charter application edit {}", name);
+            format!("to change that, run `{command}{options}`")
         }
         None => "an administrator can change whom it serves".to_owned(),
     };

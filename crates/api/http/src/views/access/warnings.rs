@@ -3,10 +3,9 @@
 
 use super::{
     keeper_warnings,
-    reach::{grants_reaching, matches_key},
     unserved::{self, UnservedSubject},
 };
-use crate::views::{UserNames, can_see_grant};
+use crate::views::{UserNames, as_user, can_see_grant};
 use charter_events::{
     CorePermission, Effect, Event, GrantId, Pattern, PermissionKey, Scope, Subject, Timestamp, UserId,
     unicode::transliterated,
@@ -168,10 +167,13 @@ fn longer_grant(
         other.effect == grant.effect
             && other.is_active(end)
             && can_see_grant(request, other)
-            && keys.iter().any(|key| matches_key(request, other, key, false))
+            && keys.iter().any(|key| request.policy.grant_names(other.id, key))
     };
-    let other = grants_reaching(request, grant.subject, grant.scope)
-        .into_iter()
+    // A grant for only the contents of a folder does not reach the folder, but overlaps with the new grant there.
+    let on_same_scope = |subject| request.policy.grants_at_for(grant.scope, subject);
+    let groups = as_user(grant.subject).into_iter().flat_map(|user| request.policy.groups_of(user));
+    let other = (groups.map(Subject::Group).chain([grant.subject]).flat_map(on_same_scope))
+        .chain(request.policy.grants_reaching(grant.subject, None, grant.scope))
         .filter(outlasts)
         .max_by_key(|other| other.expires_at.unwrap_or(Timestamp::MAX))?;
     let lasts = other.expires_at.map_or_else(|| "has no end".to_owned(), |end| format!("lasts until {end}"));
@@ -214,7 +216,7 @@ async fn deny_without_effect(
         .iter()
         .take(listed)
         .map(|(user, key, cause)| {
-            let name = names.user(*user).username.unwrap_or_else(|| user.to_string());
+            let name = names.user(*user).to_string();
             format!("denying `{key}` has no effect: {name} {cause}")
         })
         .collect();

@@ -1,7 +1,6 @@
 //! The users that "who can" leaves out: those who are denied, and those who have the permission only inside a folder.
 //! Grants name the candidates, and the evaluator decides about each.
 
-use super::reach::{matches_key, scope_chain};
 use crate::views::{Folders, UserNames, allowed_user, can_see_grant, denies};
 use charter_api_types as dto;
 use charter_events::{CorePermission, ObjectId, PermissionKey, Reach, Scope, Subject, Timestamp, UserId};
@@ -132,17 +131,15 @@ impl<'a> Search<'a> {
         let request = self.request;
         let key = self.key;
         let applies = move |grant: &GrantView<'a>| {
-            grant.is_active(request.now) && matches_key(request, grant, key, false)
+            grant.is_active(request.now) && request.policy.grant_names(grant.id, key)
         };
         request.policy.grants_at(scope).filter(applies)
     }
 
     /// Returns those of the scope itself, and of the scopes that it inherits from.
     fn grants_on_chain(&self) -> Vec<GrantView<'a>> {
-        let Scope::Object(id) = self.scope else { return self.grants_at(Scope::Global).collect() };
-        let object = self.request.policy.object(id);
-        let chain = object.map(|object| scope_chain(self.request, &object)).unwrap_or_default();
-        chain.into_iter().flat_map(|(_, scope)| self.grants_at(scope)).collect()
+        let chain = self.request.policy.scopes_of_check(self.scope);
+        chain.into_iter().flat_map(|scope| self.grants_at(scope)).collect()
     }
 
     fn users_of(&self, subject: Subject) -> Vec<UserId> {

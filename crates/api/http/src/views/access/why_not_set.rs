@@ -1,6 +1,5 @@
 //! What keeps a grant from deciding a check: inheritance is off, or the grant has not begun.
 
-use super::reach::{grants_reaching, matches_key};
 use crate::views::can_see_grant;
 use charter_events::{CorePermission, GrantId, PermissionKey, Scope, Subject, Timestamp, UserId};
 use charter_http_core::request_context::AuthenticatedRequest;
@@ -45,13 +44,9 @@ fn inheritance_off(
     Some(with_place().unwrap_or(text))
 }
 
+/// Returns the object at which a check stops before it reaches the platform.
 fn first_not_inheriting(request: &AuthenticatedRequest, scope: Scope) -> Option<ObjectView<'_>> {
-    let Scope::Object(id) = scope else { return None };
-    let policy = &request.policy;
-    [id].into_iter()
-        .chain(policy.ancestors(id))
-        .filter_map(|id| policy.object(id))
-        .find(|object| !object.inherits)
+    request.policy.object(request.policy.scopes_of_check(scope).last()?.object()?)
 }
 
 /// Returns the scope above the object whose inheritance is off, if the user is allowed there and the caller may know.
@@ -76,10 +71,10 @@ pub(super) fn later_grant(
     key: &PermissionKey,
     scope: Scope,
 ) -> Option<(Timestamp, GrantId)> {
-    let grants = grants_reaching(request, Subject::User(user), scope);
+    let grants = request.policy.grants_reaching(Subject::User(user), Some(key), scope);
     let known = grants.iter().filter(|grant| {
         let is_own = user == request.user && request.reaches(grant.scope);
-        matches_key(request, grant, key, false) && (is_own || can_see_grant(request, grant))
+        is_own || can_see_grant(request, grant)
     });
     let (start, grant) = known
         .filter_map(|grant| Some((grant.not_before.filter(|start| *start > request.now)?, grant.id)))

@@ -2,9 +2,12 @@
 
 use crate::exit::{Outcome, ResultExt};
 use charter_api_types::{AccessFeedCause, AccessFeedCauseKind, AccessFeedChange, AccessFeedRow};
+use charter_control::access_feed::FeedCursor;
 use charter_events::PermissionKey;
 use serde::{Deserialize, Serialize};
-use uuid::Uuid;
+use serde_json::json;
+use sha2::{Digest, Sha256};
+use uuid::{Builder, Uuid};
 
 /// The type and the data of a CloudEvent.
 #[derive(Debug, Serialize, Deserialize)]
@@ -39,10 +42,32 @@ impl Message {
         }
     }
 
+    /// A change keeps its id when it is sent again, so that a receiver can drop the repetition. A reset and the state
+    /// after it must never be dropped, so they get new ids.
+    fn id(&self, permission: &PermissionKey) -> Outcome<Uuid> {
+        let change = match self {
+            Self::Changed(change) if change.cause.kind != AccessFeedCauseKind::State => change,
+            _ => return Ok(Uuid::now_v7()),
+        };
+        // The time of a command depends on when it was read, but the time at which a grant begins or ends does not.
+        let instant = (change.cause.kind == AccessFeedCauseKind::Time).then_some(change.at);
+        let ids =
+            |rows: &[AccessFeedRow]| rows.iter().map(|row| (row.user_id, row.object_id)).collect::<Vec<_>>();
+        let facts = json!([
+            permission,
+            FeedCursor::log_hash_in(&change.cursor),
+            instant,
+            ids(&change.lost),
+            ids(&change.gained)
+        ]);
+        let hash = Sha256::digest(serde_json::to_vec(&facts).context("write a change of access")?);
+        Ok(Builder::from_custom_bytes(hash.first_chunk().copied().unwrap_or_default()).into_uuid())
+    }
+
     pub(super) fn to_cloud_event(&self, permission: &PermissionKey) -> Outcome<String> {
         let event = CloudEvent {
             specversion: "1.0",
-            id: Uuid::now_v7().to_string(),
+            id: self.id(permission)?.to_string(),
             source: format!("urn:charter:access:{permission}"),
             message: self,
         };

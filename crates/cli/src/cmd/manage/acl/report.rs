@@ -8,6 +8,7 @@ use crate::{
     output::{Format, TableLayout, as_sent, column},
 };
 use charter_acl::{AccessChange, Action, Applied, Cause, Plan, Record, WarningKind, some_of};
+use charter_events::suggested_command;
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, path::Path};
@@ -33,7 +34,10 @@ pub(super) fn plan(app: &App, plan: &Plan, saved: Option<&Path>) -> Outcome<()> 
     warn(app, plan);
     match saved {
         _ if plan.changes.is_empty() => {}
-        Some(path) => app.out.note(&format!("`charter acl apply {}` makes these changes.", path.display())),
+        Some(path) => app.out.note(&format!(
+            "`{command}` makes these changes.",
+            command = suggested_command!("charter acl apply {}", path.display())
+        )),
         None => app.out.note("`--out PLAN` saves this plan for `charter acl apply`."),
     }
     Ok(())
@@ -161,8 +165,12 @@ pub(super) fn applied(app: &App, verb: &str, applied: Option<&Applied>, address:
     if app.out.format() == Format::Name {
         return app.out.line(id);
     }
-    let target = if charter::is_address(address) { String::new() } else { format!(" --target '{address}'") };
-    app.out.note(&format!("{verb} on {}. `charter acl undo {id}{target}` reverses this.", some_of(paths)));
+    let command = if charter::is_address(address) {
+        suggested_command!("charter acl undo {}", id)
+    } else {
+        suggested_command!("charter acl undo {} --target {}", id, address)
+    };
+    app.out.note(&format!("{verb} on {}. `{command}` reverses this.", some_of(paths)));
     Ok(())
 }
 

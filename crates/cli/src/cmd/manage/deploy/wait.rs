@@ -7,7 +7,7 @@ use crate::{
     exit::{Failure, Outcome},
 };
 use charter_api_types::{AppDetails, AppNode, DeployResult};
-use charter_events::duration_text;
+use charter_events::{duration_text, suggested_command};
 use charter_server::input::parse_seconds;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -29,8 +29,8 @@ pub(super) async fn until_applied(
 ) -> Outcome<()> {
     let nodes = watch(client, deployed, seconds).await.map_err(|failure| {
         failure.hint(format!(
-            "nothing was rolled back: see `charter deploy show --app {}`",
-            printable(&deployed.app)
+            "nothing was rolled back: see `{}`",
+            suggested_command!("charter deploy show --app {}", deployed.app)
         ))
     })?;
     match nodes {

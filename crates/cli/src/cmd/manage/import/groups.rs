@@ -7,7 +7,7 @@ use crate::{
     client::{ApiResponse, route},
     exit::{Exit, Failure, Outcome},
 };
-use charter_events::{DisplayName, QualifiedSlug, unicode::composed};
+use charter_events::{DisplayName, QualifiedSlug, suggested_command, unicode::composed};
 use charter_import_files::Columns;
 use reqwest::Method;
 use serde::Deserialize;
@@ -268,7 +268,8 @@ async fn rename(context: &ImportContext, change: &Change, current: &ApiResponse)
 fn other_origin(slug: &QualifiedSlug) -> Failure {
     let message = format!(
         "`{slug}` stands for another group of a directory: import this group with `--only NAME --group SLUG`. If they \
-         are the same, run `charter group edit {slug} --external-id ''`"
+         are the same, run `{command}`",
+        command = suggested_command!("charter group edit {} --external-id ''", slug)
     );
     Failure::new(Exit::Conflict, message)
 }

@@ -4,7 +4,7 @@ use super::list::REQUEST;
 use crate::{
     app::App,
     client::{ApiResponse, Client, route},
-    cmd::manage::escalate::{self, ESCALATION},
+    cmd::manage::escalate::{self},
     exit::{Exit, Failure, Outcome},
 };
 use charter_api_types::{
@@ -65,7 +65,7 @@ pub(super) async fn show(app: &App, client: &Client, id: &str) -> Outcome<()> {
     }
     match request {
         Request::ToOwner(response) => app.out.one(&REQUEST, &response.body),
-        Request::ByEligibility(response) => app.out.one(&ESCALATION, &response.body),
+        Request::ByEligibility(response) => escalate::show(app, client, &response).await,
     }
 }
 

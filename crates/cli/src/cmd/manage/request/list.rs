@@ -149,7 +149,7 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
     let state = match (&it.lapse_cause, &it.answer) {
         (Some(cause), _) => format!("{state}: {}", cause.replace('_', " ")),
         (None, Some(answer)) => {
-            let by = answer.by.username.clone().unwrap_or_else(|| answer.by.id.to_string());
+            let by = answer.by.to_string();
             let note = if answer.reason.is_empty() { String::new() } else { format!(": {}", answer.reason) };
             format!("{state} by {by}{note}")
         }
@@ -157,7 +157,7 @@ fn in_words(row: &Value) -> Cow<'_, Value> {
     };
     Cow::Owned(json!({
         "id": it.id,
-        "user": it.user.username.clone().unwrap_or_else(|| it.user.id.to_string()),
+        "user": it.user.to_string(),
         "access": it.role.as_ref().map_or_else(keys, |role| role.slug.clone()),
         "on": it.reference,
         "length": it.seconds.map_or_else(|| "no end".to_owned(), duration_text),

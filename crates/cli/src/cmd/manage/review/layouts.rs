@@ -7,9 +7,7 @@ use crate::{
     },
     output::{TableLayout, column, text_of},
 };
-use charter_api_types::{
-    AccessReview, LastUse, RemainingAccess, ReviewItem, ReviewItemKind, UseState, UserRef,
-};
+use charter_api_types::{AccessReview, LastUse, RemainingAccess, ReviewItem, ReviewItemKind, UseState};
 use serde_json::{Value, json};
 use std::borrow::Cow;
 
@@ -65,6 +63,7 @@ pub(super) const ITEM: TableLayout = TableLayout {
         column("REVIEWER", "/reviewer"),
         column("STILL HAS", "/still_has"),
         column("ROLE GREW", "/role_grew").if_set(),
+        column("GIVEN BY", "/given_by"),
     ],
     name: "/number",
     view: item_in_words,
@@ -83,6 +82,7 @@ pub(super) const ANSWERED_ITEM: TableLayout = TableLayout {
         column("NOTE", "/answer/note"),
         column("ROLE GREW", "/role_grew"),
         column("STILL HAS", "/still_has"),
+        column("GIVEN BY", "/given_by"),
     ],
     ..ITEM
 };
@@ -100,7 +100,7 @@ fn review_in_words(row: &Value) -> Cow<'_, Value> {
         "name": it.name,
         "on": if it.only_scope { format!("{scope}, not below") } else { scope },
         "state": it.state,
-        "started_by": user_name(&it.started_by),
+        "started_by": it.started_by.to_string(),
         "due": it.due_at,
         "revoke_unanswered": it.revoke_unanswered,
         "items": items,
@@ -117,7 +117,8 @@ fn item_in_words(row: &Value) -> Cow<'_, Value> {
     let who = word("to").unwrap_or("a deleted group");
     let status = if it.subject_invited { "invited" } else { "not active" };
     let state = row.get("state").map(text_of).unwrap_or_default();
-    let reviewer = it.answer.as_ref().map(|answer| &answer.by).or(it.reviewer.as_ref()).map(user_name);
+    let reviewer =
+        it.answer.as_ref().map(|answer| &answer.by).or(it.reviewer.as_ref()).map(ToString::to_string);
     Cow::Owned(json!({
         "number": it.number,
         "who": if is_true(row, "subject_inactive") { format!("{who} ({status})") } else { who.to_owned() },
@@ -127,6 +128,7 @@ fn item_in_words(row: &Value) -> Cow<'_, Value> {
         "still_has": it.still_has.as_ref().map(remaining_in_words),
         "role_grew": it.role_grew.then_some(true),
         "answer": it.answer,
+        "given_by": it.origin.as_ref().map(ToString::to_string),
         "since_last": it.since_last,
         "state": it.stayed_because.as_ref().map_or(state.clone(), |cause| format!("{state}: {cause}")),
         "reviewer": if it.without_reviewer { Some("(none)".to_owned()) } else { reviewer },
@@ -170,8 +172,4 @@ fn use_in_words(last: &LastUse) -> String {
         }
         UseState::NotKnown => "not known".to_owned(),
     }
-}
-
-pub(super) fn user_name(user: &UserRef) -> String {
-    user.username.clone().unwrap_or_else(|| user.id.to_string())
 }

@@ -1,6 +1,6 @@
 //! `charter review report`: a review with its scope, dates, omissions, totals and items, to print and hand over.
 
-use super::layouts::{ANSWERED_ITEM, user_name};
+use super::layouts::ANSWERED_ITEM;
 use crate::{
     app::App,
     client::route,
@@ -36,11 +36,11 @@ pub(super) async fn run(app: &App, id: &str) -> Outcome<()> {
 fn heading(review: &AccessReview) -> Heading {
     let scope = scope_name(&json!(review.scope));
     let end = match (review.closed_at, &review.closed_by) {
-        (Some(at), Some(by)) => format!("closed {at} by {}", user_name(by)),
+        (Some(at), Some(by)) => format!("closed {at} by {by}"),
         (Some(at), None) => format!("closed {at}"),
         (None, _) => "not closed yet".to_owned(),
     };
-    let start = format!("Started {} by {}", review.started_at, user_name(&review.started_by));
+    let start = format!("Started {} by {}", review.started_at, review.started_by);
     let unchanged = review.left_out.map_or_else(|| "Items".to_owned(), |count| counted(count, "item"));
     let unchanged = format!("{unchanged} that had not changed since the last review.");
     let omissions = [

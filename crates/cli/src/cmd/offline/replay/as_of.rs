@@ -8,7 +8,6 @@ use super::{
 use crate::{
     app::App,
     cmd::shared::{
-        names::without_user_prefix,
         table_layouts::EFFECTIVE,
         times::{now, parse_version},
     },
@@ -16,8 +15,8 @@ use crate::{
     output::{Format, TableLayout, as_sent, column},
 };
 use charter_api_types::{ObjectRef, ScopeRef};
-use charter_control::name_tag;
 use charter_events::{PermissionKey, Scope, UserId};
+use charter_http::views::past_names::PastNames;
 use charter_policy::{Decision, DecisionReason, EffectiveState, Page, Policy, SubjectKind, Verdict};
 use charter_replay_tools::{
     Progress,
@@ -160,30 +159,14 @@ pub(super) fn scope_ref(states: &[&Policy], scope: Scope) -> ScopeRef {
     ScopeRef::Object { object }
 }
 
-/// Finds a user by id, by their current name, or else by the name they had at that version. Erased users have no name
-/// here either.
-pub(super) async fn find_user(log: &Log, historical: &Policy, text: &str) -> Outcome<UserId> {
-    let text = without_user_prefix(text);
-    let none = || Failure::error(format!("there was no user `{text}` at this version"));
-    if let Ok(id) = text.parse::<UserId>() {
-        return historical.user(id).map(|_| id).ok_or_else(none);
-    }
-    let Some(key) = log.tag_key().await? else {
-        return Err(
-            Failure::usage("the names of users are encrypted in a file").hint("use the id of the user")
-        );
-    };
-    let tag = name_tag(&key, text);
-    let is_newest = historical.version() == log.head_offset().await?;
-    let now = if is_newest { historical.clone() } else { log.newest_policy().await? };
-    let called = |policy: &Policy| {
-        let id = policy.user_by_tag(&tag)?;
-        let profile = policy.user(id)?.profile?;
-        (profile.username == tag || profile.external_id == Some(tag)).then_some(id)
-    };
-    let by_present_name = called(&now).filter(|id| historical.user(*id).is_some());
-    let has_a_name = |id: &UserId| now.user(*id).is_some_and(|view| view.profile.is_some());
-    by_present_name.or_else(|| called(historical).filter(has_a_name)).ok_or_else(none)
+/// Finds the user who had a name at a version, or else the name's latest holder if they existed then.
+async fn find_user(log: &Log, historical: &Policy, text: &str) -> Outcome<UserId> {
+    let version = historical.version();
+    let newest =
+        if version == log.head_offset().await? { historical.clone() } else { log.newest_policy().await? };
+    let user = log.find_user(&newest, &mut PastNames::during(&newest, Some(version..=version)), text).await?;
+    let missing = || Failure::error(format!("there was no user `{text}` at this version"));
+    Ok(historical.user(user).ok_or_else(missing)?.id)
 }
 
 fn print_decision(app: &App, decision: &Decision) -> Outcome {

@@ -28,7 +28,7 @@ fn lines(changes: &[AccessChange]) -> Vec<Value> {
             ChangeScope::Object { object } => format!("{}:{}", object.object_type, object.external_id),
         };
         let line = json!({
-            "user": change.user.username.clone().unwrap_or_else(|| change.user.id.to_string()),
+            "user": change.user.to_string(),
             "change": change.change,
             "place": place,
             "because": decision.reason_code,

@@ -2,7 +2,7 @@
 //! from the log alone. Nothing is written, and the names of users stay encrypted.
 
 use super::{
-    as_of::{find_object, find_user, scope_ref},
+    as_of::scope_ref,
     change_rows::print_changes,
     counted, open_reader,
     source::{Log, LogSourceArgs},
@@ -12,6 +12,7 @@ use crate::{
     app::App,
     cmd::shared::{
         heading::{self, HeadingArgs},
+        names::without_user_prefix,
         times::{now, parse_first_version, parse_last_version, parse_version},
     },
     exit::{Exit, Failure, Outcome, ResultExt},
@@ -20,7 +21,8 @@ use crate::{
 use charter_api_types::{
     AccessChange, Change, ChangeScope, Decision, DecisionReason, ScopeRef, SubjectKind, UserRef, Verdict,
 };
-use charter_events::{PermissionKey, Scope, UserId};
+use charter_events::{NameTag, PermissionKey};
+use charter_http::views::past_names::PastNames;
 use charter_policy::{Diff, DiffBound, DiffBounds, DiffChange, DiffFilter, DiffScope, Policy};
 use charter_replay_tools::{
     Progress, ToolError,
@@ -122,21 +124,19 @@ async fn compare(app: &App, args: &DiffArgs, log: &Log) -> Outcome<Comparison> {
     let last = args.to.unwrap_or(AsOf::Time(present));
     log.require_known(args.from)?;
     log.require_known(last)?;
-    // The user may be named as they are called at the head, or as they were in either version.
-    let named = match &args.user {
-        Some(text) => Some(find_user_in_versions(log, args.from, last, text).await?),
-        None => None,
+    let is_named = args.user.is_some() || args.object.is_some();
+    let newest = if is_named { log.newest_policy().await? } else { Policy::new() };
+    let tags = match &args.user {
+        Some(text) => log.tags_of_user(&newest, text).await?,
+        None => Vec::new(),
     };
     let filter = |from: &HistoricalPolicy, to: &HistoricalPolicy| {
-        let scope = args.object.as_deref().map(|text| {
-            if text == "global" {
-                return Ok(Scope::Global);
-            }
-            find_object(&to.policy, text).or_else(|_| find_object(&from.policy, text))
-        });
-        let key = args.permission.clone();
-        let every_place = args.every_place;
-        Ok(DiffFilter { user: named, scope: scope.transpose()?, key, every_place })
+        let versions = [from.policy.version(), to.policy.version()];
+        let mut past =
+            PastNames::during(&newest, Some(versions[0].min(versions[1])..=versions[0].max(versions[1])));
+        let filter = filter_of(args, &mut past, &tags, [&from.policy, &to.policy])?;
+        past.reused.iter().for_each(|name| app.out.warn(&heading::other_holders(name)));
+        Ok(filter)
     };
     let bounds = DiffBounds { rows_max: args.rows, steps_max: STEPS_MAX };
     let bar = app.out.progress("replaying", None);
@@ -148,16 +148,31 @@ async fn compare(app: &App, args: &DiffArgs, log: &Log) -> Outcome<Comparison> {
     done.map_err(DiffError::into_failure)
 }
 
-async fn find_user_in_versions(log: &Log, from: AsOf, to: AsOf, text: &str) -> Outcome<UserId> {
-    let later = as_of(log.store(), to, now(), |_| ()).await.map_err(|error| tool_failure(&error))?;
-    match find_user(log, &later.policy, text).await {
-        Ok(id) => Ok(id),
-        Err(failure) => {
-            let earlier =
-                as_of(log.store(), from, now(), |_| ()).await.map_err(|error| tool_failure(&error))?;
-            find_user(log, &earlier.policy, text).await.map_err(|_| failure)
-        }
+/// The user and the object must exist in one of the two compared versions.
+fn filter_of(
+    args: &DiffArgs,
+    past: &mut PastNames<'_>,
+    tags: &[NameTag],
+    compared: [&Policy; 2],
+) -> Outcome<DiffFilter> {
+    let missing =
+        |kind: &str, text: &str| Failure::error(format!("there was no {kind} `{text}` in these versions"));
+    let mut filter =
+        DiffFilter { key: args.permission.clone(), every_place: args.every_place, ..DiffFilter::default() };
+    if let Some(text) = &args.user {
+        let user =
+            past.user(without_user_prefix(text), tags).map_err(|error| Failure::error(error.to_string()))?;
+        filter.user =
+            Some(compared.iter().find_map(|it| it.user(user)).ok_or_else(|| missing("user", text))?.id);
     }
+    if let Some(text) = &args.object {
+        let scope = past.scope(text).map_err(|error| Failure::error(error.to_string()))?;
+        if scope.object().is_some_and(|id| compared.iter().all(|it| it.object(id).is_none())) {
+            return Err(missing("object", text));
+        }
+        filter.scope = Some(scope);
+    }
+    Ok(filter)
 }
 
 /// Why a comparison failed: an error in the log, or a filter that names something unknown.

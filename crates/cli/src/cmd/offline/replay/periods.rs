@@ -1,7 +1,6 @@
 //! `charter system replay periods`: lists who had access during a span of time, from the log alone.
 
 use super::{
-    as_of::find_user,
     source::{Log, NamedLogSourceArgs},
     tool_failure,
 };
@@ -16,8 +15,12 @@ use crate::{
     exit::{Failure, Outcome, error_chain},
 };
 use charter_events::{PermissionKey, Scope};
+use charter_http::views::past_names::PastNames;
 use charter_http_management::{periods_response, users_in_periods};
-use charter_policy::periods::{PageLimits, PeriodQuestion};
+use charter_policy::{
+    Policy,
+    periods::{PageLimits, PeriodQuestion},
+};
 use charter_replay_tools::periods::{KnownLog, PeriodReader, PeriodsError};
 use charter_store::AsOf;
 
@@ -64,7 +67,8 @@ async fn print_periods(app: &App, log: &Log, from: AsOf, report: &PeriodReport) 
     let span = span.ok_or_else(|| Failure::usage("`--to` is before `--from`"))?;
     let span = span.with_lost_times(log.lost_times());
     let reader = PeriodReader::from_first_event(known, &span);
-    let question = question(log, &reader, report).await?;
+    let mut past = PastNames::during(&policy, Some(span.states.first.version..=span.states.last.version));
+    let question = question(log, &policy, &mut past, report).await?;
     let limits = PageLimits { first: 0, rows: report.limit, steps_max: u64::MAX };
     let mut found = reader.page(&question, limits).await.map_err(failure)?;
     while found.page.periods.len() < report.limit
@@ -73,26 +77,33 @@ async fn print_periods(app: &App, log: &Log, from: AsOf, report: &PeriodReport) 
         let further = reader.page(&question, PageLimits { first, ..limits }).await.map_err(failure)?;
         found.page.periods.extend(further.page.periods);
         found.page.next = further.page.next;
-        found.reasons.extend(further.reasons);
+        found.origins.extend(further.origins);
     }
     bar.finish();
     let names = log.names(app, &policy, users_in_periods(&found)).await?;
-    let answer = periods_response(&span, &found, &|user| names.user(user));
+    let mut answer = periods_response(&span, &found, &|user| names.user(user));
+    answer.reused_names = past.reused;
     report.print(app, answer, found.page.next.is_some())
 }
 
-async fn question(log: &Log, reader: &PeriodReader<'_>, report: &PeriodReport) -> Outcome<PeriodQuestion> {
-    let policy = reader.log.policy;
+async fn question(
+    log: &Log,
+    policy: &Policy,
+    past: &mut PastNames<'_>,
+    report: &PeriodReport,
+) -> Outcome<PeriodQuestion> {
     if let Some(key) = report.permission.as_ref().filter(|key| !policy.has_had_permission(key)) {
         return Err(Failure::error(format!("the catalog never had a permission `{key}`")));
     }
     let scope = match &report.object {
-        Some(text) => Some(reader.find_scope(text).await.map_err(failure)?),
+        Some(text) => Some(past.scope(text).map_err(|error| Failure::error(error.to_string()))?),
         None => None,
     };
     let contents = report.period.contents;
     let question = match (&report.user, report.permission.clone()) {
-        (Some(text), key) => PeriodQuestion::what(find_user(log, policy, text).await?, key, scope, contents),
+        (Some(text), key) => {
+            PeriodQuestion::what(log.find_user(policy, past, text).await?, key, scope, contents)
+        }
         (None, Some(key)) => PeriodQuestion::who(key, scope.unwrap_or(Scope::Global), contents),
         (None, None) => return Err(Failure::usage("give `--user` or `--permission`")),
     };

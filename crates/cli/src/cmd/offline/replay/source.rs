@@ -3,12 +3,14 @@
 use super::{open_reader, tool_failure};
 use crate::{
     app::App,
-    cmd::host::backup::read_keys_file,
+    cmd::{host::backup::read_keys_file, shared::names::without_user_prefix},
     exit::{Exit, Failure, Outcome, ResultExt, error_chain},
 };
 use charter_api_types::UserRef;
-use charter_control::decrypt_profile;
-use charter_events::{Head, Offset, Timestamp, UserId};
+use charter_control::{decrypt_profile, is_id, name_tags};
+use charter_events::{Head, NameTag, Offset, Timestamp, UserId};
+use charter_http::views::past_names::PastNames;
+use charter_http_core::views::printed_name;
 use charter_policy::Policy;
 use charter_replay_tools::{
     Progress,
@@ -206,6 +208,29 @@ impl Log {
         }
     }
 
+    /// Finds a user by id or, with the installation's key, by name.
+    pub(crate) async fn find_user(
+        &self,
+        newest: &Policy,
+        past: &mut PastNames<'_>,
+        text: &str,
+    ) -> Outcome<UserId> {
+        let tags = self.tags_of_user(newest, text).await?;
+        past.user(without_user_prefix(text), &tags).map_err(|error| Failure::error(error.to_string()))
+    }
+
+    pub(crate) async fn tags_of_user(&self, newest: &Policy, text: &str) -> Outcome<Vec<NameTag>> {
+        let text = without_user_prefix(text);
+        match self.tag_key().await? {
+            Some(key) => Ok(name_tags(&key, newest, text)),
+            None if is_id(text) => Ok(Vec::new()),
+            None => {
+                Err(Failure::usage("the names of users are encrypted in a file")
+                    .hint("use the id of the user"))
+            }
+        }
+    }
+
     /// Decrypts the names that users have in a policy, as far as their keys are at hand.
     pub(crate) async fn names(&self, app: &App, policy: &Policy, users: BTreeSet<UserId>) -> Outcome<Names> {
         if matches!(self, Self::InFile(file) if file.user_keys.is_none()) && !users.is_empty() {
@@ -220,8 +245,8 @@ impl Log {
             else {
                 continue;
             };
-            let prefix = policy.integration_of_user(id).map(|it| format!("{}:", it.name)).unwrap_or_default();
-            let username = Some(format!("{prefix}{}", profile.username));
+            let username =
+                Some(printed_name(&profile, policy.integration_of_user(id).map(|it| &it.name), true));
             let display_name = profile.display_name.as_ref().map(ToString::to_string);
             names.0.insert(id, UserRef { id, username, display_name, external_id: None });
         }

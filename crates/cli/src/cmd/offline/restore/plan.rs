@@ -14,7 +14,8 @@ use crate::{
     prompts::is_at_terminal,
 };
 use charter_control::{KeyRing, decrypt_profile};
-use charter_events::{SealedProfile, UserId};
+use charter_events::{Namespace, SealedProfile, UserId};
+use charter_http_core::views::printed_name;
 use charter_policy::Policy;
 use charter_replay_tools::roll_forward::{
     Advance, ChosenSecrets, EarlierRestore, Goal, Judgements, Kept, Recovery, RecoveryError, RestoreRecord,
@@ -86,9 +87,18 @@ impl Plan {
         Ok(Self { recovery, secrets, start, judgements, search, evidence, unused_signed_head })
     }
 
-    pub(super) fn username(&self, user: UserId, profile: &SealedProfile) -> Option<String> {
+    pub(super) fn username(
+        &self,
+        user: UserId,
+        profile: &SealedProfile,
+        integration: Option<&Namespace>,
+    ) -> Option<String> {
         let key = self.recovery.user_key(user)?;
-        Some(decrypt_profile(self.recovery.head.log_id, user, key, &profile.sealed)?.username.to_string())
+        Some(printed_name(
+            &decrypt_profile(self.recovery.head.log_id, user, key, &profile.sealed)?,
+            integration,
+            true,
+        ))
     }
 
     /// Whether the restored installation may allow more than the lost installation did, even after `--take-over`.

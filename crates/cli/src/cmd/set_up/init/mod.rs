@@ -36,7 +36,13 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     watch::print_snippet(app, &client, name, &args.language).await?;
     if !args.no_wait {
         watch::until_first_check(app, &client, name).await?;
-        app.out.note(&format!("To share: charter grant allow USER --role {name}.editor --on folder:{name}"));
+        app.out.note(&format!(
+            "To share: {command}",
+            command = charter_events::suggested_command!(
+                "charter grant allow USER --role {0}.editor --on folder:{0}",
+                name
+            )
+        ));
     }
     Ok(Exit::Done)
 }

@@ -7,6 +7,7 @@ use crate::{
     output::text_of,
 };
 use charter_api_types::{ApplicationConnection, Explanation, LastCheck, ScopeRef};
+use charter_events::suggested_command;
 use serde_json::json;
 use std::time::Duration;
 
@@ -41,7 +42,10 @@ pub(super) async fn print_snippet(app: &App, client: &Client, name: &str, langua
 }
 
 pub(super) async fn until_first_check(app: &App, client: &Client, name: &str) -> Outcome<()> {
-    app.out.note(&format!("\nListening… If you stop this, `charter init {name}` continues."));
+    app.out.note(&format!(
+        "\nListening… If you stop this, `{command}` continues.",
+        command = suggested_command!("charter init {}", name)
+    ));
     let mut reported = None;
     for poll in 0..POLLS_MAX {
         let seen: ApplicationConnection = connection(client, name).await?.parse()?;
@@ -69,7 +73,7 @@ pub(super) async fn until_first_check(app: &App, client: &Client, name: &str) ->
         tokio::time::sleep(POLL_EVERY).await;
     }
     Err(Failure::error("this server has answered no check of the application in ten minutes")
-        .hint(format!("`charter init {name}` listens again")))
+        .hint(format!("`{command}` listens again", command = suggested_command!("charter init {}", name))))
 }
 
 async fn explain(client: &Client, check: LastCheck) -> Outcome<String> {
@@ -84,6 +88,6 @@ async fn explain(client: &Client, check: LastCheck) -> Outcome<String> {
     let question = json!({"user": user.id, "permission": check.permission, "object": object});
     let now: Explanation = client.post_query("/explain", &[], &question).await?.parse()?;
     let why = if now.decision.allowed == check.allowed { &now.summary } else { "but that has changed since" };
-    let name = user.username.unwrap_or_else(|| user.id.to_string());
+    let name = user.to_string();
     Ok(format!("Does {name} have {} on {object}? {answer}, {why}.", check.permission))
 }

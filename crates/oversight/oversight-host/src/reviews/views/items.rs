@@ -9,14 +9,18 @@ use charter_events::{
     AccessReviewId, Affects, ChildTypes, Content, CorePermission, Effect, ReviewItem, ReviewedAccess, Scope,
     SinceLastReview, Subject, UserId,
 };
-use charter_http::views::access::reviews;
+use charter_http::views::access::{
+    origins::{Given, Origins},
+    reviews,
+};
 use charter_http_core::{
     problem::Problem,
     request_context::AuthenticatedRequest,
     views::{UserNames, as_user, can_see_grant, group_ref, object_ref, role_ref, subject_ref},
 };
 use charter_policy::{AccessReview, RemainingAccess, ReviewOutcome, UserStatus};
-use std::collections::BTreeSet;
+use charter_store::AsOf;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Items by what the caller has to do with them.
 #[derive(Clone, Copy)]
@@ -77,9 +81,40 @@ pub(crate) async fn items(
     let complete = reviewer(request, review).sees_all();
     let names = UserNames::of(request, users).await;
     let uses = UseIndex::load(request).await?;
-    let converter = Converter { request, review, complete, names, uses };
+    let origins = origins_at_start(request, review, &rows).await;
+    let converter = Converter { request, review, complete, names, uses, origins };
     let items = rows.iter().map(|row| converter.item(row)).collect();
     Ok(dto::ReviewItemList { complete, coverage: converter.uses.coverage(), items, next })
+}
+
+/// What has ended or was given again since the review's start is looked up in the policy of that start.
+async fn origins_at_start(request: &AuthenticatedRequest, review: &AccessReview, rows: &[Row]) -> Origins {
+    let Some(start) = review.offsets().min() else { return Origins::default() };
+    let mut events = BTreeMap::new();
+    let mut changed = Vec::new();
+    for it in rows.iter().map(|row| given(&row.item.access)) {
+        match it.event_in(&request.policy).filter(|event| event.offset < start) {
+            Some(event) => drop(events.insert(it, event)),
+            None => changed.push(it),
+        }
+    }
+    if !changed.is_empty() {
+        match request.app.control.as_of_for(request.share, AsOf::Offset(start)).await {
+            Ok(then) => {
+                events.extend(changed.into_iter().filter_map(|it| Some((it, it.event_in(&then.policy)?))))
+            }
+            Err(error) => tracing::warn!(%error, "the policy at the start of a review can't be read"),
+        }
+    }
+    Origins::read(request, events).await
+}
+
+const fn given(access: &ReviewedAccess) -> Given {
+    match access {
+        ReviewedAccess::Grant(it) => Given::Grant(it.grant),
+        ReviewedAccess::Eligibility(it) => Given::Eligibility(it.eligibility),
+        ReviewedAccess::Membership(it) => Given::Membership(it.group, it.user),
+    }
 }
 
 const fn kind_of(access: &ReviewedAccess) -> dto::ReviewItemKind {
@@ -96,6 +131,7 @@ struct Converter<'a> {
     complete: bool,
     names: UserNames,
     uses: UseIndex,
+    origins: Origins,
 }
 
 impl Converter<'_> {
@@ -193,6 +229,7 @@ impl Converter<'_> {
                 .remaining_access(item, standing)
                 .map(|it| reviews::describe(request, item.access.subject(), &it)),
             role_grew: self.role_grew(item),
+            origin: self.origins.get(given(&item.access)),
         }
     }
 

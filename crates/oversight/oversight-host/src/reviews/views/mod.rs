@@ -17,7 +17,7 @@ use charter_http_core::{
     budget::run_part,
     problem::Problem,
     request_context::AuthenticatedRequest,
-    views::{UserNames, ceiling, scope_ref},
+    views::{UserNames, ceiling, object_ref, scope_ref},
 };
 use charter_policy::AccessReview;
 use charter_store::AsOf;
@@ -74,7 +74,11 @@ fn convert(
     dto::AccessReview {
         id: review.id().as_uuid(),
         name: started.name.clone(),
-        scope: scope_ref(request, started.scope),
+        // A caller who sees all items gets the names of their objects, so the scope is no secret either.
+        scope: match started.scope.object().and_then(|id| request.policy.object(id)) {
+            Some(object) if complete => dto::ScopeRef::Object { object: object_ref(request, &object) },
+            _ => scope_ref(request, started.scope),
+        },
         state: match review.closed {
             Some(_) => dto::AccessReviewState::Closed,
             None if review.is_due(request.now) => dto::AccessReviewState::Closing,

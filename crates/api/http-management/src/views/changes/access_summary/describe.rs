@@ -1,6 +1,9 @@
 //! Adds the names of users, and the grants of the causes, to a page of a summary.
 
-use super::select::{Selected, deciding};
+use super::{
+    approvals::Approvers,
+    select::{Selected, deciding},
+};
 use crate::views::{UserNames, as_user, grant};
 use charter_api_types as dto;
 use charter_events::UserId;
@@ -12,12 +15,16 @@ pub(super) async fn with_names(
     selected: Selected,
     hides_others: bool,
 ) -> dto::AccessSummary {
-    let Selected { mut summary, causes, overruled_denies } = selected;
+    let Selected { mut summary, causes, overruled_denies, approvals } = selected;
     summary.overruled = overruled::describe(&sides.before, &overruled_denies, hides_others).await;
     let subject_of = |cause: &Cause| as_user(deciding(sides, cause).policy.grant(cause.grant)?.subject);
     let mut users: Vec<UserId> = causes.iter().flatten().filter_map(subject_of).collect();
     users.extend(summary.lines.iter_mut().flat_map(users_of).map(|user| user.id));
+    users.extend(approvals.iter().flat_map(Approvers::named));
     let names = UserNames::of(&sides.before, users).await;
+    for approvers in &approvals {
+        summary.approvals.push(approvers.with_names(sides, &names).await);
+    }
     for (line, causes) in summary.lines.iter_mut().zip(causes) {
         users_of(line).for_each(|user| *user = names.user(user.id));
         line.causes = causes.iter().filter_map(|cause| described(sides, cause, &names)).collect();

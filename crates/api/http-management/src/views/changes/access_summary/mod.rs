@@ -1,18 +1,19 @@
 //! The summary of a difference in a response. Its numbers are for every caller, and its names for those who may read
 //! them.
 
+mod approvals;
 mod describe;
 mod page;
 mod select;
 
 pub(crate) use page::{FIRST_LINE_MAX, LINES_MAX, NAMES_MAX, SummaryPage};
 
-use super::later_gains::LaterStarts;
+use super::{eligibility_changes::ChangedEligibilities, later_gains::LaterStarts};
 use charter_api_types as dto;
 use charter_control::SUMMARY_STEPS_MAX;
 use charter_http::views::BeforeAndAfter;
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
-use charter_policy::{DiffFilter, Policy, SummaryOptions};
+use charter_policy::{DiffChange, DiffFilter, Policy, SummaryOptions};
 use select::Selector;
 use std::sync::Arc;
 
@@ -30,6 +31,7 @@ pub(crate) struct SummaryRequest {
 pub(crate) struct Summarized {
     pub(crate) summary: dto::AccessSummary,
     pub(crate) later_starts: LaterStarts,
+    pub(crate) eligibilities: ChangedEligibilities,
 }
 
 /// Compares the two states on a blocking thread, and returns one page.
@@ -49,15 +51,26 @@ pub(crate) async fn access_summary(
     let select = move || {
         let BeforeAndAfter { before, after } = &*states;
         let summary = before.policy.summarize(before.now, &after.policy, after.now, &options);
-        (Selector::new(&states, &wanted).select(&summary), LaterStarts::of(&summary))
+        (
+            Selector::new(&states, &wanted).select(&summary),
+            LaterStarts::of(&summary),
+            ChangedEligibilities::of(&states, &summary),
+        )
     };
-    let (selected, later_starts) =
+    let (selected, later_starts, eligibilities) =
         sides.before.app.control.run_comparison(sides.before.share, select).await?;
     let mut summary = describe::with_names(sides, selected, only_own).await;
     if tries_requests {
         summary.refused_requests = super::refused_requests::refused_requests(sides, only_own).await;
     }
-    Ok(Summarized { summary, later_starts })
+    Ok(Summarized { summary, later_starts, eligibilities })
+}
+
+pub(super) const fn change(change: DiffChange) -> dto::Change {
+    match change {
+        DiffChange::Gained => dto::Change::Gained,
+        DiffChange::Lost => dto::Change::Lost,
+    }
 }
 
 /// Returns the first page of who would gain and lose if the policy became `after`. It hides no user, so it is for

@@ -1,6 +1,6 @@
 //! Takes from a summary one page of what the caller may see. Users have no names yet.
 
-use super::{SummaryRequest, page::SummaryPage};
+use super::{SummaryRequest, approvals::Approvers, page::SummaryPage};
 use crate::views::{can_see_grant, group_ref, scope_ref};
 use charter_api_types as dto;
 use charter_events::{EligibilityId, GrantId, ObjectId, PermissionKey, Scope, UserId};
@@ -15,6 +15,8 @@ use std::collections::HashMap;
 const NAMES_OF_EXCEPTION_MAX: usize = 20;
 /// How many objects of a hidden folder are searched for one that the caller sees.
 const SEARCHED_CONTENTS_MAX: usize = 100;
+/// The most evaluations for finding out which exceptions of a page hold anyway.
+const EVALUATIONS_MAX: usize = 200_000;
 
 pub(super) struct Selected {
     /// Its lines lack their causes.
@@ -22,6 +24,7 @@ pub(super) struct Selected {
     /// The causes of each line.
     pub(super) causes: Vec<Vec<Cause>>,
     pub(super) overruled_denies: Vec<GrantId>,
+    pub(super) approvals: Vec<Approvers>,
 }
 
 pub(super) struct Selector<'a> {
@@ -30,6 +33,7 @@ pub(super) struct Selector<'a> {
     hides_others: bool,
     is_preview: bool,
     object_counts: HashMap<ObjectId, u64>,
+    evaluations_left: usize,
 }
 
 impl<'a> Selector<'a> {
@@ -40,6 +44,7 @@ impl<'a> Selector<'a> {
             hides_others: wanted.hides_others,
             is_preview: wanted.looks_ahead,
             object_counts: HashMap::new(),
+            evaluations_left: EVALUATIONS_MAX,
         }
     }
 
@@ -55,7 +60,11 @@ impl<'a> Selector<'a> {
                 && line.has_user(self.caller())
         };
         let caller_loses = summary.lines().any(is_own_loss);
+        let mut approvals = Approvers::of(self.sides, summary, self.hides_others, self.page.names_max);
+        let more_approvals = approvals.len().saturating_sub(self.page.lines_max) as u64;
+        approvals.truncate(self.page.lines_max);
         Selected {
+            approvals,
             overruled_denies: summary.overruled_denies.clone(),
             causes: of_page.clone().map(|line| self.visible_causes(line)).collect(),
             summary: dto::AccessSummary {
@@ -67,6 +76,8 @@ impl<'a> Selector<'a> {
                 hidden_lines: (summary.lines().len() - visible.len()) as u64,
                 line_count: visible.len() as u64,
                 lines: of_page.map(|line| self.line(line)).collect(),
+                approvals: Vec::new(),
+                more_approvals,
                 next: (end < visible.len()).then_some(end as u64),
                 refused_requests: None,
                 overruled: None,
@@ -127,11 +138,9 @@ impl<'a> Selector<'a> {
                 LineKind::AccessOnceAccepted => dto::SummaryLineKind::AccessOnceAccepted,
                 LineKind::Eligibility(_) => dto::SummaryLineKind::Eligibility,
             },
-            change: match line.change() {
-                DiffChange::Gained => dto::Change::Gained,
-                DiffChange::Lost => dto::Change::Lost,
-            },
+            change: super::change(line.change()),
             users: self.users(line.users(), may_name, self.page.names_max),
+            once_accepted: line.is_once_accepted(),
             invited: (line.invited().len() > 0)
                 .then(|| self.users(line.invited(), may_name, self.page.names_max)),
             group: may_name.then(|| self.group(line)).flatten(),
@@ -185,8 +194,13 @@ impl<'a> Selector<'a> {
         may_name: bool,
         exceptions_left: &mut usize,
     ) -> dto::SummaryPlace {
-        let listed = place.exceptions().take(*exceptions_left);
-        let exceptions: Vec<_> = listed.map(|exception| self.exception(line, &exception, may_name)).collect();
+        let (holding, others): (Vec<_>, Vec<_>) =
+            place.exceptions().partition(|it| self.holds_anyway(line, it));
+        let all =
+            others.iter().map(|it| self.exception(line, it, may_name)).chain(holding.iter().map(|it| {
+                dto::SummaryException { holds_anyway: true, ..self.exception(line, it, may_name) }
+            }));
+        let exceptions: Vec<_> = all.take(*exceptions_left).collect();
         *exceptions_left -= exceptions.len();
         let folder = match place.scope() {
             Scope::Object(id) if self.sides.may_read_others(place.scope()) => Some(id),
@@ -196,8 +210,16 @@ impl<'a> Selector<'a> {
             scope: self.scope(place.scope()),
             object_count: folder.and_then(|id| self.object_count(id)),
             exception_count: place.exceptions().len() as u64,
+            holds_anyway_count: holding.len() as u64,
             exceptions,
         }
+    }
+
+    /// The answer tells what access the users have there, so it is only for callers who may read that.
+    fn holds_anyway(&mut self, line: &LineView<'_>, exception: &ExceptionView<'_>) -> bool {
+        let scope = Scope::Object(exception.object());
+        let is_own = self.seen_by(scope).is_some() && exception.users().all(|user| user == self.caller());
+        (is_own || self.may_name_others(scope)) && line.holds_anyway(exception, &mut self.evaluations_left)
     }
 
     fn exception(
@@ -219,6 +241,7 @@ impl<'a> Selector<'a> {
             scope: self.scope(scope),
             users: is_for_some.then(|| self.users(exception.users(), may_name, names_max)),
             permissions: has_some_keys.then(|| permissions.into_iter().cloned().collect()),
+            holds_anyway: false,
         }
     }
 

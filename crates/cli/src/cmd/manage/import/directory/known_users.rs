@@ -8,7 +8,7 @@ use crate::{
     exit::{Failure, Outcome, ResultExt},
 };
 use charter_api_types::UserStatus;
-use charter_events::{Slug, unicode::comparable};
+use charter_events::{Slug, suggested_command, unicode::comparable};
 use charter_people_lists::Person;
 use serde::Deserialize;
 use std::collections::HashMap;
@@ -207,7 +207,8 @@ impl KnownUser {
         };
         Err(Failure::usage(format!(
             "the user `{username}` has this name and {difference}, so they may be another person. If they are the \
-             same, run `charter user edit {username} {option}`"
+             same, run `{command} {option}`",
+            command = suggested_command!("charter user edit {}", username)
         )))
     }
 }

@@ -92,11 +92,12 @@ impl Report<'_> {
     }
 
     fn rows(&self, comparison: &Comparison) -> Vec<DifferenceRow> {
-        comparison.rows(&|user, profile| self.plan.username(user, profile))
+        comparison.rows(&|user, profile, integration| self.plan.username(user, profile, integration))
     }
 
     fn commands(&self, judgement: &Judgement) -> Vec<String> {
-        let usernames = |user, profile: &_| self.plan.username(user, profile);
+        let usernames =
+            |user, profile: &_, integration: Option<&_>| self.plan.username(user, profile, integration);
         let mut words = Words::new(self.plan.start.policy(), &usernames);
         judgement
             .commands()

@@ -18,7 +18,8 @@ pub(super) struct LaterEvents {
 impl Report<'_> {
     pub(super) fn later_events(&self) -> Outcome<LaterEvents> {
         let recovery = &self.plan.recovery;
-        let usernames = |user, profile: &_| self.plan.username(user, profile);
+        let usernames =
+            |user, profile: &_, integration: Option<&_>| self.plan.username(user, profile, integration);
         let mut restored: Vec<StoredEvent> =
             recovery.events().rev().take(RESTORED_EVENTS_MAX).collect::<Result<_, _>>()?;
         restored.reverse();
@@ -57,7 +58,8 @@ impl Report<'_> {
 
     /// Describes the left-out events that were not folded.
     pub(super) fn unjudged_events(&self) -> Vec<String> {
-        let usernames = |user, profile: &_| self.plan.username(user, profile);
+        let usernames =
+            |user, profile: &_, integration: Option<&_>| self.plan.username(user, profile, integration);
         let mut words = Words::new(&self.plan.recovery.policy, &usernames);
         let judgements = &self.plan.judgements;
         let fates = &judgements.abandoned.as_ref().unwrap_or(&judgements.unproven).fates;

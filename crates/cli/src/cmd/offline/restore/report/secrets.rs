@@ -40,7 +40,10 @@ impl Report<'_> {
         let policy = &self.plan.recovery.policy;
         let name = |user: UserId| {
             let profile = policy.user(user).and_then(|it| it.profile);
-            profile.and_then(|profile| self.plan.username(user, profile)).unwrap_or_else(|| user.to_string())
+            let integration = policy.integration_of_user(user).map(|it| &it.name);
+            profile
+                .and_then(|profile| self.plan.username(user, profile, integration))
+                .unwrap_or_else(|| user.to_string())
         };
         match *missing {
             MissingSecret::Key { user } => format!("the key of {user}"),
