@@ -102,6 +102,7 @@ mod secret_kinds;
 mod servers;
 mod sets;
 mod setup;
+mod shown;
 mod sources;
 mod summary;
 mod support;
