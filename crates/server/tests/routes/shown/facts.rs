@@ -49,6 +49,8 @@ pub(super) struct Facts {
     pub(super) eligibilities: BTreeMap<EligibilityId, Eligibility>,
     /// The users, groups, roles and objects that exist.
     pub(super) names: BTreeMap<Uuid, Name>,
+    /// The last names of those that no longer exist.
+    pub(super) last_names: BTreeMap<Uuid, String>,
     pub(super) grant_authors: BTreeMap<GrantId, Author>,
     pub(super) member_authors: BTreeMap<(GroupId, UserId), Author>,
 }
@@ -94,6 +96,7 @@ impl Facts {
             last: last.to_string(),
         };
         let names = &mut self.names;
+        let mut bury = |id: Uuid, name: Option<Name>| self.last_names.extend(name.map(|it| (id, it.last)));
         match event {
             Event::UserInvited(e) => drop(names.insert(e.user.as_uuid(), name(&username, &e.user))),
             Event::UserRegistered(e) => {
@@ -117,10 +120,10 @@ impl Facts {
                 let object_type = known.reference.split(':').next().unwrap();
                 *known = name(&format!("{object_type}:{}", e.external_id.as_ref().unwrap()), &e.name);
             }
-            Event::UserErased(e) => drop(names.remove(&e.user.as_uuid())),
-            Event::GroupDeleted(e) => drop(names.remove(&e.group.as_uuid())),
-            Event::RoleDeleted(e) => drop(names.remove(&e.role.as_uuid())),
-            Event::ObjectDeleted(e) => drop(names.remove(&e.object.as_uuid())),
+            Event::UserErased(e) => bury(e.user.as_uuid(), names.remove(&e.user.as_uuid())),
+            Event::GroupDeleted(e) => bury(e.group.as_uuid(), names.remove(&e.group.as_uuid())),
+            Event::RoleDeleted(e) => bury(e.role.as_uuid(), names.remove(&e.role.as_uuid())),
+            Event::ObjectDeleted(e) => bury(e.object.as_uuid(), names.remove(&e.object.as_uuid())),
             _ => {}
         }
     }

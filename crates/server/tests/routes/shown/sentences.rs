@@ -27,7 +27,8 @@ impl World {
     /// Stands for a user, group, role or object in a sentence. The history shows the name that it has when it is read.
     pub(super) fn named(&self, id: impl Id) -> String {
         let id = id.uuid();
-        format!("«{id}|{}«", self.facts.names[&id].last)
+        let last = self.facts.names.get(&id).map_or_else(|| &self.facts.last_names[&id], |name| &name.last);
+        format!("«{id}|{last}«")
     }
 
     /// `logged` is the index of the request's first command.
