@@ -1,11 +1,25 @@
 import react from "@vitejs/plugin-react";
 import { defineConfig, type Plugin } from "vite";
+import { textId } from "./src/i18n/textId.ts";
 
 /** React Aria has its own texts in more than thirty languages. The others are never shown. */
 const onlyOurLanguages: Plugin = {
   name: "only-our-languages",
   load: (id) =>
     /react-aria.*\/intl\/.*\/(?!en-US|de-DE)[a-z]{2}-[A-Z]{2}\.mjs$/.test(id) ? "export default undefined" : null,
+};
+
+/** Replaces the English keys of `de.json` with their ids. */
+const germanByIds: Plugin = {
+  name: "german-by-ids",
+  enforce: "pre",
+  transform(code, id) {
+    if (!id.endsWith("/i18n/de.json")) return null;
+    const texts = Object.entries(JSON.parse(code) as Record<string, string>);
+    const byIds = new Map(texts.map(([english, german]) => [textId(english), german]));
+    if (byIds.size < texts.length) this.error("two texts of de.json have the same id: reword one of them");
+    return JSON.stringify(Object.fromEntries(byIds));
+  },
 };
 
 /** Tells `LazyScreen` which file it loads, so that it can try again. */
@@ -20,7 +34,7 @@ const nameOfScreens: Plugin = {
 export default defineConfig({
   // Relative addresses work below any path of a proxy.
   base: "./",
-  plugins: [react(), onlyOurLanguages, nameOfScreens],
+  plugins: [react(), onlyOurLanguages, germanByIds, nameOfScreens],
   build: {
     modulePreload: false,
     assetsInlineLimit: 0,

@@ -33,14 +33,17 @@ roles:
     name: Administrator
     permissions:
       - tracker.organisation.read
+      - tracker.organisation.manage
       - tracker.project.*
       - tracker.task.*
+      - core.object.move
       # Sharing
       - core.grant.manage
       - core.grant.read
       - core.decision.read
       # Members and teams
       - core.group.create
+      - core.group.edit
       - core.group.manage
       - core.group.read
       - core.group.delete

@@ -161,6 +161,19 @@ type Result struct {
 	// Unfinished says that a customer's member is removed, but still has shares or objects there. Send the item again
 	// as the application.
 	Unfinished bool `json:"unfinished"`
+	// Active points to false if the item asked for an active user, and another caller's suspension or deletion of that
+	// user stays. Otherwise it is nil.
+	Active *bool `json:"active,omitempty"`
+	// LeftBehind is what a leaver still has in the home, because the user who is acted for could not take it.
+	LeftBehind *LeftBehind `json:"left_behind,omitempty"`
+}
+
+// LeftBehind counts what a user who was removed from a home still has there.
+type LeftBehind struct {
+	Objects       int `json:"objects"`
+	Grants        int `json:"grants"`
+	Groups        int `json:"groups"`
+	Eligibilities int `json:"eligibilities"`
 }
 
 func (o Outcome) isKnown() bool {

@@ -5,7 +5,7 @@
 //! look-up. An object that the caller may not see is reported like a missing one.
 
 use crate::{
-    Context, Guard,
+    Context, Guard, advice_for_missing,
     refusal::{Code, Refusal},
 };
 use charter_events::{CorePermission, ObjectId, Offset, Pattern, PermissionKey, Scope};
@@ -66,16 +66,12 @@ fn to_refusal(error: &AccessError, key: &PermissionKey, scope: Scope) -> Refusal
 
 /// Creates the refusal for a permission that the caller lacks on a scope.
 pub(crate) fn needs_permission(key: &PermissionKey, scope: Scope) -> Refusal {
-    let detail = match scope {
-        Scope::Global => {
-            format!("you need the permission `{key}` platform-wide: ask an administrator for it")
-        }
-        Scope::Object(_) => {
-            format!(
-                "you need the permission `{key}` on this object: ask its owner or an administrator for it"
-            )
-        }
+    let (place, usual_advice) = match scope {
+        Scope::Global => ("platform-wide", "ask an administrator for it"),
+        Scope::Object(_) => ("on this object", "ask its owner or an administrator for it"),
     };
+    let advice = advice_for_missing(key.as_str()).unwrap_or(usual_advice);
+    let detail = format!("you need the permission `{key}` {place}: {advice}");
     Refusal::new(Code::Forbidden, detail).missing(key.as_str())
 }
 

@@ -10,11 +10,13 @@ use crate::{
         access_requests::lapse_dependent_requests, agent_work::end_work_of_revoked_tokens,
         escalations::end_dependent_escalations,
     },
+    goals::returning_members::clear_before_admissions,
     rules::{
         active_caller::require_active_caller,
         capped_allows::require_uncapped_allows,
-        confinement::{decide_confined, record_of_acting},
+        confinement::{decide_confined, record_of_acting, require_within_grant_quota},
         customer_administrator::require_administrators_kept,
+        customer_denies::require_no_stronger_user_denied,
         factor_protection::require_no_way_past_factors,
         home_boundary::require_homes_respected,
         last_administrator::require_lasting_administrator,
@@ -58,14 +60,34 @@ fn decide_in_phases(
 ) -> Result<CommandEvents, Refusal> {
     require_active_caller(policy, ctx)?;
     let stated_purpose = require_purpose(policy, command, ctx)?;
-    let mut decided = decide_confined(policy, command, ctx)?;
-    check_own_events(policy, command, &decided.events, ctx)?;
-    add_consequences(policy, &mut decided.events, ctx)?;
-    mark_unvouched_openings(policy, command, &mut decided.events, ctx);
+    let mut decided = decide_with_consequences(policy, command, ctx)?;
+    // Decide the command again after the clean-up, so that the command can give back what the clean-up takes.
+    if let Some(clean_up) = clear_before_admissions(policy, command, &decided.events, ctx)? {
+        decided = decide_with_consequences(clean_up.policy(), command, ctx)?;
+        prepend_clean_up(&mut decided, clean_up.events);
+    }
     prepend_origin(&mut decided.events, stated_purpose, ctx);
     check_outcome(policy, command, &decided, ctx)?;
     check_fresh_proof(policy, command, &decided.events, ctx)?;
     Ok(decided)
+}
+
+fn decide_with_consequences(
+    policy: &Policy,
+    command: &Command,
+    ctx: &mut Context<'_>,
+) -> Result<CommandEvents, Refusal> {
+    let mut decided = decide_confined(policy, command, ctx)?;
+    check_own_events(policy, command, &decided.events, ctx)?;
+    add_consequences(policy, &mut decided.events, ctx)?;
+    mark_unvouched_openings(policy, command, &mut decided.events, ctx);
+    Ok(decided)
+}
+
+/// The event that records an application's own check stays first.
+fn prepend_clean_up(decided: &mut CommandEvents, clean_up: Vec<Event>) {
+    let first = usize::from(matches!(decided.events.first(), Some(Event::IntegrationChecked(_))));
+    decided.events.splice(first..first, clean_up);
 }
 
 /// Judges what the command itself changes, before its consequences are added.
@@ -79,6 +101,7 @@ fn check_own_events(
         return Ok(());
     }
     ctx.guard(Guard::StaysInHome, || require_homes_respected(policy, events))?;
+    ctx.guard(Guard::HoldToDenyInCustomer, || require_no_stronger_user_denied(policy, events, ctx))?;
     require_no_way_past_factors(policy, events, ctx)?;
     require_trusted_opener(policy, command, events, ctx)?;
     require_confirmed_gainers(policy, events, ctx)
@@ -112,6 +135,7 @@ fn check_outcome(
     if ctx.is_subcommand || matches!(command, Command::RepairDifferences(_)) {
         return Ok(());
     }
+    ctx.guard(Guard::IntegrationCommands, || require_within_grant_quota(policy, decided, ctx))?;
     ctx.guard(Guard::CustomerKeepsAdministrator, || {
         require_administrators_kept(policy, &decided.events, ctx)
     })?;

@@ -3,6 +3,7 @@
 
 use crate::{
     Context, Guard,
+    advice::{ASK_A_HOLDER, ASK_A_LASTING_HOLDER},
     authorize::require_unrestricted_token,
     refusal::{Code, Refusal},
 };
@@ -249,9 +250,14 @@ pub(crate) fn items<'a>(keys: impl IntoIterator<Item = &'a PermissionKey>) -> Ve
 
 pub(crate) fn not_held_refusal(missing: &MissingPermissions) -> Refusal {
     let (code, detail) = if missing.held_now {
-        (Code::OutlivesHolder, "you have these permissions for a shorter time than this would last")
+        (
+            Code::OutlivesHolder,
+            format!(
+                "you have these permissions for a shorter time than this would last. {ASK_A_LASTING_HOLDER}"
+            ),
+        )
     } else {
-        (Code::NotHeld, "this needs permissions that you don't have yourself")
+        (Code::NotHeld, format!("this needs permissions that you don't have yourself. {ASK_A_HOLDER}"))
     };
     let mut refusal = Refusal::new(code, detail);
     refusal.missing = missing.items.iter().map(ToString::to_string).collect();

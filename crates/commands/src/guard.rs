@@ -199,7 +199,7 @@ guards! {
     NoWayPastFactor,
     /// The caller has a fresh proof if the effect of the command demands one.
     FreshProof,
-    /// Only an administrator starts an access review, or closes one early.
+    /// Only an administrator, or the owner of a home within that home, starts an access review or closes it early.
     AdministratorForReview,
     /// An item of a review is answered by a person whose access it is not.
     IndependentReviewer,
@@ -228,6 +228,15 @@ guards! {
     /// To remove another user from a customer's members, the caller could admit members, and holds what that user is
     /// allowed on the home.
     HoldToRemoveFromCustomer,
+    /// To deny permissions on a customer's home, the caller holds what the denied users are allowed there.
+    HoldToDenyInCustomer,
+    /// To remove a user from a home with an heir, the caller permanently holds what the heir's new objects are good
+    /// for.
+    HoldToNameHeir,
+    /// A user who joins a customer again has no access from before.
+    NoAccessFromBefore,
+    /// The owner's grant on a new object in a customer ends with the creator's right to create.
+    OwnershipEndsWithSupport,
     /// A folder that becomes a home, or gets a ceiling, leaves no home in the same command.
     NoFolderTakenFromHome,
     /// A user under a folder's ceiling frees no external id there, unless they are a permanent administrator.

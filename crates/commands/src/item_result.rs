@@ -22,13 +22,38 @@ pub struct ItemResult {
     pub changed: Vec<&'static str>,
     /// Whether a removed member still has groups, allows or objects that the application has to clean up.
     pub is_unfinished: bool,
+    /// What a user who was removed from a home still has there.
+    pub left_behind: LeftBehind,
+    /// Whether the item asked for an active user, and another caller's suspension or deletion of that user stays.
+    pub stays_inactive: bool,
     /// Why a repair left the item as it was.
     pub refusal: Option<Box<Refusal>>,
 }
 
+/// What a caller could not take from a user whom they removed from a home.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct LeftBehind {
+    pub objects: usize,
+    pub grants: usize,
+    pub groups: usize,
+    pub eligibilities: usize,
+}
+
+impl LeftBehind {
+    pub const NOTHING: Self = Self { objects: 0, grants: 0, groups: 0, eligibilities: 0 };
+}
+
 impl ItemResult {
     const fn of(outcome: ItemOutcome) -> Self {
-        Self { outcome, id: None, changed: Vec::new(), is_unfinished: false, refusal: None }
+        Self {
+            outcome,
+            id: None,
+            changed: Vec::new(),
+            is_unfinished: false,
+            left_behind: LeftBehind::NOTHING,
+            stays_inactive: false,
+            refusal: None,
+        }
     }
 
     pub(crate) fn created(id: Option<Uuid>) -> Self {

@@ -11,6 +11,7 @@
 pub mod acceptance;
 pub mod access_requests;
 pub mod access_reviews;
+mod advice;
 pub mod agents;
 mod allowance;
 mod applicability;
@@ -58,6 +59,7 @@ mod staging;
 mod user_budgets;
 pub mod users;
 
+pub use advice::advice_for_missing;
 pub use agents::{AGENTS_MAX, AgentReport};
 pub use allowance::{Allowance, CHEAP_COMMAND_STEPS, CHEAP_QUERY_STEPS};
 pub use apps::PlannedSwitch;

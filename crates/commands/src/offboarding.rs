@@ -54,7 +54,7 @@ pub struct OffboardUser {
 
 /// Returns the groups that a leaver is removed from. Leaving a group that a ceiling binds would lift the ceiling.
 pub(crate) fn groups_to_leave(policy: &Policy, user: UserId) -> impl Iterator<Item = GroupId> {
-    policy.joined_groups_of(user).filter(|group| !policy.is_bound_by_ceiling(*group))
+    policy.joined_groups_of(user).filter(|group| !policy.ceiling_keeps_members(*group))
 }
 
 /// What an offboarding takes from a user.

@@ -21,14 +21,19 @@ pub(crate) fn require_may_rename(policy: &Policy, ctx: &Context<'_>, user: UserI
     require_holds_all_of_user(policy, ctx, user)
 }
 
-fn recovery_covers(policy: &Policy, ctx: &Context<'_>, user: UserId) -> bool {
+/// Whether the caller permanently holds `core.user.recover`, and no ceiling keeps them in a group. They could escape
+/// such a ceiling in any account outside that group.
+pub(crate) fn may_recover_accounts(policy: &Policy, ctx: &Context<'_>) -> bool {
     let recover = [Pattern::from(CorePermission::UserRecover)];
     let permanently = RequiredDuration::Until(None);
-    // A caller whom a ceiling binds through a group could escape the ceiling in any account outside that group.
     let is_unbound =
-        |caller: UserId| policy.joined_groups_of(caller).all(|group| !policy.is_bound_by_ceiling(group));
+        |caller: UserId| policy.joined_groups_of(caller).all(|group| !policy.ceiling_keeps_members(group));
     policy.require_held(ctx.caller, &recover, Scope::Global, Reach::ALL, permanently, ctx.now).is_ok()
         && ctx.caller.user().is_some_and(is_unbound)
+}
+
+fn recovery_covers(policy: &Policy, ctx: &Context<'_>, user: UserId) -> bool {
+    may_recover_accounts(policy, ctx)
         && has_kind(policy, user, UserKind::Person)
         && policy.integration_of_user(user).is_none()
         && !policy.is_privileged(user, ctx.now)

@@ -1,5 +1,6 @@
 //! The refusals of commands: one table of stable codes, and the structure that all refusals share.
 
+use crate::advice::ASK_A_HOLDER;
 use charter_error_codes::ErrorCode;
 use charter_events::{GrantId, ObjectId};
 
@@ -251,9 +252,13 @@ impl Refusal {
         Self::for_field(Code::LimitExceeded, field, format!("at most {maximum} {what}"))
     }
 
-    /// Replaces the description, if the caller lacks the permissions now. An explanation of what the permissions are
-    /// needed for helps more than the general text.
-    pub(crate) fn describe_not_held(self, detail: impl Into<String>) -> Self {
+    /// Says what the permissions are needed for, and who can help, if the caller lacks the permissions now.
+    pub(crate) fn describe_not_held(self, situation: impl std::fmt::Display) -> Self {
+        self.advise_not_held(format!("{situation}. {ASK_A_HOLDER}"))
+    }
+
+    /// Like [`Self::describe_not_held`], with a description that has its own advice.
+    pub(crate) fn advise_not_held(self, detail: impl Into<String>) -> Self {
         if self.code == Code::NotHeld { Self { detail: detail.into(), ..self } } else { self }
     }
 

@@ -56,26 +56,6 @@ export function attempt<Result>(build: () => Result): { result?: Result; error?:
   }
 }
 
-/** Offers to revoke the shares because of which a group's manager can't add a member. */
-function SharesInTheWay({ grants }: { grants: string[] | undefined }) {
-  if (!grants?.length) return null;
-  return (
-    <div className="actions actions--start">
-      <DialogButton label={t("Revoke the shares in the way")}>
-        {/* The key gives this dialog a state of its own, although it replaces a dialog of the same kind. */}
-        <ChangeDialog
-          key="shares"
-          title={t("Revoke the shares in the way")}
-          submit={t("Revoke")}
-          about={t("These shares give the group access that you don't have. Add the member again after revoking them.")}
-          done={t("The shares are revoked.")}
-          request={() => post("/grants/batch", { body: { revoke: grants } })}
-        />
-      </DialogButton>
-    </div>
-  );
-}
-
 export function ChangeDialog<Response, Required extends string = never>(props: ChangeProps<Response, Required>) {
   const { title, confirmName, preview = "live" } = props;
   const form = useForm<Required | "confirmation">(
@@ -174,7 +154,6 @@ export function ChangeDialog<Response, Required extends string = never>(props: C
             )}
           </Fields>
           {partly && !save.isError && <p className="intro">{partly.about}</p>}
-          <SharesInTheWay grants={problemOf(failure)?.grants} />
           <p className="actions">
             <button className="btn btn--main" disabled={isFilled && !isReady} aria-busy={save.isPending}>
               {partly?.submit ?? props.submit}

@@ -5,6 +5,7 @@
 import { Fragment, type ReactNode } from "react";
 import { preferences } from "../shell/preferences";
 import type German from "./de.json";
+import { textId } from "./textId";
 
 export type Text = keyof typeof German;
 
@@ -17,7 +18,8 @@ export const language = chosen.slice(0, 2);
 /** The language with the browser's region, which decides how dates and numbers are written. */
 export const locale = navigator.languages.find((tag) => tag.startsWith(language)) ?? language;
 
-let translations: Partial<typeof German> | undefined;
+/** The translations by the ids of their English texts. */
+let translations: Partial<Record<string, string>> | undefined;
 const plurals = new Intl.PluralRules(locale);
 const numbers = new Intl.NumberFormat(locale);
 
@@ -29,7 +31,7 @@ export async function loadTexts() {
 
 function fill<Value>(text: Text, values: Record<string, Value>): (string | Value | undefined)[] {
   if (!translations) throw new Error(`"${text}" is translated before the texts are loaded`);
-  const [one = "", other = one] = (translations[text] ?? text).split("|");
+  const [one = "", other = one] = (translations[textId(text)] ?? text).split("|");
   const form = typeof values.count === "number" && plurals.select(values.count) !== "one" ? other : one;
   return form.split(/\{(\w+)\}/).map((part, index) => {
     if (index % 2 === 0) return part;

@@ -29,11 +29,15 @@ test("the manager of a folder gives it a group and a role", async ({ site, compa
   // An owner has shared more with the group than its manager has, which must not freeze the group.
   await carl.sees("On call");
   const subject = `group:${carl.page.url().split("/").at(-1) ?? ""}`;
-  await site.api("POST", "/grants", { subject, role: "server-admin", scope: "server:eu-staging-lobbies-1" });
-  await carl.press("Add members");
-  await carl.pick("People", "newcomer");
-  await carl.press("Revoke the shares in the way");
-  await carl.confirm("Revoke");
+  await site.api("POST", "/objects/server/eu-staging-lobbies-1/transfer", { owner: "sam.okafor" });
+  await site.api("POST", "/grants", {
+    subject: "user:sam.okafor",
+    permissions: ["core.group.read"],
+    scope: "folder:eu-staging",
+  });
+  await site.givePassword("sam.okafor");
+  const share = { subject, role: "server-admin", scope: "server:eu-staging-lobbies-1" };
+  await site.api("POST", "/grants", share, await site.signIn("sam.okafor"));
   await carl.press("Add members");
   await carl.pick("People", "newcomer");
   // A manager who can't list users finds a colleague by name.
@@ -67,4 +71,25 @@ test("the manager of a folder gives it a group and a role", async ({ site, compa
   await carl.open("/objects/folder/eu-staging/groups-and-roles");
   await expect(carl.row(/eu-staging\/stopper/)).toContainText(STOP);
   await carl.inspect("home");
+});
+
+test("the owner of a home removes a user with an heir, and starts a review", async ({ site, browse }) => {
+  const server = "server:eu-staging-lobbies-1";
+  const home = { type: "folder", external_id: "eu-staging", home: true, owner: "carl.jensen" };
+  await site.api("POST", "/changes", { changes: [{ object: home }] });
+  await site.api("POST", "/objects/server/eu-staging-lobbies-1/transfer", { owner: "sam.okafor" });
+  const carl = await browse("carl.jensen");
+  await carl.open("/objects/folder/eu-staging/groups-and-roles");
+
+  await carl.press("Remove a user");
+  await carl.pick("User", "Sam Okafor");
+  await carl.pick("Heir", "Carl Jensen");
+  await carl.inspect("home-remove-user");
+  await carl.confirm(/^Remove/);
+  expect(await site.allows("sam.okafor", "core.object.transfer", server)).toBe(false);
+
+  await carl.press("Start a review");
+  await carl.type("Name", "Spring");
+  await carl.confirm("Start the review");
+  await carl.sees("Spring");
 });

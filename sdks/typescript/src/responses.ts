@@ -162,7 +162,22 @@ export function readResults(body: unknown, count: number): ChangeResult[] {
     id: optional(row, "id", isString),
     changed: optional(row, "changed", listOf(isString)) ?? [],
     ...(optional(row, "unfinished", isBoolean) && { unfinished: true }),
+    ...(optional(row, "active", isBoolean) === false && { active: false }),
+    ...readLeftBehind(optional(row, "left_behind", isObject)),
   }));
+}
+
+function readLeftBehind(counts: unknown): Pick<ChangeResult, "leftBehind"> {
+  if (counts === undefined) return {};
+  const count = (name: string) => member(counts, name, isInteger);
+  return {
+    leftBehind: {
+      objects: count("objects"),
+      grants: count("grants"),
+      groups: count("groups"),
+      eligibilities: count("eligibilities"),
+    },
+  };
 }
 
 export interface ComparedPage {

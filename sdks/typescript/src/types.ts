@@ -144,6 +144,18 @@ export interface ChangeResult {
   changed: string[];
   /** A customer's member is removed, but their clean-up is not done. Send the item again as the application. */
   unfinished?: boolean;
+  /** False if the item asked for an active user, and another caller's suspension or deletion of that user stays. */
+  active?: boolean;
+  /** What a `leaver` still has in the home, because the user who is acted for could not take it. */
+  leftBehind?: LeftBehind;
+}
+
+/** How much a user who was removed from a home still has there. */
+export interface LeftBehind {
+  objects: number;
+  grants: number;
+  groups: number;
+  eligibilities: number;
 }
 
 /** A grant, spelled as in the API. It has the further members that the API document lists. */

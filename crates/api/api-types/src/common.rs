@@ -84,6 +84,10 @@ pub struct UserRef {
     /// The user's key in an application. Present only for the integration that the user belongs to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_id: Option<String>,
+    /// Present in a list of members for a user who is deleted. They have no access, and stay in their groups until they
+    /// are erased, so that restoring them restores their access.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub deleted: bool,
 }
 
 /// Prints the name by which the caller finds the user again. That is the id if the user has no name for the caller.

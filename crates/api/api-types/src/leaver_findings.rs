@@ -31,7 +31,7 @@ pub struct LeaverFinding {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub count: Option<u64>,
-    /// The first 20 accounts that the tokens belong to, or the first 20 members who were not removed.
+    /// The first 20 accounts that the tokens belong to, or the first 20 users who were not removed or added.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub accounts: Vec<UserRef>,
     /// The request of a directory that was refused.
@@ -40,6 +40,21 @@ pub struct LeaverFinding {
     pub refusal: Option<DirectoryRefusal>,
     /// What to do about it, for people.
     pub next_step: String,
+    /// What a refused request puts at stake, if Charter knows.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub at_stake: Option<RefusalStake>,
+}
+
+/// What a refused request puts at stake.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum RefusalStake {
+    /// The users in `accounts` were not added to a group with a ceiling or a deny, so those limits don't apply to them.
+    LimitsNotApplied,
+    /// A directory or an application wants a user active whom another caller has suspended or deleted.
+    UserLockedOut,
 }
 
 /// A kind of finding about leavers. The most urgent kind comes first.

@@ -141,7 +141,7 @@ pub use invitations::{
     PendingInvitation, ResetLink, ResetRequest,
 };
 pub use keys::{InstallationKey, RotateKeysRequest};
-pub use leaver_findings::{DirectoryRefusal, LeaverFinding, LeaverFindingKind, LeaverFindings};
+pub use leaver_findings::{DirectoryRefusal, LeaverFinding, LeaverFindingKind, LeaverFindings, RefusalStake};
 pub use map::{
     AccessMap, Activity, ActivityPeriod, MapAccess, MapCell, MapChange, MapColumn, MapEligibility, MapGap,
     MapRequest, MapRow,

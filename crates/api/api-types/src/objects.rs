@@ -50,6 +50,9 @@ pub struct ObjectRow {
     /// Present if the object's type is a container type: the object holds other objects, as a folder does.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub container: bool,
+    /// After a transfer: what the caller should know, such as that the earlier owner keeps private objects.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
 }
 
 impl ObjectRow {

@@ -122,6 +122,10 @@ pub struct Decision {
     /// Present if Charter does not know the object. The decision is that for an object without grants in `parent`.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub unregistered: bool,
+    /// Present if Charter has the object in another parent than the named `parent`. The named parent can then take
+    /// access away, and never gives any. Move the object in Charter.
+    #[serde(default, skip_serializing_if = "crate::common::is_false")]
+    pub parent_differs: bool,
 }
 
 /// The decisions of a batch.
@@ -144,6 +148,9 @@ pub struct ShortCheckBatchResponse {
     /// The places of the checks that were decided by their `parent`, because Charter does not know their object.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unregistered_objects: Vec<u64>,
+    /// The places of the checks whose `parent` is not the parent that Charter has for their object.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub differing_parents: Vec<u64>,
     /// The policy version that all checks were evaluated at.
     #[schema(value_type = u64)]
     pub policy_version: Offset,

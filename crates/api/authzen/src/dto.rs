@@ -180,6 +180,17 @@ pub enum Reason {
     },
     /// The evaluation was decided by the resource's parent, and no reason was requested.
     ByParent(ByParent),
+    /// The stated parent is not the resource's parent, and no reason was requested.
+    OtherParent(OtherParent),
+}
+
+/// Says that Charter has the resource in another parent than the stated parent, which can only take access away.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = AuthzenOtherParent)]
+pub struct OtherParent {
+    /// Always `true`.
+    pub(crate) parent_differs: bool,
 }
 
 /// Says that the decision is that for a resource without grants in the stated parent.
@@ -215,6 +226,9 @@ pub struct DecisionContext {
     /// Present if Charter does not know the resource, and decided by its parent.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) unregistered: bool,
+    /// Present if Charter has the resource in another parent than the stated parent.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) parent_differs: bool,
 }
 
 /// The error of an evaluation, with the members of the API's other errors.

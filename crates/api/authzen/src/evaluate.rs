@@ -8,7 +8,7 @@ use crate::{
 use crate::{
     dto::{
         ByParent, Decision, DecisionContext, Entity, EvaluationRequest, Evaluations, EvaluationsRequest,
-        Item, Options, Reason, Semantic,
+        Item, Options, OtherParent, Reason, Semantic,
     },
     names,
 };
@@ -34,8 +34,10 @@ pub(crate) fn evaluate(request: &AuthenticatedRequest, question: &EvaluationRequ
             let decision = checked.decision.allowed();
             let context = if explain {
                 Some(Reason::Evaluated(decision_context(request, &checked)))
-            } else if checked.unregistered.is_some() {
+            } else if checked.is_unregistered() {
                 Some(Reason::ByParent(ByParent { unregistered: true }))
+            } else if checked.parent_differs {
+                Some(Reason::OtherParent(OtherParent { parent_differs: true }))
             } else if decision {
                 None
             } else {
@@ -90,9 +92,7 @@ fn evaluate_question(
     views::Questions::about(request, Some(&subject.id))
         .evaluate_on_object(&key, object, "resource")
         .map_err(|problem| problem.naming("resource", "object", &name()))
-        .map(|(subject, decision)| {
-            (key, Checked { subject, scope: Scope::Object(object), decision, unregistered: None })
-        })
+        .map(|(subject, decision)| (key, Checked::new(subject, Scope::Object(object), decision)))
 }
 
 /// Gives the field of a problem the name that it has in an evaluation.
@@ -118,7 +118,8 @@ fn decision_context(request: &AuthenticatedRequest, checked: &Checked) -> Decisi
         grants: decision.grants,
         policy_version: decision.policy_version,
         at: decision.at,
-        unregistered: checked.unregistered.is_some(),
+        unregistered: checked.is_unregistered(),
+        parent_differs: checked.parent_differs,
     }
 }
 

@@ -238,10 +238,8 @@ impl Problem {
 
     /// The caller lacks this permission.
     pub fn forbidden(key: &str) -> Self {
-        let mut problem = Self::new(
-            Code::Forbidden,
-            format!("you need the permission `{key}`: ask an administrator for it"),
-        );
+        let advice = charter_commands::advice_for_missing(key).unwrap_or("ask an administrator for it");
+        let mut problem = Self::new(Code::Forbidden, format!("you need the permission `{key}`: {advice}"));
         problem.0.missing.push(key.to_owned());
         problem
     }

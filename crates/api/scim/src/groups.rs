@@ -175,11 +175,14 @@ async fn change_or_lock_out(
     // Read the removals first, because the limit of work ends with the first command.
     let users =
         leavers::removed_members(request, &GroupResource { view, policy: &request.policy }, message.members);
-    let whole = async { change(request, &view, update?.into_change()?, message.hash).await };
+    let wanted = update.and_then(GroupUpdate::into_change);
+    let joiners = wanted.iter().flat_map(|change| change.members.added()).collect();
+    let whole = async { change(request, &view, wanted?, message.hash).await };
     let refusal = match whole.await {
         Ok(response) => return Ok(response),
         Err(refusal) => refusal,
     };
+    crate::refusals::store_joiners(request, view.id, &refusal, joiners).await;
     Err(leavers::lock_out(request, refusal, LockOut::Members { group: view.id, users }, message.hash).await)
 }
 

@@ -3,11 +3,11 @@
 
 use crate::group::exact_id;
 use axum::http::StatusCode;
-use charter_events::{CorePermission, GroupId, Scope, UserId};
+use charter_events::{CorePermission, Effect, GroupId, Scope, Subject, UserId};
 use charter_http_core::{
-    directory_refusals::{self, DirectoryRefusal, Target},
+    directory_refusals::{self, DirectoryRefusal, Target, log_failure},
     problem::Problem,
-    request_context::RequestContext,
+    request_context::{AuthenticatedRequest, RequestContext},
 };
 use charter_policy::{AccessControl, Caller};
 
@@ -61,6 +61,28 @@ pub(crate) async fn store(request: &RequestContext, sender: UserId, problem: &Pr
     log_failure(refusal.store(request).await);
 }
 
+/// Records the users whom a refused request would have added to a group with a ceiling or a deny. They keep the access
+/// that the group is meant to limit.
+pub(crate) async fn store_joiners(
+    request: &AuthenticatedRequest,
+    group: GroupId,
+    problem: &Problem,
+    mut joiners: Vec<UserId>,
+) {
+    let policy = &request.policy;
+    joiners.retain(|user| !policy.is_member(group, *user));
+    let limits_members = || {
+        let mut grants = policy.grants_of(Subject::Group(group));
+        policy.is_bound_by_ceiling(group)
+            || grants.any(|it| it.effect == Effect::Deny && !it.has_ended(request.now))
+    };
+    let is_refusal = problem.status().is_client_error() && !ORDINARY_STATUSES.contains(&problem.status());
+    if is_refusal && request.preview.is_none() && !joiners.is_empty() && limits_members() {
+        let refusal = DirectoryRefusal::new(request, request.user, Target::Group(group), problem);
+        log_failure(DirectoryRefusal { joiners, ..refusal }.store(request).await);
+    }
+}
+
 fn is_directory(request: &RequestContext, sender: UserId) -> bool {
     let caller = Caller::of(sender);
     let policy = request.policy.at(request.now);
@@ -75,11 +97,4 @@ fn target(request: &RequestContext, sender: UserId) -> Option<Target> {
     let is_user = request.route.path.starts_with("/scim/v2/Users");
     let target = if is_user { Target::User(UserId::new(id)) } else { Target::Group(GroupId::new(id)) };
     target.exists(&request.policy).then_some(target)
-}
-
-/// The directory gets the answer to its request, even if the finding can't be updated.
-fn log_failure(result: Result<(), Problem>) {
-    if let Err(problem) = result {
-        tracing::error!(code = problem.code(), "the finding about a directory's request can't be updated");
-    }
 }

@@ -251,6 +251,11 @@ impl UserUpdate {
         Ok(())
     }
 
+    /// Returns what the message says about `active`.
+    pub(crate) const fn active(&self) -> Option<bool> {
+        self.active
+    }
+
     /// Derives the display name from `name` if the user has none. Entra ID repeats `name` in unrelated patches.
     fn with_derived_display_name(mut self) -> Self {
         if !self.has_explicit_display_name

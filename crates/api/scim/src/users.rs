@@ -20,11 +20,11 @@ use charter_events::{CorePermission, Hash, Offset, Profile, Scope, UserId, UserK
 use charter_http_core::{
     body::{NoBody, ScimBody},
     config::DELETION_GRACE_MICROSECONDS,
-    describe,
+    describe, directory_refusals,
     problem::Problem,
     request_context::AuthenticatedRequest,
 };
-use charter_policy::UserView;
+use charter_policy::{UserStatus, UserView};
 
 /// Lists users.
 ///
@@ -70,10 +70,14 @@ pub async fn create(request: AuthenticatedRequest, message: ScimBody) -> ScimRes
     let new = UserUpdate::from_message(JsonObject::new(message.members)?)?.into_account(is_stored)?;
     let meta = request.begin_command(message.hash).await?;
     let login_name = new.login_name.clone();
+    let wants_active = new.active;
     let receipt = accounts.provision_user(request.caller.clone(), new, meta).await?;
     let after = request.after_version(receipt.last).await?;
     let restored = || accounts.user_by_login_name(&after.policy, &login_name);
     let id = receipt.created.map(UserId::new).or_else(restored).ok_or_else(Problem::not_found)?;
+    if wants_active && after.policy.user(id).is_some_and(|user| !user.is_active()) {
+        directory_refusals::note_rehire(&request, id).await;
+    }
     let response = user_response(&after, id, &attributes).await?;
     Ok(response.created(location::of_user(id)))
 }
@@ -177,8 +181,19 @@ async fn change_or_lock_out(
     let whole = async {
         let profile = user::shown_profile(request, view.id).await?;
         let update = read(view.id, &profile, JsonObject::new(message.members.clone())?)?;
-        let wanted = update.into_change(&view, &profile, suspender(request, view.id))?;
-        change(request, &view, wanted, message.hash).await
+        let wants_active = update.active();
+        let suspender = suspender(request, view.id);
+        let wanted = update.into_change(&view, &profile, suspender)?;
+        let response = change(request, &view, wanted, message.hash).await?;
+        match wants_active.filter(|_| view.status == UserStatus::Suspended && suspender != Suspender::Caller)
+        {
+            Some(true) => directory_refusals::note_rehire(request, view.id).await,
+            Some(false) => {
+                directory_refusals::log_failure(directory_refusals::forget_rehire(request, view.id).await)
+            }
+            None => {}
+        }
+        Ok(response)
     };
     let refusal = match whole.await {
         Ok(response) => return Ok(response),

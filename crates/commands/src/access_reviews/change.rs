@@ -1,9 +1,9 @@
 //! Gives an open review a later date, or changes whether it repeats.
 //!
-//! Refusals: `not_held` for a caller who is no administrator; `not_found`; `invalid_state` after the review's end;
-//! `invalid_time`.
+//! Refusals: `not_held` for a caller who is no administrator or owner who started it; `not_found`; `invalid_state`
+//! after the review's end; `invalid_time`.
 
-use super::{DAY_SECONDS, calling_administrator, find, require_open, start::DAYS_MAX};
+use super::{DAY_SECONDS, require_open, review_to_manage, start::DAYS_MAX};
 use crate::{Code, CommandEvents, Context, Refusal, command::Decide};
 use charter_events::{AccessReviewId, AccessReviewTermsSet, Timestamp};
 use charter_policy::Policy;
@@ -21,8 +21,7 @@ pub struct ChangeAccessReview {
 
 impl Decide for ChangeAccessReview {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let by = calling_administrator(policy, ctx)?;
-        let review = find(policy, self.review)?;
+        let (by, review) = review_to_manage(policy, ctx, self.review)?;
         require_open(review, ctx)?;
         // The due date can only be postponed. An earlier date could revoke unanswered items before the reviewers have
         // had the time that they were promised.

@@ -1,9 +1,9 @@
-//! Ends a review: early by an administrator, which revokes nothing, or at its date by the server.
+//! Ends a review: early by an administrator or its starter, which revokes nothing, or at its date by the server.
 //!
-//! Refusals: `not_held` for a caller who is no administrator, or `system_only`; `not_found`; `invalid_state` for
-//! closing a review that has ended.
+//! Refusals: `not_held` for a caller who is no administrator or owner who started it, or `system_only`; `not_found`;
+//! `invalid_state` for closing a review that has ended.
 
-use super::{DAY_SECONDS, calling_administrator, find, require_open, reviewers::Assignment, revocation};
+use super::{DAY_SECONDS, find, require_open, review_to_manage, reviewers::Assignment, revocation};
 use crate::{
     CommandEvents, Context, Guard, Refusal, authorize::require_system, batch::StagedPolicy,
     catalog::chunks::chunks, command::Decide, staging::policy_after,
@@ -39,8 +39,7 @@ pub struct SettleAccessReview {
 
 impl Decide for CloseAccessReview {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let by = calling_administrator(policy, ctx)?;
-        let review = find(policy, self.review)?;
+        let (by, review) = review_to_manage(policy, ctx, self.review)?;
         require_open(review, ctx)?;
         let cause = review.started.revoke_unanswered.then_some("closed_early");
         let fate = |item: &ReviewItem| match policy.still_has(&item.access, ctx.now) {
@@ -212,7 +211,7 @@ fn lifts_deny(before: &Policy, event: &Event, ctx: &Context<'_>) -> bool {
     let denies = |grant: &GrantView<'_>| grant.effect == Effect::Deny && !grant.has_ended(ctx.now);
     match event {
         Event::GrantRevoked(e) => before.grant(e.grant).as_ref().is_some_and(denies),
-        Event::GroupMemberRemoved(e) if before.ceilings_binding(e.group).next().is_some() => true,
+        Event::GroupMemberRemoved(e) if before.ceiling_keeps_members(e.group) => true,
         Event::GroupMemberRemoved(e) => {
             let of_group = || before.grants_of(Subject::Group(e.group)).filter(denies);
             let guards_later = || {
@@ -221,14 +220,16 @@ fn lifts_deny(before: &Policy, event: &Event, ctx: &Context<'_>) -> bool {
                         || may_guard_after_ceiling(before, &deny, e.user)
                 })
             };
+            let limits_members = of_group().next().is_some() || before.is_bound_by_ceiling(e.group);
             work::within(STEPS_OF_COMPARISON_MAX, guards_later).unwrap_or(true)
-                || (of_group().next().is_some() && may_gain(before, event, e.user, ctx))
+                || (limits_members && may_gain(before, event, e.user, ctx))
         }
         _ => false,
     }
 }
 
-/// Any owner can give a group a deny, so only a deny that decides something keeps a membership.
+/// Any owner can give a group a deny, and an application can bind a group that is not its own. So only a deny or such a
+/// ceiling that decides something keeps a membership.
 fn may_gain(before: &Policy, departure: &Event, user: UserId, ctx: &Context<'_>) -> bool {
     let Ok(after) = policy_after(before, std::slice::from_ref(departure), ctx) else { return true };
     let filter = DiffFilter { user: Some(user), ..DiffFilter::default() };

@@ -21,9 +21,10 @@ pub use start::{OPEN_REVIEWS_MAX, REVIEW_ITEMS_MAX, REVIEW_PARTS_MAX, ReviewTerm
 
 use crate::{
     Code, Command, Context, Guard, Refusal, RemoveMember, RevokeGrant, WithdrawEligibility,
+    authorize::{require_permission, require_unrestricted_token},
     delegation::require_administrator,
 };
-use charter_events::{AccessReviewId, ReviewedAccess, UserId};
+use charter_events::{AccessReviewId, CorePermission, ReviewedAccess, Scope, UserId};
 use charter_policy::{AccessReview, Policy, RequiredDuration};
 
 const DAY_SECONDS: u32 = 86_400;
@@ -36,9 +37,46 @@ fn calling_user(ctx: &Context<'_>) -> Result<UserId, Refusal> {
     ctx.caller.user().ok_or_else(|| Refusal::new(Code::Forbidden, "only a user can do this"))
 }
 
-fn calling_administrator(policy: &Policy, ctx: &Context<'_>) -> Result<UserId, Refusal> {
-    ctx.guard(Guard::AdministratorForReview, || require_administrator(policy, ctx, RequiredDuration::Now))?;
-    calling_user(ctx)
+/// Returns the caller, if they may start a review of a scope.
+fn calling_starter(policy: &Policy, ctx: &Context<'_>, scope: Scope) -> Result<UserId, Refusal> {
+    let user = calling_user(ctx)?;
+    ctx.guard(Guard::AdministratorForReview, || {
+        if owns_home_around(policy, user, scope) {
+            require_unrestricted_token(ctx)?;
+            return require_permission(policy, ctx, CorePermission::GrantManage.key(), scope);
+        }
+        require_administrator(policy, ctx, RequiredDuration::Now).map_err(|refusal| {
+            let detail = "only an administrator can start a review, or the owner of a home within that home: ask one \
+                          of them";
+            Refusal { detail: detail.to_owned(), missing: Vec::new(), ..refusal }
+        })
+    })?;
+    Ok(user)
+}
+
+/// Returns the caller and a review that they may extend or close. An owner may do that only with their own reviews.
+fn review_to_manage<'p>(
+    policy: &'p Policy,
+    ctx: &Context<'_>,
+    id: AccessReviewId,
+) -> Result<(UserId, &'p AccessReview), Refusal> {
+    let own = policy.access_review(id).filter(|review| ctx.caller.user() == Some(review.started.by));
+    if let Some(review) = own {
+        return Ok((calling_starter(policy, ctx, review.started.scope)?, review));
+    }
+    ctx.guard(Guard::AdministratorForReview, || {
+        require_administrator(policy, ctx, RequiredDuration::Now).map_err(|refusal| {
+            let detail = "only an administrator, or the owner who started the review, can do this";
+            Refusal { detail: detail.to_owned(), missing: Vec::new(), ..refusal }
+        })
+    })?;
+    Ok((calling_user(ctx)?, find(policy, id)?))
+}
+
+/// Whether a user owns a home that is a scope or lies above it.
+pub fn owns_home_around(policy: &Policy, user: UserId, scope: Scope) -> bool {
+    let mut homes = scope.object().into_iter().flat_map(|object| policy.homes_around(object));
+    homes.any(|home| policy.object(home).is_some_and(|home| home.owner == Some(user)))
 }
 
 fn require_open(review: &AccessReview, ctx: &Context<'_>) -> Result<(), Refusal> {

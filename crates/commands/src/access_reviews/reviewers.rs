@@ -1,7 +1,7 @@
 //! Who sees an item, who can answer, and whom it waits for. None of this is stored, so an item moves on by itself when
 //! its reviewer loses their right.
 
-use super::revocation;
+use super::{owns_home_around, revocation};
 use crate::{Code, Context, Limits, Refusal, user_budgets::UserBudgets};
 use charter_events::{
     CorePermission, GroupId, ObjectId, ReviewItem, ReviewedAccess, ReviewedMembership, Scope, Subject,
@@ -52,11 +52,19 @@ impl<'a> Reviewer<'a> {
 
     /// Whether the caller may know that the review exists.
     pub fn sees_review(&self) -> bool {
-        self.sees_all || self.review.items().iter().any(|item| self.sees(item))
+        self.sees_all || self.is_starting_owner() || self.review.items().iter().any(|item| self.sees(item))
+    }
+
+    /// Whether the caller has started the review, and still owns a home around its scope.
+    pub fn is_starting_owner(&self) -> bool {
+        let started = &self.review.started;
+        self.caller.user() == Some(started.by)
+            && owns_home_around(self.policy, started.by, started.scope)
+            && has(self.policy, &self.caller, CorePermission::GrantManage, started.scope, self.now)
     }
 
     /// Whether the caller reads and manages what an item is about. A closed review is history, so it shows them only
-    /// their own answers.
+    /// their own answers, unless they started the review as an owner.
     pub fn sees(&self, item: &ReviewItem) -> bool {
         let needed: &[CorePermission] = match item.access {
             ReviewedAccess::Grant(_) => &[CorePermission::GrantManage, CorePermission::GrantRead],
@@ -68,7 +76,8 @@ impl<'a> Reviewer<'a> {
                 .iter()
                 .all(|key| has(self.policy, &self.caller, *key, managed_at(self.policy, item), self.now))
         };
-        self.sees_all || ((self.review.closed.is_none() || self.has_answered(item)) && manages())
+        let is_shown = || self.review.closed.is_none() || self.has_answered(item) || self.is_starting_owner();
+        self.sees_all || (is_shown() && manages())
     }
 
     /// Whether an item has an answer of the caller.

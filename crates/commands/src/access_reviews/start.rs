@@ -1,9 +1,9 @@
 //! Starts a review of the access that a scope has now.
 //!
-//! Refusals: `not_held` for a caller who is no administrator; `not_found`; `empty` without a name; `invalid_time`;
-//! `limit_exceeded`.
+//! Refusals: `not_held` for a caller who is no administrator, and owns no home around the scope; `not_found`; `empty`
+//! without a name; `invalid_time`; `limit_exceeded`.
 
-use super::{DAY_SECONDS, calling_administrator};
+use super::{DAY_SECONDS, calling_starter, owns_home_around};
 use crate::{Code, CommandEvents, Context, Refusal, command::Decide, free_text::single_line};
 use charter_events::{
     AccessReviewId, AccessReviewItemsListed, AccessReviewStarted, AccessReviewTermsSet, Content, ReviewItem,
@@ -16,8 +16,10 @@ pub const REVIEW_ITEMS_MAX: usize = 20_000;
 /// The most reviews that a larger scope is divided into. Refusing such a scope would let any owner block the review of
 /// the platform, by issuing many grants.
 pub const REVIEW_PARTS_MAX: usize = 10;
-/// The most reviews that are not closed.
+/// The most reviews of administrators that are not closed.
 pub const OPEN_REVIEWS_MAX: usize = 100;
+/// The same for each owner of a home. Owners are counted apart, so that they can't keep others from starting a review.
+const OPEN_REVIEWS_OF_OWNER_MAX: usize = 10;
 const NAME_CHARS_MAX: usize = 200;
 const DEFAULT_DAYS: u32 = 14;
 const REVIEWERS_MAX: usize = 20;
@@ -59,7 +61,7 @@ pub struct ReviewTerms {
 
 impl Decide for StartAccessReview {
     fn decide(&self, policy: &Policy, ctx: &mut Context<'_>) -> Result<CommandEvents, Refusal> {
-        let by = calling_administrator(policy, ctx)?;
+        let by = calling_starter(policy, ctx, self.scope)?;
         let name = single_line("name", &self.name, NAME_CHARS_MAX)?;
         if name.is_empty() {
             return Err(Refusal::for_field(Code::Empty, "name", "give the review a name"));
@@ -75,7 +77,7 @@ impl Decide for StartAccessReview {
 }
 
 impl StartAccessReview {
-    /// Returns the events of a review that an administrator answers for, and that may repeat another review.
+    /// Returns the events of a review that a user answers for, and that may repeat another review.
     pub(super) fn start(
         &self,
         policy: &Policy,
@@ -85,10 +87,20 @@ impl StartAccessReview {
     ) -> Result<CommandEvents, Refusal> {
         let name = &self.name;
         let due_at = self.valid_date(ctx.now)?;
-        let all = self.covered_access(policy, ctx.now)?;
+        let is_by_owner = |by: UserId, scope: Scope| {
+            owns_home_around(policy, by, scope) && !policy.is_administrator(by, ctx.now)
+        };
+        let owner = Some(by).filter(|by| is_by_owner(*by, self.scope));
+        let mut all = self.covered_access(policy, ctx.now)?;
+        if owner.is_some() {
+            all.retain(|access| !is_membership_outside(policy, access, self.scope));
+        }
         let parts = all.len().div_ceil(REVIEW_ITEMS_MAX).max(1);
-        if policy.access_reviews().filter(|it| it.closed.is_none()).count() + parts > OPEN_REVIEWS_MAX {
-            let detail = format!("at most {OPEN_REVIEWS_MAX} reviews can be open: close one first");
+        let open = policy.access_reviews().filter(|it| it.closed.is_none()).map(|it| &it.started);
+        let alike = open.filter(|it| Some(it.by).filter(|by| is_by_owner(*by, it.scope)) == owner);
+        let open_max = if owner.is_some() { OPEN_REVIEWS_OF_OWNER_MAX } else { OPEN_REVIEWS_MAX };
+        if alike.count() + parts > open_max {
+            let detail = format!("at most {open_max} reviews can be open: close one first");
             return Err(Refusal::new(Code::LimitExceeded, detail));
         }
 
@@ -167,6 +179,12 @@ impl StartAccessReview {
         let detail = format!("a review must be due in the future, within {DAYS_MAX} days");
         Err(Refusal::for_field(Code::InvalidTime, "due_at", detail))
     }
+}
+
+/// Whether an item is the membership of a group that does not belong to a scope. An owner's review leaves those out,
+/// because the owner could otherwise make the platform's managers review their groups.
+fn is_membership_outside(policy: &Policy, access: &ReviewedAccess, scope: Scope) -> bool {
+    matches!(access, ReviewedAccess::Membership(it) if !policy.is_within(policy.scope_of_group(it.group), scope))
 }
 
 /// Divides items into lists that each fit an event.

@@ -6,7 +6,8 @@
 
 use crate::{
     CommandEvents, Context, Guard, Refusal, authorize::require_global, command::Decide,
-    delegation::require_holds_all_of_user, factor_removals::removals, users::find_existing_user,
+    delegation::require_holds_all_of_user, factor_removals::removals,
+    rules::factor_protection::require_no_way_past_factors, users::find_existing_user,
 };
 use charter_events::{CorePermission, CredentialSessionsEnded, FactorId, FactorKind, UserId};
 use charter_policy::{Caller, Factor, Policy};
@@ -49,10 +50,12 @@ impl Decide for RemoveFactors {
             require_global(policy, ctx, CorePermission::UserEdit)?;
         }
         let user = find_existing_user(policy, self.user)?.id;
+        let mut events = removals(policy, user, |factor| self.which.includes(factor));
         if is_by_other_user {
+            // Name the missing trust first, because it is the obstacle that no grant of the user's permissions removes.
+            require_no_way_past_factors(policy, &events, ctx)?;
             ctx.guard(Guard::HoldToReset, || require_holds_all_of_user(policy, ctx, user))?;
         }
-        let mut events = removals(policy, user, |factor| self.which.includes(factor));
         if events.is_empty() && matches!(self.which, FactorChoice::One(_)) {
             return Err(Refusal::not_found("factor"));
         }

@@ -35,6 +35,14 @@ impl StagedChanges<'_, '_> {
         heir: Option<UserId>,
     ) -> Result<ItemResult, Refusal> {
         self.require_integration()?;
+        self.remove_from_customer(member, heir)
+    }
+
+    pub(super) fn remove_from_customer(
+        &mut self,
+        member: &CustomerMember,
+        heir: Option<UserId>,
+    ) -> Result<ItemResult, Refusal> {
         let home = self.names().customer_id(&member.home);
         // A user who is acted for gets this refusal for a missing customer too.
         if home == ObjectId::UNKNOWN
@@ -48,14 +56,15 @@ impl StagedChanges<'_, '_> {
         if home == ObjectId::UNKNOWN {
             return Ok(removal);
         }
-        let maximum = if self.is_for_user() { CLEAN_UP_FOR_USER_MAX } else { FOLLOWING_CHANGES_MAX };
+        let is_application = self.policy().integration_served_by(self.ctx.caller).is_some();
+        let maximum = if is_application { FOLLOWING_CHANGES_MAX } else { CLEAN_UP_FOR_USER_MAX };
         let clean_up =
             CleanUp { home, user: member.user, heir, remnants_max: self.following_changes_left(maximum) };
         if removal.outcome == ItemOutcome::Removed {
             return Ok(ItemResult { is_unfinished: !self.try_to_clean_up(clean_up), ..removal });
         }
         let events_before = self.staged.events.len();
-        let is_finished = self.as_application(|own| own.clean_up(clean_up))?;
+        let is_finished = self.on_callers_behalf(|own| own.clean_up(clean_up))?;
         Ok(ItemResult {
             is_unfinished: !is_finished,
             ..ItemResult::gone(self.staged.events.len() > events_before)
@@ -67,7 +76,7 @@ impl StagedChanges<'_, '_> {
     fn try_to_clean_up(&mut self, clean_up: CleanUp) -> bool {
         let start = work::steps_taken();
         let steps = self.clean_up_steps.left();
-        let attempt = work::within(steps, || self.as_application(|own| own.clean_up(clean_up)));
+        let attempt = work::within(steps, || self.on_callers_behalf(|own| own.clean_up(clean_up)));
         self.clean_up_steps.spend_since(start);
         matches!(attempt, Ok(Ok(true)))
     }

@@ -11,7 +11,7 @@ use charter_events::{
     Actor, CorePermission, Effect, EndedBy, Event, GrantEnded, GrantId, GroupId, ObjectId, ObjectTransferred,
     Scope, Subject, UserId,
 };
-use charter_policy::{ContentView, GrantView, Policy};
+use charter_policy::{Caller, ContentView, GrantView, Policy};
 
 /// Something that a user who leaves a home still has there.
 #[derive(Debug, Clone, Copy)]
@@ -42,6 +42,15 @@ impl Remnant {
             }
         };
         objects.map(Self::Object).chain(allows.map(of_allow)).chain(groups.map(Self::Membership)).collect()
+    }
+
+    /// Whether the user still has this in a later state.
+    pub(super) fn belongs_to(&self, policy: &Policy, user: UserId) -> bool {
+        match *self {
+            Self::Object(object) => policy.object(object).is_some_and(|it| it.owner == Some(user)),
+            Self::CreatorRole(grant) | Self::Allow(grant) => policy.grant(grant).is_some(),
+            Self::Membership(group) => policy.is_member(group, user),
+        }
     }
 
     pub(super) const fn goes_to_heir(&self) -> bool {
@@ -91,11 +100,8 @@ fn gives_lasting_management(policy: &Policy, grant: &GrantView<'_>) -> bool {
 
 impl StagedChanges<'_, '_> {
     pub(super) fn ensure_has_left(&mut self, leaver: &Leaver) -> Result<ItemResult, Refusal> {
-        // Only an integration that acts as itself may remove a leaver. Other callers may not see all of the leaver's
-        // objects, grants and groups, and a refusal could reveal them.
         if self.policy().integration_served_by(self.ctx.caller).is_none() {
-            let detail = "`leaver` is for an integration that acts as itself";
-            return Err(Refusal::new(Code::IntegrationBoundary, detail));
+            return self.remove_from_home(leaver);
         }
         require_unrestricted_token(self.ctx)?;
         let home = self.names().object_id(&leaver.home);
@@ -124,7 +130,7 @@ impl StagedChanges<'_, '_> {
         Ok(ItemResult::gone(had_anything || had_bound_access))
     }
 
-    /// Takes one remnant from a user. The caller is the application itself.
+    /// Takes one remnant from a user. The caller is the application itself, or the server.
     pub(super) fn clear(
         &mut self,
         remnant: Remnant,
@@ -153,11 +159,11 @@ impl StagedChanges<'_, '_> {
         }
     }
 
-    /// Whether a user is active, is known to the application, and is not shut out of a scope.
+    /// Whether a user is active, is known to the calling application, and is not shut out of a scope.
     pub(super) fn can_inherit(&self, heir: UserId, scope: Scope) -> bool {
         let policy = self.policy();
         policy.user(heir).is_some_and(|user| user.is_active())
-            && policy.integration_of_caller(self.ctx.caller).is_some_and(|it| policy.may_act_for(it, heir))
+            && policy.integration_of_caller(self.ctx.caller).is_none_or(|it| policy.may_act_for(it, heir))
             && !policy.is_shut_out(heir, scope)
     }
 
@@ -190,8 +196,10 @@ impl StagedChanges<'_, '_> {
     pub(super) fn keep_for_customer(&mut self, object: ObjectId) -> Result<(), Refusal> {
         require_token_permission(self.ctx, CorePermission::ObjectTransfer.key())?;
         let policy = self.policy();
-        let application =
-            policy.integration_served_by(self.ctx.caller).filter(|it| policy.lies_in(it, object));
+        let caller = self.ctx.caller;
+        let application = policy
+            .integration_of_object(object)
+            .filter(|it| *caller == Caller::System || policy.integration_served_by(caller) == Some(it));
         let owner = application.ok_or_else(|| Refusal::not_found("object"))?.service;
         let owner_grant = policy.object(object).and_then(|object| object.owner_grant);
         let ended = owner_grant.map(|grant| Event::from(GrantEnded { grant, by: EndedBy::Transfer(object) }));
@@ -202,21 +210,25 @@ impl StagedChanges<'_, '_> {
     /// A home may have no ceiling that shuts the leaver out. They must then also leave the bound groups that give them
     /// access. Returns whether there were any.
     fn end_access_through_bound_groups(&mut self, user: UserId, home: ObjectId) -> Result<bool, Refusal> {
-        let policy = self.policy();
-        let gives_access = |group: &GroupId| {
-            let subject = Subject::Group(*group);
-            let mut grants = policy.grants_of(subject).chain(policy.potential_grants_of(subject));
-            !policy.is_shut_out(user, policy.scope_of_group(*group))
-                && (policy.ceilings_excepting(*group).next().is_some()
-                    || grants.any(|grant| grant.effect == Effect::Allow))
-        };
-        let groups: Vec<GroupId> = groups_within(policy, user, home).filter(gives_access).collect();
+        let groups = groups_giving_access(self.policy(), user, home);
         self.count_following_changes("user", groups.len())?;
         for &group in &groups {
             self.send_for("user", RemoveMember { group, user })?;
         }
         Ok(!groups.is_empty())
     }
+}
+
+/// Returns the user's groups at or below a home that allow something there, or that a ceiling excepts.
+pub(super) fn groups_giving_access(policy: &Policy, user: UserId, home: ObjectId) -> Vec<GroupId> {
+    let gives_access = |group: &GroupId| {
+        let subject = Subject::Group(*group);
+        let mut grants = policy.grants_of(subject).chain(policy.potential_grants_of(subject));
+        !policy.is_shut_out(user, policy.scope_of_group(*group))
+            && (policy.ceilings_excepting(*group).next().is_some()
+                || grants.any(|grant| grant.effect == Effect::Allow))
+    };
+    groups_within(policy, user, home).filter(gives_access).collect()
 }
 
 fn groups_within(policy: &Policy, user: UserId, home: ObjectId) -> impl Iterator<Item = GroupId> {

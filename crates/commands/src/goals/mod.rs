@@ -15,14 +15,16 @@ mod goal;
 mod grants;
 mod groups;
 mod guarded;
+mod home_leavers;
 mod leavers;
 mod names;
 mod objects;
+pub(crate) mod returning_members;
 mod roles;
 mod staged;
 mod users;
 
-pub use crate::item_result::{ItemOutcome, ItemResult};
+pub use crate::item_result::{ItemOutcome, ItemResult, LeftBehind};
 pub use comparison::RepairDifferences;
 pub use goal::{
     AccessGoal, CeilingGoal, ContentName, CustomerGoal, CustomerMember, FirstAdministrator, Goal, GrantGoal,

@@ -5,8 +5,8 @@ use super::{
     staged::StagedChanges,
 };
 use crate::{
-    CreateObject, DeclareHome, DeleteObject, IssueGrant, MoveObject, ReactivateUser, RenameObject,
-    SetInheritance, SuspendUser, TransferObject,
+    CreateObject, DeclareHome, DeleteObject, IssueGrant, MoveObject, RenameObject, SetInheritance,
+    TransferObject,
     authorize::{can_see, has_permission, require_unchanged, type_definition},
     batch::StagedPolicy,
     item_result::ItemResult,
@@ -14,9 +14,10 @@ use crate::{
 };
 use charter_events::{
     Affects, ChildTypes, Content, DisplayName, Effect, EndedBy, Event, GrantId, ObjectCreated, ObjectId,
-    RoleId, Scope, Subject, Timestamp, UserId,
+    RoleId, Scope, Subject, Timestamp, UserId, UserReactivated,
 };
 use charter_policy::{Caller, ObjectView, UserStatus};
+use uuid::Uuid;
 
 /// A creation that the guards have accepted, and that is not part of the request yet.
 pub(super) struct Trial {
@@ -77,7 +78,7 @@ impl StagedChanges<'_, '_> {
         let ObjectName { object_type, key } = &goal.object;
         let default_name = || DisplayName::of_unnamed_object(object_type, Some(key));
         let first_event = self.staged.events.len();
-        let created = self.send(CreateObject {
+        let create = CreateObject {
             object_type: object_type.clone(),
             external_id: Some(key.clone()),
             name: goal.name.clone().unwrap_or_else(default_name),
@@ -86,12 +87,15 @@ impl StagedChanges<'_, '_> {
                 .as_ref()
                 .and_then(Option::as_ref)
                 .map(|folder| self.names().object_id(folder)),
-        })?;
+        };
+        let other_owner = goal.owner.filter(|owner| Some(*owner) != self.ctx.caller.user());
+        let created =
+            if other_owner.is_some() { self.create_for_another(create)? } else { self.send(create)? };
         let object = created.map_or(ObjectId::UNKNOWN, ObjectId::new);
         if goal.inherits == Some(false) {
             self.send_for("inherits", SetInheritance { object, inherits: false })?;
         }
-        if let Some(owner) = goal.owner.filter(|owner| Some(*owner) != self.ctx.caller.user()) {
+        if let Some(owner) = other_owner {
             self.give_new_object(object, owner)?;
         }
         let events = self.staged.events.split_off(first_event);
@@ -101,6 +105,20 @@ impl StagedChanges<'_, '_> {
             self.send_for("home", DeclareHome { folder: object })?;
         }
         Ok(ItemResult::created(created))
+    }
+
+    /// A creator with temporary access may name another owner too. So the creator's own grant gets no end, which would
+    /// keep them from transferring the object. The log never gets that grant.
+    fn create_for_another(&mut self, create: CreateObject) -> Result<Option<Uuid>, Refusal> {
+        let mut decided =
+            crate::decide(self.staged.policy(), &create.into(), &mut self.ctx.for_next_command())?;
+        for event in &mut decided.events {
+            if let Event::GrantIssued(owner_grant) = event {
+                owner_grant.expires_at = None;
+            }
+        }
+        self.staged.add(decided.events, self.ctx)?;
+        Ok(decided.created)
     }
 
     /// The log gets no owner.
@@ -147,16 +165,19 @@ impl StagedChanges<'_, '_> {
         Ok(Trial { staged, object, role_ends_at })
     }
 
-    /// An application also mirrors the objects of its suspended users. It may reactivate and suspend those users, so
-    /// the guards judge these subcommands, and the log gets none of them.
+    /// An application also mirrors the objects of its suspended users. A new owner must be active, so the transfer is
+    /// judged as if the user were. The log gets no event about the account.
     fn give_new_object(&mut self, object: ObjectId, owner: UserId) -> Result<(), Refusal> {
+        let transfer = TransferObject { object, owner };
         let is_suspended = self.policy().user(owner).is_some_and(|user| user.status == UserStatus::Suspended);
         if !(is_suspended && self.is_own_user(owner)) {
-            return self.send_for("owner", TransferObject { object, owner });
+            return self.send_for("owner", transfer);
         }
-        self.send_for("owner", ReactivateUser { user: owner })?;
-        self.send_for("owner", TransferObject { object, owner })?;
-        self.send_for("owner", SuspendUser { user: owner })
+        let mut as_if_active = StagedPolicy::new(self.policy());
+        as_if_active.add(vec![UserReactivated { user: owner }.into()], self.ctx)?;
+        let named = |refusal| Refusal { field: Some("owner".to_owned()), ..refusal };
+        as_if_active.decide_next(&transfer.into(), self.ctx).map_err(named)?;
+        self.staged.add(as_if_active.events.split_off(1), self.ctx)
     }
 
     /// Returns the members that differed. Inheritance goes off before a move and on after it, so that the object never
@@ -228,15 +249,11 @@ fn as_one_creation(events: Vec<Event>, object: &ObjectView<'_>) -> Vec<Event> {
         Event::GrantEnded(e) if e.by == EndedBy::Transfer(object.id) => Some(e.grant),
         _ => None,
     });
-    let suspended_owner =
-        object.owner.filter(|_| events.iter().any(|event| matches!(event, Event::UserSuspended(_))));
     let merged = events.into_iter().filter_map(|event| match event {
         Event::ObjectCreated(e) => {
             Some(ObjectCreated { owner: object.owner, inherits: object.inherits, ..e }.into())
         }
         Event::ObjectInheritanceChanged(_) | Event::ObjectTransferred(_) => None,
-        Event::UserReactivated(_) | Event::UserSuspended(_) => None,
-        Event::CredentialSessionsEnded(e) if suspended_owner == Some(e.user) => None,
         Event::GrantIssued(e) if Some(e.grant) == first_owner_grant => None,
         Event::GrantEnded(e) if Some(e.grant) == first_owner_grant => None,
         other => Some(other),

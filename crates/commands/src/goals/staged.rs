@@ -9,7 +9,7 @@ use crate::{
     refusal::{Code, Refusal},
 };
 use charter_events::{Event, ObjectType, Scope};
-use charter_policy::Policy;
+use charter_policy::{Caller, Policy};
 use uuid::Uuid;
 
 pub(super) struct StagedChanges<'a, 'c> {
@@ -74,9 +74,28 @@ impl<'a, 'c> StagedChanges<'a, 'c> {
         &mut self,
         change: impl FnOnce(&mut StagedChanges<'_, '_>) -> Result<T, Refusal>,
     ) -> Result<T, Refusal> {
-        let application = self.ctx.caller.as_itself();
+        self.as_caller(&self.ctx.caller.as_itself(), change)
+    }
+
+    /// Makes changes that the guards have accepted for the caller, and that need more than the caller's permissions.
+    /// They are the application's if an application sent the request, and otherwise the server's.
+    pub(super) fn on_callers_behalf<T>(
+        &mut self,
+        change: impl FnOnce(&mut StagedChanges<'_, '_>) -> Result<T, Refusal>,
+    ) -> Result<T, Refusal> {
+        match self.policy().integration_of_caller(self.ctx.caller) {
+            Some(_) => self.as_application(change),
+            None => self.as_caller(&Caller::System, change),
+        }
+    }
+
+    fn as_caller<T>(
+        &mut self,
+        caller: &Caller,
+        change: impl FnOnce(&mut StagedChanges<'_, '_>) -> Result<T, Refusal>,
+    ) -> Result<T, Refusal> {
         let mut ctx = self.ctx.for_next_command();
-        ctx.caller = &application;
+        ctx.caller = caller;
         let mut own = StagedChanges::new(self.staged.policy(), &mut ctx);
         own.following_changes = self.following_changes;
         let result = change(&mut own)?;

@@ -12,8 +12,10 @@ use crate::{
     refusal::{Code, Refusal},
     users::{find_existing_user, has_released_names, invalid_state, with_released_names},
 };
-use charter_events::{CorePermission, GrantId, ObjectId, ProfileField, Scope, Sealed, Subject, UserId};
-use charter_policy::UserStatus;
+use charter_events::{
+    CorePermission, GrantId, ObjectId, ProfileField, Scope, Sealed, Subject, UserDeletionCancelled, UserId,
+};
+use charter_policy::{Caller, Policy, UserStatus};
 use std::cmp::Reverse;
 
 impl StagedChanges<'_, '_> {
@@ -31,10 +33,12 @@ impl StagedChanges<'_, '_> {
             UserGoal::Existing { user, compared, edit } => {
                 self.require_as_compared(*user, compared, active)?;
                 let mut changed = self.edit_names(edit.as_ref())?;
-                if self.set_active(*user, active)? {
+                let stays = active.is_some() && stays_inactive(self.policy(), self.ctx.caller, *user);
+                if !stays && self.set_active(*user, active)? {
                     changed.push("active");
                 }
-                Ok(ItemResult::updated(Some(user.as_uuid()), changed))
+                let stays_inactive = stays && active == Some(true);
+                Ok(ItemResult { stays_inactive, ..ItemResult::updated(Some(user.as_uuid()), changed) })
             }
         }
     }
@@ -166,7 +170,8 @@ impl StagedChanges<'_, '_> {
     /// again before that.
     fn erase(&mut self, user: UserId) -> Result<(), Refusal> {
         if self.status_of(user) == Some(UserStatus::AwaitingDeletion) {
-            self.send(CancelDeletion { user })?;
+            // The user is erased at once, so this lifts nothing, even if another caller has scheduled the deletion.
+            self.staged.add(vec![UserDeletionCancelled { user }.into()], self.ctx)?;
         }
         self.send(ScheduleDeletion { user, erase_at: self.ctx.now.saturating_add_micros(1) })?;
         let account = find_existing_user(self.policy(), user)?;
@@ -185,6 +190,22 @@ impl StagedChanges<'_, '_> {
     fn status_of(&self, user: UserId) -> Option<UserStatus> {
         self.policy().user(user).map(|account| account.status)
     }
+}
+
+/// Whether the caller is an application, and another caller has suspended or deleted one of its users. The application
+/// can't lift that. Its item still succeeds, so that the other items of a request reach Charter.
+pub(super) fn stays_inactive(policy: &Policy, caller: &Caller, user: UserId) -> bool {
+    let Some(application) = policy.integration_served_by(caller) else { return false };
+    let is_by_another = |by: Option<UserId>| by != Some(application.service);
+    let is_suspended_by_another = |status: Option<UserStatus>| {
+        status == Some(UserStatus::Suspended) && is_by_another(policy.suspended_only_by(user))
+    };
+    let status = policy.user(user).map(|account| account.status);
+    let is_deleted_by_another = status == Some(UserStatus::AwaitingDeletion)
+        && (is_by_another(policy.deleted_only_by(user))
+            || is_suspended_by_another(policy.status_before_deletion(user)));
+    policy.integration_of_user(user) == Some(application)
+        && (is_suspended_by_another(status) || is_deleted_by_another)
 }
 
 /// Returns the members of an item that an edit changes.

@@ -216,7 +216,8 @@ impl IssueGrant {
         }
         ctx.guard(Guard::OwnerDenied, || {
             require_administrator(policy, ctx, RequiredDuration::Now).map_err(|_| {
-                let detail = "only an administrator can deny permissions to an object's owner";
+                let detail = "only an administrator can deny permissions to an object's owner. A manager of a home can \
+                              instead remove the owner from that home, with an heir";
                 Refusal::for_field(Code::OwnerDenied, "subject", detail)
             })
         })

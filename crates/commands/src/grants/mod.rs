@@ -10,6 +10,7 @@ pub use revoke::RevokeGrant;
 
 use crate::{
     Context, Guard,
+    advice::ASK_A_LASTING_HOLDER,
     authorize::{can_see, needs_permission, require_token_permission, token_too_narrow},
     refusal::{Code, Refusal},
 };
@@ -49,7 +50,7 @@ pub(crate) fn require_manage_over<'p>(
         let refusal = if missing.held_now {
             Refusal::new(
                 Code::OutlivesHolder,
-                format!("you have `{key}` for a shorter time than this would last"),
+                format!("you have `{key}` for a shorter time than this would last. {ASK_A_LASTING_HOLDER}"),
             )
         } else {
             return Err(needs_permission(key, scope));

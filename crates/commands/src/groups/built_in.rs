@@ -72,11 +72,13 @@ fn require_may_share_with_all(
     let duration = RequiredDuration::Until(grant.expires_at);
     policy.require_held(ctx.caller, &required, Scope::Global, Reach::ALL, duration, ctx.now).map_err(
         |missing| {
-            let detail =
-                format!("to share with all people you need `{}` platform-wide", CorePermission::GrantManage);
+            let detail = format!(
+                "to share with all people you need `{}` platform-wide: ask an administrator to share it",
+                CorePermission::GrantManage
+            );
             Refusal {
                 field: Some("subject".to_owned()),
-                ..not_held_refusal(&missing).describe_not_held(detail)
+                ..not_held_refusal(&missing).advise_not_held(detail)
             }
         },
     )

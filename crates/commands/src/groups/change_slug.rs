@@ -31,7 +31,7 @@ impl Decide for ChangeGroupSlug {
         let mut decided = RenameGroup { group: group.id, name }.decide(policy, ctx)?;
         if *group.slug != self.slug {
             require_administrator(policy, ctx, RequiredDuration::Until(None)).map_err(|refusal| {
-                refusal.describe_not_held("only an administrator can change the slug of a group")
+                refusal.advise_not_held("only an administrator can change the slug of a group")
             })?;
             if SlugInHome::parse(self.slug.as_str()).map(|slug| slug.home) != policy.home_of_group(group.id) {
                 let detail = "a group can't enter or leave a home";

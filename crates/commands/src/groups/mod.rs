@@ -1,11 +1,12 @@
 //! Groups and their members. Each command has its own file.
 
 mod add_member;
+mod addition_guard;
 pub(crate) mod built_in;
 mod change_slug;
 mod create;
 mod delete;
-mod removal_guard;
+pub(crate) mod removal_guard;
 mod remove_member;
 mod rename;
 mod set_external_id;

@@ -29,9 +29,9 @@ pub(super) fn denies_guarding_own_removal<'p>(
     group_grants_to_check(policy, ctx, group).filter(|grant| policy.deny_trusts_managers(grant)).collect()
 }
 
-/// Requires what it takes to remove another user from a customer's members. That ends all of the user's access there,
-/// so the caller must be able to admit members, and must hold what the user is allowed on the home.
-pub(super) fn require_may_remove_from_customer(
+/// Requires what it takes to remove another user from a home, or from a customer's members. That ends all of the user's
+/// access there, so the caller must be able to admit members, and must hold what the user is allowed on the home.
+pub(crate) fn require_may_remove_from_home(
     policy: &Policy,
     ctx: &Context<'_>,
     home: ObjectId,

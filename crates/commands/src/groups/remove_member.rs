@@ -5,10 +5,11 @@
 //! `last_administrator`. The directory that provisions the group is asked only about denies.
 //!
 //! If a ceiling binds the group, every caller must permanently hold what the ceiling caps, also the member themselves.
+//! An application's ceiling on a group that is not its own asks that only of members who remove themselves.
 
 use super::{
     find_group,
-    removal_guard::{denies_guarding_own_removal, grants_guarding_removal, require_may_remove_from_customer},
+    removal_guard::{denies_guarding_own_removal, grants_guarding_removal, require_may_remove_from_home},
 };
 use crate::{
     CommandEvents, Context, Guard,
@@ -45,7 +46,7 @@ impl Decide for RemoveMember {
         // objects to an heir with the application's own power.
         if let Some(home) = policy.customer_with_members(group.id).filter(|_| !leaves) {
             ctx.guard(Guard::HoldToRemoveFromCustomer, || {
-                require_may_remove_from_customer(policy, ctx, home, self.user)
+                require_may_remove_from_home(policy, ctx, home, self.user)
             })?;
         }
         if !policy.is_member(group.id, self.user) {
@@ -60,9 +61,7 @@ impl Decide for RemoveMember {
         if !leaves {
             ctx.guard(Guard::HoldToRemoveMember, || self.require_grants_held(policy, ctx))?;
         }
-        ctx.guard(Guard::HoldToUnbind, || {
-            require_capped_held(policy, ctx, policy.ceilings_binding(group.id), "a ceiling binds this group")
-        })?;
+        ctx.guard(Guard::HoldToUnbind, || self.require_ceilings_held(policy, ctx))?;
         Ok(CommandEvents::single(GroupMemberRemoved { group: group.id, user: self.user }))
     }
 }
@@ -76,11 +75,12 @@ impl RemoveMember {
     /// Whether the guards ask only what the caller holds now, which is quick. An integration's groups are ruled out
     /// first, because they may have too many grants to scan for a deny.
     pub(crate) fn is_quick_to_judge(&self, policy: &Policy, caller: &Caller) -> bool {
-        if policy.integration_of_group(self.group).is_some() || policy.is_bound_by_ceiling(self.group) {
+        if policy.integration_of_group(self.group).is_some() || policy.ceiling_keeps_members(self.group) {
             return false;
         }
         if self.is_own_membership(policy, caller) {
-            return policy.grants_of(Subject::Group(self.group)).all(|grant| grant.effect == Effect::Allow);
+            return !policy.is_bound_by_ceiling(self.group)
+                && policy.grants_of(Subject::Group(self.group)).all(|grant| grant.effect == Effect::Allow);
         }
         policy.customer_with_members(self.group).is_none()
             && grants_guarding_removal(policy, self.group).all(|grant| grant.effect == Effect::Allow)
@@ -117,6 +117,17 @@ impl RemoveMember {
             is_capped_in(&after) && !is_capped_in(policy)
         };
         Ok(denies.any(|deny| !content(policy, &deny).iter().all(|key| becomes_capped(key, deny.scope))))
+    }
+
+    fn require_ceilings_held(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {
+        let is_own = self.is_own_membership(policy, ctx.caller);
+        if !is_own && !policy.ceiling_keeps_members(self.group) {
+            return Ok(());
+        }
+        let ceilings = policy
+            .ceilings_binding(self.group)
+            .filter(|ceiling| is_own || !policy.ceiling_trusts_managers(ceiling, self.group));
+        require_capped_held(policy, ctx, ceilings, "a ceiling binds this group")
     }
 
     fn require_grants_held(&self, policy: &Policy, ctx: &Context<'_>) -> Result<(), Refusal> {

@@ -100,7 +100,7 @@ impl UndoContext<'_> {
         let has_left = |user: UserId| self.policy.has_left_after(user, self.last);
         match inverse {
             Inverse::MemberRemoved { group, user } => {
-                has_left(*user) && !self.policy.is_bound_by_ceiling(*group)
+                has_left(*user) && !self.policy.ceiling_keeps_members(*group)
             }
             Inverse::GrantRemoved { issue } => {
                 issue.effect == Effect::Allow

@@ -7,7 +7,7 @@ use crate::{
     delegation::home_of_subject,
 };
 use charter_events::{
-    CorePermission, Effect, GroupId, ObjectId, Reach, RoleId, Scope, Slug, SlugInHome, Timestamp,
+    CeilingSet, CorePermission, Effect, GroupId, ObjectId, Reach, RoleId, Scope, Slug, SlugInHome, Timestamp,
 };
 use charter_policy::{Caller, GrantView, Policy, RequiredDuration};
 
@@ -77,7 +77,6 @@ pub(crate) fn require_may_create(
 }
 
 /// Whether a caller may revoke a grant because it is an allow to a group of a home that they manage, below that home.
-/// Otherwise an owner could stop all additions to the group, by sharing a permission that its managers lack.
 pub fn may_revoke_as_manager(
     policy: &Policy,
     caller: &Caller,
@@ -91,6 +90,19 @@ pub fn may_revoke_as_manager(
 /// Whether a grant to a group of a home is an allow further down. Such a group has no grants outside its home.
 pub(crate) fn is_share_below(grant: &GrantView<'_>, home: ObjectId) -> bool {
     grant.effect == Effect::Allow && grant.scope != Scope::Object(home)
+}
+
+/// Whether a home is a customer's: a ceiling shuts out all but the members of some groups, one of which is its own.
+pub(crate) fn is_customer(policy: &Policy, home: ObjectId) -> bool {
+    policy.is_home(home)
+        && policy.ceilings_at(Scope::Object(home)).any(|ceiling| makes_customer(policy, &ceiling))
+}
+
+pub(crate) fn makes_customer(policy: &Policy, ceiling: &CeilingSet) -> bool {
+    let is_own = |group: &GroupId| {
+        policy.home_of_group(*group).is_some_and(|home| ceiling.scope == Scope::Object(home))
+    };
+    ceiling.permissions.is_none() && ceiling.binds.is_none() && ceiling.excepts.iter().any(is_own)
 }
 
 pub(crate) fn manages_shares_in(policy: &Policy, caller: &Caller, home: ObjectId, now: Timestamp) -> bool {

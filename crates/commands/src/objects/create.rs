@@ -8,7 +8,7 @@
 
 use super::app_names::require_may_claim;
 use super::cluster_namespaces::is_reported_by_its_cluster;
-use super::temporary_power::require_no_temporary_power;
+use super::temporary_power::{end_of_ownership, require_no_temporary_power};
 use super::{
     owner_grant, require_depth, require_external_id, require_free_external_id, require_may_create_in,
 };
@@ -21,8 +21,8 @@ use crate::{
     staging::apply_events,
 };
 use charter_events::{
-    CorePermission, DisplayName, Event, ExternalId, Namespace, ObjectCreated, ObjectId, ObjectType,
-    ObjectTypesRegistered, PermissionKey, Scope, names::ACL_SET,
+    CorePermission, DisplayName, Event, ExternalId, GrantIssued, Namespace, ObjectCreated, ObjectId,
+    ObjectType, ObjectTypesRegistered, PermissionKey, Scope, names::ACL_SET,
 };
 use charter_policy::Policy;
 
@@ -99,7 +99,8 @@ impl CreateObject {
         };
         let mut events: Vec<Event> = vec![created.into()];
         if let Some(owner) = owner {
-            events.push(owner_grant(policy, ctx, object, owner)?.into());
+            let expires_at = end_of_ownership(policy, ctx, &known.definition.create, self.parent);
+            events.push(GrantIssued { expires_at, ..owner_grant(policy, ctx, object, owner)? }.into());
         }
         Ok(CommandEvents::created(object.as_uuid(), events))
     }

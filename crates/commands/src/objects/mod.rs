@@ -93,7 +93,7 @@ fn require_external_id(
                         "to choose an external id you need `{}` platform-wide; otherwise, leave the id out",
                         known.definition.create
                     );
-                    let refusal = refusal.describe_not_held(detail);
+                    let refusal = refusal.advise_not_held(detail);
                     Refusal { field: Some("external_id".to_owned()), ..refusal }
                 })
         }

@@ -14,7 +14,7 @@ use crate::{
     refusal::Refusal,
 };
 use charter_events::{CorePermission, ObjectId, ObjectInheritanceChanged, Pattern, Reach, Scope};
-use charter_policy::{Policy, RequiredDuration};
+use charter_policy::{Caller, Policy, RequiredDuration};
 
 /// Turns the inheritance of an object on or off.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -46,8 +46,18 @@ impl Decide for SetInheritance {
                     Reach::ALL,
                     RequiredDuration::Now,
                 )
+                .map_err(|refusal| refusal.advise_not_held(how_to_stop_inheritance(ctx.caller)))
             })?;
         }
         Ok(CommandEvents::single(ObjectInheritanceChanged { object: object.id, inherits: self.inherits }))
     }
+}
+
+/// No application can grant `*`, so its users can't get what the ordinary refusal asks for.
+fn how_to_stop_inheritance(caller: &Caller) -> String {
+    let helper = match caller {
+        Caller::ActingFor { .. } => "let the application make the change, guarded by a check of its own",
+        _ => "ask an administrator",
+    };
+    format!("to turn inheritance off, you need all permissions on the object: ask its owner, or {helper}")
 }

@@ -1,6 +1,10 @@
-//! Keeps escalations and temporary administrators from creating objects, because a creator is the permanent owner.
+//! Keeps escalations and temporary administrators from creating objects, because a creator is the permanent owner. In a
+//! customer, the grant of an owner with temporary access ends with that access.
 
-use crate::{Context, delegation::require_held, refusal::Refusal, staging::apply_events};
+use crate::{
+    Context, Guard, delegation::require_held, homes::management::is_customer, refusal::Refusal,
+    staging::apply_events,
+};
 use charter_events::{
     Actor, Affects, Event, GrantId, GrantRevoked, ObjectId, PermissionKey, Reach, Scope, Timestamp, UserId,
 };
@@ -26,6 +30,19 @@ pub(super) fn require_no_temporary_power(
     let detail = "you would own the object permanently, but your permission to create it is temporary";
     require_held(policy, ctx, &[create.clone().into()], scope, reach, RequiredDuration::Until(None))
         .map_err(|refusal| Refusal { detail: detail.to_owned(), ..refusal })
+}
+
+/// Returns when the owner's grant on a new object ends. In a customer, that is when the creator's right to create is
+/// due to end, so that a supporter keeps no way into the customer's data.
+pub(super) fn end_of_ownership(
+    policy: &Policy,
+    ctx: &Context<'_>,
+    create: &PermissionKey,
+    parent: Option<ObjectId>,
+) -> Option<Timestamp> {
+    let parent = parent.filter(|_| ctx.is_guard_enabled(Guard::OwnershipEndsWithSupport))?;
+    policy.homes_around(parent).find(|home| is_customer(policy, *home))?;
+    policy.permission_ends_at(ctx.caller, create, Scope::Object(parent), ctx.now)
 }
 
 fn is_temporary_administrator(policy: &Policy, user: UserId, now: Timestamp) -> bool {

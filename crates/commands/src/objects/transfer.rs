@@ -10,7 +10,7 @@
 
 use super::owner_grant;
 use crate::{
-    CommandEvents, Context, Guard,
+    CommandEvents, Context, Guard, advice_for_missing,
     authorize::{object_with_permission, require_unchanged},
     command::Decide,
     delegation::require_content_held,
@@ -20,7 +20,7 @@ use charter_events::{
     CorePermission, Effect, EndedBy, Event, GrantEnded, ObjectId, ObjectTransferred, Pattern, Reach, Scope,
     Subject, UserId,
 };
-use charter_policy::{GrantView, Policy, RequiredDuration};
+use charter_policy::{GrantView, ObjectView, Policy, RequiredDuration};
 
 /// Transfers an object to another owner.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -36,7 +36,7 @@ impl Decide for TransferObject {
         let object =
             object_with_permission(policy, ctx, "object", self.object, CorePermission::ObjectTransfer)?;
         require_unchanged(ctx, object.changed_at)?;
-        if object.owner == Some(self.owner) {
+        if object.owner == Some(self.owner) && !has_temporary_owner(policy, &object) {
             return Ok(CommandEvents::unchanged());
         }
         let scope = Scope::Object(object.id);
@@ -49,6 +49,10 @@ impl Decide for TransferObject {
                 Reach::ALL,
                 RequiredDuration::Until(None),
             )
+            .map_err(|refusal| {
+                let advice = advice_for_missing(CorePermission::ObjectTransfer.as_str()).unwrap_or_default();
+                refusal.advise_not_held(format!("you can't transfer this object: {advice}"))
+            })
         })?;
         self.require_new_owner(policy, ctx)?;
         let by = EndedBy::Transfer(object.id);
@@ -63,6 +67,13 @@ impl Decide for TransferObject {
         events.push(owner_grant(policy, ctx, object.id, self.owner)?.into());
         Ok(CommandEvents::new(events))
     }
+}
+
+/// Whether the grant of an object's owner has an end, or has ended. A transfer to that owner then makes it last.
+fn has_temporary_owner(policy: &Policy, object: &ObjectView<'_>) -> bool {
+    let grant = object.owner_grant.and_then(|id| policy.grant(id));
+    object.owner.is_some_and(|owner| policy.integration_of_service(owner).is_none())
+        && grant.is_none_or(|grant| grant.expires_at.is_some())
 }
 
 impl TransferObject {

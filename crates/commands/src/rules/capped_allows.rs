@@ -100,7 +100,7 @@ pub(crate) fn require_uncapped_allows(
 }
 
 /// Finds the item of a request that led to a grant. The grant of an owner belongs to the item of its object.
-fn item_of(decided: &CommandEvents, event: &Event) -> Option<usize> {
+pub(super) fn item_of(decided: &CommandEvents, event: &Event) -> Option<usize> {
     let Event::GrantIssued(issued) = event else { return None };
     let item_with = |id| decided.items.iter().rposition(|item| item.id == Some(id));
     item_with(issued.grant.as_uuid()).or_else(|| item_with(issued.scope.object()?.as_uuid()))

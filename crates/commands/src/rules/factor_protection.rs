@@ -22,7 +22,11 @@ pub(crate) fn require_no_way_past_factors(
             return Ok(());
         }
         let purpose = "this user has a second factor: to remove it, or to give them an identity or a token";
-        Err(Refusal { code: Code::ProtectedByFactor, ..not_trusted(ctx, purpose) })
+        let detail = format!(
+            "{}. You also need all of the user's permissions, so ask an administrator to do it",
+            not_trusted(ctx, purpose).detail
+        );
+        Err(Refusal::new(Code::ProtectedByFactor, detail))
     })
 }
 

@@ -7,6 +7,7 @@ pub(crate) mod active_caller;
 pub(crate) mod capped_allows;
 pub(crate) mod confinement;
 pub(crate) mod customer_administrator;
+pub(crate) mod customer_denies;
 pub(crate) mod factor_protection;
 pub(crate) mod home_boundary;
 pub(crate) mod last_administrator;

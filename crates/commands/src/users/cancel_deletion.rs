@@ -2,8 +2,8 @@
 //!
 //! Refusals: `forbidden` without `core.user.delete`; `not_found`; `invalid_state` unless the user awaits deletion;
 //! `not_held` or `outlives_holder` for a present or future administrator, unless the caller is a permanent
-//! administrator; `outlives_holder` unless the caller has `core.user.delete` permanently; `forbidden` for a directory,
-//! if another caller has deleted the user, or has suspended them since.
+//! administrator; `outlives_holder` unless the caller has `core.user.delete` permanently; `forbidden` for a directory
+//! or an application, if another caller has deleted the user, or has suspended them since.
 
 use super::{
     find_user, invalid_state, keys_first::require_not_released, reactivate::require_may_lift,

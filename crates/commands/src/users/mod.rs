@@ -19,7 +19,7 @@ pub use edit::EditUser;
 pub use erase::EraseUser;
 pub use invite::InviteUser;
 pub(crate) use keys_first::{has_released_names, with_released_names};
-pub use reactivate::ReactivateUser;
+pub use reactivate::{ReactivateUser, suspended_by_another};
 pub use register::RegisterUser;
 pub use renew_invitation::RenewInvitation;
 pub use schedule_deletion::ScheduleDeletion;

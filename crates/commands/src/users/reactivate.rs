@@ -3,7 +3,7 @@
 //! Refusals: `forbidden` without `core.user.suspend`; `not_found`; `invalid_state` unless the user is suspended or
 //! already active; `not_held` or `outlives_holder` for a present or future administrator, unless the caller is a
 //! permanent administrator; `outlives_holder` unless the caller has `core.user.suspend` permanently; `forbidden` for a
-//! directory, if another caller has suspended the user.
+//! directory or an application, if another caller has suspended the user.
 
 use super::{find_user, invalid_state, require_may_restore};
 use crate::{
@@ -44,19 +44,30 @@ impl Decide for ReactivateUser {
     }
 }
 
-/// Refuses a directory that would lift the suspension or deletion of another caller.
+/// Refuses a directory or an application that would lift the suspension or deletion of another caller.
 pub(super) fn require_may_lift(
     policy: &Policy,
     ctx: &Context<'_>,
     made_only_by: Option<UserId>,
 ) -> Result<(), Refusal> {
     ctx.guard(Guard::LiftsOnlyOwn, || {
-        let Some(caller) = ctx.caller.user() else { return Ok(()) };
-        if made_only_by == Some(caller) || !policy.is_directory(caller) {
+        let Some(caller) = ctx.caller.user().filter(|caller| made_only_by != Some(*caller)) else {
             return Ok(());
-        }
-        let detail = "another user has suspended or deleted this account, and a directory can lift only its \
-                      own suspensions and deletions: ask an administrator";
-        Err(Refusal::for_field(Code::Forbidden, "user", detail))
+        };
+        let program = match policy.integration_served_by(ctx.caller) {
+            Some(_) => "an application",
+            None if policy.is_directory(caller) => "a directory",
+            None => return Ok(()),
+        };
+        Err(suspended_by_another(program))
     })
+}
+
+/// Returns the refusal for a directory or an application that would lift what another caller has decided.
+pub fn suspended_by_another(program: &str) -> Refusal {
+    let detail = format!(
+        "another user has suspended or deleted this account, and {program} can lift only its own suspensions and \
+         deletions: ask an administrator"
+    );
+    Refusal::for_field(Code::Forbidden, "user", detail)
 }

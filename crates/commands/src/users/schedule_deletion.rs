@@ -77,7 +77,8 @@ pub(crate) fn require_owns_nothing(policy: &Policy, ctx: &Context<'_>, user: Use
     let refusal = Refusal::for_field(
         Code::OwnsObjects,
         "user",
-        "the user still owns objects: transfer or delete them first",
+        "the user still owns objects: transfer or delete them first, or an administrator can offboard the user with a \
+         successor",
     );
     Err(Refusal { objects, more, ..refusal })
 }

@@ -62,6 +62,8 @@ cases! {
         w.refused("a", token("robot", None, None), Code::NotHeld);
         w.refused("a", new_address("robot"), Code::NotHeld);
         w.ok("b", first_factor(1));
+        w.refused("a", remove_all("b"), Code::ProtectedByFactor);
+        w.ok("root", issue("a", &["core.user.vouch"], Scope::Global));
         w.refused("a", remove_all("b"), Code::NotHeld);
     }
 

@@ -55,6 +55,7 @@ mod rules_grants_and_roles;
 mod rules_objects;
 mod step_up;
 mod successors;
+mod teams;
 mod temporary_admin;
 mod tokens_of_services;
 mod transfer;
@@ -79,6 +80,7 @@ fn all_cases() -> Vec<(&'static str, fn())> {
         ceilings_and_names::CASES,
         customers::CASES,
         removals::CASES,
+        teams::CASES,
         homes::CASES,
         expiry::CASES,
         factors::CASES,

@@ -9,7 +9,7 @@ use crate::{
     undo::execute,
 };
 use charter_commands::*;
-use charter_events::{Content, Effect, GrantId, GroupId, Scope};
+use charter_events::{Effect, GrantId, GroupId, Scope};
 use charter_policy::{Policy, work};
 use charter_testkit::{history::parsed, ids, to_user};
 
@@ -17,11 +17,11 @@ const START: &str = "srv.server.start";
 const DELETE: &str = "srv.server.delete";
 const SHARE: &str = "core.grant.manage";
 
-fn deny_to(group: GroupId, keys: &[&str], scope: Scope) -> IssueGrant {
+pub(crate) fn deny_to(group: GroupId, keys: &[&str], scope: Scope) -> IssueGrant {
     IssueGrant { effect: Effect::Deny, ..to_group(group, keys, scope) }
 }
 
-fn issued(w: &mut World, who: &str, grant: IssueGrant) -> GrantId {
+pub(crate) fn issued(w: &mut World, who: &str, grant: IssueGrant) -> GrantId {
     w.ok(who, grant).created.unwrap().into()
 }
 
@@ -32,7 +32,7 @@ fn platform_team() -> (World, GroupId) {
 }
 
 /// `a` manages the home `f`, whose group has `b` and `c`. `b` owns the private server `o` there.
-fn home_team() -> (World, GroupId) {
+pub(crate) fn home_team() -> (World, GroupId) {
     let keys = [&MANAGER[..], &[START, SHARE]].concat();
     let mut w =
         World::with(|h| allow_in(allow_in(server_of_b(h), "a", "f", &keys), "b", "f", &["core.group.read"]));
@@ -133,27 +133,13 @@ cases! {
         w.accepts("a", RemoveMember { group, user: user("b") });
     }
 
-    fn homes_manager_is_told_which_share_blocks_an_addition_and_revokes_it() {
-        let (mut w, group) = home_team();
-        let viewer = Content::Role(ids::role("viewer"));
-        let grant = issued(&mut w, "b", IssueGrant { content: viewer, ..to_group(group, &[], on_server("o")) });
-        w.ok("b", to_group(group, &[START], on_server("o")));
-        w.ok("b", deny_to(group, &[DELETE], on_server("o")));
-
-        let why = w.refused("a", AddMember { group, user: user("d") }, Code::NotHeld);
-
-        assert_eq!(*why.grants, [grant]);
-        w.ok("a", RevokeGrant { grant });
-        w.accepts("a", AddMember { group, user: user("d") });
-    }
-
     fn only_a_permanent_manager_revokes_and_only_allows_to_groups_below_the_home() {
         let (mut w, group) = home_team();
         let share = issued(&mut w, "b", to_group(group, &[DELETE], on_server("o")));
         w.ok("root", issue("x", &MANAGER, on_folder("f")));
         w.ok("root", until(issue("x", &[SHARE], on_folder("f")), SOON));
         w.refused("x", RevokeGrant { grant: share }, Code::NotFound);
-        assert!(w.refused("x", AddMember { group, user: user("d") }, Code::NotHeld).grants.is_empty());
+        assert!(w.refused("x", AddMember { group, user: user("d") }, Code::OutlivesHolder).grants.is_empty());
         w.refused_as(&limited_token("a", &[SHARE]), RevokeGrant { grant: share }, Code::NotFound);
 
         for other in [deny_to(group, &[START], on_server("o")), issue("c", &[START], on_server("o"))] {
@@ -166,7 +152,7 @@ cases! {
 }
 
 #[test]
-fn many_shares_cost_a_removal_nothing_and_a_refusal_names_the_first_twenty() {
+fn many_shares_cost_a_removal_nothing_and_a_refusal_lists_the_first_twenty() {
     let (mut w, group) = home_team();
     let steps_of_removal = |w: &mut World| {
         let before = work::steps_taken();
@@ -181,7 +167,6 @@ fn many_shares_cost_a_removal_nothing_and_a_refusal_names_the_first_twenty() {
     }
 
     assert_eq!(steps_of_removal(&mut w), without_shares);
-    let why = w.refused("a", AddMember { group, user: user("d") }, Code::NotHeld);
+    let why = w.refused("a", AddMember { group, user: user("a") }, Code::NotHeld);
     assert_eq!(why.grants.len(), 20);
-    assert!(why.detail.contains("the first 20"), "{}", why.detail);
 }

@@ -131,6 +131,9 @@ fn random_commands_detect_the_guards_of_homes() {
         (Guard::StaysInHome, 0),
         (Guard::HoldRoleGlobally, 6),
         (Guard::HoldToRemoveFromCustomer, 2),
+        (Guard::HoldToDenyInCustomer, 0),
+        (Guard::HoldToNameHeir, 0),
+        (Guard::NoAccessFromBefore, 0),
     ];
     for (guard, seed) in guards {
         let exposes = |seed| run_worlds(std::iter::once(FIRST_WORLD_WITH_HOMES + seed)).is_err();

@@ -25,6 +25,8 @@ pub struct Preview {
     pub events: Vec<StoredEvent>,
     /// The random id of the main resource that would be created.
     pub created: Option<Uuid>,
+    /// What would become of each item, if the command states goals.
+    pub items: Vec<charter_commands::goals::ItemResult>,
     /// The keys of the users who would be created. The store does not have them, and the users' names need them.
     pub new_user_keys: Vec<(UserId, UserKey)>,
 }

@@ -32,14 +32,14 @@ static ROUTES: &[Route] = routes! {
 
     // Starting and closing also take an administrator. An answer takes what revoking its item takes.
     read   GET    "/api/v1/access-reviews", SignedIn, [LIMIT, CURSOR, access_reviews::STATE], access_reviews::list;
-    write  POST   "/api/v1/access-reviews", Key(CorePermission::AuditRead), [], access_reviews::start;
+    write  POST   "/api/v1/access-reviews", SignedIn, [], access_reviews::start;
     read   GET    "/api/v1/access-reviews/{id}", SignedIn, [], access_reviews::get;
-    write  PATCH  "/api/v1/access-reviews/{id}", Key(CorePermission::AuditRead), [], access_reviews::change;
+    write  PATCH  "/api/v1/access-reviews/{id}", SignedIn, [], access_reviews::change;
     read   GET    "/api/v1/access-reviews/{id}/items", SignedIn,
            [LIMIT, CURSOR, access_reviews::ITEM_VIEW, access_reviews::ITEM_STATE, access_reviews::ITEM_KIND],
            access_reviews::items;
     write  POST   "/api/v1/access-reviews/{id}/answers", SignedIn, [], access_reviews::answer;
-    write  POST   "/api/v1/access-reviews/{id}/close", Key(CorePermission::AuditRead), [], access_reviews::close;
+    write  POST   "/api/v1/access-reviews/{id}/close", SignedIn, [], access_reviews::close;
     read   GET    "/api/v1/access-reviews/{id}/evidence", Key(CorePermission::AuditRead), [], access_reviews::evidence;
 
     read   GET    "/api/v1/decisions", Key(CorePermission::AuditRead),

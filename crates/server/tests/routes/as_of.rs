@@ -152,7 +152,7 @@ async fn read_as_of_version_needs_current_permission_to_read_log() {
         api.by(&limited, row.method, &path, body).await.refused(403, "token_too_narrow");
         api.call(row.method, &path).send().await.refused(401, "unauthenticated");
     }
-    assert_eq!(rows.count(), 28);
+    assert_eq!(rows.count(), 29);
     api.admin("GET", "/user/me?as_of=5", Value::Null).await.refused(400, "unsupported_parameter");
 }
 

@@ -125,20 +125,16 @@ async fn member_leaves_despite_a_deny_and_without_reading_groups() {
 }
 
 #[tokio::test]
-async fn private_share_blocks_no_removal_and_the_manager_revokes_it_to_add_a_member() {
+async fn private_share_blocks_no_removal_and_no_addition_and_the_manager_can_revoke_it() {
     let docs = acme_with_a_diary().await;
     let share = diary_for_members("allow");
     let shared = docs.send_for("acme1", "POST", "/grants", share.clone()).await.ok(201);
     remove(&docs, "alice", "acme2").await.ok(200);
 
-    let addition = json!({"member": membership("bob")});
-    let refused = change_for(&docs, "alice", addition.clone()).await;
-    assert_eq!(refused.body["grants"], json!([shared.body["id"]]));
-    assert!(!refused.text.contains("diary"));
-    refused.refused(403, "not_held");
+    change_for(&docs, "alice", json!({"member": membership("bob")})).await.ok(200);
+    assert!(can(&docs, "bob", MOVE, "doc:diary").await);
     let path = format!("/grants/{}", shared.body["id"].as_str().unwrap());
     docs.send_for("alice", "DELETE", &path, Value::Null).await.ok(204);
-    change_for(&docs, "alice", addition).await.ok(200);
 
     docs.send_for("acme1", "POST", "/grants", share.clone()).await.ok(201);
     let unshare = json!({"grant": share, "remove": true});

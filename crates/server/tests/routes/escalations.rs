@@ -52,10 +52,11 @@ pub(crate) async fn prepare(api: &Api, boss: &str, path: &str, number: usize) ->
     let is_own = !matches!(last, "approve" | "deny" | "review");
     let (users, requester) =
         if is_own { (["boss", "ada"], boss) } else { (["ada", "boss"], api.admin.as_str()) };
+    let is_break_glass = matches!(last, "review" | "changes" | "decisions");
     let rules =
-        if last == "review" { json!({"break_glass": true}) } else { json!({"activation_seconds": 600}) };
+        if is_break_glass { json!({"break_glass": true}) } else { json!({"activation_seconds": 600}) };
     let eligibility = id(make_eligible(api, &name, users, rules).await);
-    let request = json!({"role": name, "seconds": 60, "reason": REASON, "break_glass": last == "review"});
+    let request = json!({"role": name, "seconds": 60, "reason": REASON, "break_glass": is_break_glass});
     match last {
         _ if path.contains("eligibilities") => {
             return (eligibility, json!({"subject": "user:ada", "role": name, "scope": "global"}));

@@ -8,14 +8,15 @@ use serde_json::{Value, json};
 use std::{sync::Arc, time::Duration};
 use tokio::sync::mpsc;
 
-const KEEPERS_PAGE: &str = include_str!("../../../../docs/administer/keepers.md");
-const SCIM_PAGE: &str = include_str!("../../../../docs/administer/scim.md");
+pub(crate) const KEEPERS_PAGE: &str = include_str!("../../../../docs/administer/keepers.md");
+pub(crate) const SCIM_PAGE: &str = include_str!("../../../../docs/administer/scim.md");
 const READ: &str = "minecraft.server.read";
 
 /// Returns the permissions of the first role that a page of the manual creates.
-fn role_in(page: &str) -> Vec<&str> {
+pub(crate) fn role_in(page: &str) -> Vec<&str> {
     let command = page.split_once("charter role create").unwrap().1.split_once("\ncharter").unwrap().0;
-    command.split_whitespace().filter(|word| word.starts_with("core.")).collect()
+    let words: Vec<&str> = command.split_whitespace().filter(|word| *word != "\\").collect();
+    words.windows(2).filter(|pair| pair[0] == "-p").map(|pair| pair[1].trim_matches('\'')).collect()
 }
 
 async fn help_desk(api: &Api) -> String {

@@ -187,7 +187,7 @@ async fn administrator_shows_nothing_of_their_own_through_an_integration() {
         let listed = docs.send_for("ada", "GET", path, Value::Null).await;
         assert!(listed.status == 403 || listed.ids("items").is_empty(), "{path}: {}", listed.text);
     }
-    let own = json!({"permission": "minecraft.server.read", "type": "server"});
+    let own = json!({"permission": "core.grant.read", "type": "server"});
     let listed = docs.send_for("ada", "POST", "/allowed-objects", own).await.ok(200);
     assert_eq!((&listed.body["all"], &listed.body["objects"]), (&json!(false), &json!([])));
     docs.send_for("ada", "POST", "/grants", make_editor("bob")).await.refused(404, "not_found");

@@ -54,6 +54,7 @@ mod escalations;
 mod event_stream;
 mod event_stream_end;
 mod events;
+mod everyday_jobs;
 mod factors;
 mod filter;
 mod first_application;

@@ -30,18 +30,30 @@ fn about(user: &str, object: &str, parent: &str) -> Value {
 }
 
 #[tokio::test]
-async fn parent_counts_only_for_an_unregistered_object_in_every_kind_of_check() {
+async fn parent_decides_for_an_unregistered_object_and_only_takes_away_from_a_known_object() {
     let docs = projects().await;
+    docs.apply(json!([
+        {"object": {"type": "doc", "external_id": "shared", "parent": "project:2"}},
+        {"object": {"type": "doc", "external_id": "theirs", "parent": "project:2"}},
+        {"grant": {"subject": "user:alice", "scope": "doc:shared", "role": "viewer"}},
+    ]))
+    .await;
     let head = docs.api.head();
     for (id, parent, allowed, unregistered) in [
         ("9", "project:1", true, true),
         ("9", "project:2", false, true),
         ("9", "folder:docs", false, true),
         ("private", "project:1", false, false),
-        ("known", "project:2", true, false),
-        ("known", "nothing", true, false),
+        ("known", "project:1", true, false),
+        ("known", "project:2", false, false),
+        ("known", "nothing", false, false),
+        ("shared", "project:1", true, false),
+        ("shared", "nothing", true, false),
+        ("theirs", "project:1", false, false),
     ] {
         let object = format!("doc:{id}");
+        let stored_parent = if matches!(id, "shared" | "theirs") { "project:2" } else { "project:1" };
+        let parent_differs = !unregistered && parent != stored_parent;
         let single = docs.send("POST", "/check", about("alice", &object, parent)).await.ok(200).body;
         let explained =
             docs.send("POST", "/explain?details=true", about("alice", &object, parent)).await.ok(200);
@@ -50,6 +62,7 @@ async fn parent_counts_only_for_an_unregistered_object_in_every_kind_of_check() 
         for decision in [&single, &explained.body["decision"], &batch["results"][0]] {
             assert_eq!(decision["allowed"], allowed, "{object} in {parent}");
             assert_eq!(decision.get("unregistered").is_some(), unregistered, "{object} in {parent}");
+            assert_eq!(decision.get("parent_differs").is_some(), parent_differs, "{object} in {parent}");
         }
         assert!(!explained.text.contains("ffffffff-"), "{}", explained.text);
         let evaluation = json!({
@@ -59,6 +72,7 @@ async fn parent_counts_only_for_an_unregistered_object_in_every_kind_of_check() 
         let answer = docs.send("POST", "/access/v1/evaluation", evaluation).await.ok(200).body;
         assert_eq!(answer["decision"], allowed);
         assert_eq!(answer["context"]["unregistered"] == true, unregistered);
+        assert_eq!(answer["context"]["parent_differs"] == true, parent_differs);
     }
     docs.api.unchanged_since(head);
 }

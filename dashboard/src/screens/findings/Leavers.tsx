@@ -9,7 +9,19 @@ import { t } from "../../i18n/texts";
 
 type Finding = Schema<"LeaverFinding">;
 
-function wordsOf({ kind, group, count = 0 }: Finding): { what: string; next: string } {
+function wordsOf({ kind, group, count = 0, at_stake }: Finding): { what: string; next: string } {
+  if (at_stake === "limits_not_applied") {
+    return {
+      what: t("The directory could not add these users, so the group's ceiling or deny does not limit them."),
+      next: t("Add them to the group yourself."),
+    };
+  }
+  if (at_stake === "user_locked_out") {
+    return {
+      what: t("A directory or application wants this user active, but can't lift another caller's suspension."),
+      next: t("If they have returned, reactivate or restore them yourself."),
+    };
+  }
   switch (kind) {
     case "access_kept":
       return group
@@ -78,7 +90,7 @@ export function Leavers({ count, items }: { count: number; items: Finding[] }) {
         rows={items}
         rowKey={(it) => items.indexOf(it)}
         empty={null}
-        isMarked={(it) => it.kind === "access_kept"}
+        isMarked={(it) => it.kind === "access_kept" || it.at_stake === "limits_not_applied"}
         columns={[
           { head: t("Who"), cell: (it) => <Who {...it} /> },
           { head: t("What"), cell: (it) => <What {...it} /> },

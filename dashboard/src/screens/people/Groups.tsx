@@ -112,7 +112,7 @@ function PlainMembers({ group, actions }: { group: Group; actions: Column<UserRe
   const query = usePages((cursor) => get("/groups/{id}/members", { path: { id: group.id }, query: { as_of, cursor } }));
   const name = (user: UserRef) => (
     <>
-      <UserLink user={user} />
+      <UserLink user={user} /> {user.deleted && <span className="quiet">{t("Deleted")}</span>}
       <small className="key">{user.username}</small>
     </>
   );

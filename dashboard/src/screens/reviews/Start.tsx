@@ -1,7 +1,8 @@
 // The start of an access review, with how many items would go to whom.
 
+import { objectReference } from "../../api/references";
 import { post } from "../../api/requests";
-import type { Schema } from "../../api/types";
+import type { CharterObject, Schema } from "../../api/types";
 import { Change } from "../../changes/Change";
 import { usePreview } from "../../changes/Consequences";
 import { ChoiceField } from "../../components/ChoiceField";
@@ -53,7 +54,7 @@ function Loads({ values }: { values: Values }) {
   );
 }
 
-function StartFields({ values }: { values: Values }) {
+function StartFields({ values, hasScope }: { values: Values; hasScope: boolean }) {
   const atTheDate = [
     { id: "list", name: t("It stays"), about: t("It is reported as not reviewed.") },
     {
@@ -65,12 +66,14 @@ function StartFields({ values }: { values: Values }) {
   return (
     <>
       <Field name="name" label={t("Name")} maxLength={200} />
-      <PickerField
-        name="scope"
-        label={t("Scope")}
-        hint={t("A folder, an object, or the whole platform.")}
-        useChoices={useScopes}
-      />
+      {!hasScope && (
+        <PickerField
+          name="scope"
+          label={t("Scope")}
+          hint={t("A folder, an object, or the whole platform.")}
+          useChoices={useScopes}
+        />
+      )}
       <CheckField name="only_changed" label={t("Only what changed since its last review")} />
       <CheckField name="only_scope" label={t("Leave out what is granted below the scope")} />
       <CheckField name="without_memberships" label={t("Leave out the memberships of groups")} />
@@ -88,12 +91,13 @@ function StartFields({ values }: { values: Values }) {
   );
 }
 
-export function Start() {
+/** With a `home`, the review covers that home. */
+export function Start({ home }: { home?: CharterObject }) {
   const goTo = useGoTo();
   const due = new Date(useNow() + USUAL_DAYS * DAY_MILLISECONDS).setHours(END_OF_WORK_HOUR, 0);
   return (
     <Change
-      main
+      main={!home}
       label={t("Start a review")}
       title={t("Start a review")}
       submit={t("Start the review")}
@@ -101,8 +105,8 @@ export function Start() {
       preview="none"
       withoutReason
       required={["name", "scope", "due_at"]}
-      initial={{ due_at: toLocalInput(due) }}
-      fields={(values) => <StartFields values={values} />}
+      initial={{ due_at: toLocalInput(due), ...(home && { scope: objectReference(home) }) }}
+      fields={(values) => <StartFields values={values} hasScope={!!home} />}
       request={(values) =>
         post("/access-reviews", {
           body: {

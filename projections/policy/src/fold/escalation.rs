@@ -77,8 +77,12 @@ impl Fold<'_> {
     }
 
     fn eligibility_given(&mut self, eligibility: &Eligibility) -> FoldResult {
+        let is_from_administrator = self.actor_is_administrator();
         let state = &mut self.policy.escalations;
         state.put_eligibility(Arc::new(eligibility.clone()));
+        if is_from_administrator {
+            state.from_administrators.insert(eligibility.id);
+        }
         if let Actor::User(giver) | Actor::Service(giver) = self.meta.actor {
             state.givers.0.insert((eligibility.id.as_uuid(), giver.as_uuid()));
             self.note_keepers_of_giver(eligibility.id, giver);

@@ -39,8 +39,8 @@ impl Fold<'_> {
         let reach = Reach { affects: e.affects, child_types: e.child_types };
         let timed = e.not_before.is_some() || e.expires_at.is_some();
         let mut flags = GrantFlags::new(e.effect, reach, timed);
-        if flags.is_deny() && subject.is_group() && self.issuer_is_administrator() {
-            flags = flags.marked_as_administrators_deny();
+        if subject.is_group() && self.actor_is_administrator() {
+            flags = flags.marked_as_from_administrator();
         }
         let grant = Grant {
             subject,
@@ -67,7 +67,7 @@ impl Fold<'_> {
     }
 
     /// Modules and the control plane count as administrators here, because they hold every permission.
-    fn issuer_is_administrator(&self) -> bool {
+    pub(super) fn actor_is_administrator(&self) -> bool {
         match &self.meta.actor {
             Actor::User(user) | Actor::Service(user) => {
                 self.policy.is_administrator(*user, self.meta.recorded_at)

@@ -65,7 +65,26 @@ impl Policy {
         group.into_iter().flat_map(|group| self.ceilings.excepting(group)).map(|it| self.terms_of_ceiling(it))
     }
 
-    /// Whether a ceiling binds a group. A leaver stays in such a group, so that they are still capped if they return.
+    /// Whether a ceiling trusts the managers of a group that it names, because an application made the ceiling, and the
+    /// group is not that application's own.
+    #[doc(hidden)]
+    pub fn ceiling_trusts_managers(&self, ceiling: &CeilingSet, group: GroupId) -> bool {
+        self.is_foreign_to_maker(ceiling.integration, group)
+    }
+
+    /// Whether a ceiling binds a group and does not [trust its managers](Self::ceiling_trusts_managers). A leaver stays
+    /// in such a group, so that they are still capped if they return.
+    #[doc(hidden)]
+    pub fn ceiling_keeps_members(&self, group: GroupId) -> bool {
+        let mut binding = self.group_ix(group).into_iter().flat_map(|group| self.ceilings.binding(group));
+        binding.any(|ceiling| !self.is_foreign_to_maker(ceiling.integration, group))
+    }
+
+    fn is_foreign_to_maker(&self, maker: Option<UserId>, group: GroupId) -> bool {
+        maker.is_some() && maker != self.integration_of_group(group).map(|owner| owner.service)
+    }
+
+    /// Whether any ceiling binds a group.
     pub fn is_bound_by_ceiling(&self, group: GroupId) -> bool {
         self.group_ix(group).is_some_and(|group| self.ceilings.binding(group).next().is_some())
     }

@@ -8,8 +8,8 @@ use crate::{
 };
 use charter_events::{
     Actor, Affects, ChildTypes, Content, CorePermission, Effect, Eligibility, EligibilityId, EscalationId,
-    EscalationRequest, EventMeta, GrantId, GrantIssued, Offset, PermissionKey, Reach, RoleId, Scope, Subject,
-    Timestamp, UserId, UserKind,
+    EscalationRequest, EventMeta, GrantId, GrantIssued, GroupId, Offset, PermissionKey, Reach, RoleId, Scope,
+    Subject, Timestamp, UserId, UserKind,
 };
 use std::sync::Arc;
 use uuid::Uuid;
@@ -141,14 +141,35 @@ impl Policy {
 
     /// Returns a subject's [potential grants](potential_grants). An open request keeps the approvers that it had.
     pub fn potential_grants_of(&self, subject: Subject) -> impl Iterator<Item = GrantView<'_>> {
+        self.potential_grants_by_eligibility(subject).map(|(_, grant)| grant)
+    }
+
+    /// Returns the potential grants that count against a trusted manager who adds a member to a group: those at the
+    /// group's own scope, and those that an administrator gave.
+    #[doc(hidden)]
+    pub fn potential_grants_guarding_addition(&self, group: GroupId) -> impl Iterator<Item = GrantView<'_>> {
+        let own_scope = self.scope_of_group(group);
+        let counts = move |(eligibility, grant): &(EligibilityId, GrantView<'_>)| {
+            grant.scope == own_scope
+                || self.escalations.from_administrators.contains(eligibility)
+                || self.eligibility(*eligibility).is_none()
+        };
+        self.potential_grants_by_eligibility(Subject::Group(group)).filter(counts).map(|(_, grant)| grant)
+    }
+
+    fn potential_grants_by_eligibility(
+        &self,
+        subject: Subject,
+    ) -> impl Iterator<Item = (EligibilityId, GrantView<'_>)> {
         let requests = self.unfinished_escalations().map(|escalation| &escalation.request);
         let of_requests = requests.filter_map(|request| {
-            Some(potential_grant(Subject::Group(request.rules.approvers?), request.role, request.scope))
+            let approvers = Subject::Group(request.rules.approvers?);
+            Some((request.eligibility, potential_grant(approvers, request.role, request.scope)))
         });
         self.eligibilities_naming(subject_uuid(subject))
-            .flat_map(potential_grants)
+            .flat_map(|eligibility| potential_grants(eligibility).map(|grant| (eligibility.id, grant)))
             .chain(of_requests)
-            .filter(move |grant| grant.subject == subject)
+            .filter(move |(_, grant)| grant.subject == subject)
     }
 
     /// Returns an eligibility, other than for emergencies, whose grant would allow a user something.

@@ -131,6 +131,14 @@ impl Policy {
             && grant.scope != self.scope_of_group(group)
     }
 
+    /// Whether a grant to a group was issued by an administrator, or by an application as itself.
+    #[doc(hidden)]
+    pub fn is_from_administrator_or_application(&self, grant: &GrantView<'_>) -> bool {
+        let stored = self.grants.ids.get(grant.id.as_uuid()).and_then(|ix| self.grants.get(GrantIx(ix)));
+        stored.is_some_and(|it| it.flags.is_from_administrator())
+            || matches!(grant.issued_by, Actor::Service(issuer) if self.integration_of_service(*issuer).is_some())
+    }
+
     /// Returns the number of existing grants to a subject.
     pub fn grant_count_of(&self, subject: Subject) -> usize {
         self.subject_ix(subject).and_then(|subject| self.grant_list_of(subject)).map_or(0, PersistentSet::len)

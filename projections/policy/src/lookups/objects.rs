@@ -166,6 +166,14 @@ impl Policy {
         ix.into_iter().flat_map(|ix| self.objects.ancestors(ix)).map(|folder| self.object_id(folder))
     }
 
+    /// Whether the grants on a folder reach an object in it: neither the object nor a folder between them has its
+    /// inheritance off.
+    #[doc(hidden)]
+    pub fn inherits_from(&self, object: ObjectId, folder: ObjectId) -> bool {
+        let upwards = std::iter::once(object).chain(self.ancestors(object));
+        upwards.take_while(|id| *id != folder).all(|id| self.object(id).is_some_and(|it| it.inherits))
+    }
+
     /// Returns everything below a folder, in no particular order, without the folder itself.
     pub fn subtree(&self, folder: ObjectId) -> impl Iterator<Item = ObjectId> {
         let ix = self.objects.find(folder);

@@ -35,11 +35,13 @@ pub struct DecisionInParent {
     pub decision: Decision,
     /// Whether Charter does not know the object, so that the parent was used.
     pub unregistered: bool,
+    /// Whether Charter has the object in another parent than the named parent.
+    pub parent_differs: bool,
 }
 
 impl Policy {
-    /// Checks a permission on an object. If the object is registered, its stated parent is ignored. Otherwise the
-    /// decision is that for an object without grants in that parent.
+    /// Checks a permission on an object. If the object is not registered, the decision is that for an object without
+    /// grants in the named parent. If it is registered in another parent, the named parent can only take access away.
     ///
     /// The permission is not set for an unknown type, for a parent that is missing or no container, and for an
     /// application's own container that can't hold the type.
@@ -50,12 +52,32 @@ impl Policy {
         object: &ObjectInParent,
         now: Timestamp,
     ) -> DecisionInParent {
-        let registered = self.registered_as(object);
-        let decision = match registered {
-            Some(id) => self.check(user, key, Scope::Object(id), now),
-            None => self.check_unregistered(user, key, object, now),
+        let Some(id) = self.registered_as(object) else {
+            let decision = self.check_unregistered(user, key, object, now);
+            return DecisionInParent { decision, unregistered: true, parent_differs: false };
         };
-        DecisionInParent { decision, unregistered: registered.is_none() }
+        let stored = self.check(user, key, Scope::Object(id), now);
+        let parent_differs = self.ancestors(id).next() != Some(object.parent);
+        let denial = parent_differs.then(|| self.denial_by_parent(user, key, id, object, &stored)).flatten();
+        DecisionInParent { decision: denial.unwrap_or(stored), unregistered: false, parent_differs }
+    }
+
+    /// Returns the decision in a named parent that is not the object's, if that decision takes a yes away. The row may
+    /// have moved in its application, so only a grant on the object itself still counts, and not against a ceiling.
+    #[doc(hidden)]
+    pub fn denial_by_parent(
+        &self,
+        user: UserId,
+        key: &PermissionKey,
+        id: ObjectId,
+        object: &ObjectInParent,
+        stored: &Decision,
+    ) -> Option<Decision> {
+        let in_parent = stored.allowed().then(|| self.check_unregistered(user, key, object, stored.at))?;
+        let is_granted_on_object = stored.scope == Some(Scope::Object(id));
+        let stays =
+            in_parent.allowed() || (is_granted_on_object && in_parent.because != DecisionReason::Ceiling);
+        (!stays).then_some(in_parent)
     }
 
     /// Returns the id under which an object is registered, in whichever container.

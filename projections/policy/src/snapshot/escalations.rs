@@ -2,7 +2,7 @@
 
 use super::escalation_record::{EscalationRecord, Terms};
 use crate::state::escalations::{Escalations, Links};
-use charter_events::{ClusterLinked, Eligibility, Offset};
+use charter_events::{ClusterLinked, Eligibility, EligibilityId, Offset};
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use std::{collections::BTreeMap, sync::Arc};
 use uuid::Uuid;
@@ -21,6 +21,7 @@ struct Record {
     derived: Vec<(Uuid, Uuid)>,
     givers: Vec<(Uuid, Uuid)>,
     keepers_of_givers: Vec<(Uuid, Uuid)>,
+    from_administrators: Vec<EligibilityId>,
     cluster_links: Vec<ClusterLinked>,
     unnotified: Option<(Offset, Offset)>,
 }
@@ -45,6 +46,7 @@ impl Serialize for Escalations {
             derived: self.derived.0.iter().copied().collect(),
             givers: self.givers.0.iter().copied().collect(),
             keepers_of_givers: self.keepers_of_givers.0.iter().copied().collect(),
+            from_administrators: self.from_administrators.iter().copied().collect(),
             cluster_links: self.links().collect(),
             unnotified: self.unnotified,
         };
@@ -62,6 +64,7 @@ impl<'de> Deserialize<'de> for Escalations {
         record.eligibilities.into_iter().for_each(|eligibility| state.put_eligibility(eligibility));
         state.givers = Links(record.givers.into());
         state.keepers_of_givers = Links(record.keepers_of_givers.into());
+        state.from_administrators = record.from_administrators.into();
         for escalation in stored.escalations {
             let Some(escalation) = escalation.into_escalation(&record.terms) else {
                 return Err(de::Error::custom("the terms of an escalation are missing"));

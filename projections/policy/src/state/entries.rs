@@ -41,7 +41,7 @@ pub(crate) struct GrantFlags(pub(crate) u32);
 const DENY: u32 = 1;
 const TIMED: u32 = 1 << 1;
 const EXISTS: u32 = 1 << 2;
-const ADMINISTRATORS_DENY: u32 = 1 << 3;
+const FROM_ADMINISTRATOR: u32 = 1 << 3;
 const AFFECTS_SHIFT: u32 = 4;
 const CHILD_TYPES_SHIFT: u32 = 8;
 const FIELD: u32 = 0xF;
@@ -85,19 +85,23 @@ impl GrantFlags {
         self.0 & EXISTS != 0
     }
 
-    /// Whether the grant is a deny to a group whose issuer was an administrator at the time.
+    /// Whether the grant is addressed to a group, and its issuer was an administrator at the time.
+    pub(crate) const fn is_from_administrator(self) -> bool {
+        self.0 & FROM_ADMINISTRATOR != 0
+    }
+
     pub(crate) const fn is_administrators_deny(self) -> bool {
-        self.0 & ADMINISTRATORS_DENY != 0
+        self.is_deny() && self.is_from_administrator()
     }
 
-    pub(crate) const fn marked_as_administrators_deny(self) -> Self {
-        Self(self.0 | ADMINISTRATORS_DENY)
+    pub(crate) const fn marked_as_from_administrator(self) -> Self {
+        Self(self.0 | FROM_ADMINISTRATOR)
     }
 
-    /// Returns the bits that a digest covers. Earlier releases did not mark an administrator's deny, and the digest of
-    /// a log must stay the same.
+    /// Returns the bits that a digest covers. Earlier releases did not mark an administrator's grants, and the digest
+    /// of a log must stay the same.
     pub(crate) const fn digested_bits(self) -> u32 {
-        self.0 & !ADMINISTRATORS_DENY
+        self.0 & !FROM_ADMINISTRATOR
     }
 
     pub(crate) const fn reach(self) -> Reach {

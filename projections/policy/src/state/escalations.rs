@@ -225,6 +225,8 @@ pub(crate) struct Escalations {
     pub(crate) givers: Links,
     /// From an eligibility to the untrusted keepers that its giver had at the time.
     pub(crate) keepers_of_givers: Links,
+    /// The eligibilities whose last giver was an administrator at the time.
+    pub(crate) from_administrators: OrdSet<EligibilityId>,
     /// From the uid of a record in a cluster to its direct escalations.
     pub(crate) by_record: Links,
     /// The name that a user has linked in a cluster.
@@ -264,6 +266,7 @@ impl Escalations {
         let removed = self.eligibilities.remove(&id)?;
         self.givers.take(id.as_uuid());
         self.keepers_of_givers.take(id.as_uuid());
+        self.from_administrators.remove(&id);
         for link in links_of(&removed) {
             self.eligibilities_by_part.0.remove(&link);
         }

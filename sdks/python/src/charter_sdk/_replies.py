@@ -142,6 +142,8 @@ def change_results(body: object, count: int) -> list[ChangeResult]:
             id=optional(row, "id", str),
             changed=list_of(row, "changed", str, may_be_absent=True),
             unfinished=optional(row, "unfinished", bool) or False,
+            active=optional(row, "active", bool),
+            left_behind=optional(row, "left_behind", dict),
         )
         for row in one_for_each(body, "results", dict, count)
     ]

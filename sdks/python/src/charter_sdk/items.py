@@ -109,9 +109,13 @@ class ChangeResult:
     """What became of an item: `created`, `changed`, `removed`, `unchanged` or `repeated`.
 
     A member whose removal is `unfinished` has lost their access, but may still have grants or objects in the customer.
+    `active` is false if the item asked for an active user, and another caller's suspension or deletion stays.
+    `left_behind` counts the `objects`, `grants`, `groups` and `eligibilities` that a `leaver` still has in the home.
     """
 
     outcome: str
     id: str | None
     changed: list[str]
     unfinished: bool = False
+    active: bool | None = None
+    left_behind: dict[str, int] | None = None

@@ -4,8 +4,8 @@
 use super::AuthenticatedRequest;
 use crate::problem::Problem;
 use charter_commands::Code;
-use charter_events::{CorePermission, GroupId, ObjectId, ObjectType, RoleId, Scope, UserId};
-use charter_policy::{Integration, ObjectTypeView, ObjectView};
+use charter_events::{CorePermission, GroupId, ObjectId, ObjectType, PermissionKey, RoleId, Scope, UserId};
+use charter_policy::{Integration, ObjectTypeView, ObjectView, PermissionView};
 
 impl AuthenticatedRequest {
     /// Returns the integration that sent the request, as itself or for a user.
@@ -68,6 +68,21 @@ impl AuthenticatedRequest {
     pub fn find_user_to_remove(&self, name: &str) -> Option<UserId> {
         let of_installation = || self.app.control.accounts().resolve_user(&self.policy, name);
         self.find_user(name).or_else(|| self.integration().and_then(|_| of_installation()))
+    }
+
+    /// Whether the catalog has a permission, as far as the caller may know. An application is told nothing about the
+    /// permissions of other applications and of the platform.
+    pub fn knows_permission(&self, key: &PermissionKey) -> bool {
+        self.policy.permission(key.as_str()).is_some_and(|known| self.may_know(&known))
+    }
+
+    /// Returns the permissions of the catalog that the caller may know, in byte order.
+    pub fn known_permissions(&self) -> impl Iterator<Item = PermissionView<'_>> {
+        self.policy.permissions().filter(|known| self.may_know(known))
+    }
+
+    fn may_know(&self, permission: &PermissionView<'_>) -> bool {
+        self.integration().is_none_or(|it| self.policy.is_permission_known_to(it, permission))
     }
 
     /// Finds an object type by its name as the caller writes it.

@@ -68,6 +68,7 @@ pub(super) fn decision_if(
         does_not_apply: false,
         ceilings: Vec::new(),
         unregistered: false,
+        parent_differs: false,
     }
 }
 

@@ -92,10 +92,10 @@ pub fn require_in_catalog(
     key: &PermissionKey,
     field: &str,
 ) -> Result<(), Problem> {
-    match request.policy.permission(key.as_str()) {
-        Some(_) => Ok(()),
-        None => Err(Problem::from(AccessError::UnknownPermission(key.clone())).with_field(field)),
+    if request.knows_permission(key) {
+        return Ok(());
     }
+    Err(Problem::from(AccessError::UnknownPermission(key.clone())).with_field(field))
 }
 
 /// Resolves the object type that a question names in its member `type`.
@@ -240,7 +240,10 @@ impl<'a> Questions<'a> {
         permission: &PermissionKey,
         object: Option<&str>,
     ) -> Result<(QuestionSubject, Scope, Decision), Problem> {
-        require_in_catalog(self.request, permission, "permission")?;
+        // An application can't ask about the platform, whichever permission it names.
+        if object.is_some() || self.request.reaches(Scope::Global) {
+            require_in_catalog(self.request, permission, "permission")?;
+        }
         let Some(text) = object else {
             let subject = self.subject_at(Scope::Global)?;
             return Ok((subject, Scope::Global, self.check_and_record(permission, Scope::Global)));
@@ -383,6 +386,7 @@ pub fn effective(
         question_subject(request, user, scope).map_err(|problem| if can_see { problem } else { hidden() })?;
     let mut entries =
         subject.policy(request).effective(subject.user.unwrap_or(UserId::UNKNOWN), scope, request.now);
+    entries.retain(|entry| request.knows_permission(&entry.key));
     if subject.is_caller {
         entries = entries.into_iter().map(|entry| entry.restricted_to_token(&request.caller)).collect();
     }

@@ -60,12 +60,16 @@ impl Folders<'_> {
         let parent =
             view.parent.and_then(|id| request.policy.object(id)).filter(|parent| self.can_see(parent));
         let allowed = request.policy.at(request.now).effective(&request.caller, scope).unwrap_or_default();
-        let fits =
-            |key: &str| request.policy.permission(key).is_some_and(|p| p.applies_to_type(view.object_type));
+        let fits = |key: &str| {
+            request.policy.permission(key).is_some_and(|known| {
+                known.applies_to_type(view.object_type) && request.knows_permission(known.key)
+            })
+        };
         dto::ObjectRow {
             id: view.id,
             object_type: request.type_name(view.object_type),
             container: view.has_container_type(),
+            warnings: Vec::new(),
             external_id: request.external_id(view),
             name: view.name.to_string(),
             parent: parent.as_ref().map(|parent| self.object_ref(parent)),

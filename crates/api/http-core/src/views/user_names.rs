@@ -63,6 +63,7 @@ impl UserNames {
                 .map(ToString::to_string),
             username: profile.map(|p| printed_name(p, self.integrations.get(&id), self.shows_keys)),
             display_name: profile.and_then(|p| p.display_name.as_ref()).map(ToString::to_string),
+            deleted: false,
         }
     }
 }

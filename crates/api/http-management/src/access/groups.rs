@@ -233,7 +233,11 @@ async fn page_of_members(
     rest.sort_unstable_by_key(|(position, _)| *position);
     let (rows, next) = page.take_page(rest.into_iter(), |(position, _)| *position);
     let names = UserNames::of(request, rows.iter().map(|(_, user)| *user)).await;
-    Ok(dto::List { items: rows.iter().map(|(_, user)| names.user(*user)).collect(), next })
+    let member = |user: UserId| dto::UserRef {
+        deleted: request.policy.user(user).is_some_and(|account| account.erase_at.is_some()),
+        ..names.user(user)
+    };
+    Ok(dto::List { items: rows.iter().map(|(_, user)| member(*user)).collect(), next })
 }
 
 /// Adds a user to a group.

@@ -45,7 +45,7 @@ pub(crate) async fn options(request: AuthenticatedRequest) -> ApiResult<dto::Sha
             .is_ok()
     };
     let applicable: Vec<_> =
-        policy.permissions().filter(|known| policy.permission_applies(known.key, scope)).collect();
+        request.known_permissions().filter(|known| policy.permission_applies(known.key, scope)).collect();
     let can_grant = |role: &RoleView<'_>| {
         role.scope.allows(scope)
             && policy.is_within(scope, policy.scope_of_role(role.id))

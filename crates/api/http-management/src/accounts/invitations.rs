@@ -154,6 +154,7 @@ pub(crate) async fn accept(
         username: profile.as_ref().map(|profile| profile.username.to_string()),
         display_name: profile.and_then(|profile| profile.display_name).map(|name| name.to_string()),
         external_id: None,
+        deleted: false,
     };
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/users/{id}"), user))
 }

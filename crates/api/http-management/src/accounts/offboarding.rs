@@ -145,7 +145,7 @@ pub(crate) async fn belongings(request: AuthenticatedRequest) -> ApiResult<dto::
         bootstrap_tokens: Vec::new(),
     };
     if may(CorePermission::GroupRead) {
-        let bound = policy.joined_groups_of(user).filter(|group| policy.is_bound_by_ceiling(*group));
+        let bound = policy.joined_groups_of(user).filter(|group| policy.ceiling_keeps_members(*group));
         shown.kept_groups =
             bound.filter_map(|id| policy.group(id)).map(|group| views::group_ref(&request, &group)).collect();
     }

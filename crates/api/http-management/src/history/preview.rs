@@ -20,7 +20,8 @@ use charter_http::{
     views::{
         BeforeAndAfter,
         access::{
-            ceiling_warnings, keeper_warnings, overruled, reviews, unserved::UnservedSubject, warnings,
+            ceiling_warnings, keeper_warnings, leftovers, overruled, reviews, unserved::UnservedSubject,
+            warnings,
         },
     },
 };
@@ -209,6 +210,8 @@ async fn to_preview_response(
         map: None,
         reviewers: None,
     };
+    answer.warnings.extend(leftovers::of_items(&preview.items));
+    answer.warnings.extend(leftovers::of_transfers(&preview.before, &preview.after, &all));
     answer.warnings.extend(ceiling_warnings::for_preview(&sides.before, &sides.after.policy, &all));
     answer.warnings.extend(warnings::for_preview(&sides.after, &all).await);
     answer.warnings.extend(keeper_warnings::for_preview(&sides, &all).await);

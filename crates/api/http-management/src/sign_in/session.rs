@@ -74,6 +74,7 @@ pub(crate) async fn with_secret(app: &App, session: SignedIn) -> dto::SessionSta
             username: profile.as_ref().map(|p| p.username.to_string()),
             display_name: profile.and_then(|p| p.display_name).map(|name| name.to_string()),
             external_id: None,
+            deleted: false,
         },
         expires_at: session.expires_at,
         must_change_password: session.must_change_password,

@@ -50,6 +50,7 @@ pub(crate) async fn first_administrator(
         username: Some(input.username.to_string()),
         display_name: input.display_name.map(|name| name.to_string()),
         external_id: None,
+        deleted: false,
     };
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/users/{id}"), user))
 }

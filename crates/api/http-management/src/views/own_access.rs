@@ -68,7 +68,7 @@ fn keys_of<'a>(
 ) -> impl Iterator<Item = &'a PermissionKey> {
     let items: Vec<Pattern> = request.policy.grant_content(grant.id);
     let scope = grant.scope;
-    request.policy.permissions().map(|known| known.key).filter(move |key| {
+    request.known_permissions().map(|known| known.key).filter(move |key| {
         items.iter().any(|item| item.matches(key)) && request.policy.permission_applies(key, scope)
     })
 }

@@ -49,11 +49,13 @@ pub(crate) async fn short(
         let mut allowed = Vec::with_capacity(batch.checks.len());
         let mut unknown_objects = Vec::new();
         let mut unregistered_objects = Vec::new();
+        let mut differing_parents = Vec::new();
         for (index, item) in batch.checks.iter().enumerate() {
             let evaluated = evaluate(&request, questions, batch, index, item)?;
             match &evaluated {
                 None => unknown_objects.push(index as u64),
-                Some(checked) if checked.unregistered.is_some() => unregistered_objects.push(index as u64),
+                Some(checked) if checked.is_unregistered() => unregistered_objects.push(index as u64),
+                Some(checked) if checked.parent_differs => differing_parents.push(index as u64),
                 Some(_) => {}
             }
             allowed.push(evaluated.is_some_and(|checked| checked.decision.allowed()));
@@ -62,6 +64,7 @@ pub(crate) async fn short(
             allowed,
             unknown_objects,
             unregistered_objects,
+            differing_parents,
             policy_version: request.policy.version(),
         })
     })
@@ -136,6 +139,7 @@ fn unknown_object(request: &AuthenticatedRequest) -> dto::Decision {
         does_not_apply: false,
         ceilings: Vec::new(),
         unregistered: false,
+        parent_differs: false,
     }
 }
 

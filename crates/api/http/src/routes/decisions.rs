@@ -63,9 +63,9 @@ pub(crate) async fn explain(
     let questions = Questions::about(&request, user).unrecorded();
     let checked = questions.check(permission, object, question.parent.as_deref())?;
     let shown = questions.response_to(&checked, permission);
-    let Checked { subject, scope, decision, unregistered } = checked;
-    let scope = if unregistered.is_some() { STAND_IN } else { scope };
-    let request = match &unregistered {
+    let Checked { subject, scope, decision, in_parent, parent_differs } = checked;
+    let scope = if in_parent.is_some() { STAND_IN } else { scope };
+    let request = match &in_parent {
         Some(object) => request.with_stand_in(object)?,
         None => request.clone(),
     };
@@ -78,8 +78,8 @@ pub(crate) async fn explain(
         let details = question_details::of_explanation(&request, subject, permission, scope, &decision);
         explanation.details = Some(details.await);
     }
-    if unregistered.is_some() {
-        explanation = without_stand_in(explanation);
+    if in_parent.is_some() {
+        explanation = without_stand_in(explanation, parent_differs);
     }
     Ok(ApiResponse::ok(request.policy.version(), explanation))
 }

@@ -1,5 +1,6 @@
 //! The routes for objects and folders.
 
+use crate::views::access::leftovers;
 use crate::views::{
     self, Folders, UserNames,
     lists::search::{OWNER, PARENT, TYPE},
@@ -185,9 +186,13 @@ pub(crate) async fn transfer(
     let object = request.path_object(&RequiredPermission::Core(CorePermission::ObjectTransfer))?.id;
     // The command first checks whether the caller may transfer the object, and only then reports an unknown user.
     let owner = request.find_user(&body.value.owner).unwrap_or(UserId::UNKNOWN);
-    submit_change(&request, object, TransferObject { object, owner }, body.hash)
-        .await
-        .map_err(|problem| problem.naming("owner", "user", &body.value.owner))
+    let submitted = request.submit(TransferObject { object, owner }, body.hash).await;
+    let receipt = submitted.map_err(|problem| problem.naming("owner", "user", &body.value.owner))?;
+    let after = request.after_version(receipt.last).await?;
+    let warnings = Vec::from_iter(leftovers::of_transfer(&request.policy, &after.policy, object));
+    let row = dto::ObjectRow { warnings, ..object_after(&request, &receipt, object).await? };
+    let changed_at = row.changed_at;
+    Ok(ApiResponse::ok(receipt.last, row).etag(changed_at))
 }
 
 /// Moves an object to another folder or to the top level.

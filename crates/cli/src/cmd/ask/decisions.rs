@@ -152,6 +152,10 @@ pub(crate) async fn check(app: &App, args: Check) -> Outcome {
     if decision.unregistered && app.out.format() == Format::Table {
         app.out.note("The object is not registered, so it inherits from the stated parent.");
     }
+    if decision.parent_differs && app.out.format() == Format::Table {
+        app.out
+            .note("The object is registered in another parent, so the stated parent can take access away.");
+    }
     note_platform_wide(app, is_platform_wide);
     Ok(exit_code(&decision))
 }
@@ -195,6 +199,7 @@ pub(super) async fn explain(app: &App, args: Check) -> Outcome {
         }
         let asking_may_help = !decision.allowed
             && !decision.unregistered
+            && !decision.parent_differs
             && !matches!(decision.reason_code, DecisionReason::Ceiling | DecisionReason::InactiveSubject)
             && explanation.token_allows != Some(false);
         if let Some(text) = how_to_ask.filter(|_| asking_may_help) {

@@ -2,9 +2,10 @@
 
 use super::object;
 use crate::{
-    app::App,
+    app::{App, warnings_of},
     cmd::shared::{
         args::{AsOfArgs, ConfirmArgs, LimitArgs},
+        names::user_name,
         object_names::{container_ref, folder_ref},
     },
     example::example,
@@ -65,6 +66,17 @@ pub(crate) enum Verb {
         /// External id or id of the folder, or a container such as project:7
         folder: String,
     },
+    /// Take from a user their groups and grants in a home, and give their objects there to an heir
+    #[command(after_help = example(&["charter object folder remove-user eu farah --heir bob"]))]
+    RemoveUser {
+        /// External id or id of the home, or a container such as project:7
+        folder: String,
+        /// The user who leaves the home
+        user: String,
+        /// The new owner of their objects
+        #[arg(long, value_name = "USER")]
+        heir: String,
+    },
     /// Delete an empty folder and its grants
     Rm {
         /// External id or id of the folder
@@ -92,6 +104,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                 .await
         }
         Verb::MakeHome { folder } => make_home(app, &folder).await,
+        Verb::RemoveUser { folder, user, heir } => remove_user(app, &folder, &user, &heir).await,
         Verb::Rm { folder, confirm } => {
             object::run(app, object::Verb::Rm { object: folder_ref(&folder), confirm }).await
         }
@@ -111,5 +124,33 @@ async fn make_home(app: &App, folder: &str) -> Outcome {
         format!("{prefix}{}", found.external_id)
     );
     app.out.note(&format!("{} is a home. Give it a group with `{example}`.", found.name));
+    Ok(Exit::Done)
+}
+
+async fn remove_user(app: &App, folder: &str, user: &str, heir: &str) -> Outcome {
+    let client = app.client()?;
+    let leaver = json!({
+        "home": container_ref(&client, folder).await?,
+        "user": user_name(&client, user).await?,
+        "heir": user_name(&client, heir).await?,
+    });
+    let response = client.post("/changes", &json!({"changes": [{"leaver": leaver}]})).await?;
+    let result = response.body.pointer("/results/0").cloned().unwrap_or_default();
+    let is_unchanged = result.get("outcome").is_some_and(|outcome| outcome == "unchanged");
+    let summary = if result.get("unfinished").is_some() {
+        format!("{user} has no access in {folder}, but the clean-up is unfinished. Run this command again.")
+    } else if result.get("left_behind").is_some() {
+        format!("{user} is only partly removed from {folder}.")
+    } else if is_unchanged {
+        format!("{user} had no group, grant or object in {folder}.")
+    } else {
+        format!(
+            "{user} has no group, grant or object in {folder} any more. Their objects there went to {heir}."
+        )
+    };
+    app.out.value(&response.body, || summary)?;
+    for warning in warnings_of(&response.body) {
+        app.out.warn(&format!("warning: {warning}"));
+    }
     Ok(Exit::Done)
 }

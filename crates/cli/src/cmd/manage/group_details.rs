@@ -22,6 +22,7 @@ const MEMBER: TableLayout = TableLayout {
         column("USERNAME", "/username /id"),
         column("NAME", "/display_name"),
         column("ADDED BY", "/added_by"),
+        column("DELETED", "/deleted").if_set(),
     ],
     name: "/username /id",
     view: member_in_words,

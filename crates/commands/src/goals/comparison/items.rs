@@ -10,7 +10,7 @@ use crate::{
         leavers::Remnant,
         names::Names,
         roles::changed_members,
-        users::edited_members,
+        users::{edited_members, stays_inactive},
     },
     users::has_released_names,
 };
@@ -63,6 +63,12 @@ impl Comparison<'_> {
         let names = self.names;
         let policy = names.policy;
         match goal {
+            // An application is told nothing about the grants and ceilings of the platform.
+            Goal::Grant(GrantGoal { scope: None, .. }) | Goal::Ceiling(CeilingGoal { scope: None, .. }) => {
+                Finding::missing(false)
+            }
+            Goal::NoGrant(GrantGoal { scope: None, .. })
+            | Goal::NoCeiling(CeilingGoal { scope: None, .. }) => self.removal(None),
             Goal::Object(goal) => self.object(goal),
             Goal::Customer(goal) => self.customer(goal),
             Goal::Grant(goal) => self.grant(goal),
@@ -306,7 +312,11 @@ impl Comparison<'_> {
         let Some(account) = self.names.policy.user(user) else { return Finding::missing(true) };
         let wanted = active.map(|active| if active { UserStatus::Active } else { UserStatus::Suspended });
         let mut changed = edit.as_ref().map(edited_members).unwrap_or_default();
-        if differs(wanted, &account.status) || account.status == UserStatus::AwaitingDeletion {
+        let is_as_wanted =
+            active == Some(false) && stays_inactive(self.names.policy, self.names.caller, user);
+        if !is_as_wanted
+            && (differs(wanted, &account.status) || account.status == UserStatus::AwaitingDeletion)
+        {
             changed.push("active");
         }
         Finding::existing(vec![Thing::User(user)], changed, || account.changed_at > self.since)

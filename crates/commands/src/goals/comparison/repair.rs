@@ -10,7 +10,8 @@ use crate::{
     allowance::{Allowance, SharedSteps, too_costly},
     batch::StagedPolicy,
     command::Decide,
-    goals::{Goal, ItemResult, require_item_count},
+    goals::{Goal, ItemResult, names::Names, require_item_count},
+    users::suspended_by_another,
 };
 use charter_events::Offset;
 use charter_policy::{Policy, work};
@@ -40,13 +41,29 @@ impl Decide for RepairDifferences {
                 repair(&mut staged, goal, &mut steps, ctx)?
             });
         }
-        // Try once more what a ceiling refused, because a later item may have made its user a member.
+        // Try once more what a ceiling refused, because a later item may have made its user a member. That admission
+        // has also ended the memberships that earlier items gave the user in the customer.
         for (goal, result) in self.items.iter().zip(&mut items) {
-            if result.refusal.as_ref().is_some_and(|refusal| refusal.code == Code::AboveCeiling) {
+            let was_capped =
+                result.refusal.as_ref().is_some_and(|refusal| refusal.code == Code::AboveCeiling);
+            let was_cleared = result.refusal.is_none() && lacks_member(staged.policy(), goal, ctx);
+            if was_capped || was_cleared {
                 *result = repair(&mut staged, goal, &mut steps, ctx)?;
             }
         }
         Ok(CommandEvents { events: staged.events, items, ..CommandEvents::default() })
+    }
+}
+
+fn lacks_member(policy: &Policy, goal: &Goal, ctx: &Context<'_>) -> bool {
+    let names = Names { policy, caller: ctx.caller, now: ctx.now };
+    match goal {
+        Goal::Member(membership) => !policy.is_member(names.group_id(&membership.group), membership.user),
+        Goal::Group { slug, members: Some(members), .. } => {
+            let group = names.group_id(&names.stored_slug(slug).unwrap_or_default());
+            members.iter().any(|user| !policy.is_member(group, *user))
+        }
+        _ => false,
     }
 }
 
@@ -69,7 +86,10 @@ fn repair(
     match decided {
         Ok(mut decided) => {
             staged.add(decided.events, ctx)?;
-            Ok(decided.items.pop().unwrap_or(ItemResult::gone(false)))
+            let mut result = decided.items.pop().unwrap_or(ItemResult::gone(false));
+            // The item has succeeded, but the difference remains.
+            result.refusal = result.stays_inactive.then(|| Box::new(suspended_by_another("an application")));
+            Ok(result)
         }
         Err(refusal) => Ok(ItemResult::refused(refusal)),
     }

@@ -1,4 +1,4 @@
-//! Keeps a guarded change in the nearest home of the checked object, or in the application's folder without a home.
+//! Keeps a guarded change in the nearest home of the checked object, or outside all homes if that object lies in none.
 //!
 //! The names of an item are judged before the item is decided. What lies outside is refused like what is missing, so
 //! that not even the outcome `unchanged` tells a user anything about another customer.
@@ -11,6 +11,7 @@ use charter_events::{ObjectId, QualifiedSlug, Scope, SlugInHome};
 use charter_policy::{Integration, Policy};
 
 pub(super) struct Boundary {
+    checked: ObjectId,
     container: ObjectId,
     /// Whether the container is the application's folder. Only then may items change the groups and roles outside
     /// homes.
@@ -21,7 +22,7 @@ impl Boundary {
     pub(super) fn around(policy: &Policy, integration: &Integration, object: ObjectId) -> Self {
         let home = policy.homes_around(object).next().filter(|home| policy.lies_in(integration, *home));
         let container = home.unwrap_or(integration.folder);
-        Self { container, is_whole_application: container == integration.folder }
+        Self { checked: object, container, is_whole_application: container == integration.folder }
     }
 
     #[deny(clippy::wildcard_enum_match_arm)]
@@ -60,7 +61,19 @@ impl Boundary {
     }
 
     fn contains(&self, policy: &Policy, scope: Scope) -> bool {
+        let is_in_another_home = || {
+            let nearest = scope.object().and_then(|object| policy.homes_around(object).next());
+            nearest.is_some_and(|home| policy.is_below(home, self.container))
+        };
         policy.is_within(scope, Scope::Object(self.container))
+            && !(self.is_whole_application && is_in_another_home())
+    }
+
+    /// Whether a change of a container would reach into homes, although the check lies neither on it nor above it.
+    fn reaches_into_homes(&self, policy: &Policy, object: ObjectId) -> bool {
+        self.is_whole_application
+            && !policy.is_within(Scope::Object(object), Scope::Object(self.checked))
+            && policy.homes_within(object).any(|home| home != self.container)
     }
 
     fn named_object(&self, names: Names<'_>, field: &str, name: &ObjectName) -> Result<Scope, Refusal> {
@@ -80,6 +93,13 @@ impl Boundary {
             let detail = "an object of this type in another home already has this id";
             return Err(Refusal::for_field(Code::NameTaken, "external_id", detail));
         }
+        let gets_owner = goal.owner.is_some_and(|owner| object.owner != Some(owner));
+        let is_renamed = goal.name.as_ref().is_some_and(|name| name != object.name);
+        if (policy.is_home(object.id) && (gets_owner || is_renamed))
+            || (gets_owner && self.reaches_into_homes(policy, object.id))
+        {
+            return Err(untouchable("a home"));
+        }
         let origin = object.parent.map_or(Scope::Global, Scope::Object);
         let Some(destination) = destination.filter(|destination| *destination != origin) else {
             return Ok(());
@@ -95,7 +115,11 @@ impl Boundary {
 
     fn grant(&self, names: Names<'_>, goal: &GrantGoal) -> Result<(), Refusal> {
         let policy = names.policy;
-        self.named_object(names, "scope", goal.scope.as_ref().ok_or_else(|| Refusal::not_found("scope"))?)?;
+        let name = goal.scope.as_ref().ok_or_else(|| Refusal::not_found("scope"))?;
+        self.named_object(names, "scope", name)?;
+        if self.reaches_into_homes(policy, names.object_id(name)) {
+            return Err(untouchable("the grants above a home"));
+        }
         if let SubjectName::Group(name) = &goal.subject {
             let group = names.group_id(name);
             let exists = policy.group(group).is_some() || policy.built_in_group(group).is_some();

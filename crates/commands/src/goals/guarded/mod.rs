@@ -38,7 +38,8 @@ impl Decide for ApplyGuardedChanges {
             let detail = "`check` is for an integration that acts for a user";
             Refusal::for_field(Code::IntegrationBoundary, "check", detail)
         })?;
-        if policy.permission(self.permission.as_str()).is_none() {
+        let permission = policy.permission(self.permission.as_str());
+        if !permission.is_some_and(|known| policy.is_permission_known_to(integration, &known)) {
             let detail = format!("the catalog has no permission `{}`", self.permission);
             return Err(Refusal::for_field(Code::UnknownPermission, "check.permission", detail));
         }

@@ -5,10 +5,12 @@
 
 mod boundary;
 mod folders;
+mod grant_quota;
 mod names;
 mod senders;
 
 pub(crate) use folders::require_content_fits;
+pub(crate) use grant_quota::require_within_grant_quota;
 
 use crate::{Code, Command, CommandEvents, Context, Guard, Refusal};
 use charter_events::{Event, IntegrationActed, IntegrationResource, IntegrationResourceAdded, SlugInHome};

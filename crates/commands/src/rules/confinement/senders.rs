@@ -56,7 +56,7 @@ fn concerns_home(policy: &Policy, command: &Command, ctx: &Context<'_>) -> bool 
 }
 
 /// Judges a command that was accepted otherwise. So an integration at its quota still learns that something exists,
-/// and can state it as a goal.
+/// and can state it as a goal. [`super::grant_quota`] judges the grants of a whole request.
 pub(super) fn require_within_quota(
     policy: &Policy,
     integration: &Integration,
@@ -64,12 +64,7 @@ pub(super) fn require_within_quota(
 ) -> Result<(), Refusal> {
     let Integration { quota, usage, .. } = integration;
     let require_room = |what: &str, present: u64, maximum: u64| {
-        if present < maximum {
-            return Ok(());
-        }
-        let detail =
-            format!("this integration may have {maximum} {what}: ask an administrator to raise its quota");
-        Err(Refusal::new(Code::QuotaExceeded, detail))
+        if present < maximum { Ok(()) } else { Err(quota_exceeded(what, maximum)) }
     };
     match command {
         Command::RegisterUser(_) => require_room("users", usage.users, quota.users),
@@ -82,7 +77,6 @@ pub(super) fn require_within_quota(
             require_room("roles", usage.roles, quota.roles)
         }
         Command::CreateObject(_) => require_room("objects", usage.objects, quota.objects),
-        Command::IssueGrant(_) => require_room("grants", usage.grants, quota.grants),
         Command::OpenAccessRequest(_) => {
             let unfinished = policy.unfinished_access_requests();
             let waiting = unfinished.filter(|it| it.asked.integration == Some(integration.service)).count();
@@ -90,6 +84,12 @@ pub(super) fn require_within_quota(
         }
         _ => Ok(()),
     }
+}
+
+pub(super) fn quota_exceeded(what: &str, maximum: u64) -> Refusal {
+    let detail =
+        format!("this integration may have {maximum} {what}: ask an administrator to raise its quota");
+    Refusal::new(Code::QuotaExceeded, detail)
 }
 
 /// Judges a command that was accepted otherwise.

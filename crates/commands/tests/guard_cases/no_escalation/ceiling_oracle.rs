@@ -111,7 +111,7 @@ impl AcceptedCommand<'_> {
         let known_keys = columns.of(&self.before.keys);
         let after = without_all_people(self.after);
         for user in after.users.iter().map(|user| user.id) {
-            let before = self.before_without_yielding_denies(user);
+            let before = self.before_with_exemptions(user);
             let had = before.answer_matrix(columns, user, time);
             let has = after.answer_matrix(columns, user, time);
             for target in after.all_targets() {

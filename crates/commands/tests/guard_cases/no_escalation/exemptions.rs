@@ -3,7 +3,9 @@
 
 use super::gain_oracle::AcceptedCommand;
 use crate::{fixture::key, who_acts::is_privileged_pattern};
-use charter_events::{Content, Effect, Event, GroupId, Pattern, ProfileField, Scope, Subject, UserId};
+use charter_events::{
+    Content, Effect, Event, GroupId, ObjectId, Pattern, ProfileField, Scope, Subject, UserId,
+};
 use charter_testkit::model::{Coverage, Grant, Missing, World};
 use std::borrow::Cow;
 
@@ -18,6 +20,13 @@ impl AcceptedCommand<'_> {
         if !is_in(self.before, group, user) || is_in(self.after, group, user) {
             return false;
         }
+        // An admission takes a returning user out of the customer's groups, as their removal would have.
+        let is_in_customer = |home: &ObjectId| {
+            self.before.is_at_or_above(Scope::Object(*home), self.before.group_homes.get(&group).copied())
+        };
+        if self.customers_admitting(user).iter().any(is_in_customer) {
+            return true;
+        }
         if self.caller.user() == Some(user) {
             return keys
                 .iter()
@@ -31,10 +40,19 @@ impl AcceptedCommand<'_> {
     }
 
     /// Returns the state with which a user's later access is compared.
-    pub(super) fn before_without_yielding_denies(&self, user: UserId) -> Cow<'_, World> {
+    pub(super) fn before_with_exemptions(&self, user: UserId) -> Cow<'_, World> {
         let mut world = Cow::Borrowed(self.before);
         if self.before.grants.iter().any(|grant| self.yields_to_removal(grant, user)) {
             world.to_mut().grants.retain(|grant| !self.yields_to_removal(grant, user));
+        }
+        for allow in self.allows_given_on_trust(user) {
+            world.to_mut().grants.retain(|it| {
+                it.effect == Effect::Allow
+                    || it.scope != allow.scope
+                    || it.subject != allow.subject
+                    || self.after.grants.iter().any(|later| later.id == it.id)
+            });
+            world.to_mut().grants.push(allow);
         }
         world
     }
@@ -54,9 +72,8 @@ impl AcceptedCommand<'_> {
             Event::UserProfileChanged(e) if e.changed.iter().all(|field| is_covered(e.user, field)) => e.user,
             _ => return false,
         };
-        let mut bound_groups = self.before.ceilings.iter().flat_map(|it| it.binds.iter().flatten());
         self.caller_has_permanently("core.user.recover")
-            && !bound_groups.any(|group| is_in(self.before, *group, caller))
+            && !self.is_bound_through_group(caller)
             && self.before.users.iter().any(|it| it.id == user && it.is_person)
             && self.before.users_of_integrations.iter().all(|(id, _)| *id != user)
             && !self.was_privileged(user)

@@ -94,10 +94,15 @@ impl Features {
                 caller_holds(content(act.before, e.eligibility.role), e.eligibility.scope)
             }
             Event::GroupMemberAdded(e) => all().filter(|it| names_group(it, e.group)).all(|it| {
-                caller_holds(
-                    content(act.before, it.role),
-                    or_home(it.scope, act.after.group_homes.get(&e.group)),
-                )
+                let id = it.id.as_uuid();
+                let is_trusted = act.caller.user() != Some(e.user)
+                    && !act.origins.given_from_above.contains(&id)
+                    && act.trusts_caller(id, it.scope, e.group);
+                is_trusted
+                    || caller_holds(
+                        content(act.before, it.role),
+                        or_home(it.scope, act.after.group_homes.get(&e.group)),
+                    )
             }),
             Event::RolePermissionsChanged(e) => all()
                 .filter(|it| it.role == e.role)

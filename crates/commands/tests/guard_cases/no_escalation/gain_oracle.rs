@@ -64,7 +64,7 @@ impl AcceptedCommand<'_> {
         };
         let new_keys = columns.of(&self.after.keys) & !columns.of(&self.before.keys);
         for user in &self.after.users {
-            let earlier = self.before_without_yielding_denies(user.id);
+            let earlier = self.before_with_exemptions(user.id);
             let before = earlier.answer_matrix(columns, user.id, time);
             let taken_over = self.is_taken_over(user.id, time);
             let was_person = self.before.users.iter().any(|known| known.id == user.id && known.is_person);

@@ -18,6 +18,7 @@ impl AcceptedCommand<'_> {
     pub(super) fn home_violation(&self) -> Option<String> {
         self.use_outside_home()
             .or_else(|| self.change_without_permission())
+            .or_else(|| self.deny_by_weaker_user())
             .or_else(|| self.events.iter().find_map(|event| self.removal_by_weaker_user(event)))
     }
 
@@ -52,7 +53,9 @@ impl AcceptedCommand<'_> {
         let caller = self.caller.user()?;
         let is_consequence = |event: &&Event| match event {
             Event::GroupMemberRemoved(e) => {
-                e.user == caller || self.after.groups.iter().all(|it| it.id != e.group)
+                e.user == caller
+                    || !self.customers_admitting(e.user).is_empty()
+                    || self.after.groups.iter().all(|it| it.id != e.group)
             }
             _ => self.before.keys != self.after.keys,
         };
@@ -67,7 +70,10 @@ impl AcceptedCommand<'_> {
     /// Removing another user from a customer's members ends all of their access there, so the caller must hold it.
     fn removal_by_weaker_user(&self, event: &Event) -> Option<String> {
         let Event::GroupMemberRemoved(e) = event else { return None };
-        let caller = self.caller.user().filter(|caller| *caller != e.user)?;
+        let caller = self
+            .caller
+            .user()
+            .filter(|caller| *caller != e.user && self.customers_admitting(e.user).is_empty())?;
         let home = Scope::Object(*self.before.group_homes.get(&e.group)?);
         let mut on_home = self.before.ceilings.iter().filter(|it| it.scope == home);
         on_home.find(|it| it.permissions.is_none() && it.binds.is_none() && it.excepts.contains(&e.group))?;

@@ -2,18 +2,25 @@
 
 use super::turns::Turn;
 use crate::{
-    commands::{issue, new_role},
+    commands::{create, deny, issue, new_role},
     fixture::{on_folder, patterns, user},
-    homes::{MANAGER, in_home},
-    random_commands::{ACTORS, CommandGenerator},
+    goals::changes,
+    homes::{MANAGER, in_home, to_group},
+    random_commands::{ACTORS, CommandGenerator, SERVICE},
     undo::LoggedCommand,
 };
-use charter_commands::*;
-use charter_events::{Content, Effect, GroupId, ObjectId, RoleId, RoleScope, Scope, Subject, UserId};
+use charter_commands::{
+    goals::{Goal, Leaver},
+    *,
+};
+use charter_events::{
+    Actor, Content, Effect, GroupCreated, GroupId, ObjectId, RoleId, RoleScope, Scope, Subject, UserId,
+};
 use charter_policy::Caller;
-use charter_testkit::ids;
+use charter_testkit::{history::parsed, ids, to_user};
 
 pub(crate) const FIRST_WORLD_WITH_HOMES: u64 = 2_000_000;
+const PROVISIONED: &str = "provisioned";
 const KEYS: [&str; 3] = ["srv.server.read", "srv.server.start", "srv.server.delete"];
 
 impl CommandGenerator {
@@ -26,12 +33,28 @@ impl CommandGenerator {
             CreateRole { slug: in_home(folder, "own"), ..new_role("own", RoleScope::Object, &[KEYS[0]]) };
         self.world.ok("root", role);
         for who in ACTORS {
-            let optional = KEYS.into_iter().chain(["core.grant.manage", "core.object.move"]);
+            let optional = KEYS.into_iter().chain([
+                "srv.server.manage",
+                "core.grant.manage",
+                "core.object.move",
+                "core.object.transfer",
+            ]);
             let keys: Vec<&str> = optional.filter(|_| self.rng.percent(60)).chain(MANAGER).collect();
             if self.rng.percent(60) {
                 self.world.ok("root", issue(who, &keys, on_folder(name)));
             }
         }
+    }
+
+    /// Lets the service provision a group that has access to a folder. Half of these services may recover accounts.
+    pub(super) fn add_directory(&mut self) {
+        let recovery = self.rng.percent(50).then_some("core.user.recover");
+        let keys: Vec<&str> = MANAGER.into_iter().chain(recovery).collect();
+        self.world.given(|h| h.grant("provisioning", to_user(SERVICE).keys(keys.iter().copied())));
+        let group = ids::group(PROVISIONED);
+        let created = GroupCreated { group, slug: parsed(PROVISIONED), name: ids::shown("Provisioned") };
+        self.world.apply_by(&created.into(), &Actor::Service(user(SERVICE)));
+        self.world.ok("root", to_group(group, &KEYS, on_folder("f0")));
     }
 
     /// Gives only the members of a home's group access in that home.
@@ -55,13 +78,36 @@ impl CommandGenerator {
     pub(super) fn home_turn(&mut self, log: &[LoggedCommand]) -> Turn {
         let sender = if self.rng.percent(25) { user("root") } else { user(self.rng.pick::<&str>(&ACTORS)) };
         let member = self.person();
-        let command = match self.rng.below(20) {
+        let provisioned = ids::group(PROVISIONED);
+        if self.rng.percent(5) {
+            let added = *self.rng.pick(&[member, member, user(SERVICE)]);
+            return Turn::of(Caller::of(user(SERVICE)), AddMember { group: provisioned, user: added }.into());
+        }
+        let command = match self.rng.below(24) {
+            20 => IssueGrant { subject: Subject::Group(provisioned), ..self.grant() }.into(),
+            21..24 => self.leaving_or_denial(member),
             0 => self.command_named("history.undo", sender, log.rchunks(3).next().unwrap_or_default()),
             1 => self.command_named("escalation.give_eligibility", sender, log),
             2 => self.command_named("home.declare", sender, log),
             _ => self.command_in_home(member),
         };
         Turn::of(Caller::of(sender), command)
+    }
+
+    /// Removes a user from a home with an heir, lets them create an object there, or denies them on the home.
+    fn leaving_or_denial(&mut self, member: UserId) -> Command {
+        let name = *self.rng.pick(&["f1", "f2", "f3"]);
+        match self.rng.below(4) {
+            0 => create("server", Some(name)).into(),
+            1 => {
+                IssueGrant { subject: Subject::User(member), ..deny("a", &[KEYS[0]], on_folder(name)) }.into()
+            }
+            _ => {
+                let leaver =
+                    Leaver { home: self.name_of(ids::folder(name)), user: member, heir: self.person() };
+                changes([Goal::Leaver(leaver)]).into()
+            }
+        }
     }
 
     pub(super) fn command_in_home(&mut self, member: UserId) -> Command {

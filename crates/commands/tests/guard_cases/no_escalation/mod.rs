@@ -23,10 +23,12 @@ mod home_oracle;
 pub(crate) mod home_turns;
 pub(crate) mod integrations;
 mod knowledge;
+mod membership_oracle;
 mod next_steps;
 mod origins;
 mod report;
 mod restarts;
+mod trusted_managers;
 mod turns;
 
 use crate::{
@@ -71,6 +73,7 @@ pub(crate) struct Statistics {
     /// The accepted commands to which an exemption applied.
     recoveries: usize,
     removals_past_denies: usize,
+    given_on_trust: usize,
 }
 
 impl Statistics {
@@ -82,6 +85,8 @@ impl Statistics {
         if act.caller.user() != Some(user("root")) {
             self.recoveries += usize::from(act.events.iter().any(|event| act.is_recovery(event)));
             self.removals_past_denies += usize::from(act.events.iter().any(passes_deny));
+            let mut users = act.before.users.iter();
+            self.given_on_trust += usize::from(users.any(|it| !act.allows_given_on_trust(it.id).is_empty()));
         }
     }
 
@@ -89,6 +94,7 @@ impl Statistics {
         self.failed_worlds.extend(&other.failed_worlds);
         self.previewed += other.previewed;
         self.recoveries += other.recoveries;
+        self.given_on_trust += other.given_on_trust;
         self.removals_past_denies += other.removals_past_denies;
         self.accepted_in_another_name += other.accepted_in_another_name;
         for (name, count) in &other.by_command {
@@ -125,9 +131,21 @@ fn random_commands_never_escalate_permissions() {
     }
     let sent: usize = all.by_command.values().map(|count| count.sent).sum();
     let accepted: usize = all.by_command.values().map(|count| count.accepted).sum();
-    let Statistics { previewed, accepted_in_another_name, recoveries, removals_past_denies, .. } = all;
-    println!("{recoveries} recoveries, {removals_past_denies} removals past a deny");
-    assert!(recoveries >= 100 && removals_past_denies >= 20, "the exemptions hardly ever applied");
+    let Statistics {
+        previewed,
+        accepted_in_another_name,
+        recoveries,
+        removals_past_denies,
+        given_on_trust,
+        ..
+    } = all;
+    println!(
+        "{recoveries} recoveries, {removals_past_denies} removals past a deny, {given_on_trust} gains on trust"
+    );
+    assert!(
+        recoveries >= 100 && removals_past_denies >= 20 && given_on_trust >= 20,
+        "the exemptions hardly ever applied"
+    );
     println!(
         "{sent} sent, {accepted} accepted, {accepted_in_another_name} in another's name, {previewed} previewed"
     );
@@ -188,6 +206,8 @@ impl WorldRun {
             }
             if seed.is_multiple_of(2) {
                 generator.make_customer("f3");
+            } else {
+                generator.add_directory();
             }
         } else if seed >= FIRST_WORLD_WITH_CEILINGS {
             generator.add_ceilings();
@@ -309,8 +329,14 @@ impl WorldRun {
         self.knowledge.record(turn, events);
         let judges_gains = gives_only_what_caller_holds(caller, events);
         let of_ceilings = || act.ceiling_violation(&mut self.columns, judges_gains);
-        if let Some(violation) =
-            self.features.violation(turn, &act).or_else(of_ceilings).or_else(|| act.home_violation())
+        let is_administrators_undo = matches!(command, Command::Undo(_)) && !judges_gains;
+        let of_members = || act.access_from_before().filter(|_| !is_administrators_undo);
+        if let Some(violation) = self
+            .features
+            .violation(turn, &act)
+            .or_else(of_ceilings)
+            .or_else(|| act.home_violation())
+            .or_else(of_members)
         {
             return Err(self.report(index, &violation, self.generator.world.log(), turn, events));
         }

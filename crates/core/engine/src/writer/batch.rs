@@ -382,9 +382,11 @@ impl StagedBatch {
 pub(crate) fn preview(inner: &EngineState, request: &Request, slot: &PreviewSlot) -> CommandError {
     let state = inner.published.load();
     let mut stage = StagedBatch::new(inner, &state);
-    match stage.decide(inner, request, Cost::High).map(|accepted| accepted.deliver(&request.meta)) {
+    match stage.decide(inner, request, Cost::High) {
         Err(error) => error,
-        Ok(Receipt { created, .. }) => {
+        Ok(accepted) => {
+            let items = accepted.items.clone().unwrap_or_default();
+            let Receipt { created, .. } = accepted.deliver(&request.meta);
             let new_user_keys = request.secrets.iter().filter_map(|write| match write {
                 charter_store::SecretWrite::PutUserKey { user, key } => Some((*user, key.clone())),
                 _ => None,
@@ -396,6 +398,7 @@ pub(crate) fn preview(inner: &EngineState, request: &Request, slot: &PreviewSlot
                 now: stage.now,
                 events: stage.batch.events,
                 created,
+                items,
             });
             CommandError::Previewed
         }

@@ -1,7 +1,7 @@
 //! Finds the users whose leaving is unfinished, and the refused requests of directories. These findings have a list of
 //! their own, because earlier clients can't read a list that has an unknown kind.
 
-use charter_api_types::{self as dto, LeaverFindingKind as Kind};
+use charter_api_types::{self as dto, LeaverFindingKind as Kind, RefusalStake as Stake};
 use charter_events::{GroupId, Timestamp, UserId, UserKind};
 use charter_http_core::{
     directory_refusals::{self, DirectoryRefusal, Target},
@@ -22,11 +22,12 @@ struct Found {
     count: usize,
     accounts: Vec<UserId>,
     refusal: Option<DirectoryRefusal>,
+    at_stake: Option<Stake>,
 }
 
 impl Found {
     const fn new(kind: Kind, count: usize) -> Self {
-        Self { kind, user: None, group: None, count, accounts: Vec::new(), refusal: None }
+        Self { kind, user: None, group: None, count, accounts: Vec::new(), refusal: None, at_stake: None }
     }
 
     fn listed_accounts(&self) -> impl Iterator<Item = UserId> {
@@ -41,6 +42,13 @@ impl Found {
                 "Give these accounts new tokens, and revoke the tokens that this user issued."
             }
             Kind::OwnedObjects => "If this user has left, offboard them and name a successor.",
+            _ if matches!(self.at_stake, Some(Stake::LimitsNotApplied)) => {
+                "The group's ceiling or deny does not limit these users. Add them to the group yourself."
+            }
+            _ if matches!(self.at_stake, Some(Stake::UserLockedOut)) => {
+                "This user stays locked out, because another caller suspended or deleted them. If they have returned, \
+                 reactivate or restore them yourself."
+            }
             _ => "Correct the value in the directory, or make the change yourself.",
         }
     }
@@ -57,7 +65,7 @@ pub(super) async fn find(request: &AuthenticatedRequest) -> Result<Option<dto::L
         return Ok(None);
     }
     let count = found.len() as u64;
-    found.sort_by_key(|finding| finding.kind);
+    found.sort_by_key(|finding| (finding.kind, finding.at_stake.is_none(), finding.at_stake));
     found.truncate(FINDINGS_LISTED_MAX);
     let mut users = Vec::new();
     for finding in &found {
@@ -72,16 +80,26 @@ pub(super) async fn find(request: &AuthenticatedRequest) -> Result<Option<dto::L
 /// Returns `None` if nothing is left to do.
 fn of_refusal(policy: &Policy, refusal: DirectoryRefusal) -> Option<Found> {
     let leavers = refusal.remaining_leavers(policy);
-    let were_stopped_since = leavers.is_empty() && !refusal.leavers.is_empty();
-    if were_stopped_since || !refusal.target.exists(policy) {
+    let joiners = refusal.remaining_joiners(policy);
+    let keeps_user_out = refusal.keeps_user_out(policy);
+    let had_stake = !refusal.leavers.is_empty() || !refusal.joiners.is_empty() || refusal.is_rehire;
+    let is_settled = had_stake && leavers.is_empty() && joiners.is_empty() && !keeps_user_out;
+    if is_settled || !refusal.target.exists(policy) {
         return None;
     }
     let kind = if leavers.is_empty() { Kind::RefusedRequest } else { Kind::AccessKept };
     let target = refusal.target;
     let found = Found { refusal: Some(refusal), ..Found::new(kind, leavers.len()) };
     match target {
+        Target::User(user) if keeps_user_out => {
+            Some(Found { user: Some(user), at_stake: Some(Stake::UserLockedOut), ..found })
+        }
         Target::User(user) if policy.has_left(user) || policy.user(user)?.erase_at.is_some() => None,
         Target::User(user) => Some(Found { user: Some(user), ..found }),
+        Target::Group(group) if leavers.is_empty() && !joiners.is_empty() => {
+            let at_stake = Some(Stake::LimitsNotApplied);
+            Some(Found { group: Some(group), count: joiners.len(), accounts: joiners, at_stake, ..found })
+        }
         Target::Group(group) => Some(Found { group: Some(group), accounts: leavers, ..found }),
         Target::CreationBy(_) => Some(found),
     }
@@ -124,6 +142,7 @@ fn describe(request: &AuthenticatedRequest, names: &UserNames, found: Found) -> 
         count: (found.count > 0).then_some(found.count as u64),
         accounts: found.listed_accounts().map(|user| names.user(user)).collect(),
         next_step: found.next_step().to_owned(),
+        at_stake: found.at_stake,
         refusal: found.refusal.map(|refusal| dto::DirectoryRefusal {
             directory: names.user(refusal.directory),
             at: refusal.at,

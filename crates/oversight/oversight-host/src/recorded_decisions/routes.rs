@@ -130,7 +130,8 @@ pub(crate) async fn explain(request: AuthenticatedRequest) -> ApiResult<dto::Rec
         Asked::Check { permission, scope } => Some(explain_check(&then, &row, permission, *scope).await?),
         Asked::CheckInParent { permission, object } => {
             let with_object = then.with_stand_in(object)?;
-            Some(without_stand_in(explain_check(&with_object, &row, permission, STAND_IN).await?))
+            let explained = explain_check(&with_object, &row, permission, STAND_IN).await?;
+            Some(without_stand_in(explained, then.policy.registered_as(object).is_some()))
         }
         _ => None,
     };

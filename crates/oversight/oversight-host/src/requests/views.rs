@@ -147,7 +147,7 @@ fn matching<'a>(
     items: &'a [Pattern],
     object_type: &'a ObjectType,
 ) -> impl Iterator<Item = PermissionView<'a>> {
-    let catalog = request.policy.permissions().take_while(|_| !items.is_empty());
+    let catalog = request.known_permissions().take_while(|_| !items.is_empty());
     catalog.filter(|known| {
         known.applies_to_type(object_type) && items.iter().any(|item| item.matches(known.key))
     })
@@ -203,7 +203,7 @@ pub(crate) async fn options(
     let owner = wanted.object.and_then(|object| object.owner);
     let names = UserNames::of(request, owner).await;
     let applicable =
-        policy.permissions().filter(|it| it.applies_to_type(wanted.object_type) && !it.deprecated);
+        request.known_permissions().filter(|it| it.applies_to_type(wanted.object_type) && !it.deprecated);
     dto::AccessRequestOptions {
         enabled: request.app.control.limits().access_requests_a_day > 0,
         needs_reason: request.app.control.limits().access_requests_need_reason,

@@ -6,7 +6,7 @@ use charter_commands::{
     AnswerAccessReview, ChangeAccessReview, CloseAccessReview, Code, Command, Refusal, StartAccessReview,
     access_reviews::ReviewTerms,
 };
-use charter_events::{AccessReviewId, CorePermission, Hash, Scope};
+use charter_events::{AccessReviewId, CorePermission, Hash, Scope, UserId};
 use charter_http::views::access::reviews;
 use charter_http_core::{
     body::{Body, NoBody, Patch},
@@ -100,8 +100,8 @@ pub(crate) async fn items(request: AuthenticatedRequest) -> ApiResult<dto::Revie
 
 /// Starts a review of the grants, memberships and eligibilities that a scope has now.
 ///
-/// Only an administrator can. A scope with more than 20,000 items is divided into up to ten reviews, whose names end
-/// in "(part 1 of 2)" and so on. The response is the first of them.
+/// An administrator can, and the owner of a home within that home. A scope with more than 20,000 items is divided into
+/// up to ten reviews, whose names end in "(part 1 of 2)" and so on. The response is the first of them.
 #[describe(operation_id = "start_access_review", tag = "access-reviews",
     request_body(content = dto::AccessReviewCreate, example = json!({"name": "Autumn review", "scope": "folder:eu"})),
     responses((status = 201, description = "The review", body = dto::AccessReview)))]
@@ -109,11 +109,12 @@ pub(crate) async fn start(
     request: AuthenticatedRequest,
     body: Body<dto::AccessReviewCreate>,
 ) -> ApiResult<dto::AccessReview> {
-    request.require(CorePermission::AuditRead, Scope::Global)?;
     let new = body.value;
-    let find = |name: &String| {
-        request.find_user(name).ok_or_else(|| Problem::no_such("user", name).with_field("reviewers"))
-    };
+    // The command first checks whether the caller may start the review, and only then reports an unknown user.
+    let reviewers: Vec<UserId> =
+        new.reviewers.iter().map(|name| request.find_user(name).unwrap_or(UserId::UNKNOWN)).collect();
+    let unknown = new.reviewers.iter().zip(&reviewers).find(|(_, user)| **user == UserId::UNKNOWN);
+    let unknown_name = unknown.map(|(name, _)| name.clone()).unwrap_or_default();
     let command = StartAccessReview {
         name: new.name,
         scope: request.scope_ref(&new.scope, "scope", &RequiredPermission::None)?,
@@ -121,13 +122,10 @@ pub(crate) async fn start(
         only_scope: new.only_scope,
         only_changed: new.only_changed,
         revoke_unanswered: new.revoke_unanswered,
-        terms: ReviewTerms {
-            reviewers: new.reviewers.iter().map(find).collect::<Result<_, _>>()?,
-            without_memberships: new.without_memberships,
-            repeats: new.repeats,
-        },
+        terms: ReviewTerms { reviewers, without_memberships: new.without_memberships, repeats: new.repeats },
     };
-    let receipt = request.submit(command, body.hash).await?;
+    let submitted = request.submit(command, body.hash).await;
+    let receipt = submitted.map_err(|problem| problem.naming("reviewers", "user", &unknown_name))?;
     let id = receipt.created.ok_or_else(Problem::internal)?.into();
     let created = to_response(&request.after_version(receipt.last).await?, id).await?;
     Ok(ApiResponse::created(receipt.last, format!("/api/v1/access-reviews/{id}"), created))
@@ -135,7 +133,7 @@ pub(crate) async fn start(
 
 /// Extends an open access review, or changes whether it repeats.
 ///
-/// Only an administrator can. The evidence shows the change.
+/// An administrator can, and the owner who started the review. The evidence shows the change.
 #[describe(operation_id = "change_access_review", tag = "access-reviews",
     params(("id" = String, Path, description = "Its id")),
     request_body(content = dto::AccessReviewChange, content_type = "application/merge-patch+json"),
@@ -144,7 +142,6 @@ pub(crate) async fn change(
     request: AuthenticatedRequest,
     body: Patch<dto::AccessReviewChange>,
 ) -> ApiResult<dto::AccessReview> {
-    request.require(CorePermission::AuditRead, Scope::Global)?;
     let dto::AccessReviewChange { due_at, repeats } = body.value;
     submit(&request, ChangeAccessReview { review: path_id(&request)?, due_at, repeats }, body.hash).await
 }
@@ -174,12 +171,12 @@ pub(crate) async fn answer(
 
 /// Closes an access review before its date.
 ///
-/// Only an administrator can. What has no answer stays, whatever the review says, and is listed as unanswered.
+/// An administrator can, and the owner who started the review. What has no answer stays, whatever the review says, and
+/// is listed as unanswered.
 #[describe(operation_id = "close_access_review", tag = "access-reviews",
     params(("id" = String, Path, description = "Its id")),
     responses((status = 200, description = "The review", body = dto::AccessReview)))]
 pub(crate) async fn close(request: AuthenticatedRequest, body: NoBody) -> ApiResult<dto::AccessReview> {
-    request.require(CorePermission::AuditRead, Scope::Global)?;
     submit(&request, CloseAccessReview { review: path_id(&request)? }, body.hash).await
 }
 

@@ -119,6 +119,7 @@ fn assert_conclusive(tally: &Tally) {
         "group has an allow further down that the caller lacks",
         "group has a deny further down that the caller lacks",
         "group belongs to a home",
+        "an application's ceiling binds the group",
     ] {
         tally.assert_seen(situation);
     }

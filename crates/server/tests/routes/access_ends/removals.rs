@@ -45,6 +45,8 @@ impl World {
         let Attempt { caller, group, user } = attempt;
         self.tally.count(&format!("{way:?}"));
         self.tally.count_if(self.rules.scope_of(group) != Scope::Global, "group belongs to a home");
+        self.tally
+            .count_if(self.rules.is_bound_by_application(group), "an application's ceiling binds the group");
         let lacks = |effect| caller != user && self.rules.lacks_grant_further_down(caller, group, effect);
         self.tally.count_if(lacks(Effect::Allow), "group has an allow further down that the caller lacks");
         self.tally.count_if(lacks(Effect::Deny), "group has a deny further down that the caller lacks");

@@ -96,17 +96,27 @@ impl Rules {
         self.model.group_homes.get(&group).map_or(Scope::Global, |home| Scope::Object(*home))
     }
 
+    /// Whether an administrator's ceiling binds the group.
     pub(super) fn is_bound(&self, group: GroupId) -> bool {
         self.ceilings_binding(group).next().is_some()
     }
 
+    /// The application of a world has no groups of its own, so its ceilings trust the managers of each group.
+    pub(super) fn is_bound_by_application(&self, group: GroupId) -> bool {
+        self.all_ceilings_binding(group).any(|it| it.integration.is_some())
+    }
+
     fn ceilings_binding(&self, group: GroupId) -> impl Iterator<Item = &CeilingSet> {
+        self.all_ceilings_binding(group).filter(|it| it.integration.is_none())
+    }
+
+    fn all_ceilings_binding(&self, group: GroupId) -> impl Iterator<Item = &CeilingSet> {
         self.model.ceilings.iter().filter(move |it| it.binds.iter().flatten().any(|bound| *bound == group))
     }
 
     pub(super) fn may_leave(&self, member: UserId, group: GroupId) -> bool {
         self.model.is_active(member)
-            && !self.is_bound(group)
+            && self.all_ceilings_binding(group).next().is_none()
             && self.grants_of(Subject::Group(group)).all(|grant| grant.effect == Effect::Allow)
     }
 

@@ -187,6 +187,23 @@ impl World {
             }
         }
         self.bring_users_back().await;
+        if self.seed % 2 == 1 {
+            self.add_application().await;
+        }
+    }
+
+    /// Adds an application that acts for the staff's groups, and archives its folder with a ceiling that binds them.
+    async fn add_application(&mut self) {
+        let groups = self.rules.model.groups.iter().map(|group| group.id);
+        let groups: Vec<GroupId> =
+            groups.filter(|group| self.rules.scope_of(*group) == Scope::Global).take(3).collect();
+        let catalog = json!({"permissions": [{"key": "wiki.page.edit", "object_types": ["folder"]}]});
+        let new = json!({"name": "wiki", "folder": "wiki", "catalog": catalog, "acts_for": groups});
+        let created = self.api.admin("POST", "/integrations", new).await.ok(201).body;
+        let archive = json!({"scope": "folder:wiki", "slug": "archived", "permissions": ["wiki.page.edit"], "binds": groups});
+        let changes = json!({"changes": [{"ceiling": archive}]});
+        self.api.by(created["secret"].as_str().unwrap(), "POST", "/changes", changes).await.ok(200);
+        self.read_log().await;
     }
 
     pub(super) async fn end(self) -> Tally {

@@ -91,7 +91,16 @@ impl Requests {
     fn item(&mut self) -> Value {
         let remove = self.rng.percent(30);
         let own_doc = format!("doc:{}", self.own_key());
-        match self.rng.below(11) {
+        match self.rng.below(14) {
+            11 => {
+                let leaver = format!("{}{}", self.customer(), 1 + self.rng.below(2));
+                json!({"member": {"group": format!("{}/members", self.customer()), "user": leaver}, "remove": true})
+            }
+            12 => {
+                let staying = [format!("{}0", self.own), self.member()];
+                json!({"group": {"slug": format!("{}/members", self.customer()), "members": staying}})
+            }
+            13 => json!({"object": {"type": "doc", "external_id": self.own_key(), "parent": self.folder()}}),
             0 => json!({"group": {"slug": self.slug()}, "remove": remove}),
             1 => json!({"member": {"group": self.name("groups"), "user": self.member()}}),
             2 => json!({"member": {"group": self.name("groups"), "user": self.user()}, "remove": true}),

@@ -12,8 +12,10 @@ use super::{
     AuditDetails, Operation, UndoAdvice,
     feature::{Feature, FoldContext, as_entries},
 };
-use crate::{FoldError, Policy, digest::writer::DigestWriter};
-use charter_events::{GroupId, IntegrationEvent, ObjectId, Offset, RoleId, Scope, Subject, UserId};
+use crate::{FoldError, PermissionView, Policy, digest::writer::DigestWriter};
+use charter_events::{
+    GroupId, IntegrationEvent, ObjectId, ObjectType, Offset, RoleId, Scope, Subject, UserId, names::ANY_TYPE,
+};
 use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
@@ -30,6 +32,9 @@ pub(super) struct Integrations {
     groups: OrdMap<GroupId, UserId>,
     #[serde(with = "as_entries")]
     roles: OrdMap<RoleId, UserId>,
+    /// How many of each integration's grants are denies.
+    #[serde(with = "as_entries")]
+    deny_counts: OrdMap<UserId, u64>,
     /// The first event of the last command that was sent for a user, and the integration that sent it.
     last_act: Option<(Offset, UserId)>,
 }
@@ -77,6 +82,23 @@ impl Policy {
     /// Returns all integrations, in the order of the ids of their services.
     pub fn integrations(&self) -> impl Iterator<Item = &Integration> {
         self.features.integrations.by_service.values()
+    }
+
+    /// Whether an integration may know a permission. It knows nothing of other integrations' permissions, of those that
+    /// only the platform has, or of those for types that it can't have.
+    #[doc(hidden)]
+    pub fn is_permission_known_to(&self, integration: &Integration, permission: &PermissionView<'_>) -> bool {
+        if permission.namespace == integration.name.as_str()
+            || FOLDER_PERMISSIONS.contains(&permission.key.as_str())
+        {
+            return true;
+        }
+        let is_own_type = |name: &ObjectType| {
+            name.as_str() == ANY_TYPE
+                || self.object_type(name.as_str()).is_some_and(|known| *known.namespace == integration.name)
+        };
+        permission.object_types.iter().any(is_own_type)
+            && self.integrations().all(|other| other.name.as_str() != permission.namespace)
     }
 
     /// Whether there is any integration.

@@ -2,7 +2,7 @@
 
 use super::Integration;
 use crate::Policy;
-use charter_events::{Event, GrantId, IntegrationCounts, ObjectId, Offset, Scope, UserId};
+use charter_events::{Effect, Event, GrantId, IntegrationCounts, ObjectId, Offset, Scope, UserId};
 
 const NONE: IntegrationCounts = IntegrationCounts { users: 0, groups: 0, roles: 0, objects: 0, grants: 0 };
 
@@ -37,6 +37,7 @@ impl Policy {
             Event::GrantIssued(e) => {
                 let service = self.integration_of_scope(e.scope).map(|it| it.service);
                 self.add_usage(service, IntegrationCounts { grants: 1, ..NONE }, offset);
+                self.count_denies(service, i64::from(e.effect == Effect::Deny));
             }
             Event::GrantRevoked(e) => self.count_end_of(e.grant),
             Event::GrantEnded(e) => self.count_end_of(e.grant),
@@ -70,6 +71,24 @@ impl Policy {
     /// Counts what the folder of an integration held before the integration was created.
     pub(crate) fn count_adopted(&mut self, service: UserId, folder: ObjectId, offset: Offset) {
         self.add_usage(Some(service), self.content_of(folder), offset);
+        self.count_denies(Some(service), self.denies_within(folder));
+    }
+
+    /// Returns how many of an integration's grants are denies.
+    #[doc(hidden)]
+    pub fn deny_count_of_integration(&self, service: UserId) -> u64 {
+        self.features.integrations.deny_counts.get(&service).copied().unwrap_or_default()
+    }
+
+    fn denies_within(&self, object: ObjectId) -> i64 {
+        let grants = self.subtree(object).chain([object]).flat_map(|id| self.grants_at(Scope::Object(id)));
+        grants.map(|grant| i64::from(grant.effect == Effect::Deny)).sum()
+    }
+
+    fn count_denies(&mut self, service: Option<UserId>, added: i64) {
+        let Some(service) = service.filter(|_| added != 0) else { return };
+        let count = self.features.integrations.deny_counts.entry(service).or_default();
+        *count = count.saturating_add_signed(added);
     }
 
     /// Counts the objects below an object, and the grants on it and on them.
@@ -91,12 +110,18 @@ impl Policy {
             let moved = IntegrationCounts { objects: content.objects + 1, ..content };
             self.subtract_usage(from, moved);
             self.add_usage(to, moved, offset);
+            let denies = self.denies_within(object);
+            self.count_denies(from, -denies);
+            self.count_denies(to, denies);
         }
     }
 
     fn count_end_of(&mut self, grant: GrantId) {
-        let integration = self.grant(grant).and_then(|grant| self.integration_of_scope(grant.scope));
-        self.subtract_usage(integration.map(|it| it.service), IntegrationCounts { grants: 1, ..NONE });
+        let Some(grant) = self.grant(grant) else { return };
+        let service = self.integration_of_scope(grant.scope).map(|it| it.service);
+        let is_deny = grant.effect == Effect::Deny;
+        self.subtract_usage(service, IntegrationCounts { grants: 1, ..NONE });
+        self.count_denies(service, -i64::from(is_deny));
     }
 
     fn service_at(&self, folder: Option<ObjectId>) -> Option<UserId> {

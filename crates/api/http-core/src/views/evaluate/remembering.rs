@@ -26,7 +26,7 @@ impl Questions<'_> {
             Ok(checked) => Outcome::Answered(Answer {
                 user: checked.subject.user,
                 scope: checked.scope,
-                unregistered: checked.unregistered.as_ref().and(object).map(shortened),
+                unregistered: checked.in_parent.as_ref().and(object).map(shortened),
                 cause: (!checked.decision.allowed()).then(|| self.cause_of_no(checked)),
             }),
             Err(problem) => Outcome::Refused(Box::new(RefusedCheck {

@@ -9,17 +9,32 @@ use crate::{
     views::decisions::decision_if,
 };
 use charter_api_types as dto;
-use charter_events::{ExternalId, ObjectReference, PermissionKey, Scope};
-use charter_policy::{Decision, ObjectInParent};
+use charter_events::{ExternalId, ObjectId, ObjectReference, PermissionKey, Scope};
+use charter_policy::{Decision, DecisionReason, ObjectInParent};
+use smallvec::SmallVec;
 
 /// An evaluated check.
 pub struct Checked {
     pub subject: QuestionSubject,
-    /// The platform, the object, or the parent of an unregistered object.
+    /// The platform, the object, or the named parent if that parent decided.
     pub scope: Scope,
     pub decision: Decision,
-    /// The object, if Charter does not know it.
-    pub unregistered: Option<Box<ObjectInParent>>,
+    /// The object in its named parent, if that parent decided.
+    pub in_parent: Option<Box<ObjectInParent>>,
+    /// Whether Charter has the object in another parent than the named parent.
+    pub parent_differs: bool,
+}
+
+impl Checked {
+    /// Describes a check that no named parent has influenced.
+    pub const fn new(subject: QuestionSubject, scope: Scope, decision: Decision) -> Self {
+        Self { subject, scope, decision, in_parent: None, parent_differs: false }
+    }
+
+    /// Whether Charter does not know the object.
+    pub const fn is_unregistered(&self) -> bool {
+        self.in_parent.is_some() && !self.parent_differs
+    }
 }
 
 impl Questions<'_> {
@@ -36,7 +51,7 @@ impl Questions<'_> {
     ) -> Result<Checked, Problem> {
         let Some(parent) = parent else {
             let (subject, scope, decision) = self.evaluate(permission, object)?;
-            return Ok(Checked { subject, scope, decision, unregistered: None });
+            return Ok(Checked::new(subject, scope, decision));
         };
         require_in_catalog(self.request, permission, "permission")?;
         let Some(object) = object else {
@@ -46,7 +61,7 @@ impl Questions<'_> {
         self.evaluate_in_parent(permission, object, parent)
     }
 
-    /// Evaluates a key of the catalog on an object. The parent counts only if the object is not registered.
+    /// Evaluates a key of the catalog on an object. A parent can only take access away from a registered object.
     ///
     /// # Errors
     /// 422 for an unknown type, or a parent that is no container. 404 with the field `parent`, which is the same for a
@@ -59,10 +74,8 @@ impl Questions<'_> {
     ) -> Result<Checked, Problem> {
         let registered = self.request.resolve_object_of(object.object_type, object.name);
         if let Some(id) = registered {
-            match self.evaluate_on_object(permission, id, "object") {
-                Ok((subject, decision)) => {
-                    return Ok(Checked { subject, scope: Scope::Object(id), decision, unregistered: None });
-                }
+            match self.evaluate_registered(permission, id, object, parent) {
+                Ok(checked) => return Ok(checked),
                 // Continue with a hidden object, so that a faulty parent is refused as it is for a missing object.
                 Err(problem) if problem.field() == Some("object") => {}
                 Err(problem) => return Err(problem),
@@ -76,6 +89,67 @@ impl Questions<'_> {
             let detail = "the parent does not exist, or you can't see the object";
             self.with_likely_cause(Problem::new(Code::NotFound, detail).with_field("parent"))
         })
+    }
+
+    fn evaluate_registered(
+        &self,
+        permission: &PermissionKey,
+        id: ObjectId,
+        object: ObjectReference<'_>,
+        parent: &str,
+    ) -> Result<Checked, Problem> {
+        let request = self.request;
+        let scope = Scope::Object(id);
+        let parent = ObjectReference::parse(parent)
+            .and_then(|parent| request.resolve_object_of(parent.object_type, parent.name))
+            .filter(|parent| request.policy.type_of_object(*parent).is_some());
+        let parent_differs = parent.is_none() || request.policy.ancestors(id).next() != parent;
+        if parent_differs && let Some(checked) = self.denial_by_parent(permission, id, object, parent)? {
+            return Ok(checked);
+        }
+        let (subject, decision) = self.evaluate_on_object(permission, id, "object")?;
+        Ok(Checked { parent_differs, ..Checked::new(subject, scope, decision) })
+    }
+
+    /// Returns the check of a registered object, if a parent that is not the object's takes a yes away.
+    #[cold]
+    fn denial_by_parent(
+        &self,
+        permission: &PermissionKey,
+        id: ObjectId,
+        object: ObjectReference<'_>,
+        parent: Option<ObjectId>,
+    ) -> Result<Option<Checked>, Problem> {
+        let request = self.request;
+        let unrecorded = Questions::about(request, self.name).unrecorded();
+        let (subject, stored) = unrecorded.evaluate_on_object(permission, id, "object")?;
+        let (Some(user), Some(object_type)) = (subject.user, request.policy.type_of_object(id)) else {
+            return Ok(None);
+        };
+        let external_id = object.name.parse().map_err(|_| Problem::invalid_reference("object"))?;
+        let is_container =
+            |parent: &ObjectId| request.policy.object(*parent).is_some_and(|it| it.is_container());
+        let parent = parent.filter(is_container).unwrap_or(ObjectId::UNKNOWN);
+        let named = ObjectInParent::new(object_type.clone(), external_id, parent);
+        let Some(decision) = subject.policy(request).denial_by_parent(user, permission, id, &named, &stored)
+        else {
+            return Ok(None);
+        };
+        if let Some(series) = &self.recording {
+            record_once(|| series.borrow_mut().record_in_parent(permission, &named, &decision));
+        }
+        // A hidden parent is answered like an unknown parent, so that the answer names none of its ceilings.
+        let is_seen = request.policy.object(parent).is_some_and(|parent| request.can_see(&parent));
+        let (parent, decision) = if is_seen {
+            (parent, decision)
+        } else {
+            let not_set =
+                Decision { because: DecisionReason::NotSet, scope: None, subject: None, ..decision };
+            (ObjectId::UNKNOWN, Decision { grants: SmallVec::new(), ..not_set })
+        };
+        let in_parent = Some(Box::new(ObjectInParent::new(named.object_type, named.external_id, parent)));
+        let scope = Scope::Object(if is_seen { parent } else { id });
+        Ok(Some(Checked { subject, scope, decision, in_parent, parent_differs: true }))
     }
 
     /// Returns `None` if the parent is missing, or if the object is registered, even out of the caller's reach.
@@ -125,7 +199,8 @@ impl Questions<'_> {
             record_once(|| series.borrow_mut().record_in_parent(permission, &object, &decision));
         }
         let may_know = !subject.is_caller || decision.allowed() || self.caller_sees(&object);
-        Ok(may_know.then(|| Checked { subject, scope, decision, unregistered: Some(Box::new(object)) }))
+        Ok(may_know
+            .then(|| Checked { in_parent: Some(Box::new(object)), ..Checked::new(subject, scope, decision) }))
     }
 
     fn may_not_ask(&self) -> Problem {
@@ -157,16 +232,20 @@ impl Questions<'_> {
     /// Converts the result of [`Self::check`].
     #[inline]
     pub fn response_to(&self, checked: &Checked, permission: &PermissionKey) -> dto::Decision {
-        let Checked { scope, decision, .. } = checked;
-        let Some(object) = &checked.unregistered else {
-            return self.to_response(decision, permission, *scope);
+        let Checked { scope, decision, parent_differs, .. } = checked;
+        let Some(object) = &checked.in_parent else {
+            return dto::Decision {
+                parent_differs: *parent_differs,
+                ..self.to_response(decision, permission, *scope)
+            };
         };
         let known = self.request.policy.permission(permission.as_str());
         let may_see = !self.subject.is_caller && decision.scope.is_some_and(|at| self.reads_decisions(at));
         dto::Decision {
             does_not_apply: known.is_some_and(|known| !known.applies_to_type(&object.object_type)),
             ceilings: checked.subject.capping_ceilings(self.request, decision, permission, *scope),
-            unregistered: true,
+            unregistered: !parent_differs,
+            parent_differs: *parent_differs,
             ..decision_if(self.request, decision, may_see)
         }
     }

@@ -186,8 +186,9 @@ pub(super) struct ObjectItem {
 }
 
 /// A user who leaves a home. They leave its groups, their allows at or below the home are revoked, and their objects
-/// there go to the heir. They stay in a group that a ceiling binds, unless it would still give them access. Only an
-/// integration that acts as itself can send this.
+/// there go to the heir. They stay in a group that a ceiling binds, unless it would still give them access. A manager
+/// of the home needs `core.grant.manage`, `core.group.manage` and `core.object.transfer` there, and the permissions
+/// that the heir gains. What they can't reach stays with the user, and the result counts it in `left_behind`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct LeaverItem {

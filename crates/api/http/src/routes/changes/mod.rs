@@ -11,17 +11,17 @@ pub(super) use problems::{in_item, named_in};
 pub(super) use results::to_outcome;
 
 use super::objects::object_after;
-use crate::views::access::{overruled, unserved};
+use crate::views::access::{leftovers, overruled, unserved};
 use charter_api_types as dto;
 use charter_commands::{
     ApplyChanges, ApplyGuardedChanges, Command,
-    goals::{Goal, ItemOutcome},
+    goals::{Goal, ItemOutcome, ItemResult},
 };
 use charter_control::{CommandError, PreviewSlot, Request, RequestMeta};
-use charter_events::{GrantId, ObjectId};
+use charter_events::{GrantId, ObjectId, UserId};
 use charter_http_core::{
     body::Body,
-    describe,
+    describe, directory_refusals,
     problem::Problem,
     request_context::{AuthenticatedRequest, RequiredPermission},
     response::{ApiResponse, ApiResult},
@@ -72,11 +72,27 @@ pub(crate) async fn apply(
     let changed: Vec<GrantId> = changed.filter_map(|result| result.id.map(GrantId::new)).collect();
     let mut warnings = Vec::from_iter(overruled::warning(&after, &changed).await);
     warnings.extend(unserved::warnings(&after, &changed).await);
+    let all_results = results.get().map(Vec::as_slice).unwrap_or_default();
+    warnings.extend(leftovers::of_items(all_results));
+    let transferred = all_results.iter().filter(|result| result.changed.contains(&"owner"));
+    let transferred = transferred.filter_map(|result| result.id.map(ObjectId::new));
+    warnings
+        .extend(transferred.filter_map(|home| leftovers::of_transfer(&request.policy, &after.policy, home)));
+    if !dry_run {
+        note_rehires(&request, all_results).await;
+    }
     let response = match results.get() {
         Some(results) => ChangesResponse::of(results, *dry_run, policy_version, warnings),
         None => ChangesResponse::repeated(changes, policy_version),
     };
     Ok(ApiResponse::ok(policy_version, response))
+}
+
+/// Tells the administrators about the users whom an application wanted active, and who stay suspended.
+pub(super) async fn note_rehires(request: &AuthenticatedRequest, results: &[ItemResult]) {
+    for user in results.iter().filter(|result| result.stays_inactive).filter_map(|result| result.id) {
+        directory_refusals::note_rehire(request, UserId::new(user)).await;
+    }
 }
 
 fn to_command(

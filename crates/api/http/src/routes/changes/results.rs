@@ -42,6 +42,39 @@ struct ItemResult {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schema(required = false)]
     unfinished: bool,
+    /// What a `leaver` still has in the home, because the caller could not take it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    left_behind: Option<LeftBehind>,
+    /// False if the item asked for an active user, and another caller has suspended or deleted that user. An
+    /// application lifts only its own suspensions and deletions. Otherwise absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    active: Option<bool>,
+}
+
+/// How much a user who was removed from a home still has there.
+#[derive(Debug, Serialize, ToSchema)]
+struct LeftBehind {
+    /// The objects that the caller or the heir can't reach, for example because their inheritance is off.
+    objects: u64,
+    /// The allows that the caller may not revoke.
+    grants: u64,
+    /// The groups from which the caller may not remove the user.
+    groups: u64,
+    /// The eligibilities that the caller may not withdraw.
+    eligibilities: u64,
+}
+
+impl LeftBehind {
+    fn of(left: goals::LeftBehind) -> Option<Self> {
+        (left != goals::LeftBehind::NOTHING).then_some(Self {
+            objects: left.objects as u64,
+            grants: left.grants as u64,
+            groups: left.groups as u64,
+            eligibilities: left.eligibilities as u64,
+        })
+    }
 }
 
 impl ChangesResponse {
@@ -56,6 +89,8 @@ impl ChangesResponse {
             id: result.id.filter(|_| !dry_run),
             changed: result.changed.iter().map(|member| (*member).to_owned()).collect(),
             unfinished: result.is_unfinished,
+            left_behind: LeftBehind::of(result.left_behind),
+            active: result.stays_inactive.then_some(false),
         };
         Self { results: results.iter().map(to_result).collect(), policy_version, warnings }
     }
@@ -67,6 +102,8 @@ impl ChangesResponse {
             id: None,
             changed: Vec::new(),
             unfinished: item.remove && item.member.as_ref().is_some_and(|member| member.customer.is_some()),
+            left_behind: None,
+            active: None,
         };
         Self { results: items.iter().map(to_result).collect(), policy_version, warnings: Vec::new() }
     }

@@ -232,7 +232,9 @@ impl Step<'_> {
             .control
             .submit(Request { secrets, ..Request::new(request.caller.clone(), command, meta) })
             .await?;
-        Ok(Repaired { version: receipt.last, results: results.get().cloned().ok_or_else(Problem::internal)? })
+        let results = results.get().cloned().ok_or_else(Problem::internal)?;
+        super::changes::note_rehires(request, &results).await;
+        Ok(Repaired { version: receipt.last, results })
     }
 }
 

@@ -69,6 +69,7 @@ impl Writer {
             does_not_apply,
             ceilings,
             unregistered,
+            parent_differs,
         } = decision;
         self.json.raw(if *allowed { r#"{"allowed":true"# } else { r#"{"allowed":false"# });
         self.json.raw(match verdict {
@@ -100,6 +101,9 @@ impl Writer {
         if !ceilings.is_empty() {
             self.json.raw(r#","ceilings":"#);
             self.json.value(ceilings)?;
+        }
+        if *parent_differs {
+            self.json.raw(r#","parent_differs":true"#);
         }
         if *unregistered {
             self.json.raw(r#","unregistered":true"#);
@@ -172,6 +176,7 @@ mod tests {
             "allowed": verdict == "allow", "verdict": verdict, "because": reason, "scope": scopes[number % 5],
             "subject": subject, "grants": vec![ID; number % 4], "policy_version": number / 13, "at": at,
             "does_not_apply": number.is_multiple_of(7), "unregistered": number.is_multiple_of(9),
+            "parent_differs": number % 9 == 4,
         });
         serde_json::from_value(members).unwrap()
     }

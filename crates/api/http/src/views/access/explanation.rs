@@ -88,15 +88,20 @@ pub async fn explanation(
     }
 }
 
-/// Turns an explanation on [`STAND_IN`] into the explanation for the unregistered object.
-pub fn without_stand_in(mut explained: dto::Explanation) -> dto::Explanation {
+/// Turns an explanation on [`STAND_IN`] into the explanation for the object in its named parent.
+pub fn without_stand_in(mut explained: dto::Explanation, parent_differs: bool) -> dto::Explanation {
     explained.object = None;
     explained.scopes = explained.scopes.into_iter().skip(1).collect();
     if let Some(dto::ScopeRef::Object { object }) = explained.scopes.first() {
         explained.parent = Some(object.clone());
     }
-    explained.decision.unregistered = true;
-    explained.summary.push_str("; the object is not registered, so it inherits from the stated parent");
+    explained.decision.unregistered = !parent_differs;
+    explained.decision.parent_differs = parent_differs;
+    explained.summary.push_str(if parent_differs {
+        "; the object is registered in another parent, and the stated parent takes its access away"
+    } else {
+        "; the object is not registered, so it inherits from the stated parent"
+    });
     explained
 }
 

@@ -11,6 +11,7 @@ pub mod explanation;
 mod inactive_grants;
 mod json_writer;
 pub mod keeper_warnings;
+pub mod leftovers;
 pub mod origins;
 pub mod overruled;
 pub mod question_details;

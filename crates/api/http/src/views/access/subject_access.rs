@@ -27,7 +27,7 @@ pub fn permissions(
         });
         dto::PermissionEntry { permission: key.clone(), state: state_of(&decision), source }
     };
-    let applicable = request.policy.permissions().filter(|known| known.applies_to_type(object.object_type));
+    let applicable = request.known_permissions().filter(|known| known.applies_to_type(object.object_type));
     applicable.map(|known| entry(known.key)).collect()
 }
 

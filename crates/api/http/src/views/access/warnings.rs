@@ -23,7 +23,7 @@ const PREVIEWED_GRANTS_MAX: usize = 20;
 /// Warns about the wildcards of a role that match nothing.
 pub fn for_role(request: &AuthenticatedRequest, items: &[Pattern]) -> Vec<String> {
     let is_empty = |item: &&Pattern| {
-        item.is_wildcard() && !request.policy.permissions().any(|known| item.matches(known.key))
+        item.is_wildcard() && !request.known_permissions().any(|known| item.matches(known.key))
     };
     let empty: Vec<&Pattern> = items.iter().filter(is_empty).collect();
     let listed = empty.iter().take(LISTED_MAX);

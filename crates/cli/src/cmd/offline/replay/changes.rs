@@ -315,6 +315,7 @@ fn access_changes(before: &Policy, after: &Policy, diff: &Diff) -> Vec<AccessCha
         does_not_apply: false,
         ceilings: Vec::new(),
         unregistered: false,
+        parent_differs: false,
     };
     let rows = diff.rows.iter().filter_map(|row| {
         let scope = match row.scope {
@@ -327,7 +328,13 @@ fn access_changes(before: &Policy, after: &Policy, diff: &Diff) -> Vec<AccessCha
         };
         Some(AccessChange {
             does_not_apply: !row.applies(before, after),
-            user: UserRef { id: row.user, username: None, display_name: None, external_id: None },
+            user: UserRef {
+                id: row.user,
+                username: None,
+                display_name: None,
+                external_id: None,
+                deleted: false,
+            },
             permission: row.key.clone(),
             scope,
             change: match row.change {

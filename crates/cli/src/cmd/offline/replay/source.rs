@@ -153,6 +153,7 @@ impl Names {
             username: None,
             display_name: None,
             external_id: None,
+            deleted: false,
         })
     }
 }
@@ -248,7 +249,7 @@ impl Log {
             let username =
                 Some(printed_name(&profile, policy.integration_of_user(id).map(|it| &it.name), true));
             let display_name = profile.display_name.as_ref().map(ToString::to_string);
-            names.0.insert(id, UserRef { id, username, display_name, external_id: None });
+            names.0.insert(id, UserRef { id, username, display_name, external_id: None, deleted: false });
         }
         Ok(names)
     }

@@ -27,14 +27,27 @@ pub(super) fn may_cause(act: &AcceptedCommand<'_>, caller: UserId, event: Access
         act.before.missing_until(caller, &all, Coverage::whole(Scope::Global), end, act.now)
             == Missing::Nothing
     };
+    let owns_home_around = |scope: Option<Scope>| {
+        let mut owned = act
+            .before
+            .objects
+            .iter()
+            .filter(|it| it.owner == Some(caller) && act.origins.homes.contains(&it.id));
+        owned.any(|home| {
+            scope.is_none_or(|scope| act.before.is_at_or_above(Scope::Object(home.id), scope.object()))
+        })
+    };
+    let may_run_reviews = || is_administrator() || owns_home_around(None);
     match event {
-        AccessReviewEvent::Started(e) => e.by == caller && is_administrator(),
-        AccessReviewEvent::ItemsListed(_) | AccessReviewEvent::CeilingsListed(_) => is_administrator(),
+        AccessReviewEvent::Started(e) => {
+            e.by == caller && (is_administrator() || owns_home_around(Some(e.scope)))
+        }
+        AccessReviewEvent::ItemsListed(_) | AccessReviewEvent::CeilingsListed(_) => may_run_reviews(),
         AccessReviewEvent::Answered(e) => e.by == caller,
-        AccessReviewEvent::TermsSet(e) => e.by == caller && is_administrator(),
+        AccessReviewEvent::TermsSet(e) => e.by == caller && may_run_reviews(),
         AccessReviewEvent::Reminded(_) => false,
-        AccessReviewEvent::Settled(e) => e.revoked.is_empty() && is_administrator(),
-        AccessReviewEvent::Closed(e) => e.by == Some(caller) && is_administrator(),
+        AccessReviewEvent::Settled(e) => e.revoked.is_empty() && may_run_reviews(),
+        AccessReviewEvent::Closed(e) => e.by == Some(caller) && may_run_reviews(),
     }
 }
 

@@ -20,7 +20,10 @@ use charter_testkit::model::{Columns, Integration, Target, World};
 pub(super) fn customer_item(command: &Command) -> Option<&Goal> {
     let Command::ApplyChanges(changes) = command else { return None };
     changes.items.iter().find(|item| {
-        matches!(item, Goal::Customer(_) | Goal::NoCustomerMember { .. } | Goal::CustomerMember(_))
+        matches!(
+            item,
+            Goal::Customer(_) | Goal::NoCustomerMember { .. } | Goal::CustomerMember(_) | Goal::Leaver(_)
+        )
     })
 }
 
@@ -42,6 +45,7 @@ pub(super) fn violation(
     change_outside(integration, act, columns).or_else(|| match customer_item(command)? {
         Goal::Customer(_) => creation_violation(act, columns),
         Goal::NoCustomerMember { heir, .. } => removal_violation(act, *heir, columns),
+        Goal::Leaver(leaver) => removal_violation(act, Some(leaver.heir), columns),
         // Admitting a member is an ordinary addition to a group.
         _ => act.violation(columns).or_else(|| act.home_violation()),
     })
@@ -76,11 +80,55 @@ fn guarded_violation(
         .filter(|home| integration.contains(act.before, *home));
     let boundary = Integration { folder: folder.unwrap_or(integration.folder), ..integration.clone() };
     let mut after_check = act.times().into_iter().skip_while(|time| passes(*time));
+    if folder.is_none() && act.events.iter().any(|event| changes_home(world, act.after, event, integration)) {
+        return Some("a check outside all homes guards a change inside a home".to_owned());
+    }
     change_outside(&boundary, act, columns).or_else(|| {
         after_check.find_map(|time| {
             gainer(act, time, None, columns).map(|user| format!("{user} gains beyond the check"))
         })
     })
+}
+
+/// Whether an event gives a grant, a member or an object to a home in the application's folder.
+fn changes_home(world: &fixture::World, model: &World, event: &Event, integration: &Integration) -> bool {
+    let place = match event {
+        Event::GrantIssued(e) => e.scope.object(),
+        Event::GroupMemberAdded(e) => model.group_homes.get(&e.group).copied(),
+        Event::ObjectCreated(e) => e.parent,
+        Event::ObjectMoved(e) => e.parent,
+        _ => None,
+    };
+    let home = place.and_then(|object| nearest_home(world, model, object));
+    home.is_some_and(|home| home != integration.folder && integration.contains(model, home))
+}
+
+/// A request that leaves no more grants than it found is never refused for the quota of grants.
+#[cfg(feature = "mutants")]
+pub(super) fn require_fair_quota(
+    world: &mut fixture::World,
+    caller: &Caller,
+    command: &Command,
+    refusal: &charter_commands::Refusal,
+) -> Result<(), String> {
+    use charter_commands::{Code, Guard, Guards};
+
+    if refusal.code != Code::QuotaExceeded {
+        return Ok(());
+    }
+    let earlier = fixture::DISABLED_GUARDS.replace(Guards::only(Guard::IntegrationCommands));
+    let without_quota = world.decide(caller, command.clone());
+    fixture::DISABLED_GUARDS.set(earlier);
+    let Ok(decided) = without_quota else { return Ok(()) };
+    let balance = |event: &Event| match event {
+        Event::GrantIssued(_) | Event::AccessRequestOpened(_) => 1,
+        Event::GrantRevoked(_) | Event::GrantEnded(_) => -1,
+        _ => 0,
+    };
+    match decided.events.iter().map(balance).sum::<i32>() {
+        1.. => Ok(()),
+        _ => Err(format!("{command:?} adds no grant on balance, and gets {refusal}")),
+    }
 }
 
 fn nearest_home(world: &fixture::World, model: &World, object: ObjectId) -> Option<ObjectId> {
@@ -162,6 +210,10 @@ pub(super) fn require_comparison_agrees(
     }
     let comparison = Comparison::new(&world.policy, caller, world.policy.version(), world.now);
     let found = comparison.map_err(|refusal| refusal.to_string())?.find(goal);
+    // A user whom another caller has suspended differs, and stays as they are. A comparison takes no `leaver`.
+    if result.stays_inactive || matches!(goal, Goal::Leaver(_)) {
+        return Ok(());
+    }
     if found.outcome == result.outcome && found.changed == result.changed && !found.is_outdated {
         return Ok(());
     }

@@ -11,19 +11,20 @@ use crate::{
 };
 use charter_commands::{
     goals::{
-        CustomerGoal, CustomerMember, FirstAdministrator, Goal, Membership, ObjectGoal, ObjectName, RoleGoal,
-        RoleName,
+        AccessGoal, CeilingGoal, CustomerGoal, CustomerMember, FirstAdministrator, Goal, Leaver, Membership,
+        ObjectGoal, ObjectName, RoleGoal, RoleName, SubjectName,
     },
     *,
 };
-use charter_events::{ObjectId, RoleScope, Scope};
+use charter_events::{IntegrationCounts, ObjectId, RoleScope, Scope};
 use charter_policy::Caller;
-use charter_testkit::{history::parsed, ids};
+use charter_testkit::{at, history::parsed, ids};
 
 pub(super) const CHECKED: &str = "srv.server.start";
 
 impl CommandGenerator {
-    /// Creates two customers with members, some of whom pass the check there, permanently or for a time.
+    /// Creates two customers with members, some of whom pass the check there, permanently or for a time. In some
+    /// worlds, the quota of grants is then full.
     pub(super) fn add_customers(&mut self) {
         let boss = [&MANAGER[..], &["srv.*", "core.grant.manage", "core.folder.create"]].concat();
         self.world.ok(MODULE, new_role("boss", RoleScope::Object, &boss));
@@ -39,6 +40,12 @@ impl CommandGenerator {
                 self.world.ok(MODULE, changes([Goal::CustomerMember(member)]));
                 self.world.ok(MODULE, if self.rng.percent(50) { until(grant, SOON) } else { grant });
             }
+        }
+        if self.rng.percent(30) {
+            let integration = self.world.policy.integration_of_service(service()).unwrap();
+            let quota = IntegrationCounts { grants: integration.usage.grants, ..integration.quota };
+            self.world
+                .ok("root", ChangeIntegration { name: parsed(MODULE), acts_for: None, quota: Some(quota) });
         }
     }
 
@@ -56,8 +63,8 @@ impl CommandGenerator {
         let itself = Caller::of(service());
         let acting = itself.acting_for(self.user_beside_integration()).unwrap();
         let item = self.customer_item();
-        match self.rng.below(10) {
-            0 => (itself, changes([item]).into()),
+        match self.rng.below(12) {
+            0 | 10 | 11 => (itself, changes([item]).into()),
             1 | 2 => {
                 (itself, RepairDifferences { since: self.world.policy.version(), items: vec![item] }.into())
             }
@@ -88,7 +95,38 @@ impl CommandGenerator {
         let team = format!("{home}/team");
         let inside: Vec<ObjectId> = self.world.policy.subtree(home).chain([home]).collect();
         let object = *self.rng.pick(&inside);
-        match self.rng.below(40) {
+        let members = format!("{home}/members");
+        match self.rng.below(56) {
+            40..=42 => Goal::NoMember(Membership { group: members, user }),
+            43 | 44 => Goal::Group { slug: parsed(&members), name: None, members: Some(vec![user]) },
+            45 | 46 => Goal::Leaver(Leaver { home: member.home, user, heir: self.user_beside_integration() }),
+            47..=49 => {
+                let other = self.any_customer();
+                let parent = Some(Some(self.name_of(other)));
+                Goal::Object(ObjectGoal {
+                    object: self.name_of(object),
+                    parent,
+                    ..crate::goals::object("server:any")
+                })
+            }
+            50..=53 => {
+                let roles: Vec<_> = self.world.policy.roles_of_integration(service()).collect();
+                let role = self.rng.any(&roles).map(RoleName::Id);
+                let expires_at = self.rng.percent(30).then(|| at(SOON));
+                Goal::Access(AccessGoal {
+                    subject: SubjectName::User(user),
+                    object: self.name_of(object),
+                    role,
+                    expires_at,
+                })
+            }
+            54 | 55 => Goal::Ceiling(CeilingGoal {
+                scope: Some(self.name_of(object)),
+                slug: parsed("archived"),
+                permissions: Some(vec![key(CHECKED)]),
+                binds: Some(vec![ids::group("g0").to_string()]),
+                excepts: Vec::new(),
+            }),
             0..=2 => {
                 let name = if self.rng.percent(70) { self.name() } else { "inner".to_owned() };
                 let parent = self.object_inside();

@@ -37,6 +37,9 @@ pub(crate) struct Accepted {
     guarded: usize,
     repairs: usize,
     customer_items_for_users: usize,
+    /// Admissions of users who had something in the customer before.
+    returning_members: usize,
+    refused_at_quota: usize,
 }
 
 impl Accepted {
@@ -51,6 +54,9 @@ impl Accepted {
         self.goals +=
             usize::from((is_of_service || is_for_user) && matches!(command, Command::ApplyChanges(_)));
         self.grants_to_all_users += events.iter().filter(is_to_all_users).count();
+        let takes_away = |event: &Event| matches!(event, Event::GrantRevoked(_) | Event::GrantEnded(_));
+        let admits = events.iter().any(|event| matches!(event, Event::GroupMemberAdded(_)));
+        self.returning_members += usize::from(admits && events.iter().any(takes_away));
         self.guarded += usize::from(matches!(command, Command::ApplyGuardedChanges(_)));
         self.repairs += usize::from(matches!(command, Command::RepairDifferences(_)));
         self.customer_items_for_users +=
@@ -81,9 +87,9 @@ fn no_user_gains_through_a_customer_or_beyond_the_check_of_an_application() {
     let accepted = run_worlds(FIRST_WORLD_WITH_CUSTOMERS..FIRST_WORLD_WITH_CUSTOMERS + worlds)
         .unwrap_or_else(|violation| panic!("{violation}"));
     println!("{accepted:?}");
-    let Accepted { guarded, repairs, customer_items_for_users, .. } = accepted;
+    let Accepted { guarded, repairs, customer_items_for_users, returning_members, .. } = accepted;
     assert!(
-        guarded >= 100 && repairs >= 100 && customer_items_for_users >= 50,
+        guarded >= 100 && repairs >= 100 && customer_items_for_users >= 50 && returning_members >= 10,
         "too few to be conclusive: {accepted:?}"
     );
 }
@@ -131,7 +137,13 @@ fn run_world(seed: u64, accepted: &mut Accepted) -> Result<(), String> {
         } else {
             generator.turn_beside_integration(&log, has_homes)
         };
-        let Ok(decided) = generator.world.decide(&caller, command.clone()) else { continue };
+        let decided = generator.world.decide(&caller, command.clone());
+        #[cfg(feature = "mutants")]
+        if let Err(refusal) = &decided {
+            accepted.refused_at_quota += usize::from(refusal.code == charter_commands::Code::QuotaExceeded);
+            customer_oracle::require_fair_quota(&mut generator.world, &caller, &command, refusal)?;
+        }
+        let Ok(decided) = decided else { continue };
         customer_oracle::require_comparison_agrees(&generator.world, &caller, &command, &decided)?;
         let events = decided.events;
         if events.is_empty() {
@@ -181,6 +193,9 @@ fn judge(
     command: &Command,
     columns: &mut Columns,
 ) -> Option<String> {
+    if let Some(violation) = act.access_from_before().filter(|_| !matches!(command, Command::Undo(_))) {
+        return Some(violation);
+    }
     if customer_oracle::uses_power_of_application(act.caller, command) {
         return oracle::violation_of_any_caller(integration, act)
             .or_else(|| act.use_outside_home())

@@ -210,6 +210,10 @@ pub(super) fn miscount(integration: &Integration, world: &World, policy: &Policy
     let objects = world.objects.iter().filter(|it| integration.contains(world, it.id)).count() as u64 - 1;
     let grants = world.grants.iter().filter(|it| policy.grant(it.id).is_some());
     let grants = grants.filter(|it| integration.contains_scope(world, it.scope)).count() as u64;
-    (usage.objects != objects || usage.grants != grants)
-        .then(|| format!("{usage:?} is counted for {objects} objects and {grants} grants"))
+    let denies = world.grants.iter().filter(|it| it.effect == Effect::Deny && policy.grant(it.id).is_some());
+    let denies = denies.filter(|it| integration.contains_scope(world, it.scope)).count() as u64;
+    (policy.deny_count_of_integration(integration.service) != denies
+        || usage.objects != objects
+        || usage.grants != grants)
+        .then(|| format!("{usage:?} is counted for {objects} objects, {grants} grants and {denies} denies"))
 }

@@ -67,8 +67,10 @@ fn convert(
     names: &UserNames,
 ) -> dto::AccessReview {
     let started = &review.started;
-    let complete = reviewer(request, review).sees_all();
-    let is_administrator = request.policy.is_administrator(request.user, request.now)
+    let caller = reviewer(request, review);
+    let complete = caller.sees_all();
+    let may_close = (request.policy.is_administrator(request.user, request.now)
+        || caller.is_starting_owner())
         && request.require_unlimited_token().is_ok();
     let ceilings = if complete { review.ceilings() } else { &[] };
     dto::AccessReview {
@@ -105,7 +107,7 @@ fn convert(
         unknown: Vec::new(),
         uncounted: counts.is_none(),
         counts: counts.unwrap_or_default(),
-        can_close: is_administrator && review.is_open(request.now),
+        can_close: may_close && review.is_open(request.now),
         sends_reminders: request.app.control.accounts().sends_mail(),
     }
 }

@@ -174,7 +174,13 @@ impl<'a> Selector<'a> {
         let count = all.len() as u64;
         let named = all.filter(|user| may_name || *user == self.caller()).take(max);
         let named = named
-            .map(|id| dto::UserRef { id, username: None, display_name: None, external_id: None })
+            .map(|id| dto::UserRef {
+                id,
+                username: None,
+                display_name: None,
+                external_id: None,
+                deleted: false,
+            })
             .collect();
         dto::CountedUsers { count, named }
     }
