@@ -95,8 +95,7 @@ impl Application {
         let mut expected = self.registered.check(question.user, &question.key, Scope::Object(row), self.now);
         expected.version = self.policy.version();
         let is_unregistered = self.policy.object(row).is_none();
-        // A registered row gets a wrong parent, which must be ignored.
-        let parent = parent.filter(|_| is_unregistered).unwrap_or(ObjectId::UNKNOWN);
+        let Some(parent) = parent else { return expected.allowed() };
         let object = ObjectInParent::new(parsed(question.object_type), parsed(&row.to_string()), parent);
         let answer = self.policy.check_with_parent(question.user, &question.key, &object, self.now);
         assert_eq!(answer.decision, expected, "{question:?} on {object:?}");

@@ -16,7 +16,7 @@ use charter_commands::{
     },
     *,
 };
-use charter_events::{IntegrationCounts, ObjectId, RoleScope, Scope};
+use charter_events::{IntegrationCounts, ObjectId, RoleScope, Scope, UserId};
 use charter_policy::Caller;
 use charter_testkit::{at, history::parsed, ids};
 
@@ -88,6 +88,18 @@ impl CommandGenerator {
         self.rng.any(&customers).unwrap_or(ObjectId::UNKNOWN)
     }
 
+    fn access_item(&mut self, user: UserId, object: ObjectId) -> Goal {
+        let roles: Vec<_> = self.world.policy.roles_of_integration(service()).collect();
+        let role = self.rng.any(&roles).map(RoleName::Id);
+        let expires_at = self.rng.percent(30).then(|| at(SOON));
+        Goal::Access(AccessGoal {
+            subject: SubjectName::User(user),
+            object: self.name_of(object),
+            role,
+            expires_at,
+        })
+    }
+
     fn customer_item(&mut self) -> Goal {
         let home = self.any_customer();
         let user = self.user_beside_integration();
@@ -109,17 +121,7 @@ impl CommandGenerator {
                     ..crate::goals::object("server:any")
                 })
             }
-            50..=53 => {
-                let roles: Vec<_> = self.world.policy.roles_of_integration(service()).collect();
-                let role = self.rng.any(&roles).map(RoleName::Id);
-                let expires_at = self.rng.percent(30).then(|| at(SOON));
-                Goal::Access(AccessGoal {
-                    subject: SubjectName::User(user),
-                    object: self.name_of(object),
-                    role,
-                    expires_at,
-                })
-            }
+            50..=53 => self.access_item(user, object),
             54 | 55 => Goal::Ceiling(CeilingGoal {
                 scope: Some(self.name_of(object)),
                 slug: parsed("archived"),

@@ -79,11 +79,11 @@ fn no_integration_reaches_beyond_its_folder_and_no_user_gains_through_one() {
     );
 }
 
-/// 10,000 commands, and 200,000 with `CHARTER_TEST_FULL=1`.
+/// 20,000 commands, and 200,000 with `CHARTER_TEST_FULL=1`.
 #[test]
 #[expect(clippy::disallowed_methods, reason = "only the length of the search depends on the environment")]
 fn no_user_gains_through_a_customer_or_beyond_the_check_of_an_application() {
-    let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 2_000 } else { 100 };
+    let worlds = if std::env::var_os("CHARTER_TEST_FULL").is_some() { 2_000 } else { 200 };
     let accepted = run_worlds(FIRST_WORLD_WITH_CUSTOMERS..FIRST_WORLD_WITH_CUSTOMERS + worlds)
         .unwrap_or_else(|violation| panic!("{violation}"));
     println!("{accepted:?}");
