@@ -55,6 +55,24 @@ install_pgbouncer() {
   expose usr/sbin/pgbouncer
 }
 
+tool mysql 'install MySQL 8.4 or newer, or micromamba'
+# MariaDB also installs a program named `mysqld`.
+works_mysql() { mysqld --version | grep -v MariaDB && mysql --version; }
+install_mysql() {
+  from_conda mysql-{server,client}=8.4
+  expose bin/{mysqld,mysql}
+}
+
+tool mariadb 'install MariaDB 10.11 or newer'
+works_mariadb() { mariadbd --version && mariadb --version && type -P mariadb-install-db; }
+install_mariadb() {
+  from_debian mariadb-server mariadb-client
+  expose usr/sbin/mariadbd usr/bin/mariadb
+  # The script looks for the server and for the SQL of its system tables below the folder in this variable.
+  sed -i "s,^basedir=\"\"$,basedir=$folder/usr," usr/bin/mariadb-install-db
+  expose usr/bin/mariadb-install-db
+}
+
 tool python 'install Python 3.11 or newer, with pip'
 works_python() { python3 -c 'import pip, ssl, sys; sys.exit(sys.version_info < (3, 11))'; }
 install_python() {

@@ -30,6 +30,7 @@ impl Tool {
     pub const KUBERNETES: Self = Self("kubernetes");
     pub const MINETEST: Self = Self("minetest");
     pub const MOUNT: Self = Self("mount");
+    pub const MYSQL: Self = Self("mysql");
     pub const NATS: Self = Self("nats");
     pub const NETWORK_NAMESPACES: Self = Self("network-namespaces");
     pub const NGINX: Self = Self("nginx");

@@ -1,0 +1,114 @@
+//! Runs a MySQL server on loopback, with one database.
+
+use crate::{
+    Tool,
+    folder::Folder,
+    installed,
+    process::{self, PORT_TRIES_MAX, Watchdog},
+};
+use anyhow::{bail, ensure};
+use std::{
+    os::unix::fs::MetadataExt,
+    path::PathBuf,
+    process::{Child, Command},
+};
+
+const READY: &str = "ready for connections";
+
+/// A running server. It is stopped on drop.
+pub struct MySql {
+    child: Child,
+    port: u16,
+    watchdog: Watchdog,
+    folder: Folder,
+}
+
+impl MySql {
+    /// Starts a server with the database `application` and a user of the same name, who has a password.
+    ///
+    /// # Errors
+    /// Fails if it is not installed, or if it does not start. The error contains the end of its log.
+    pub fn start() -> anyhow::Result<Self> {
+        Tool::MYSQL.require()?;
+        let folder = Folder::open(None, "charter-mysql-")?;
+        let watchdog = Watchdog::start("KILL", folder.to_remove())?;
+        let setup = folder.path().join("setup.sql");
+        let statements = "CREATE DATABASE application;\nCREATE USER application IDENTIFIED BY 'secret';\n\
+                          GRANT ALL ON application.* TO application;\n";
+        std::fs::write(&setup, statements)?;
+        let initialised =
+            server(&folder)?.arg("--initialize-insecure").arg("--init-file").arg(&setup).output()?;
+        ensure!(initialised.status.success(), "MySQL: {}", String::from_utf8_lossy(&initialised.stderr));
+        for _ in 0..PORT_TRIES_MAX {
+            let port = process::free_port()?;
+            if let Some(child) = serve(&folder, port, &watchdog)? {
+                return Ok(Self { child, port, watchdog, folder });
+            }
+        }
+        bail!("MySQL did not start: {}", process::log_tail(&log_of(&folder)))
+    }
+
+    /// Returns the address of the database.
+    pub fn url(&self) -> String {
+        format!("mysql://application:secret@127.0.0.1:{}/application", self.port)
+    }
+
+    /// Kills the server, and starts it again on the same port.
+    ///
+    /// # Errors
+    /// Fails if it does not start again.
+    pub fn crash_and_restart(&mut self) -> anyhow::Result<()> {
+        process::end(&mut self.child, "KILL")?;
+        self.watchdog.forget();
+        match serve(&self.folder, self.port, &self.watchdog)? {
+            Some(child) => self.child = child,
+            None => bail!("MySQL did not start again: {}", process::log_tail(&log_of(&self.folder))),
+        }
+        Ok(())
+    }
+}
+
+impl Drop for MySql {
+    fn drop(&mut self) {
+        if process::end(&mut self.child, "KILL").is_ok() {
+            self.watchdog.forget();
+        } else {
+            // The watchdog ends the server then.
+            self.watchdog.detach();
+        }
+    }
+}
+
+fn server(folder: &Folder) -> anyhow::Result<Command> {
+    let mut command = Command::new(installed("mysqld")?);
+    command.args([
+        "--no-defaults",
+        "--innodb-flush-method=nosync",
+        "--skip-log-bin",
+        "--performance-schema=OFF",
+    ]);
+    command.arg("--datadir").arg(folder.path().join("data"));
+    if folder.path().metadata()?.uid() == 0 {
+        command.arg("--user=root");
+    }
+    Ok(command)
+}
+
+/// Returns `None` if the server ends instead of becoming ready.
+fn serve(folder: &Folder, port: u16, watchdog: &Watchdog) -> anyhow::Result<Option<Child>> {
+    let log = log_of(folder);
+    std::fs::write(&log, "")?;
+    let mut command = server(folder)?;
+    command.args(["--bind-address=127.0.0.1", "--mysqlx=OFF", &format!("--port={port}")]);
+    let mut child = process::spawn(command.arg("--socket").arg(folder.path().join("socket")), &log)?;
+    watchdog.watch(&child);
+    if process::wait_ready(&mut child, || process::log_tail(&log).contains(READY))? {
+        return Ok(Some(child));
+    }
+    watchdog.forget();
+    Ok(None)
+}
+
+fn log_of(folder: &Folder) -> PathBuf {
+    folder.path().join("log")
+}
