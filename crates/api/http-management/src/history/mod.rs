@@ -3,7 +3,6 @@
 pub(crate) mod audit;
 pub(crate) mod audit_commands;
 mod audit_entries;
-mod audit_names;
 mod audit_rows;
 pub(crate) mod break_glass_history;
 mod command_action;

@@ -118,7 +118,7 @@ impl<'a> PastNames<'a> {
     }
 }
 
-async fn version_at(request: &AuthenticatedRequest, time: Timestamp) -> Result<Offset, Problem> {
+pub(crate) async fn version_at(request: &AuthenticatedRequest, time: Timestamp) -> Result<Offset, Problem> {
     let control = &request.app.control;
     let corrections: Vec<_> = request.policy.clock_corrections().iter().map(|it| it.offset).collect();
     let store = control.store();

@@ -1,7 +1,6 @@
 //! The eligibilities of a preview, with their rules: those that the command gives or withdraws, and those of the
 //! summary's lines.
 
-use super::access_summary::change;
 use crate::views::UserNames;
 use charter_api_types as dto;
 use charter_events::{EligibilityId, Event, Subject, UserId};
@@ -105,4 +104,11 @@ fn may_name(sides: &BeforeAndAfter, subject: Subject, user: UserId) -> bool {
 fn joins_or_leaves(sides: &BeforeAndAfter, subject: Subject, user: UserId) -> bool {
     let Subject::Group(group) = subject else { return false };
     sides.before.policy.is_member(group, user) != sides.after.policy.is_member(group, user)
+}
+
+pub(super) const fn change(change: DiffChange) -> dto::Change {
+    match change {
+        DiffChange::Gained => dto::Change::Gained,
+        DiffChange::Lost => dto::Change::Lost,
+    }
 }

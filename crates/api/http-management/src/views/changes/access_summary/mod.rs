@@ -8,12 +8,15 @@ mod select;
 
 pub(crate) use page::{FIRST_LINE_MAX, LINES_MAX, NAMES_MAX, SummaryPage};
 
-use super::{eligibility_changes::ChangedEligibilities, later_gains::LaterStarts};
+use super::{
+    eligibility_changes::{ChangedEligibilities, change},
+    later_gains::LaterStarts,
+};
 use charter_api_types as dto;
 use charter_control::SUMMARY_STEPS_MAX;
 use charter_http::views::BeforeAndAfter;
 use charter_http_core::{problem::Problem, request_context::AuthenticatedRequest};
-use charter_policy::{DiffChange, DiffFilter, Policy, SummaryOptions};
+use charter_policy::{DiffFilter, Policy, SummaryOptions};
 use select::Selector;
 use std::sync::Arc;
 
@@ -64,13 +67,6 @@ pub(crate) async fn access_summary(
         summary.refused_requests = super::refused_requests::refused_requests(sides, only_own).await;
     }
     Ok(Summarized { summary, later_starts, eligibilities })
-}
-
-pub(super) const fn change(change: DiffChange) -> dto::Change {
-    match change {
-        DiffChange::Gained => dto::Change::Gained,
-        DiffChange::Lost => dto::Change::Lost,
-    }
 }
 
 /// Returns the first page of who would gain and lose if the policy became `after`. It hides no user, so it is for

@@ -1,6 +1,6 @@
 //! Resolves the names in the filters of the history.
 
-use super::audit::{FROM, OBJECT, SUBJECT, TO, parse_bound};
+use super::{FROM, OBJECT, SUBJECT, TO, parse_bound};
 use charter_api_types as dto;
 use charter_events::{CorePermission, GroupId, Scope, UserId};
 use charter_http::views::{

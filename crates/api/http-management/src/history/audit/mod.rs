@@ -1,8 +1,9 @@
 //! The audit history: readable entries for all changes, newest first.
 
+mod names;
+
 use super::{
     audit_entries::entries,
-    audit_names::FilterNames,
     audit_rows::{Found, Selection, area_filters, int},
     inherited_history, undo_offers,
 };
@@ -30,6 +31,7 @@ use charter_store::{
     as_of::{AsOf, InvalidAsOf},
 };
 use charter_tables::{Row, Value};
+use names::FilterNames;
 use uuid::Uuid;
 
 error_codes! {
@@ -327,7 +329,7 @@ pub(super) async fn unknown_spans(request: &AuthenticatedRequest) -> Result<Vec<
     range.unknown_spans(request, &request.app.control.lost_times().await?).await
 }
 
-pub(super) fn parse_bound(request: &AuthenticatedRequest, bound: Parameter) -> Result<Option<AsOf>, Problem> {
+fn parse_bound(request: &AuthenticatedRequest, bound: Parameter) -> Result<Option<AsOf>, Problem> {
     let Some(text) = request.params.text(bound) else { return Ok(None) };
     let read =
         text.parse().map_err(|error: InvalidAsOf| Problem::invalid_parameter(bound.name, error.to_string()));
