@@ -249,13 +249,25 @@ async fn module(request: &AuthenticatedRequest, name: &Namespace) -> Result<dto:
     })
 }
 
+const LOOKS_FOR_HOST: u32 = 40;
+const LOOK_FOR_HOST_EVERY: std::time::Duration = std::time::Duration::from_millis(50);
+
 /// Returns a module after a request has registered its catalog at this version.
 async fn registered_module(
     request: &AuthenticatedRequest,
     name: &Namespace,
     version: Offset,
 ) -> Result<dto::Module, Problem> {
-    let after = request.after_version(version).await?;
+    let mut after = request.after_version(version).await?;
+    // A module whose server is gone is taken on in the background. Without this wait, it would be reported as stopped.
+    for _ in 0..LOOKS_FOR_HOST {
+        let Some(module) = after.policy.module(name.as_str()) else { break };
+        if modules_of(request)?.has_running_host(module).await {
+            break;
+        }
+        tokio::time::sleep(LOOK_FOR_HOST_EVERY).await;
+        after = request.after_version(version).await?;
+    }
     let warnings = views::deprecation_warnings(request, name, &request.policy, &after.policy);
     Ok(dto::Module { warnings, ..module(&after, name).await? })
 }
