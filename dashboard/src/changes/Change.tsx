@@ -3,7 +3,7 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
 import { problemOf, withProof } from "../api/client";
 import { cache, refresh } from "../api/queries";
-import { type ApiRequest, post } from "../api/requests";
+import type { ApiRequest } from "../api/requests";
 import type { CharterObject } from "../api/types";
 import { Field, Fields, useForm, type Values } from "../components/form";
 import { t } from "../i18n/texts";

@@ -19,6 +19,8 @@ test("the manager of a folder gives it a group and a role", async ({ site, compa
   const permissions = [...manages.map((key) => `core.${key}`), "core.folder.read", STOP];
   await site.api("POST", "/grants", { subject: "user:carl.jensen", permissions, scope: "folder:eu-staging" });
   await site.api("POST", "/users", { username: "newcomer" });
+  // A share trusts no manager whom a ceiling binds.
+  await site.api("DELETE", "/groups/contractors/members/carl.jensen");
 
   const carl = await browse("carl.jensen");
   await carl.open("/objects/folder/eu-staging");
@@ -73,7 +75,8 @@ test("the manager of a folder gives it a group and a role", async ({ site, compa
   await carl.inspect("home");
 });
 
-test("the owner of a home removes a user with an heir, and starts a review", async ({ site, browse }) => {
+test("the owner of a home removes a user with an heir, and starts a review", async ({ site, company: ada, browse }) => {
+  await ada.page.goto("about:blank");
   const server = "server:eu-staging-lobbies-1";
   const home = { type: "folder", external_id: "eu-staging", home: true, owner: "carl.jensen" };
   await site.api("POST", "/changes", { changes: [{ object: home }] });
