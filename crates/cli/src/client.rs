@@ -8,7 +8,7 @@ mod preview;
 use crate::exit::{Exit, Failure, Outcome, ResultExt};
 use charter_api_types::{Secret, SetupState};
 use charter_client::{BuildError, Error, Method, Prover, Request, Response, header};
-use failures::failure_of;
+pub(crate) use failures::failure_of;
 use notices::Notices;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;

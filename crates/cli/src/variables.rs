@@ -10,9 +10,17 @@ use crate::{
 use clap::{Command, CommandFactory};
 use std::collections::BTreeSet;
 
+/// The address of an application's database. It has no flag, because it can hold a password.
+pub(crate) const SYNC_DATABASE: &str = "CHARTER_SYNC_DATABASE";
 /// Variables that belong to no flag.
-const WITHOUT_FLAG: [&str; 5] =
-    ["CHARTER_CONFIG", "CHARTER_TOKEN", "CHARTER_PASSWORD", "CHARTER_SMB_PASSWORD", CODE_VARIABLE];
+const WITHOUT_FLAG: [&str; 6] = [
+    "CHARTER_CONFIG",
+    "CHARTER_TOKEN",
+    "CHARTER_PASSWORD",
+    "CHARTER_SMB_PASSWORD",
+    CODE_VARIABLE,
+    SYNC_DATABASE,
+];
 /// How many letters a name may differ in from a known one to count as mistyped.
 const TYPO_LETTERS_MAX: usize = 2;
 

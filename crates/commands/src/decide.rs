@@ -10,7 +10,6 @@ use crate::{
         access_requests::lapse_dependent_requests, agent_work::end_work_of_revoked_tokens,
         escalations::end_dependent_escalations,
     },
-    goals::returning_members::clear_before_admissions,
     rules::{
         active_caller::require_active_caller,
         capped_allows::require_uncapped_allows,
@@ -62,7 +61,7 @@ fn decide_in_phases(
     let stated_purpose = require_purpose(policy, command, ctx)?;
     let mut decided = decide_with_consequences(policy, command, ctx)?;
     // Decide the command again after the clean-up, so that the command can give back what the clean-up takes.
-    if let Some(clean_up) = clear_before_admissions(policy, command, &decided.events, ctx)? {
+    if let Some(clean_up) = command.clear_before_admissions(policy, &decided.events, ctx)? {
         decided = decide_with_consequences(clean_up.policy(), command, ctx)?;
         prepend_clean_up(&mut decided, clean_up.events);
     }

@@ -20,7 +20,7 @@ pub struct ItemResult {
     pub id: Option<Uuid>,
     /// The members of the item that differed.
     pub changed: Vec<&'static str>,
-    /// Whether a removed member still has groups, allows or objects that the application has to clean up.
+    /// Whether a removed member or user still has groups, allows or objects that the application has to clean up.
     pub is_unfinished: bool,
     /// What a user who was removed from a home still has there.
     pub left_behind: LeftBehind,

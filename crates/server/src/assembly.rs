@@ -242,6 +242,9 @@ fn http_config(
     if let Some(manual) = options.manual {
         config.feature_states.insert(manual);
     }
+    if let Some(layer) = &options.outer_layer {
+        config.feature_states.insert(layer.clone());
+    }
     Ok(config)
 }
 

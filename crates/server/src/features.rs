@@ -87,7 +87,10 @@ impl Features {
         if let Some(gateway) = &gateway {
             config.feature_states.insert(Arc::clone(&gateway.routes));
         }
-        let routes = charter_http::routes_with_features(control.clone(), config.clone(), FEATURES);
+        let mut routes = charter_http::routes_with_features(control.clone(), config.clone(), FEATURES);
+        if let Some(crate::OuterLayer(wrap)) = config.feature_states.get() {
+            routes = wrap(routes.into_router()).into();
+        }
         let Some(gateway) = gateway else {
             return charter_http::serve_with(api, options, routes, shutdown).await;
         };

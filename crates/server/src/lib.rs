@@ -40,7 +40,7 @@ pub use charter_http::{Manual, ManualFile};
 pub use demo::DemoServer;
 pub use error::{ErrorKind, Result, ServerError, error_chain};
 pub use features::FEATURES;
-pub use options::Options;
+pub use options::{Options, OuterLayer};
 pub use process::run;
 pub use reporter::Reporter;
 pub use server::Server;

@@ -84,6 +84,19 @@ pub struct Options {
     // The program supplies what the server has at `/docs`.
     #[arg(skip)]
     pub manual: Option<Manual>,
+    // A temporary installation puts a layer of its own in front of the API.
+    #[arg(skip)]
+    pub outer_layer: Option<OuterLayer>,
+}
+
+/// Wraps the router of the API.
+#[derive(Clone)]
+pub struct OuterLayer(pub Arc<dyn Fn(axum::Router) -> axum::Router + Send + Sync>);
+
+impl std::fmt::Debug for OuterLayer {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("OuterLayer")
+    }
 }
 
 /// The options, with what was read from them.

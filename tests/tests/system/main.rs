@@ -63,6 +63,7 @@ mod sign_in_history;
 mod sql_examples;
 mod start_errors;
 mod stuck_parts;
+mod sync;
 mod synchronous_standby;
 mod table_versions;
 mod tamper;

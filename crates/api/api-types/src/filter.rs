@@ -87,7 +87,7 @@ pub struct FilterResponse {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub application_folder: Option<String>,
-    /// The objects that are selected although their folder is not in `parents`.
+    /// The objects that are selected although their folder is not in `parents`, and those that don't inherit.
     pub allow: Vec<String>,
     /// The objects that are not selected although their folder is in `parents`.
     pub deny: Vec<String>,

@@ -44,7 +44,7 @@ pub use pages::manual::{Manual, ManualFile};
 
 use crate::{
     preview_router::{PREVIEW_PATH, PreviewRouter},
-    routes::MANUAL_ROUTES,
+    routes::{ApplicationDocument, MANUAL_ROUTES},
 };
 use axum::{Extension, Router};
 use charter_control::ControlPlane;
@@ -71,6 +71,7 @@ pub fn routes_with_features(
     if config.feature_states.get::<Manual>().is_some() {
         routes.extend(MANUAL_ROUTES.iter());
     }
+    config.feature_states.insert(ApplicationDocument::new(move || openapi_for_applications(features)));
     let app = App::new(control, config, move || openapi(features).to_json().unwrap_or_default());
     let mut served = Router::new();
     let mut previewed = Router::new();
@@ -95,4 +96,10 @@ pub fn routes_with_features(
 /// Returns the OpenAPI 3.1 document of an API with these features.
 pub fn openapi(features: &[Feature]) -> OpenApi {
     access_table::document(features)
+}
+
+/// Returns the OpenAPI 3.1 document with only the routes that an application can call.
+pub fn openapi_for_applications(features: &[Feature]) -> serde_json::Value {
+    let whole = serde_json::to_value(openapi(features)).unwrap_or_default();
+    openapi::for_applications::narrow(whole, &access_table(features))
 }

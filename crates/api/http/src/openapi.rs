@@ -1,6 +1,7 @@
 //! The OpenAPI 3.1 document. Bodies and responses come from the handlers. Query parameters, headers, security and
 //! problems come from the access table. So the document matches what the server does.
 
+pub(crate) mod for_applications;
 mod generators;
 
 use crate::middleware::ACTING_FOR;

@@ -4,7 +4,7 @@ use crate::exit::{Cause, Exit, Failure, NameKind};
 use charter_api_types::UndoBlocker;
 use charter_client::{Error, Refusal, StatusCode};
 
-pub(super) fn failure_of(error: &Error) -> Failure {
+pub(crate) fn failure_of(error: &Error) -> Failure {
     let message = error.to_string();
     match error {
         Error::Refused(refusal) => failure_of_refusal(refusal),

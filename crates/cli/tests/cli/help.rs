@@ -6,6 +6,7 @@ use std::process::Command;
 /// Examples that need a state which no example creates. They must not be usage errors.
 const WITHOUT_STATE: &[&str] = &[
     "charter ceiling rm",
+    "charter object folder remove-user",
     "charter system projections skip",
     "charter system replay periods",
     "charter system restore",

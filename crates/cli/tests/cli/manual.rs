@@ -10,7 +10,9 @@ const TUTORIAL: &str = "concepts/tutorial.md";
 const FIRST_APP: &str = "integrate/first-app.md";
 
 /// The pages with commands that the tests of this file leave out.
-const LEFT_OUT: [&str; 18] = [
+const LEFT_OUT: [&str; 19] = [
+    // This page needs a database, which `manual_first_app.rs` creates.
+    "integrate/sync.md",
     // These pages start a temporary server of their own. `manual_first_app.rs` and the Python SDK's tests run them.
     FIRST_APP,
     "integrate/mirroring.md",

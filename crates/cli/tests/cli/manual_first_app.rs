@@ -56,3 +56,15 @@ fn first_application_guards_shares_and_lists_as_printed() {
     assert!(mirroring.contains(r#""field":"changes[1].object.parent""#), "{mirroring}");
     database.remove().unwrap();
 }
+
+#[test]
+fn tables_feed_charter_as_printed() {
+    let terminal = crate::manual::after_setup();
+    save_files(&read_page("integrate/sync.md"), terminal.folder());
+    let tables = fs::read_to_string(terminal.folder().join("tables.sql")).unwrap();
+    rusqlite::Connection::open(terminal.folder().join("tracker.db")).unwrap().execute_batch(&tables).unwrap();
+
+    let printed = run_page_in(&terminal, "integrate/sync.md");
+
+    assert!(printed.contains("\n10 created, 0 changed, 0 removed.\n"), "{printed}");
+}

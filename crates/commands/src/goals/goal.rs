@@ -21,6 +21,7 @@ pub struct ObjectGoal {
     pub name: Option<DisplayName>,
     /// `Some(None)` is the top level.
     pub parent: Option<Option<ObjectName>>,
+    /// The service of the calling application stands for an object that no user owns.
     pub owner: Option<UserId>,
     pub inherits: Option<bool>,
     /// Whether the folder is to be a home. A home stays a home in any case.
@@ -186,7 +187,7 @@ pub enum OwnedObjects {
     TransferTo(UserId),
 }
 
-/// The deletion of a user. Only an integration states `objects` and `erase`, for its own users.
+/// The deletion of a user. Only an integration states `objects`, `erase` and `offboard`, for its own users.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UserRemoval {
     pub deletion: ScheduleDeletion,
@@ -194,6 +195,8 @@ pub struct UserRemoval {
     pub objects: Option<OwnedObjects>,
     /// Whether the user can't be restored, and their names are free at once.
     pub erase: bool,
+    /// Whether the user first loses all their grants, groups and objects.
+    pub offboard: bool,
 }
 
 /// One thing that should hold.

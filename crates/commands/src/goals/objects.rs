@@ -96,7 +96,7 @@ impl StagedChanges<'_, '_> {
             self.send_for("inherits", SetInheritance { object, inherits: false })?;
         }
         if let Some(owner) = other_owner {
-            self.give_new_object(object, owner)?;
+            self.give_object(object, owner)?;
         }
         let events = self.staged.events.split_off(first_event);
         let merged = as_one_creation(events, &self.existing(object)?);
@@ -167,7 +167,7 @@ impl StagedChanges<'_, '_> {
 
     /// An application also mirrors the objects of its suspended users. A new owner must be active, so the transfer is
     /// judged as if the user were. The log gets no event about the account.
-    fn give_new_object(&mut self, object: ObjectId, owner: UserId) -> Result<(), Refusal> {
+    fn give_object(&mut self, object: ObjectId, owner: UserId) -> Result<(), Refusal> {
         let transfer = TransferObject { object, owner };
         let is_suspended = self.policy().user(owner).is_some_and(|user| user.status == UserStatus::Suspended);
         if !(is_suspended && self.is_own_user(owner)) {
@@ -191,7 +191,8 @@ impl StagedChanges<'_, '_> {
         let before = self.existing(object)?;
         let name = goal.name.clone().filter(|name| name != before.name);
         let inherits = goal.inherits.filter(|inherits| *inherits != before.inherits);
-        let owner = goal.owner.filter(|owner| Some(*owner) != before.owner);
+        let application = self.policy().integration_served_by(self.ctx.caller).map(|it| it.service);
+        let owner = goal.owner.filter(|owner| Some(*owner) != before.owner.or(application));
         let parent = self.parent_of(&before, goal)?.filter(|parent| *parent != before.parent);
         let differences = [
             ("name", name.is_some()),
@@ -211,8 +212,10 @@ impl StagedChanges<'_, '_> {
         if inherits == Some(true) {
             self.send_for("inherits", SetInheritance { object, inherits: true })?;
         }
-        if let Some(owner) = owner {
-            self.send_for("owner", TransferObject { object, owner })?;
+        match owner {
+            Some(_) if owner == application => self.keep_for_customer(object)?,
+            Some(owner) => self.give_object(object, owner)?,
+            None => {}
         }
         Ok(differences.into_iter().filter(|(_, differs)| *differs).map(|(member, _)| member).collect())
     }

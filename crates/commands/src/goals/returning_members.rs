@@ -22,29 +22,31 @@ struct Admission {
     home: ObjectId,
 }
 
-/// Returns the clean-up for the users whom some events admit; `None` if they have nothing left from before. What the
-/// events take away themselves is not cleared, so a request can still name an heir.
-pub(crate) fn clear_before_admissions(
-    before: &Policy,
-    command: &Command,
-    events: &[Event],
-    ctx: &mut Context<'_>,
-) -> Result<Option<StagedPolicy>, Refusal> {
-    if !before.has_ceilings() || !clears_access(before, command, ctx) {
-        return Ok(None);
+impl Command {
+    /// Returns the clean-up for the users whom this command's events admit; `None` if they have nothing left from before. What the
+    /// events take away themselves is not cleared, so a request can still name an heir.
+    pub(crate) fn clear_before_admissions(
+        &self,
+        before: &Policy,
+        events: &[Event],
+        ctx: &mut Context<'_>,
+    ) -> Result<Option<StagedPolicy>, Refusal> {
+        if !before.has_ceilings() || !clears_access(before, self, ctx) {
+            return Ok(None);
+        }
+        let admissions = admissions_with_past(before, events, ctx);
+        if admissions.is_empty() {
+            return Ok(None);
+        }
+        let after = policy_after(before, events, ctx)?;
+        let mut as_system = ctx.for_next_command();
+        as_system.caller = &Caller::System;
+        let mut clean_up = StagedChanges::new(before, &mut as_system);
+        for admission in admissions {
+            clean_up.clear_past(admission, &after)?;
+        }
+        Ok(Some(clean_up.staged).filter(|staged| !staged.events.is_empty()))
     }
-    let admissions = admissions_with_past(before, events, ctx);
-    if admissions.is_empty() {
-        return Ok(None);
-    }
-    let after = policy_after(before, events, ctx)?;
-    let mut as_system = ctx.for_next_command();
-    as_system.caller = &Caller::System;
-    let mut clean_up = StagedChanges::new(before, &mut as_system);
-    for admission in admissions {
-        clean_up.clear_past(admission, &after)?;
-    }
-    Ok(Some(clean_up.staged).filter(|staged| !staged.events.is_empty()))
 }
 
 /// A repair decides each difference as a request of its own. An administrator's undo of a removal restores the member

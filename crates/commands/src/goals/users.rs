@@ -3,6 +3,7 @@
 use super::{
     goal::{OwnedObjects, UserGoal, UserRemoval},
     leavers::is_private_creator_role,
+    offboarding::Left,
     staged::StagedChanges,
 };
 use crate::{
@@ -105,14 +106,24 @@ impl StagedChanges<'_, '_> {
         if is_erased || (awaits_deletion && !removal.erase) {
             return Ok(ItemResult::gone(false));
         }
-        if (removal.objects.is_some() || removal.erase) && !self.is_own_user(user) {
-            let detail = "`objects` and `erase` are for an integration that deletes its own user: offboard other users";
+        if (removal.objects.is_some() || removal.erase || removal.offboard) && !self.is_own_user(user) {
+            let detail = "`objects`, `erase` and `offboard` are for an integration that deletes its own user: an \
+                          administrator offboards other users";
             return Err(Refusal::for_field(Code::IntegrationBoundary, "user", detail));
         }
         if let Some(objects) = removal.objects {
             self.hand_over_objects(user, objects)?;
         }
-        if removal.erase {
+        let mut left = Left::Nothing;
+        if removal.offboard && !awaits_deletion {
+            self.set_active(user, Some(false))?;
+            left = self.take_everything(user)?;
+        }
+        if left == Left::MoreToTake {
+            return Ok(ItemResult { is_unfinished: true, ..ItemResult::gone(true) });
+        }
+        // A restored account would have what the application could not take, so such an account is erased.
+        if removal.erase || left == Left::OutOfReach {
             self.erase(user)?;
         } else {
             self.send(removal.deletion.clone())?;

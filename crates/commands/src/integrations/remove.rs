@@ -11,11 +11,12 @@ use crate::{
     catalog::{namespace_removal, require_no_dependents},
     command::Decide,
     staging::apply_events,
+    users::with_released_names,
 };
 use charter_events::{
     CeilingRemoved, CeilingSet, CredentialTokenRevoked, EndedBy, Event, GrantEnded, GroupDeleted, GroupId,
     GroupMemberRemoved, IntegrationRemovalStarted, IntegrationRemoved, Namespace, ObjectDeleted, ObjectId,
-    Offset, RoleDeleted, Scope, UserDeletionCancelled, UserDeletionScheduled, UserId,
+    Offset, RoleDeleted, Scope, UserDeletionCancelled, UserDeletionScheduled, UserId, UserProfileChanged,
 };
 use charter_policy::{Integration, Policy};
 
@@ -173,6 +174,13 @@ fn erasure(policy: &Policy, user: UserId, ctx: &Context<'_>) -> Vec<Event> {
     }
 }
 
+/// The server erases the service only in one of its next rounds, and the application's name is free before that.
+fn release_of_name(policy: &Policy, service: UserId) -> Option<Event> {
+    let account = policy.user(service)?;
+    let profile = with_released_names(service, account.profile?);
+    Some(UserProfileChanged { user: service, kind: account.kind, profile, changed: Vec::new() }.into())
+}
+
 fn last_step(policy: &Policy, integration: &Integration, ctx: &Context<'_>) -> Result<Vec<Event>, Refusal> {
     require_namespace_unused(policy, integration)?;
     let mut events: Vec<Event> = departures(policy, integration.folder).collect();
@@ -187,6 +195,7 @@ fn last_step(policy: &Policy, integration: &Integration, ctx: &Context<'_>) -> R
     events.extend(namespace_removal(&staged, &integration.name));
     events.extend(super::revision::revision_reset(policy, &integration.name));
     events.extend(erasure(policy, integration.service, ctx));
+    events.extend(release_of_name(policy, integration.service));
     events.push(IntegrationRemoved { integration: integration.service }.into());
     Ok(events)
 }

@@ -97,6 +97,7 @@ fn same_removals_again_write_no_event() {
             deletion: schedule("c", "2026-04-01T00:00:00Z"),
             objects: None,
             erase: false,
+            offboard: false,
         }),
     ]);
     assert_eq!(outcomes(&w.ok("root", removals.clone())), [Removed; 6]);

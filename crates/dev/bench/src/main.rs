@@ -83,6 +83,8 @@ enum Part {
     Members,
     /// An application with 10,000 customers, and comparisons with its database; at the first size only
     Customers,
+    /// `charter application sync` on PostgreSQL, with 10,000 customers; at the first size only
+    Sync,
     /// Other requests while two users send their costliest ones; at the first size only
     Hostile,
     /// Later pages of a long list of allowed objects; at the first size only
@@ -134,6 +136,7 @@ impl Part {
                 | Self::Revocations
                 | Self::Members
                 | Self::Customers
+                | Self::Sync
                 | Self::Hostile
                 | Self::Pages
                 | Self::Aging
@@ -241,6 +244,7 @@ fn bench(cli: &Cli) -> anyhow::Result<()> {
                 Part::Revocations => served::revocations::run(&mut report, world)?,
                 Part::Feed => served::feed::run(&mut report, world)?,
                 Part::Customers => served::customers::run(&mut report, world)?,
+                Part::Sync => served::sync::run(&mut report, world)?,
                 Part::Members => served::members::run(&mut report, world)?,
                 Part::Hostile => served::hostile::run(&mut report, world)?,
                 Part::Pages => served::pages::run(&mut report, world)?,

@@ -58,6 +58,7 @@ const SEPARATIONS: &[Separation] = &[
             "kubernetes",
             "minetest",
             "module-sdk",
+            "sync",
         ],
         from: &["engine", "commands", "store-sqlite", "store-postgres"],
         because: "it runs outside the server",

@@ -45,7 +45,7 @@ pub struct ListFilter<Id = ObjectId> {
     pub top: bool,
     /// The folders whose direct children are selected, except those in `deny`.
     pub parents: Vec<Id>,
-    /// The objects that are selected although their folder is not in `parents`.
+    /// The objects that are selected although their folder is not in `parents`, and those that don't inherit.
     pub allow: Vec<Id>,
     /// The objects that are not selected although their folder is in `parents`.
     pub deny: Vec<Id>,

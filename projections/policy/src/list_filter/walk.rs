@@ -56,9 +56,12 @@ impl Selection {
         if folder == ObjectIx::NONE { self.top } else { self.parents.contains(&folder) }
     }
 
+    fn id_count(&self) -> usize {
+        self.parents.len() + self.allow.len() + self.deny.len()
+    }
+
     fn require_within_limit(&self) -> Result<(), FilterError> {
-        let ids = self.parents.len() + self.allow.len() + self.deny.len();
-        if ids > FILTER_IDS_MAX { Err(FilterError::TooLarge) } else { Ok(()) }
+        if self.id_count() > FILTER_IDS_MAX { Err(FilterError::TooLarge) } else { Ok(()) }
     }
 }
 
@@ -82,6 +85,7 @@ pub(super) fn select(
         domain,
         parent_types,
         with_deny,
+        private_in_parents: BTreeSet::new(),
         selection: Selection::default(),
     };
     let is_container = |object: &ObjectIx| objects.node(*object).is_some_and(Node::is_container);
@@ -96,6 +100,7 @@ pub(super) fn select(
     for object in with_allow.into_iter().chain(domain.includes_root.then_some(domain.root)) {
         walk.add_if_allowed_without_its_folder(object)?;
     }
+    walk.list_private_objects();
     Ok(walk.selection)
 }
 
@@ -108,6 +113,8 @@ struct Walk<'a> {
     parent_types: Option<&'a [ObjectType]>,
     /// The objects with a deny to the user or the reader.
     with_deny: BTreeSet<ObjectIx>,
+    /// The allowed objects that don't inherit, and that the selection already has through their folder.
+    private_in_parents: BTreeSet<ObjectIx>,
     selection: Selection,
 }
 
@@ -187,8 +194,21 @@ impl Walk<'_> {
         } else {
             self.selection.parents.insert(folder);
         }
+        let is_private = |object: &&ObjectIx| self.objects.node(**object).is_some_and(|node| !node.inherits);
+        self.private_in_parents
+            .extend(exceptions.iter().filter(is_private).filter(|it| !denied.contains(it)));
         self.selection.deny.extend(denied);
         self.selection.require_within_limit()
+    }
+
+    /// Names the allowed private objects, because a query uses no parent for a row that its table marks as private.
+    /// Other queries don't need these ids, so a filter without room for them is incomplete and not refused.
+    fn list_private_objects(&mut self) {
+        if self.selection.id_count() + self.private_in_parents.len() > FILTER_IDS_MAX {
+            self.selection.has_omissions = true;
+        } else {
+            self.selection.allow.append(&mut self.private_in_parents);
+        }
     }
 
     fn add_each_child(&mut self, folder: ObjectIx, denied: &BTreeSet<ObjectIx>) -> Result<(), FilterError> {

@@ -14,6 +14,7 @@ use charter_http_core::{
     request_context::{AuthenticatedRequest, PublicRequest, accepts},
     response::{ApiResponse, ApiResult},
 };
+use std::sync::{Arc, LazyLock};
 
 /// Returns whether the server process is running.
 #[describe(operation_id = "health", tag = "operations",
@@ -100,6 +101,30 @@ pub(crate) async fn servers(request: AuthenticatedRequest) -> ApiResult<dto::Lis
     responses((status = 200, description = "The OpenAPI 3.1 document", body = serde_json::Value)))]
 pub(crate) async fn openapi_json(request: PublicRequest) -> Response {
     ([(header::CONTENT_TYPE, "application/json")], request.app.openapi_json.to_string()).into_response()
+}
+
+/// The document for applications, which is rendered at its first use.
+#[derive(Clone)]
+pub(crate) struct ApplicationDocument(Arc<LazyLock<String, Render>>);
+
+type Render = Box<dyn FnOnce() -> String + Send>;
+
+impl ApplicationDocument {
+    pub(crate) fn new(describe: impl FnOnce() -> serde_json::Value + Send + 'static) -> Self {
+        Self(Arc::new(LazyLock::new(Box::new(move || describe().to_string()))))
+    }
+}
+
+/// Returns the part of this document that an application can call.
+#[describe(operation_id = "application_openapi", tag = "operations",
+    responses((status = 200, description = "The OpenAPI 3.1 document", body = serde_json::Value)))]
+pub(crate) async fn application_openapi_json(request: PublicRequest) -> Response {
+    match request.app.feature_state::<ApplicationDocument>() {
+        Some(document) => {
+            ([(header::CONTENT_TYPE, "application/json")], String::clone(&document.0)).into_response()
+        }
+        None => Problem::internal().into_response(),
+    }
 }
 
 /// Converts the lease of a running server.

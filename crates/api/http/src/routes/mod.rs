@@ -16,6 +16,8 @@ mod history;
 mod objects;
 pub(crate) mod references;
 
+pub(crate) use health::ApplicationDocument;
+
 use crate::{
     pages::{self, manual},
     views::{
@@ -51,6 +53,7 @@ pub(crate) static ROUTES: &[Route] = routes! {
     read   GET    "/readyz", Public, [], health::readyz + Probe + Monitored;
     read   GET    "/metrics", Key(CorePermission::ProjectionRead), [], health::metrics + Monitored + ServedWhenStale;
     read   GET    "/api/openapi.json", Public, [], health::openapi_json;
+    read   GET    "/api/openapi/application.json", Public, [], health::application_openapi_json;
 
     read   GET    "/", Public, [OTHERS], pages::dashboard;
     read   GET    "/invitation", Public, [], pages::invitation;

@@ -22,6 +22,9 @@ pub(crate) struct Args {
     /// With `--dev`: the catalog of your application. Its address and token are printed as one line of JSON
     #[arg(long, value_name = "FILE", requires = "dev", group = "content")]
     catalog: Option<PathBuf>,
+    /// With `--dev` and `--catalog`: the token of your application, in place of a random token
+    #[arg(long, value_name = "TOKEN", requires = "catalog", value_parser = dev_server::parse_token)]
+    application_token: Option<charter_api_types::Secret>,
     /// With `--dev`: a made-up company with six weeks of history
     #[arg(long, requires = "dev", group = "content")]
     company: bool,
@@ -31,7 +34,9 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
     args.options.manual = Some(Manual { find: manual_file });
     let reporter = Arc::new(Terminal { out: app.out, bar: Mutex::new(None) });
     match args.catalog.filter(|_| args.dev) {
-        Some(catalog) => dev_server::run(app, args.options, &catalog, reporter).await?,
+        Some(catalog) => {
+            dev_server::run(app, args.options, &catalog, args.application_token, reporter).await?
+        }
         None if args.company => dev_company::run(app, args.options, reporter).await?,
         None => charter_server::run(args.options, reporter).await?,
     }

@@ -1,6 +1,6 @@
 //! `charter application`: creates, shows, changes and removes applications.
 
-use super::catalog;
+use super::{catalog, sync};
 use crate::{
     app::App,
     client::{ApiResponse, Client, route},
@@ -48,6 +48,9 @@ pub(crate) enum Verb {
         #[command(flatten)]
         quota: QuotaArgs,
     },
+    /// Make Charter equal to the application's own tables, with the application's token
+    #[command(after_help = example(&["charter application sync sync.yaml --preview"]))]
+    Sync(sync::Args),
     /// List the applications
     Ls,
     /// Show an application, with what it has and its quota
@@ -129,6 +132,7 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
             )
             .await?;
         }
+        Verb::Sync(args) => return sync::run(app, args).await,
         Verb::Ls => app.out.rows(&INTEGRATION, &client.list_unpaged("/integrations").await?)?,
         Verb::Show { name } => {
             let response = get(&client, &name).await?;

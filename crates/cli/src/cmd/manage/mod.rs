@@ -29,4 +29,5 @@ mod reset_links_in_bulk;
 pub(crate) mod review;
 pub(crate) mod role;
 mod sharing;
+mod sync;
 pub(crate) mod user;

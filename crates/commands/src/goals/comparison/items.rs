@@ -137,7 +137,7 @@ impl Comparison<'_> {
             ("name", differs(goal.name.as_ref(), &object.name)),
             ("parent", goal.parent.is_some() && self.is_elsewhere(&object, parent)),
             ("inherits", differs(goal.inherits, &object.inherits)),
-            ("owner", differs(goal.owner.map(Some), &object.owner)),
+            ("owner", differs(goal.owner, &object.owner.unwrap_or(self.application.service))),
             ("home", goal.is_home && !self.names.policy.is_home(object.id)),
         ]);
         Finding::existing(vec![Thing::Object(object.id)], changed, || {

@@ -8,7 +8,9 @@
 //! The application has read its database at some time after the statement began. So whatever has changed in Charter
 //! since that version may be newer than the statement, and is left alone.
 
+mod gains;
 mod items;
+mod parts;
 mod repair;
 mod surplus;
 mod things;

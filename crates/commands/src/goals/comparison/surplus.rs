@@ -23,6 +23,8 @@ pub struct Completeness {
     /// The stored names of object types.
     pub types: Vec<ObjectType>,
     pub kinds: Vec<Kind>,
+    /// The type of the containers that are compared separately. What they hold is no part of the application's folder.
+    pub split_by: Option<ObjectType>,
 }
 
 impl Completeness {
@@ -39,8 +41,8 @@ pub struct SurplusPosition {
 }
 
 impl Comparison<'_> {
-    /// Returns the surplus after a position, in the order in which it can be removed. `stated` is sorted. What has
-    /// changed since the statement began is left out.
+    /// Returns the surplus after a position, in the order in which it can be removed. `stated` is sorted. The
+    /// caller leaves alone each thing that [holds anything new](Self::holds_anything_new).
     pub fn surplus(
         &self,
         complete: &Completeness,
@@ -64,9 +66,7 @@ impl Comparison<'_> {
                 .filter_map(|object| Thing::Object(object).key(policy))
                 .any(|key| stated.binary_search(&key).is_ok())
         };
-        unstated
-            .into_iter()
-            .filter(move |(_, thing)| !self.holds_anything_new(*thing) && !holds_stated(*thing))
+        unstated.into_iter().filter(move |(_, thing)| !holds_stated(*thing))
     }
 
     /// Access ends first, then what restricts access, and then the things themselves. A folder follows its content, and
@@ -89,14 +89,24 @@ impl Comparison<'_> {
         let mut things = Vec::new();
         let mut groups: Vec<GroupId> = Vec::new();
         let mut roles = Vec::new();
-        for object in std::iter::once(complete.container).chain(policy.subtree(complete.container)) {
+        let is_folder = complete.container == self.application.folder;
+        let objects = match complete.split_by.as_ref().filter(|_| is_folder) {
+            Some(split_by) => {
+                let rest = self.rest(split_by);
+                let parts = rest.parts.into_iter().filter(|part| self.is_compared_object(*part, complete));
+                things.extend(parts.map(Thing::Object));
+                rest.objects
+            }
+            None => std::iter::once(complete.container).chain(policy.subtree(complete.container)).collect(),
+        };
+        for object in objects {
             self.add_things_on(object, complete, &mut things);
             if policy.is_home(object) {
                 groups.extend(policy.groups_of_home(object));
                 roles.extend(policy.roles_of_home(object));
             }
         }
-        if complete.container == self.application.folder {
+        if is_folder {
             let service = self.application.service;
             groups.extend(policy.groups_of_integration(service));
             roles.extend(policy.roles_of_integration(service));
@@ -117,12 +127,17 @@ impl Comparison<'_> {
         things
     }
 
+    fn is_compared_object(&self, object: ObjectId, complete: &Completeness) -> bool {
+        let policy = self.names.policy;
+        policy.type_of_object(object).is_some_and(|name| complete.types.contains(name))
+            || (complete.has(Kind::Customer) && policy.members_of_customer(object).is_some())
+    }
+
     fn add_things_on(&self, object: ObjectId, complete: &Completeness, things: &mut Vec<Thing>) {
         let policy = self.names.policy;
         let scope = Scope::Object(object);
         let members = policy.members_of_customer(object);
-        let has_type = policy.type_of_object(object).is_some_and(|name| complete.types.contains(name));
-        if object != complete.container && (has_type || (members.is_some() && complete.has(Kind::Customer))) {
+        if object != complete.container && self.is_compared_object(object, complete) {
             things.push(Thing::Object(object));
         }
         if complete.has(Kind::Grant) {

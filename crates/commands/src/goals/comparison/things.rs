@@ -77,6 +77,7 @@ impl Thing {
                 deletion: ScheduleDeletion { user, erase_at },
                 objects: None,
                 erase: false,
+                offboard: false,
             }),
         })
     }
@@ -130,7 +131,7 @@ fn pair(first: Position, second: Position) -> u64 {
 
 impl Comparison<'_> {
     /// Whether removing a thing would take away something that came after the statement began.
-    pub(super) fn holds_anything_new(&self, thing: Thing) -> bool {
+    pub fn holds_anything_new(&self, thing: Thing) -> bool {
         let policy = self.names.policy;
         match thing {
             Thing::Grant(id) => self.is_any_new(policy.grant(id).into_iter()),

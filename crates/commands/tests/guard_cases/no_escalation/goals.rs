@@ -91,7 +91,9 @@ impl CommandGenerator {
     pub(super) fn removal_of(&mut self, user: UserId) -> UserRemoval {
         let objects = [None, Some(OwnedObjects::Delete), Some(OwnedObjects::TransferTo(self.person()))];
         let deletion = ScheduleDeletion { user, erase_at: self.world.now.plus_seconds(30 * 86_400) };
-        UserRemoval { deletion, objects: *self.rng.pick(&objects), erase: self.rng.percent(50) }
+        let objects = *self.rng.pick(&objects);
+        let erase = self.rng.percent(50);
+        UserRemoval { deletion, objects, erase, offboard: self.rng.percent(30) }
     }
 
     pub(super) fn name_of(&self, object: ObjectId) -> ObjectName {

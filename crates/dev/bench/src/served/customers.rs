@@ -164,7 +164,7 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
     many.add_sharing_customer()?;
     let sides = Sides { name: "10,000 customers and another's 20,000 shares with all users", ..sides };
     sides.head(report);
-    sides.measure(report, "a filter without `within`", filter_everywhere)?;
+    sides.require(report, "a filter without `within`", filter_everywhere)?;
     sides.require(report, "a filter within the customer", filter_within)?;
     sides.require(report, "comparing the customer", Application::time_comparison)?;
     report.paragraph("");

@@ -22,6 +22,7 @@ pub(crate) mod revocations;
 pub(crate) mod search;
 pub(crate) mod start;
 pub(crate) mod summaries;
+pub(crate) mod sync;
 pub(crate) mod writer_alone;
 
 mod application;

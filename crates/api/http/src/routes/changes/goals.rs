@@ -113,9 +113,20 @@ impl<'a> Goals<'a> {
             object: self.name_of(item),
             name: item.name.clone().and_then(|typed| typed.0),
             parent: item.parent.as_ref().map(folder).transpose()?,
-            owner: item.owner.as_deref().map(|owner| self.user_id(owner)),
+            owner: item.owner.as_ref().map(|owner| self.owner(owner.as_deref())).transpose()?,
             inherits: item.inherits,
             is_home: item.home,
+        })
+    }
+
+    fn owner(&self, name: Option<&str>) -> Result<UserId, Problem> {
+        if let Some(name) = name {
+            return Ok(self.user_id(name));
+        }
+        let application = self.request.policy.integration_served_by(&self.request.caller);
+        application.map(|it| it.service).ok_or_else(|| {
+            let detail = "can be null only for an integration that acts as itself";
+            Problem::invalid_member(codes::INVALID_VALUE, "owner", detail)
         })
     }
 
@@ -137,8 +148,9 @@ impl<'a> Goals<'a> {
     async fn user(&mut self, item: &UserItem) -> Result<PlannedGoal, Problem> {
         // Names are read and compared next, which a caller without the permission must not cause.
         self.request.require_for_directory(CorePermission::UserCreate)?;
-        if item.objects.is_some() || item.erase {
-            let member = if item.erase { "erase" } else { "objects" };
+        let of_removal =
+            [("erase", item.erase), ("offboard", item.offboard), ("objects", item.objects.is_some())];
+        if let Some((member, _)) = of_removal.into_iter().find(|(_, is_sent)| *is_sent) {
             return Err(Problem::invalid_member(
                 codes::INVALID_VALUE,
                 member,
@@ -178,6 +190,7 @@ impl<'a> Goals<'a> {
             deletion: ScheduleDeletion { user, erase_at },
             objects: item.objects.as_deref().map(|text| self.owned_objects(text)).transpose()?,
             erase: item.erase,
+            offboard: item.offboard,
         }))
     }
 

@@ -90,6 +90,11 @@ pub(super) struct UserItem {
     /// and their key is free at once.
     #[serde(default)]
     pub(super) erase: bool,
+    /// With `remove`, for an integration: whether the user is suspended and loses all their grants and groups first.
+    /// The integration keeps the objects that `objects` does not hand over. A user who later gets the same key then
+    /// inherits nothing. While the result has `unfinished`, send the item again.
+    #[serde(default)]
+    pub(super) offboard: bool,
 }
 
 /// A group among the changes of a request.
@@ -104,8 +109,6 @@ pub(super) struct GroupItem {
     pub(super) name: Option<TypedName>,
     /// All members, each by id, username or external id. Any other member is removed. Without the list, the members
     /// stay.
-    #[serde(default, deserialize_with = "required")]
-    #[schema(nullable = false)]
     pub(super) members: Option<Vec<String>>,
 }
 
@@ -172,10 +175,11 @@ pub(super) struct ObjectItem {
     #[serde(default, deserialize_with = "required")]
     #[schema(value_type = Option<String>, example = "folder:eu")]
     pub(super) parent: Option<Option<String>>,
-    /// The id, username or external id of the owner. The default is the caller.
+    /// The id, username or external id of the owner. The default is the caller. An integration sends null for an object
+    /// that no user owns.
     #[serde(default, deserialize_with = "required")]
-    #[schema(nullable = false, example = "alice")]
-    pub(super) owner: Option<String>,
+    #[schema(value_type = Option<String>, example = "alice")]
+    pub(super) owner: Option<Option<String>>,
     /// Whether the object takes the grants of the folders above it. The default is true.
     #[serde(default, deserialize_with = "required")]
     #[schema(nullable = false)]

@@ -123,7 +123,8 @@ pub(crate) async fn put_object(
     let object_type = request.path_param("type").parse().map_err(|_| Problem::not_found())?;
     let external_id = request.path_param("id").parse().map_err(|_| Problem::not_found())?;
     let name = name.map(|name| TypedName(Some(name)));
-    let item = ObjectItem { object_type, external_id, name, parent, owner, inherits, home: false };
+    let item =
+        ObjectItem { object_type, external_id, name, parent, owner: owner.map(Some), inherits, home: false };
     let command = ApplyChanges { items: vec![Goal::Object(Goals::new(&request).object(&item)?)] };
     let results = Arc::new(OnceLock::new());
     let meta =

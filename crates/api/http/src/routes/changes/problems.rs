@@ -38,7 +38,7 @@ pub(crate) fn named_in(mut problem: Problem, item: &ChangeItem) -> Problem {
         problem = problem
             .naming("object", "object", &format!("{}:{}", object.object_type, object.external_id))
             .naming("parent", "object", parent)
-            .naming("owner", "user", object.owner.as_deref().unwrap_or_default());
+            .naming("owner", "user", object.owner.as_ref().and_then(Option::as_deref).unwrap_or_default());
     }
     if let Some(group) = &item.group {
         problem = naming_home(problem, &group.slug);

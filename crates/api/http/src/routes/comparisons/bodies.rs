@@ -28,6 +28,14 @@ pub(crate) struct ComparisonRequest {
     pub(super) dry_run: Option<bool>,
     /// Whether a statement without any item may have everything removed. The default is false.
     pub(super) allow_empty: Option<bool>,
+    /// For how many seconds the application's transactions stay open at most. A repair that would give access leaves
+    /// alone what changed in Charter in that time before the beginning. The default is 0.
+    #[schema(maximum = 300)]
+    pub(super) spare_seconds: Option<u32>,
+    /// The type of the containers that the application compares separately. A statement about the integration's folder
+    /// then leaves out what those containers hold.
+    #[schema(value_type = Option<String>, example = "team")]
+    pub(super) split_by: Option<ObjectType>,
     /// The cursor of the previous response.
     pub(super) cursor: Option<String>,
     /// The next page of the statement: up to 1,000 items, each after what it names.
@@ -74,6 +82,21 @@ pub(crate) struct ComparisonResponse {
     /// After a page: the record of what the page stood for. Keep it for the end of the statement.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) receipt: Option<String>,
+    /// At the beginning: the container that the statement is about, as `<type>:<external id>`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) container: Option<String>,
+    /// After a page, with `split_by`: the containers of that type that hold a stated object whose `parent` differs.
+    /// With the kind `user`, they include those in which a stated user has a grant or a group. The integration's folder
+    /// stands for what lies in no such container.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) found_in: Vec<String>,
+    /// Present if `spare_seconds` held back a repair. Finish the comparison, and compare again after this many
+    /// milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) read_again_in_ms: Option<u64>,
+    /// At the end: present if something that no item stood for was left alone, because it changed after the beginning.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) surplus_left: bool,
     /// The differences that this step found.
     pub(super) differences: Vec<MirrorDifference>,
     /// What the comparison had to leave out.
@@ -102,6 +125,9 @@ pub(super) struct MirrorDifference {
     /// Why the difference stays. A dry run has only the code `stale` here, because it asks no guard.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) not_repaired: Option<NotRepaired>,
+    /// Present if a removed member or user has more than one request could take from them. Compare again.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) unfinished: bool,
 }
 
 /// The reason why a difference stays.

@@ -3,6 +3,7 @@
 
 mod bodies;
 mod receipt;
+mod sparing;
 mod statement;
 mod surplus_items;
 
@@ -27,9 +28,13 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
+use sparing::Sparing;
 use statement::Statement;
-use std::sync::{Arc, OnceLock};
-use surplus_items::SurplusItems;
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, OnceLock},
+};
+use surplus_items::{SurplusItems, object_reference};
 
 /// Compares a container with what an application says it should hold, and repairs the differences.
 ///
@@ -55,10 +60,12 @@ pub(crate) async fn compare(
     let sent = &body.value;
     require_one_step(sent)?;
     let Some(cursor) = &sent.cursor else {
-        let cursor = Statement::begin(&request, sent).await?.to_cursor(&request)?;
+        let statement = Statement::begin(&request, sent).await?;
+        let cursor = Some(statement.to_cursor(&request)?);
+        let container = object_reference(&request, statement.container);
         let policy_version = request.policy.version();
         let response =
-            ComparisonResponse { cursor: Some(cursor), policy_version, ..ComparisonResponse::default() };
+            ComparisonResponse { cursor, container, policy_version, ..ComparisonResponse::default() };
         return Ok(ApiResponse::ok(policy_version, response));
     };
     let statement = Statement::from_cursor(&request, cursor).await?;
@@ -81,6 +88,8 @@ fn require_one_step(sent: &ComparisonRequest) -> Result<(), Problem> {
         ("kinds", sent.kinds.is_some()),
         ("dry_run", sent.dry_run.is_some()),
         ("allow_empty", sent.allow_empty.is_some()),
+        ("spare_seconds", sent.spare_seconds.is_some()),
+        ("split_by", sent.split_by.is_some()),
     ];
     let of_beginning = of_beginning.into_iter().find_map(|(member, is_sent)| is_sent.then_some(member));
     match (&sent.cursor, &sent.changes, &sent.receipts, of_beginning) {
@@ -109,8 +118,8 @@ struct Repair {
     planned: PlannedGoal,
 }
 
-impl Step<'_> {
-    fn comparison(&self) -> Result<Comparison<'_>, Problem> {
+impl<'a> Step<'a> {
+    fn comparison(&self) -> Result<Comparison<'a>, Problem> {
         let current = self.current;
         Ok(Comparison::new(&current.policy, &current.caller, self.statement.since, current.now)?)
     }
@@ -118,19 +127,34 @@ impl Step<'_> {
     async fn page(mut self, items: &[ChangeItem]) -> Result<ComparisonResponse, Problem> {
         let all_planned = Goals::plan(self.current, items).await?;
         let comparison = self.comparison()?;
+        let mut sparing = Sparing::new(self.current, &self.statement, &comparison);
         let mut keys = Vec::with_capacity(items.len());
+        let mut parts = BTreeSet::new();
         let mut repairs = Vec::new();
         for (index, (planned, item)) in all_planned.into_iter().zip(items).enumerate() {
             require_comparable(&planned.goal).map_err(|problem| in_item(problem, index, item))?;
             let finding = comparison.find(&planned.goal);
             keys.extend(finding.things.iter().filter_map(|thing| thing.key(&self.current.policy)));
+            let asks_for_parts = match planned.goal {
+                Goal::User { .. } => self.statement.has_all_users(),
+                _ => finding.changed.contains(&"parent"),
+            };
+            if let Some(split_by) = self.statement.split_by.as_ref().filter(|_| asks_for_parts) {
+                parts.extend(comparison.parts_of(&finding, split_by));
+            }
             if finding.outcome != ItemOutcome::Unchanged {
+                let reason_to_leave = if finding.is_outdated {
+                    Some(changed_meanwhile())
+                } else {
+                    sparing.spare_item(&planned.goal, &finding)
+                };
                 let difference = MirrorDifference {
                     outcome: to_outcome(finding.outcome),
                     item: Some(index),
                     change: None,
                     changed: finding.changed.iter().map(|member| (*member).to_owned()).collect(),
-                    not_repaired: finding.is_outdated.then(|| Problem::from(changed_meanwhile()).into()),
+                    not_repaired: reason_to_leave.map(|refusal| Problem::from(refusal).into()),
+                    unfinished: false,
                 };
                 repairs.push(Repair { difference, planned });
             }
@@ -139,7 +163,13 @@ impl Step<'_> {
         let receipt = receipt::write(keys);
         self.statement.add_page(items.len(), thing_count, &receipt)?;
         let cursor = Some(self.statement.to_cursor(self.current)?);
-        Ok(ComparisonResponse { cursor, receipt: Some(receipt), ..self.carry_out(repairs, items).await? })
+        Ok(ComparisonResponse {
+            cursor,
+            receipt: Some(receipt),
+            found_in: parts.into_iter().filter_map(|it| object_reference(self.current, it)).collect(),
+            read_again_in_ms: sparing.read_again_in_ms(self.current.now),
+            ..self.carry_out(repairs, items).await?
+        })
     }
 
     async fn end(self, receipts: &[String]) -> Result<ComparisonResponse, Problem> {
@@ -148,11 +178,20 @@ impl Step<'_> {
         let stated = receipt::read(receipts).ok_or_else(Problem::internal)?;
         let complete = self.statement.completeness(current)?;
         let comparison = self.comparison()?;
+        let mut sparing = Sparing::new(current, &self.statement, &comparison);
+        let mut surplus_left = false;
         let mut surplus: Vec<_> = comparison
             .surplus(&complete, &stated, self.statement.last_surplus())
+            .filter(|(_, thing)| {
+                let is_new = comparison.holds_anything_new(*thing);
+                surplus_left |= is_new;
+                !is_new && !sparing.spare_surplus(*thing)
+            })
             .take(CHANGES_MAX + 1)
             .collect();
-        if self.statement.item_count == 0 && !self.statement.allow_empty && !surplus.is_empty() {
+        let read_again_in_ms = sparing.read_again_in_ms(current.now);
+        let has_surplus = !surplus.is_empty() || read_again_in_ms.is_some();
+        if self.statement.item_count == 0 && !self.statement.allow_empty && has_surplus {
             let detail = "the statement has no items, so everything of its kinds would be removed. If the container \
                           should be empty, begin the comparison with `allow_empty`";
             return Err(Problem::new(Code::Empty, detail));
@@ -178,7 +217,13 @@ impl Step<'_> {
                 _ => return Err(Problem::internal()),
             }
         }
-        Ok(ComparisonResponse { cursor, warnings, ..self.carry_out(repairs, &[]).await? })
+        Ok(ComparisonResponse {
+            cursor,
+            warnings,
+            surplus_left,
+            read_again_in_ms,
+            ..self.carry_out(repairs, &[]).await?
+        })
     }
 
     /// Repairs the differences, unless the statement is a dry run. `items` are those of the page.
@@ -201,6 +246,7 @@ impl Step<'_> {
             policy_version = repaired.version;
             let attempted = differences.iter_mut().filter(|difference| difference.not_repaired.is_none());
             for (difference, result) in attempted.zip(repaired.results) {
+                difference.unfinished = result.is_unfinished;
                 let Some(refusal) = result.refusal else { continue };
                 let problem = Problem::from(*refusal);
                 let item = difference.item.and_then(|index| items.get(index));
@@ -251,6 +297,7 @@ impl Repair {
             change: Some(change),
             changed: Vec::new(),
             not_repaired: None,
+            unfinished: false,
         };
         Self { difference, planned: PlannedGoal { goal, key: None } }
     }

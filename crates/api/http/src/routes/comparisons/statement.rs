@@ -1,6 +1,7 @@
 //! The state of a statement between its requests. The signed cursor carries all of it.
 
 use super::bodies::{ComparedKind, ComparisonRequest};
+use crate::views::past_names::version_at;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use charter_commands::{
     Code,
@@ -19,6 +20,7 @@ use serde::{Deserialize, Serialize};
 /// How long a statement may take. The application's data gets older while it is sent.
 const STATEMENT_SECONDS_MAX: u32 = 3_600;
 const NAMED_TYPES_MAX: usize = 100;
+const SPARE_SECONDS_MAX: u32 = 300;
 /// The most existing things that the items of one statement stand for.
 const STATED_THINGS_MAX: usize = 5_000_000;
 /// All receipts must fit into the body of the last request.
@@ -35,7 +37,9 @@ pub(super) struct Statement {
     ends_at: Timestamp,
     /// The number of restores in the log. After a restore, versions and keys stand for other things.
     restores: usize,
-    container: ObjectId,
+    pub(super) container: ObjectId,
+    pub(super) split_by: Option<ObjectType>,
+    pub(super) spared: Option<SparedTime>,
     types: Vec<ObjectType>,
     kinds: Vec<ComparedKind>,
     pub(super) dry_run: bool,
@@ -47,6 +51,14 @@ pub(super) struct Statement {
     receipts_hash: String,
     /// The rank and the key of the last surplus that was reported.
     last_surplus: Option<(u32, u128)>,
+}
+
+/// The time around the beginning in which a transaction of the application may have been open.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(super) struct SparedTime {
+    /// The policy version at the start of that time.
+    pub(super) since: Offset,
+    pub(super) until: Timestamp,
 }
 
 impl Statement {
@@ -77,6 +89,8 @@ impl Statement {
             ends_at: request.now.plus_seconds(STATEMENT_SECONDS_MAX),
             restores: request.policy.restores().len(),
             container,
+            split_by: sent.split_by.as_ref().map(|name| container_type(request, name)).transpose()?,
+            spared: spared_time(request, sent.spare_seconds.unwrap_or_default()).await?,
             types: stored_types(request, sent.types.as_deref().unwrap_or_default())?,
             kinds,
             dry_run: sent.dry_run.unwrap_or_default(),
@@ -149,7 +163,12 @@ impl Statement {
             return Err(Problem::invalid_member(Code::Stale, "cursor", "is about a container that is gone"));
         }
         let kinds = self.kinds.iter().map(|kind| (*kind).into()).collect();
-        Ok(Completeness { container: self.container, types: self.types.clone(), kinds })
+        let split_by = self.split_by.clone();
+        Ok(Completeness { container: self.container, types: self.types.clone(), kinds, split_by })
+    }
+
+    pub(super) fn has_all_users(&self) -> bool {
+        self.kinds.contains(&ComparedKind::User)
     }
 
     pub(super) fn last_surplus(&self) -> Option<SurplusPosition> {
@@ -159,6 +178,28 @@ impl Statement {
     pub(super) fn after_surplus(&self, last: SurplusPosition) -> Self {
         Self { last_surplus: Some((last.rank, last.key.0)), ..self.clone() }
     }
+}
+
+async fn spared_time(request: &AuthenticatedRequest, seconds: u32) -> Result<Option<SparedTime>, Problem> {
+    if seconds > SPARE_SECONDS_MAX {
+        let detail = format!("must be at most {SPARE_SECONDS_MAX}");
+        return Err(Problem::invalid_member(codes::INVALID_VALUE, "spare_seconds", detail));
+    }
+    if seconds == 0 {
+        return Ok(None);
+    }
+    let start = request.now.saturating_add_micros(-i64::from(seconds) * 1_000_000);
+    let since = version_at(request, start).await?.min(request.policy.version());
+    Ok(Some(SparedTime { since, until: request.now.plus_seconds(seconds) }))
+}
+
+fn container_type(request: &AuthenticatedRequest, name: &ObjectType) -> Result<ObjectType, Problem> {
+    let stored = views::question_type(request, name.as_str()).map_err(|it| it.with_field("split_by"))?;
+    if !request.policy.is_container_type(stored.as_str()) {
+        let detail = format!("`{name}` is no container type, so its objects hold no other objects");
+        return Err(Problem::invalid_member(Code::NotAFolder, "split_by", detail));
+    }
+    Ok(stored)
 }
 
 /// Returns `None` if the log ends before this offset.

@@ -79,8 +79,7 @@ impl<'a> SurplusItems<'a> {
     }
 
     fn object(&self, id: ObjectId) -> Option<String> {
-        let object = self.request.policy.object(id)?;
-        Some(format!("{}:{}", self.request.type_name(object.object_type), self.request.external_id(&object)))
+        object_reference(self.request, id)
     }
 
     fn group(&self, id: GroupId) -> Option<String> {
@@ -93,4 +92,10 @@ impl<'a> SurplusItems<'a> {
         let usable = key.filter(|key| self.request.find_user(key.as_str()) == Some(id));
         usable.map_or_else(|| id.to_string(), ToString::to_string)
     }
+}
+
+/// Returns `<type>:<external id>` of an object, as the application writes it.
+pub(super) fn object_reference(request: &AuthenticatedRequest, id: ObjectId) -> Option<String> {
+    let object = request.policy.object(id)?;
+    Some(format!("{}:{}", request.type_name(object.object_type), request.external_id(&object)))
 }

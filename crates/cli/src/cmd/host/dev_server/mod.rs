@@ -1,17 +1,19 @@
 //! `charter serve --dev`: a temporary installation for an application's development and tests. It is the real server,
 //! set up through its own API.
 
+mod application;
+
 use crate::{
     app::App,
     client::Client,
     cmd::{manage::catalog, shared::documents::read_document},
     exit::{Failure, Outcome, ResultExt},
 };
+use application::Application;
 use charter_api_types::{
-    CatalogDocument, IntegrationCreate, IntegrationCreated, Secret, SessionStarted, SetupRequest,
-    SignInRequest,
+    CatalogDocument, IntegrationCreate, Secret, SessionStarted, SetupRequest, SignInRequest,
 };
-use charter_server::{Banner, Options, Reporter, Server, shutdown_signal};
+use charter_server::{Banner, Options, OuterLayer, Reporter, Server, shutdown_signal};
 use serde_json::{Value, json};
 use std::{path::Path, sync::Arc};
 use uuid::Uuid;
@@ -19,19 +21,38 @@ use uuid::Uuid;
 /// With a dot, it is the name of no namespace, and so of no integration's service.
 const ADMINISTRATOR: &str = "dev.admin";
 
+const TOKEN_CHARACTERS_MIN: usize = 16;
+const TOKEN_CHARACTERS_MAX: usize = 256;
+
+/// Reads the token that a developer has chosen.
+pub(super) fn parse_token(text: &str) -> Result<Secret, String> {
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_'));
+    if is_plain && (TOKEN_CHARACTERS_MIN..=TOKEN_CHARACTERS_MAX).contains(&text.len()) {
+        return Ok(Secret::new(text));
+    }
+    Err(format!("use {TOKEN_CHARACTERS_MIN} to {TOKEN_CHARACTERS_MAX} letters, digits, `-` and `_`"))
+}
+
 /// Runs until SIGINT or SIGTERM, and then deletes the data.
 pub(super) async fn run(
     app: &App,
-    options: Options,
+    mut options: Options,
     file: &Path,
+    token: Option<Secret>,
     reporter: Arc<dyn Reporter>,
 ) -> Outcome<()> {
     let catalog = catalog::parse(file, &read_document(file)?)?;
     let stop = shutdown_signal()?;
     let folder =
         tempfile::Builder::new().prefix("charter-dev-").tempdir().context("create a temporary folder")?;
+    let shared = application::Shared::default();
+    let of_layer = Arc::clone(&shared);
+    options.outer_layer =
+        Some(OuterLayer(Arc::new(move |api| application::in_front_of(api, Arc::clone(&of_layer)))));
     let server = Server::start(options.in_folder(folder.path().join("data"))?, reporter).await?;
-    let ready = set_up(server.banner(), catalog).await.and_then(|line| app.out.line(&line.to_string()));
+    let ready = set_up(server.banner(), catalog, token, &shared)
+        .await
+        .and_then(|line| app.out.line(&line.to_string()));
     if ready.is_ok() {
         stop.await;
     }
@@ -42,17 +63,24 @@ pub(super) async fn run(
 }
 
 /// Creates an administrator and the integration, and returns what a program needs to use them.
-async fn set_up(banner: &Banner, catalog: CatalogDocument) -> Outcome<Value> {
+async fn set_up(
+    banner: &Banner,
+    catalog: CatalogDocument,
+    token: Option<Secret>,
+    shared: &application::Shared,
+) -> Outcome<Value> {
     let password = Secret::new(Uuid::new_v4().simple().to_string());
     let session = first_administrator(banner, ADMINISTRATOR, &password).await?;
     let name = catalog.namespace.clone().ok_or_else(|| Failure::usage("the catalog has no `namespace`"))?;
     let folder = name.as_str().parse().context("name the folder")?;
     let new = IntegrationCreate { name, folder, catalog, acts_for: Vec::new(), quota: None };
     let administrator = Client::new(banner.url(), Some(session.clone()), None)?;
-    let created: IntegrationCreated = administrator.post("/integrations", &new).await?.parse()?;
+    let created =
+        Application::create(banner.url(), administrator, password.clone(), new.clone(), token).await?;
+    let application = shared.get_or_init(|| created);
     Ok(json!({
         "url": banner.url(),
-        "token": created.secret.expose(),
+        "token": application.token.expose(),
         "integration": new.name,
         "folder": format!("folder:{}", new.folder),
         "admin_username": ADMINISTRATOR,
@@ -78,6 +106,11 @@ pub(super) async fn first_administrator(
         email: None,
     };
     client.post("/setup", &setup).await?;
+    sign_in(&banner.url(), username, password).await
+}
+
+async fn sign_in(url: &str, username: &str, password: &Secret) -> Outcome<Secret> {
+    let client = Client::new(url.to_owned(), None, None)?;
     let sign_in = SignInRequest {
         username: username.to_owned(),
         password: password.clone(),

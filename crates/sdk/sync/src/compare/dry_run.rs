@@ -1,0 +1,128 @@
+//! Has the server find the differences, without repairing them yet.
+
+use crate::{
+    api::{Reply, Statement},
+    error::Error,
+    item::Item,
+    report::Outcome,
+    tables::{INVALID_ROW, InvalidRows},
+};
+use std::collections::BTreeSet;
+
+/// The server takes 1,000 items in a page.
+pub(super) const PAGE_ITEMS: usize = 1_000;
+/// An item is stated without such a member if the server refuses its value.
+const NAMES: [&str; 3] = ["name", "display_name", "username"];
+
+/// An item that does not hold in Charter.
+#[derive(Debug, Clone)]
+pub(super) struct Differing {
+    pub(super) item: Item,
+    pub(super) outcome: Outcome,
+    pub(super) changed: Vec<String>,
+}
+
+impl Differing {
+    pub(super) fn changes(&self, member: &str) -> bool {
+        self.changed.iter().any(|changed| changed == member)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Found {
+    pub(super) differing: Vec<Differing>,
+    /// The containers that the server has named for moved objects or for users.
+    pub(super) found_in: BTreeSet<String>,
+    pub(super) invalid: InvalidRows,
+    /// Whether the server left out something that only Charter has, because it changed during the comparison.
+    pub(super) is_incomplete: bool,
+}
+
+impl Found {
+    pub(super) async fn state(&mut self, statement: &mut Statement<'_>, items: &[Item]) -> Result<(), Error> {
+        for page in items.chunks(PAGE_ITEMS) {
+            let mut page = page.to_vec();
+            let reply = send_valid_items(statement, &mut page, &mut self.invalid).await?;
+            self.found_in.extend(reply.found_in);
+            for reported in reply.differences {
+                let item =
+                    reported.item.and_then(|index| page.get(index)).ok_or(Error::Response("item"))?.clone();
+                self.differing.push(Differing { item, outcome: reported.outcome, changed: reported.changed });
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends a statement, and adds the removals of what only Charter has.
+    pub(super) async fn end(&mut self, statement: &mut Statement<'_>) -> Result<(), Error> {
+        while let Some(reply) = statement.surplus().await? {
+            self.is_incomplete |= reply.surplus_left;
+            for reported in reply.differences {
+                let item =
+                    reported.change.as_ref().and_then(Item::of_surplus).ok_or(Error::Response("change"))?;
+                self.differing.push(Differing { item, outcome: Outcome::Removed, changed: Vec::new() });
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Sends a page. The server refuses a page with an invalid item as a whole, so the page is sent again without that item
+/// until it is accepted.
+pub(super) async fn send_valid_items(
+    statement: &mut Statement<'_>,
+    page: &mut Vec<Item>,
+    invalid: &mut InvalidRows,
+) -> Result<Reply, Error> {
+    while !page.is_empty() {
+        match statement.page(page).await {
+            Ok(reply) => return Ok(reply),
+            Err(error) => match RefusedItem::of(&error).filter(|refused| refused.index < page.len()) {
+                Some(refused) => refused.take_out_of(page, invalid),
+                None => return Err(error),
+            },
+        }
+    }
+    Ok(Reply::default())
+}
+
+/// The item because of which the server has refused a page.
+struct RefusedItem {
+    index: usize,
+    member: String,
+    detail: String,
+}
+
+impl RefusedItem {
+    /// Reads a problem's `field`, such as `changes[3].object.name`.
+    fn of(error: &Error) -> Option<Self> {
+        let Error::Charter(charter_client::Error::Refused(refusal)) = error else { return None };
+        let field = refusal.problem.get("field")?.as_str().filter(|_| refusal.status.is_client_error())?;
+        let (index, rest) = field.strip_prefix("changes[")?.split_once(']')?;
+        let member = rest.split(['.', '[']).nth(2).unwrap_or_default();
+        let detail = refusal.detail().unwrap_or_default();
+        Some(Self { index: index.parse().ok()?, member: member.to_owned(), detail: detail.to_owned() })
+    }
+
+    fn take_out_of(self, page: &mut Vec<Item>, invalid: &mut InvalidRows) {
+        let detail = match self.member.as_str() {
+            "" => self.detail,
+            member => format!("the column `{member}` is refused: {}", self.detail),
+        };
+        let item = page.remove(self.index);
+        let mut terms = item.terms();
+        let value = terms.remove(&self.member);
+        if value.is_some() && NAMES.contains(&self.member.as_str()) {
+            invalid.faults.push(item.fault(INVALID_ROW, detail));
+            page.insert(self.index, item.with_terms(&terms));
+            return;
+        }
+        // Many rows can share an unknown role, and each of them would cost a request.
+        let is_shared = value.is_some() && ["role", "permissions", "effect"].contains(&self.member.as_str());
+        let has_same_value =
+            |other: &mut Item| is_shared && other.terms().get(&self.member) == value.as_ref();
+        for refused in page.extract_if(.., has_same_value).chain([item]) {
+            invalid.leave_out(&refused, refused.fault(INVALID_ROW, detail.clone()));
+        }
+    }
+}

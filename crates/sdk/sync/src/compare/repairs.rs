@@ -1,0 +1,103 @@
+//! Has the server repair the differences that a dry run has found.
+
+use super::{
+    dry_run::{Differing, PAGE_ITEMS, send_valid_items},
+    order::{in_order, lesser_repairs},
+};
+use crate::{
+    api::Statement,
+    database::Lock,
+    error::Error,
+    item::{Item, Kind},
+    report::{Outcome, Report},
+    tables::InvalidRows,
+};
+use std::collections::HashMap;
+
+/// What one round of repairs has done.
+#[derive(Debug, Default)]
+pub(super) struct Repaired {
+    pub(super) report: Report,
+    /// Whether something changed in Charter during the round, or a removal is not finished.
+    pub(super) must_repeat: bool,
+    /// Whether a repair may have changed more than its item, as the admission of a member does.
+    pub(super) has_side_effects: bool,
+}
+
+/// A statement that repairs. It began before the tables were read, so the server leaves alone what has changed since.
+pub(super) struct Repairs<'a> {
+    statement: Statement<'a>,
+    lock: &'a Lock,
+    done: Repaired,
+}
+
+impl<'a> Repairs<'a> {
+    pub(super) fn new(statement: Statement<'a>, lock: &'a Lock) -> Self {
+        Self { statement, lock, done: Repaired::default() }
+    }
+
+    pub(super) async fn carry_out(
+        mut self,
+        differing: Vec<Differing>,
+        is_all_new: bool,
+    ) -> Result<Repaired, Error> {
+        for page in in_order(differing, is_all_new).chunks(PAGE_ITEMS) {
+            let mut lesser = Vec::new();
+            for refused in self.send(page.iter().map(|it| it.item.clone()).collect(), true).await? {
+                lesser.extend(lesser_repairs(&refused));
+            }
+            for page in lesser.chunks(PAGE_ITEMS) {
+                self.send(page.to_vec(), false).await?;
+            }
+        }
+        Ok(self.done)
+    }
+
+    /// Returns the repairs that were refused.
+    async fn send(&mut self, mut page: Vec<Item>, reports_refusals: bool) -> Result<Vec<Differing>, Error> {
+        let mut invalid = InvalidRows::default();
+        self.lock.confirm().await?;
+        let sent = send_valid_items(&mut self.statement, &mut page, &mut invalid).await;
+        // If the lock was lost meanwhile, the page may have undone the work of another copy.
+        self.lock.confirm().await?;
+        let reply = sent.map_err(|error| match error {
+            Error::Charter(error) if error.status().is_none_or(|it| it.is_server_error()) => {
+                Error::Unconfirmed(error)
+            }
+            other => other,
+        })?;
+        self.done.report.faults.extend(invalid.faults);
+        let mut refused = Vec::new();
+        let mut outcomes_of_users = HashMap::new();
+        for reported in reply.differences {
+            let item =
+                reported.item.and_then(|index| page.get(index)).ok_or(Error::Response("item"))?.clone();
+            let repair = Differing { item, outcome: reported.outcome, changed: reported.changed };
+            self.done.must_repeat |= reported.unfinished;
+            match reported.not_repaired {
+                None if repair.item.kind == Kind::User => {
+                    // A user's suspension and their removal count as one repair.
+                    outcomes_of_users.insert(repair.item.external_id(), repair.outcome);
+                }
+                None => {
+                    self.done.report.count(repair.outcome);
+                    self.done.has_side_effects |= has_side_effects(&repair);
+                }
+                Some(refusal) if refusal.code == "stale" => self.done.must_repeat = true,
+                Some(refusal) if reports_refusals => {
+                    self.done.report.faults.push(repair.item.fault(&refusal.code, refusal.detail));
+                    refused.push(repair);
+                }
+                Some(_) => {}
+            }
+        }
+        outcomes_of_users.into_values().for_each(|outcome| self.done.report.count(outcome));
+        Ok(refused)
+    }
+}
+
+/// An admission and a removal clear what the member has in the customer, and a move can end grants.
+fn has_side_effects(repair: &Differing) -> bool {
+    repair.item.kind == Kind::CustomerMember
+        || (repair.outcome == Outcome::Changed && repair.changes("parent"))
+}

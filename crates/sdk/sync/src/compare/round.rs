@@ -1,0 +1,239 @@
+//! One round of a job: begin the comparisons, read the tables, and find the differences.
+
+use super::{
+    dry_run::{Differing, Found},
+    order::activates_user,
+};
+use crate::{
+    api::{Beginning, Statement},
+    context::Context,
+    error::Error,
+    item::{Item, Kind, Source, terms_of},
+    part::{Job, Part},
+    tables::{Reader, Snapshot},
+};
+use futures_util::future::try_join_all;
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The dry run of a place.
+struct OfPlace<'a> {
+    part: Part,
+    statement: Statement<'a>,
+    /// Whether Charter has the place. Otherwise the statement only finds what is missing.
+    exists: bool,
+}
+
+/// The dry runs of a job, which have begun.
+pub(super) struct Round<'a> {
+    context: &'a Context,
+    job: &'a Job,
+    places: Vec<OfPlace<'a>>,
+    users: Option<Statement<'a>>,
+}
+
+/// What a round has found.
+pub(super) struct Findings {
+    pub(super) found: Found,
+    /// The job with the further parts and moved objects that the repairs must not be made without.
+    pub(super) wider: Job,
+    /// The places in which Charter has grants or groups of the job's users.
+    pub(super) places_of_users: BTreeSet<Part>,
+    /// Whether Charter has none of the job's places yet.
+    pub(super) is_all_new: bool,
+    /// Whether a customer's removal waits until its moved objects have left.
+    pub(super) has_postponed: bool,
+}
+
+impl<'a> Round<'a> {
+    pub(super) async fn begin(context: &'a Context, job: &'a Job) -> Result<Self, Error> {
+        let places = try_join_all(job.places().map(|part| begin_place(context, part))).await?;
+        let users = match job.users().next() {
+            Some(_) => {
+                Some(context.api().begin(&Beginning { kinds: vec!["user"], ..dry_run(context) }).await?)
+            }
+            None => None,
+        };
+        Ok(Self { context, job, places, users })
+    }
+
+    pub(super) async fn find(mut self, reader: &mut Reader) -> Result<Findings, Error> {
+        let mut snapshot = reader.read(self.job).await?;
+        let mut findings = Findings {
+            found: Found::default(),
+            wider: self.job.clone(),
+            places_of_users: BTreeSet::new(),
+            is_all_new: self.places.iter().all(|place| !place.exists),
+            has_postponed: false,
+        };
+        let absent = self.replace_absent_containers(&mut snapshot);
+        self.compare_users(&mut snapshot, &mut findings).await?;
+        self.compare_places(&mut snapshot, &mut findings.found).await?;
+        if self.context.lock.is_some() {
+            include_inactive_gainers(&snapshot.named_users, &mut findings);
+        }
+        self.follow_moves(reader, &absent, &mut findings).await?;
+        let found = &mut findings.found;
+        found.differing.retain(|it| match (it.item.kind, it.item.is_removal) {
+            (Kind::Object | Kind::Customer, true) => !found.invalid.lacks_row,
+            (Kind::Deny, true) => !found.invalid.lacks_deny,
+            _ => true,
+        });
+        Ok(findings)
+    }
+
+    /// A container that has no row of its own is removed, even if other rows still name it. Returns such containers.
+    fn replace_absent_containers(&self, snapshot: &mut Snapshot) -> BTreeSet<Part> {
+        let file = self.context.file();
+        let kind = if file.has(&Source::Customers) { Kind::Customer } else { Kind::Object };
+        let mut absent = BTreeSet::new();
+        for (part, content) in &mut snapshot.places {
+            let Some(id) = part.container() else { continue };
+            if !content.has_object(&file.container_reference(id)) {
+                let terms = terms_of(json!({"type": file.container_type, "external_id": id}));
+                content.items = vec![Item::removal(kind, &terms)];
+                content.invalid = crate::tables::InvalidRows::default();
+                absent.insert(part.clone());
+            }
+        }
+        absent
+    }
+
+    /// A user joins the job if a row names them and they differ, because the row may give them access that their
+    /// suspension in the same transaction takes away. For the same reason, an activated user brings their places.
+    async fn compare_users(&mut self, snapshot: &mut Snapshot, findings: &mut Findings) -> Result<(), Error> {
+        if let Some(place) = self.places.first_mut().filter(|_| self.context.lock.is_some()) {
+            let mut named = Found::default();
+            named.state(&mut place.statement, &snapshot.named_users).await?;
+            let differing = named.differing.iter().filter(|it| it.changed.is_empty() || it.changes("active"));
+            findings.wider.parts.extend(differing.map(|it| Part::User(it.item.external_id())));
+        }
+        let Some(statement) = &mut self.users else { return Ok(()) };
+        let found = &mut findings.found;
+        found.state(statement, &snapshot.users.items).await?;
+        found.invalid.add(std::mem::take(&mut snapshot.users.invalid));
+        findings.places_of_users = match self.context.file().container_type {
+            Some(_) => {
+                std::mem::take(&mut found.found_in).iter().map(|it| part_of(self.context, it)).collect()
+            }
+            None => BTreeSet::from([Part::Rest]),
+        };
+        let activated: Vec<&Differing> = found.differing.iter().filter(|it| activates_user(it)).collect();
+        if self.context.lock.is_some() && !activated.is_empty() {
+            findings.wider.restored.extend(activated.iter().map(|it| it.item.external_id()));
+            findings.wider.parts.extend(findings.places_of_users.iter().cloned());
+        }
+        Ok(())
+    }
+
+    async fn compare_places(&mut self, snapshot: &mut Snapshot, found: &mut Found) -> Result<(), Error> {
+        let is_moved = |item: &&Item| {
+            !item.is_removal && item.place.as_deref().is_some_and(|it| self.job.moved.contains(it))
+        };
+        let moved: Vec<Item> =
+            snapshot.places.values().flat_map(|it| &it.items).filter(is_moved).cloned().collect();
+        let moved_objects: BTreeSet<&str> =
+            moved.iter().filter(|it| it.kind == Kind::Object).filter_map(|it| it.place.as_deref()).collect();
+        for place in &mut self.places {
+            let mut content = snapshot.places.remove(&place.part).unwrap_or_default();
+            content.items.retain(|it| {
+                !(it.is_removal && it.place.as_deref().is_some_and(|it| moved_objects.contains(it)))
+            });
+            found.invalid.add(content.invalid);
+            // The container's own removal is stated last, so that it follows the removals of its content.
+            let (removal, items): (Vec<Item>, Vec<Item>) =
+                content.items.into_iter().partition(|it| it.is_removal);
+            found.state(&mut place.statement, &items).await?;
+            let mut of_removal = Found::default();
+            of_removal.state(&mut place.statement, &removal).await?;
+            if place.exists {
+                // What has moved away, with its grants, is no surplus here. Its own place reports its differences.
+                Found::default().state(&mut place.statement, &moved).await?;
+                found.end(&mut place.statement).await?;
+            }
+            found.differing.extend(of_removal.differing);
+        }
+        Ok(())
+    }
+
+    /// Widens the job to both places of each object that has moved, so that the object and its grants change at once.
+    async fn follow_moves(
+        &self,
+        reader: &mut Reader,
+        absent: &BTreeSet<Part>,
+        findings: &mut Findings,
+    ) -> Result<(), Error> {
+        let Findings { found, wider, .. } = findings;
+        wider.parts.extend(found.found_in.iter().map(|it| part_of(self.context, it)));
+        let is_deletion =
+            |it: &Differing| it.item.is_removal && matches!(it.item.kind, Kind::Object | Kind::Customer);
+        let deleted =
+            found.differing.iter().filter(|it| is_deletion(it)).filter_map(|it| it.item.place.as_deref());
+        let mut elsewhere: BTreeMap<String, Part> = reader.find_objects(&deleted.collect()).await?;
+        elsewhere.retain(|_, part| !absent.contains(part));
+        wider.parts.extend(elsewhere.values().cloned());
+        wider.moved.extend(elsewhere.keys().cloned());
+        found.differing.retain(|it| {
+            !(is_deletion(it) && it.item.place.as_deref().is_some_and(|it| elsewhere.contains_key(it)))
+        });
+
+        let is_move = |it: &Differing| it.item.kind == Kind::Object && it.changes("parent");
+        let is_removal_of_customer = |it: &Differing| it.item.kind == Kind::Customer && it.item.is_removal;
+        if self.context.lock.is_some() && (!elsewhere.is_empty() || found.differing.iter().any(is_move)) {
+            findings.has_postponed =
+                found.differing.extract_if(.., |it| is_removal_of_customer(it)).count() > 0;
+        }
+        Ok(())
+    }
+}
+
+/// An inactive user who gains something joins the job. Otherwise another job could activate the user first, on a later
+/// snapshot in which that gain is already revoked.
+fn include_inactive_gainers(named_users: &[Item], findings: &mut Findings) {
+    let gains = findings.found.differing.iter().filter(|it| !it.item.is_removal);
+    let gainers: BTreeSet<String> = gains.filter_map(|it| it.item.named_user()).collect();
+    if !gainers.is_empty() {
+        let inactive = named_users.iter().filter(|user| !user.is_active_user()).map(Item::external_id);
+        findings.wider.parts.extend(inactive.filter(|id| gainers.contains(id)).map(Part::User));
+    }
+}
+
+pub(super) fn dry_run(context: &Context) -> Beginning<'_> {
+    let split_by = context.file().container_type.as_deref();
+    Beginning { split_by, dry_run: true, allow_empty: true, ..Beginning::default() }
+}
+
+async fn begin_place<'a>(context: &'a Context, part: &Part) -> Result<OfPlace<'a>, Error> {
+    let file = context.file();
+    let container = part.container().map(|id| file.container_reference(id));
+    // The containers themselves are no surplus of the rest.
+    let is_compared = |name: &&str| container.is_some() || Some(*name) != file.container_type.as_deref();
+    let types: BTreeSet<&str> = file.object_types().filter(is_compared).collect();
+    let kinds = [(Source::Groups, "group"), (Source::Members, "member"), (Source::Grants, "grant")];
+    let kinds = kinds.into_iter().filter(|(source, _)| file.has(source)).map(|(_, kind)| kind).collect();
+    let beginning = Beginning { container, types: types.into_iter().collect(), kinds, ..dry_run(context) };
+    match context.api().begin(&beginning).await {
+        Ok(statement) if beginning.container.is_some() && statement.container == context.folder => {
+            let cause = format!(
+                "`{}` is the application's own folder, and can't be one of its containers",
+                context.folder
+            );
+            Err(Error::Query { query: "container".to_owned(), cause })
+        }
+        Ok(statement) => Ok(OfPlace { part: part.clone(), statement, exists: true }),
+        Err(Error::Charter(charter_client::Error::Refused(refusal)))
+            if refusal.status.is_client_error()
+                && refusal.problem.get("field").is_some_and(|it| it == "container") =>
+        {
+            let statement = context.api().begin(&dry_run(context)).await?;
+            Ok(OfPlace { part: part.clone(), statement, exists: false })
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Returns the part for a container that the server has named.
+fn part_of(context: &Context, container: &str) -> Part {
+    let id = context.file().container_id(container).filter(|_| container != context.folder);
+    id.map_or(Part::Rest, |id| Part::Container(id.to_owned()))
+}

@@ -1,0 +1,184 @@
+//! The file with an application's queries.
+
+use crate::{error::Error, item::Source};
+use serde::{Deserialize, Deserializer, de};
+use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
+
+const PASS_EVERY: Duration = Duration::from_secs(3_600);
+const PASS_EVERY_MIN: Duration = Duration::from_secs(1);
+const PASS_EVERY_MAX: Duration = Duration::from_secs(30 * 86_400);
+const QUERIES_MAX: usize = 200;
+
+/// The file as it is written.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct SyncFile {
+    /// The address of the database. A variable can take its place.
+    pub database: Option<String>,
+    container_type: Option<String>,
+    every: Option<String>,
+    users: Texts,
+    customers: Texts,
+    #[serde(deserialize_with = "queries_by_type")]
+    objects: BTreeMap<String, Texts>,
+    groups: Texts,
+    members: Texts,
+    grants: Texts,
+}
+
+/// One query, or a list of queries. A member without a query is an error, because it would silently compare nothing.
+#[derive(Debug, Default)]
+struct Texts(Vec<String>);
+
+impl<'de> Deserialize<'de> for Texts {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(TextsVisitor)
+    }
+}
+
+struct TextsVisitor;
+
+impl<'de> de::Visitor<'de> for TextsVisitor {
+    type Value = Texts;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("an SQL query, or a list of queries")
+    }
+
+    fn visit_str<E: de::Error>(self, text: &str) -> Result<Texts, E> {
+        Ok(Texts(vec![text.to_owned()]))
+    }
+
+    fn visit_seq<A: de::SeqAccess<'de>>(self, mut list: A) -> Result<Texts, A::Error> {
+        let mut texts = Vec::new();
+        while let Some(text) = list.next_element()? {
+            texts.push(text);
+        }
+        if texts.is_empty() { Err(de::Error::invalid_length(0, &self)) } else { Ok(Texts(texts)) }
+    }
+}
+
+fn queries_by_type<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, Texts>, D::Error> {
+    deserializer.deserialize_any(ByTypeVisitor)
+}
+
+struct ByTypeVisitor;
+
+impl<'de> de::Visitor<'de> for ByTypeVisitor {
+    type Value = BTreeMap<String, Texts>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a query for each object type, such as `doc: SELECT …`")
+    }
+
+    fn visit_map<A: de::MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let mut by_type = BTreeMap::new();
+        while let Some((name, texts)) = map.next_entry::<String, Texts>()? {
+            if by_type.insert(name.clone(), texts).is_some() {
+                return Err(de::Error::custom(format!(
+                    "the type `{name}` is listed twice: give it a list of queries"
+                )));
+            }
+        }
+        Ok(by_type)
+    }
+}
+
+/// One query of the file.
+#[derive(Debug, Clone)]
+pub(crate) struct Query {
+    /// The place in the file, such as `objects.doc` or `grants[2]`.
+    pub(crate) name: Arc<str>,
+    pub(crate) source: Source,
+    pub(crate) sql: String,
+}
+
+/// The file after it was checked.
+#[derive(Debug)]
+pub(crate) struct Queries {
+    pub(crate) container_type: Option<String>,
+    pub(crate) pass_every: Duration,
+    /// The users come first, and then the customers.
+    pub(crate) all: Vec<Query>,
+}
+
+impl Queries {
+    pub(crate) fn has(&self, source: &Source) -> bool {
+        self.all.iter().any(|query| query.source == *source)
+    }
+
+    pub(crate) fn object_types(&self) -> impl Iterator<Item = &str> {
+        self.all.iter().filter_map(|query| match &query.source {
+            Source::Objects(object_type) => Some(object_type.as_str()),
+            _ => None,
+        })
+    }
+
+    /// Returns the source that has a row for each container.
+    pub(crate) fn source_of_containers(&self) -> Option<Source> {
+        let container_type = self.container_type.clone()?;
+        Some(if self.has(&Source::Customers) { Source::Customers } else { Source::Objects(container_type) })
+    }
+
+    /// Returns `<type>:<id>` of a container.
+    pub(crate) fn container_reference(&self, id: &str) -> String {
+        format!("{}:{id}", self.container_type.as_deref().unwrap_or_default())
+    }
+
+    /// Returns the id in `<type>:<id>` if the type is that of the containers.
+    pub(crate) fn container_id<'a>(&self, reference: &'a str) -> Option<&'a str> {
+        reference.strip_prefix(self.container_type.as_deref()?)?.strip_prefix(':')
+    }
+}
+
+impl TryFrom<SyncFile> for Queries {
+    type Error = Error;
+
+    fn try_from(file: SyncFile) -> Result<Self, Error> {
+        let mut all = Vec::new();
+        add(&mut all, "users", &Source::Users, file.users)?;
+        add(&mut all, "customers", &Source::Customers, file.customers)?;
+        for (object_type, texts) in file.objects {
+            add(&mut all, &format!("objects.{object_type}"), &Source::Objects(object_type), texts)?;
+        }
+        add(&mut all, "groups", &Source::Groups, file.groups)?;
+        add(&mut all, "members", &Source::Members, file.members)?;
+        add(&mut all, "grants", &Source::Grants, file.grants)?;
+        if !(1..=QUERIES_MAX).contains(&all.len()) {
+            return Err(Error::File(format!(
+                "the file must have 1 to {QUERIES_MAX} queries, such as `users`"
+            )));
+        }
+        let pass_every = file.every.as_deref().map_or(Ok(PASS_EVERY), parse_interval)?;
+        let queries = Self { container_type: file.container_type, pass_every, all };
+        match queries.source_of_containers() {
+            None if queries.has(&Source::Customers) => {
+                Err(Error::File("`customers` needs `container_type`, such as `folder`".to_owned()))
+            }
+            Some(source) if !queries.has(&source) => Err(Error::File(
+                "`container_type` needs a query for the containers: `customers`, or that type in `objects`"
+                    .to_owned(),
+            )),
+            _ => Ok(queries),
+        }
+    }
+}
+
+fn add(all: &mut Vec<Query>, member: &str, source: &Source, texts: Texts) -> Result<(), Error> {
+    let is_list = texts.0.len() > 1;
+    for (index, text) in texts.0.iter().enumerate() {
+        let name = if is_list { format!("{member}[{index}]") } else { member.to_owned() };
+        let sql = text.trim_end_matches(|char: char| char == ';' || char.is_whitespace());
+        if sql.is_empty() {
+            return Err(Error::File(format!("the query `{name}` is empty")));
+        }
+        all.push(Query { name: name.into(), source: source.clone(), sql: sql.to_owned() });
+    }
+    Ok(())
+}
+
+fn parse_interval(text: &str) -> Result<Duration, Error> {
+    let length =
+        charter_input::parse_duration(text).filter(|it| (PASS_EVERY_MIN..=PASS_EVERY_MAX).contains(it));
+    length.ok_or_else(|| Error::File("`every` must be a length from `1s` to `30d`, such as `1h`".to_owned()))
+}

@@ -1,0 +1,81 @@
+//! What comparisons have found and done.
+
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use std::fmt;
+
+/// What a repair does.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Outcome {
+    Created,
+    Changed,
+    Removed,
+}
+
+/// Something that Charter has otherwise than the tables.
+#[derive(Debug, Clone, Serialize)]
+pub struct Difference {
+    pub outcome: Outcome,
+    /// The thing in words, such as `object doc:7`.
+    pub description: String,
+    /// The members of the item that differ.
+    pub changed: Vec<String>,
+    /// The item of `POST /changes` that repairs the difference.
+    pub change: Box<RawValue>,
+}
+
+/// An invalid row, or a difference that could not be repaired.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+pub struct Fault {
+    /// The query that has the row. It is absent for something that only Charter has.
+    pub query: Option<String>,
+    /// The thing in words. It has ids, and no display name.
+    pub description: String,
+    /// The code of the server's refusal, or `invalid_row`.
+    pub code: String,
+    pub detail: String,
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(query) = &self.query {
+            write!(f, "in the query `{query}`, ")?;
+        }
+        write!(f, "{}: {} ({})", self.description, self.detail, self.code)
+    }
+}
+
+/// The result of comparisons.
+#[derive(Debug, Default, Serialize)]
+pub struct Report {
+    pub created: u64,
+    pub changed: u64,
+    pub removed: u64,
+    /// Only a preview lists the differences.
+    #[serde(skip)]
+    pub differences: Vec<Difference>,
+    pub faults: Vec<Fault>,
+}
+
+impl Report {
+    pub(crate) const fn count(&mut self, outcome: Outcome) {
+        match outcome {
+            Outcome::Created => self.created += 1,
+            Outcome::Changed => self.changed += 1,
+            Outcome::Removed => self.removed += 1,
+        }
+    }
+
+    pub(crate) const fn repairs(&self) -> u64 {
+        self.created + self.changed + self.removed
+    }
+
+    pub(crate) fn add(&mut self, other: Self) {
+        self.created += other.created;
+        self.changed += other.changed;
+        self.removed += other.removed;
+        self.differences.extend(other.differences);
+        self.faults.extend(other.faults);
+    }
+}

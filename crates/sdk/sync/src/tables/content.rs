@@ -1,0 +1,136 @@
+//! What the tables have for one part, in the order in which it can be created.
+
+use super::rows::{INVALID_ROW, Row};
+use crate::{
+    file::Queries,
+    item::{Item, Kind, Source, text},
+    report::Fault,
+};
+use chrono::{SecondsFormat, Utc};
+use std::{
+    cmp::Reverse,
+    collections::{HashMap, HashSet},
+};
+
+/// The server allows no deeper tree, and a cycle of parents ends here.
+const DEPTH_MAX: usize = 64;
+
+/// The rows that could not be stated as they are.
+#[derive(Debug, Default)]
+pub(crate) struct InvalidRows {
+    pub(crate) faults: Vec<Fault>,
+    /// Whether a row was left out. An object that seems to be gone may be that row, so no object is deleted.
+    pub(crate) lacks_row: bool,
+    /// Whether a row that may be a deny was left out, so that no deny is removed.
+    pub(crate) lacks_deny: bool,
+}
+
+impl InvalidRows {
+    pub(crate) fn leave_out(&mut self, item: &Item, fault: Fault) {
+        self.lacks_row |= item.kind != Kind::User;
+        self.lacks_deny |= item.kind == Kind::Deny;
+        self.faults.push(fault);
+    }
+
+    pub(crate) fn add(&mut self, other: Self) {
+        self.faults.extend(other.faults);
+        self.lacks_row |= other.lacks_row;
+        self.lacks_deny |= other.lacks_deny;
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Content {
+    pub(crate) items: Vec<Item>,
+    pub(crate) invalid: InvalidRows,
+}
+
+impl Content {
+    pub(super) fn push(&mut self, row: Row) {
+        match row.fault {
+            Some(fault) if !row.is_usable => return self.invalid.leave_out(&row.item, fault),
+            fault => self.invalid.faults.extend(fault),
+        }
+        self.items.push(row.item);
+    }
+
+    /// Whether an item describes this customer or object.
+    pub(crate) fn has_object(&self, reference: &str) -> bool {
+        self.items.iter().any(|item| is_object(item) && item.place.as_deref() == Some(reference))
+    }
+
+    pub(super) fn tidy(&mut self, file: &Queries) {
+        self.put_parents_first();
+        self.keep_longest_of_equal_grants();
+        self.leave_out_stray_allows(file);
+    }
+
+    fn put_parents_first(&mut self) {
+        let parent_of = |item: &Item| text(&item.terms(), "parent").map(Box::<str>::from);
+        let objects = self.items.iter().filter(|item| item.kind == Kind::Object);
+        let parents: HashMap<Box<str>, Box<str>> =
+            objects.filter_map(|item| item.place.clone().zip(parent_of(item))).collect();
+        self.items.sort_by_cached_key(|item| {
+            let own = item.place.as_ref().filter(|_| item.kind == Kind::Object);
+            std::iter::successors(own, |object| parents.get(*object)).take(DEPTH_MAX).count()
+        });
+    }
+
+    /// Charter knows a grant by all but its times. Without this step, the row of an expired share would revoke what the
+    /// row of a renewed share gives.
+    fn keep_longest_of_equal_grants(&mut self) {
+        if !self.items.iter().any(has_times) {
+            return;
+        }
+        let now = Utc::now().to_rfc3339_opts(SecondsFormat::Micros, true);
+        let (mut grants, others): (Vec<Item>, Vec<Item>) =
+            self.items.drain(..).partition(|item| matches!(item.kind, Kind::Allow | Kind::Deny));
+        grants.sort_by_cached_key(|grant| {
+            let terms = grant.terms();
+            let start = text(&terms, "not_before").filter(|start| **start > *now).map(str::to_owned);
+            let end = text(&terms, "expires_at").map(str::to_owned);
+            let has_ended = end.as_ref().is_some_and(|end| *end <= now);
+            (has_ended, start, end.is_some(), Reverse(end))
+        });
+        let mut seen = HashSet::new();
+        grants.retain(|grant| {
+            let mut terms = grant.terms();
+            terms.retain(|member, _| !["not_before", "expires_at", "effect"].contains(&member.as_str()));
+            terms.sort_keys();
+            seen.insert((grant.kind, serde_json::Value::from(terms).to_string()))
+        });
+        self.items = others;
+        self.items.extend(grants);
+    }
+
+    /// An allow on an object that this part lacks has the wrong `container`, or has outlived its object. It must not
+    /// give access in another part.
+    fn leave_out_stray_allows(&mut self, file: &Queries) {
+        let objects: HashSet<Box<str>> =
+            self.items.iter().filter(|item| is_object(item)).filter_map(|item| item.place.clone()).collect();
+        let has_query = |reference: &str| {
+            let object_type = reference.split_once(':').map_or(reference, |(object_type, _)| object_type);
+            // The application's own folder is a folder too, and no query has it.
+            object_type != "folder"
+                && (file.container_id(reference).is_some()
+                    || file.has(&Source::Objects(object_type.to_owned())))
+        };
+        let is_stray = |item: &mut Item| {
+            item.kind == Kind::Allow
+                && item.place.as_ref().is_some_and(|it| !objects.contains(it) && has_query(it))
+        };
+        let detail = "no row with the same `container` has this object";
+        let faults = self.items.extract_if(.., is_stray).map(|item| item.fault(INVALID_ROW, detail));
+        self.invalid.faults.extend(faults);
+    }
+}
+
+const fn is_object(item: &Item) -> bool {
+    matches!(item.kind, Kind::Customer | Kind::Object)
+}
+
+fn has_times(item: &Item) -> bool {
+    let json = item.json.get();
+    matches!(item.kind, Kind::Allow | Kind::Deny)
+        && (json.contains("\"expires_at\"") || json.contains("\"not_before\""))
+}

@@ -1,0 +1,144 @@
+//! Converts a row to its item.
+
+use super::{
+    prepared::{CONTAINER, EXTERNAL_ID, Prepared},
+    values,
+};
+use crate::{
+    database::Cell,
+    file::Queries,
+    item::{Item, Kind, Source, Terms, grant_kind, member_kind, text, user_in},
+    report::Fault,
+};
+use serde_json::Value;
+
+pub(crate) const INVALID_ROW: &str = "invalid_row";
+
+/// What a row says.
+pub(super) struct Row {
+    pub(super) item: Item,
+    /// The id of the row's container.
+    pub(super) container: Option<String>,
+    pub(super) external_id: Option<String>,
+    /// The user whom the row names.
+    pub(super) user: Option<String>,
+    pub(super) fault: Option<Fault>,
+    /// Whether the item can be stated. A fault in a name or a truth value leaves the rest of the row usable.
+    pub(super) is_usable: bool,
+}
+
+/// A value that can't be read.
+struct Unreadable {
+    detail: String,
+    /// What takes its place, if the row is usable without it. The value never gives access.
+    substitute: Option<Substitute>,
+}
+
+enum Substitute {
+    LeftOut,
+    False,
+}
+
+/// `folder` is the application's folder, as `folder:<id>`.
+pub(super) fn convert(prepared: &Prepared, file: &Queries, folder: &str, cells: Vec<Cell>) -> Row {
+    let mut terms = Terms::new();
+    let mut faults = Vec::new();
+    for (column, cell) in prepared.columns.iter().zip(cells) {
+        match value_of(&column.name, cell) {
+            Ok(value) => terms.extend(value.map(|value| (column.name.clone(), value))),
+            Err(unreadable) => {
+                if matches!(unreadable.substitute, Some(Substitute::False)) {
+                    terms.insert(column.name.clone(), false.into());
+                }
+                faults.push(unreadable);
+            }
+        }
+    }
+    let owned = |member| text(&terms, member).map(str::to_owned);
+    let container = prepared.container_column().and_then(owned);
+    let external_id = owned(EXTERNAL_ID);
+    let user = user_in(&terms);
+    terms.remove(CONTAINER);
+
+    let around = container.as_deref().map_or_else(|| folder.to_owned(), |id| file.container_reference(id));
+    let kind = add_defaults(&mut terms, &prepared.query.source, file, &around, folder);
+    let item = Item::new(kind, &terms, Some(prepared.query.name.clone()));
+    let details: Vec<&str> = faults.iter().map(|it| it.detail.as_str()).collect();
+    Row {
+        fault: (!faults.is_empty()).then(|| item.fault(INVALID_ROW, details.join(", and "))),
+        is_usable: faults.iter().all(|it| it.substitute.is_some()),
+        item,
+        container,
+        external_id,
+        user,
+    }
+}
+
+/// Returns `None` where the item gets no such member.
+fn value_of(column: &str, cell: Cell) -> Result<Option<Value>, Unreadable> {
+    let unreadable = |rule: &str| Unreadable {
+        detail: format!("the column `{column}` {rule}"),
+        substitute: match column {
+            "name" | "display_name" | "username" | "keep_administrator" => Some(Substitute::LeftOut),
+            "active" | "inherits" => Some(Substitute::False),
+            _ => None,
+        },
+    };
+    let Some(bytes) = cell else {
+        return match column {
+            EXTERNAL_ID | "slug" | "user" | "subject" | "active" => Err(unreadable("is NULL")),
+            // An expression such as `'doc:' || doc_id` is NULL if a part is NULL. The default scope is far wider.
+            "scope" => Err(unreadable("is NULL")),
+            "owner" => Ok(Some(Value::Null)),
+            "display_name" => Ok(Some("".into())),
+            "inherits" => Ok(Some(true.into())),
+            _ => Ok(None),
+        };
+    };
+    let text = String::from_utf8(bytes).map_err(|_| unreadable("is no text in UTF-8"))?;
+    let value = match column {
+        "active" | "inherits" | "keep_administrator" => {
+            values::boolean(&text).ok_or_else(|| unreadable("is neither true nor false"))?.into()
+        }
+        "expires_at" if text == "infinity" => return Ok(None),
+        "not_before" | "expires_at" => values::time(&text).ok_or_else(|| unreadable("is no time"))?,
+        "permissions" => values::permissions(&text),
+        _ => text.into(),
+    };
+    Ok(Some(value))
+}
+
+/// `around` is the row's container, or else the application's folder.
+fn add_defaults(terms: &mut Terms, source: &Source, file: &Queries, around: &str, folder: &str) -> Kind {
+    let mut default = |member: &str, value: Value| {
+        terms.entry(member).or_insert(value);
+    };
+    match source {
+        Source::Users => {
+            default("active", true.into());
+            Kind::User
+        }
+        Source::Customers => {
+            default("type", file.container_type.clone().into());
+            default("parent", folder.into());
+            Kind::Customer
+        }
+        Source::Objects(object_type) => {
+            let own = format!("{object_type}:{}", text(terms, EXTERNAL_ID).unwrap_or_default());
+            terms.insert("type".to_owned(), object_type.as_str().into());
+            terms.entry("parent").or_insert_with(|| if own == around { folder } else { around }.into());
+            Kind::Object
+        }
+        Source::Groups => Kind::Group,
+        Source::Members => {
+            if !terms.contains_key("group") {
+                terms.insert("customer".to_owned(), around.into());
+            }
+            member_kind(terms)
+        }
+        Source::Grants => {
+            default("scope", around.into());
+            grant_kind(terms)
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! The application's database, as its own code uses it.
+
+use charter_test_services::{MySql, Postgres, StopMode};
+use sqlx::{AssertSqlSafe, Connection, MySqlConnection, PgConnection, Row};
+use tempfile::TempDir;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    Sqlite,
+    Postgres,
+    MySql,
+}
+
+pub(super) enum Database {
+    Sqlite(TempDir, rusqlite::Connection),
+    Postgres(Postgres, PgConnection),
+    MySql(MySql, MySqlConnection),
+}
+
+impl Database {
+    /// Starts a database that has only the table of marks, as the manual creates it.
+    pub(super) async fn start(kind: Kind) -> Self {
+        let mut database = match kind {
+            Kind::Sqlite => {
+                let folder = tempfile::tempdir().unwrap();
+                let connection = rusqlite::Connection::open(folder.path().join("tracker.db")).unwrap();
+                connection.execute_batch("PRAGMA synchronous = OFF; PRAGMA busy_timeout = 30000").unwrap();
+                Self::Sqlite(folder, connection)
+            }
+            Kind::Postgres => {
+                let server = Postgres::start_durable().unwrap();
+                let connection = PgConnection::connect(&server.admin_url()).await.unwrap();
+                Self::Postgres(server, connection)
+            }
+            Kind::MySql => {
+                let server = MySql::start().unwrap();
+                let connection = MySqlConnection::connect(&server.url()).await.unwrap();
+                Self::MySql(server, connection)
+            }
+        };
+        let name = match kind {
+            Kind::Sqlite => "SQLite",
+            Kind::Postgres => "PostgreSQL",
+            Kind::MySql => "MySQL",
+        };
+        let reference = include_str!("../../../../docs/reference/sync.md");
+        let (_, statement) = reference.split_once(&format!("| {name} | `")).unwrap();
+        database.run(statement.split_once('`').unwrap().0).await;
+        database
+    }
+
+    pub(super) fn url(&self) -> String {
+        match self {
+            Self::Sqlite(folder, _) => format!("sqlite:{}", folder.path().join("tracker.db").display()),
+            Self::Postgres(server, _) => server.admin_url(),
+            Self::MySql(server, _) => server.url(),
+        }
+    }
+
+    pub(super) async fn run(&mut self, statements: &str) {
+        let sql = sqlx::raw_sql(AssertSqlSafe(statements.to_owned()));
+        let result = match self {
+            Self::Sqlite(_, connection) => connection.execute_batch(statements).map_err(|it| it.to_string()),
+            Self::Postgres(_, connection) => {
+                sql.execute(connection).await.map(drop).map_err(|it| it.to_string())
+            }
+            Self::MySql(_, connection) => {
+                sql.execute(connection).await.map(drop).map_err(|it| it.to_string())
+            }
+        };
+        result.unwrap_or_else(|error| panic!("{statements}: {error}"));
+    }
+
+    pub(super) async fn mark_count(&mut self) -> i64 {
+        let sql = "SELECT count(*) FROM charter_marks";
+        match self {
+            Self::Sqlite(_, connection) => connection.query_row(sql, [], |row| row.get(0)).unwrap(),
+            Self::Postgres(_, connection) => sqlx::query(sql).fetch_one(connection).await.unwrap().get(0),
+            Self::MySql(_, connection) => sqlx::query(sql).fetch_one(connection).await.unwrap().get(0),
+        }
+    }
+
+    /// Kills the server and starts it again, which rolls an open transaction back. SQLite has no server, so it only
+    /// loses the application's connection.
+    pub(super) async fn crash_and_restart(&mut self) {
+        match self {
+            Self::Sqlite(folder, connection) => {
+                *connection = rusqlite::Connection::open(folder.path().join("tracker.db")).unwrap();
+                connection.execute_batch("PRAGMA synchronous = OFF; PRAGMA busy_timeout = 30000").unwrap();
+            }
+            Self::Postgres(server, connection) => {
+                server.stop(StopMode::Immediate).unwrap();
+                server.restart().unwrap();
+                *connection = PgConnection::connect(&server.admin_url()).await.unwrap();
+            }
+            Self::MySql(server, connection) => {
+                server.crash_and_restart().unwrap();
+                *connection = MySqlConnection::connect(&server.url()).await.unwrap();
+            }
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! A tracker with teams, projects and tasks, whose tables feed a real server.
+
+use super::database::{Database, Kind};
+use charter_tests::{Background, Caller, DatabaseKind, Installation, Server};
+use serde_json::{Value, json};
+use std::{
+    fs::{self, File},
+    process::{Command, Output},
+};
+use tempfile::TempDir;
+
+pub(super) const READ: &str = "tracker.task.read";
+
+const TABLES: &str = "
+    CREATE TABLE people (id integer PRIMARY KEY, active boolean, name varchar(200));
+    CREATE TABLE teams (id integer PRIMARY KEY);
+    CREATE TABLE memberships (team_id integer, user_id integer, is_reader boolean, is_lead boolean);
+    CREATE TABLE projects (id integer PRIMARY KEY, team_id integer, for_leads boolean);
+    CREATE TABLE tasks (id integer PRIMARY KEY, project_id integer, is_private boolean, owner_id integer);
+    CREATE TABLE shares (task_id integer, user_id integer);
+    CREATE TABLE blocks (project_id integer, user_id integer);";
+
+pub(super) const FILE: &str = "
+container_type: team
+users: SELECT id AS external_id, active, name AS display_name FROM people
+customers: SELECT id AS external_id FROM teams;
+objects:
+  task: >
+    SELECT t.id AS external_id, 'project:' || project_id AS parent, NOT is_private AS inherits, owner_id AS owner,
+    team_id AS container FROM tasks t JOIN projects p ON p.id = project_id
+  project: SELECT id AS external_id, team_id AS container FROM projects -- a comment
+groups: SELECT 'team:' || id || '/leads' AS slug, id AS container FROM teams
+members:
+  - SELECT user_id AS \"user\", team_id AS container FROM memberships
+  - SELECT user_id AS \"user\", 'team:' || team_id || '/leads' AS \"group\", team_id AS container FROM memberships WHERE is_lead
+grants:
+  - SELECT 'user:' || user_id AS subject, 'reader' AS role, team_id AS container FROM memberships WHERE is_reader
+  - >
+    SELECT 'group:team:' || team_id || '/leads' AS subject, 'reader' AS role, 'project:' || id AS scope,
+    team_id AS container FROM projects WHERE for_leads
+  - >
+    SELECT 'user:' || user_id AS subject, 'tracker.task.read' AS permissions, 'task:' || task_id AS scope,
+    team_id AS container FROM shares JOIN tasks t ON t.id = task_id JOIN projects p ON p.id = t.project_id
+  - >
+    SELECT 'user:' || user_id AS subject, 'reader' AS role, 'deny' AS effect, 'project:' || project_id AS scope,
+    team_id AS container FROM blocks JOIN projects p ON p.id = project_id
+";
+
+pub(super) struct Tracker {
+    pub(super) database: Database,
+    pub(super) application: Caller,
+    pub(super) administrator: Caller,
+    server: Option<Server>,
+    installation: Installation,
+    folder: TempDir,
+}
+
+fn catalog() -> Value {
+    let names = ["team", "project", "task"];
+    let key = |name: &str, action: &str| format!("tracker.{name}.{action}");
+    let keys = names.iter().flat_map(|name| [key(name, "read"), key(name, "manage")]);
+    let permissions: Vec<Value> = keys.map(|key| json!({"key": key, "object_types": ["any"]})).collect();
+    let object_type = |name: &str| {
+        let manage = key(name, "manage");
+        json!({"name": name, "container": name != "task", "read": key(name, "read"), "create": manage, "manage": manage})
+    };
+    json!({
+        "namespace": "tracker", "revision": 1, "permissions": permissions, "object_types": names.map(object_type),
+        "roles": [{"slug": "reader", "permissions": [READ]}],
+    })
+}
+
+impl Tracker {
+    pub(super) async fn start(kind: Kind) -> Self {
+        let mut database = Database::start(kind).await;
+        database.run(TABLES).await;
+        let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+        let server =
+            Server::start_nth(&installation, 0, charter_test_services::free_port().unwrap()).await.unwrap();
+        let administrator = server.set_up().await.unwrap();
+        let new = json!({"name": "tracker", "folder": "tracker", "catalog": catalog()});
+        let created = administrator.post("/api/v1/integrations", &new).await.unwrap().expect(201).unwrap();
+        let application = Caller::new(&server.url, Some(created.text("secret").unwrap().to_owned()));
+        let folder = tempfile::tempdir().unwrap();
+        let tracker =
+            Self { database, application, administrator, server: Some(server), installation, folder };
+        tracker.set_file(FILE);
+        tracker
+    }
+
+    pub(super) fn set_file(&self, text: &str) {
+        fs::write(self.folder.path().join("sync.yaml"), text).unwrap();
+    }
+
+    fn command(&self, options: &[&str]) -> Command {
+        let mut command = self.installation.command().unwrap();
+        command
+            .env("CHARTER_SERVER", self.application.url())
+            .env("CHARTER_TOKEN", self.application.secret().unwrap());
+        command.env("CHARTER_SYNC_DATABASE", self.database.url()).current_dir(self.folder.path());
+        command.args(["application", "sync", "sync.yaml"]).args(options);
+        command
+    }
+
+    pub(super) fn run(&self, options: &[&str]) -> Output {
+        self.command(options).output().unwrap()
+    }
+
+    /// Repairs everything once, and returns what the command prints.
+    #[track_caller]
+    pub(super) fn sync(&self) -> String {
+        let output = self.run(&[]);
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// Repairs everything once, and returns the messages. The command must end with this exit code.
+    #[track_caller]
+    pub(super) fn sync_with_exit(&self, code: i32) -> String {
+        let output = self.run(&[]);
+        assert_eq!(output.status.code(), Some(code), "{output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    }
+
+    /// Returns the differences that a preview lists, and its messages if it fails.
+    pub(super) fn differences(&self) -> String {
+        let output = self.run(&["--preview", "-o", "name", "--quiet"]);
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap().trim().to_owned()
+    }
+
+    pub(super) fn follow(&self, options: &[&str]) -> Background {
+        let log = File::options().create(true).append(true).open(self.folder.path().join("log")).unwrap();
+        Background(self.command(&[&["--follow"], options].concat()).stderr(log).spawn().unwrap())
+    }
+
+    /// Returns what all copies with `--follow` have logged.
+    pub(super) fn log(&self) -> String {
+        fs::read_to_string(self.folder.path().join("log")).unwrap()
+    }
+
+    pub(super) fn kill_server(&mut self) {
+        self.server.take().unwrap().kill().unwrap();
+    }
+
+    pub(super) async fn restart_server(&mut self) {
+        let port = self.application.url().rsplit_once(':').unwrap().1.parse().unwrap();
+        self.server = Some(Server::start_nth(&self.installation, 0, port).await.unwrap());
+    }
+
+    /// Asks about a task that is registered, or else is not readable.
+    pub(super) async fn can(&self, user: u8, task: u8) -> bool {
+        let question =
+            json!({"user": user.to_string(), "permission": READ, "object": format!("task:{task}")});
+        let response = self.application.post("/api/v1/check", &question).await.unwrap();
+        assert!([200, 404].contains(&response.status), "{}", response.body);
+        response.body["allowed"] == true
+    }
+
+    pub(super) async fn object(&self, path: &str) -> Option<Value> {
+        let response = self.application.get(&format!("/api/v1/objects/{path}")).await.unwrap();
+        assert!([200, 404].contains(&response.status), "{}", response.body);
+        (response.status == 200).then_some(response.body)
+    }
+}
