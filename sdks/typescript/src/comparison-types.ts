@@ -24,6 +24,11 @@ export interface CompareOptions<Type extends string = string> extends Completene
   repair?: boolean | undefined;
   /** Whether a statement without any item may remove things. The default is false. */
   allowEmpty?: boolean | undefined;
+  /**
+   * For how long a transaction may stay open after it has changed Charter, from 0 to 300. The default is 10. If a repair
+   * would give access by undoing such a recent change, it waits until that time is over, and calls `read` once more.
+   */
+  spareSeconds?: number | undefined;
 }
 
 /** Something that Charter does not have as it was stated. */
@@ -34,7 +39,7 @@ export interface Difference<Permission extends string = string, Type extends str
   change: Change<Permission, Type>;
   /** The members that differ. */
   changed: string[];
-  /** Why the difference stays. The code is `stale` if the thing changed in Charter after the comparison began. */
+  /** Why the difference stays. The code is `stale` if the thing changed in Charter after the begin, or just before. */
   notRepaired: { code: string; detail: string } | undefined;
 }
 

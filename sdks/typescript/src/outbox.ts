@@ -138,15 +138,17 @@ export class Outbox<Permission extends string = string, Type extends string = st
   async #repair(key: OutboxKey<Type>): Promise<Difference[]> {
     const { types, kinds } = this.#options;
     const read = () => this.#options.read(key);
+    // A transaction commits before the outbox tells Charter, so there is no open transaction to spare.
+    const atOnce = { repair: true, spareSeconds: 0 };
     if (!key.startsWith("user:")) {
       try {
         const container = key as ObjectKey<Type>;
-        return (await this.#charter.compare(read, { container, types, kinds, repair: true })).differences;
+        return (await this.#charter.compare(read, { container, types, kinds, ...atOnce })).differences;
       } catch (error) {
         if (!(error instanceof NotFoundError && error.field === "container")) throw error;
       }
     }
     // A user, or a container that Charter doesn't have, holds nothing that could be one too many.
-    return (await this.#charter.compare(read, { repair: true })).differences;
+    return (await this.#charter.compare(read, atOnce)).differences;
   }
 }

@@ -180,15 +180,23 @@ function readLeftBehind(counts: unknown): Pick<ChangeResult, "leftBehind"> {
   };
 }
 
+/** A difference, with the place of its item. */
+export interface Found {
+  place: number;
+  difference: Difference;
+}
+
 export interface ComparedPage {
   cursor: string;
   receipt: string;
-  differences: Difference[];
+  found: Found[];
+  readAgainInMs: number | undefined;
 }
 
 /** What only Charter has. With a cursor, there is more. */
 export interface Surplus extends Comparison {
   cursor: string | undefined;
+  readAgainInMs: number | undefined;
 }
 
 export function readCursor(body: unknown): string {
@@ -196,12 +204,14 @@ export function readCursor(body: unknown): string {
 }
 
 export function readComparedPage(body: unknown, changes: readonly Change[]): ComparedPage {
-  const differences = member(body, "differences", listOf(isObject)).map((row) => {
-    const change = changes[member(row, "item", isInteger)];
+  const found = member(body, "differences", listOf(isObject)).map((row) => {
+    const place = member(row, "item", isInteger);
+    const change = changes[place];
     if (change === undefined) throw badResponse("the response names an item that was not sent");
-    return readDifference(row, change);
+    return { place, difference: readDifference(row, change) };
   });
-  return { cursor: readCursor(body), receipt: member(body, "receipt", isString), differences };
+  const readAgainInMs = optional(body, "read_again_in_ms", isInteger);
+  return { cursor: readCursor(body), receipt: member(body, "receipt", isString), found, readAgainInMs };
 }
 
 export function readSurplus(body: unknown): Surplus {
@@ -210,6 +220,7 @@ export function readSurplus(body: unknown): Surplus {
     cursor: optional(body, "cursor", isString),
     differences: rows.map((row) => readDifference(row, member(row, "change", isObject) as Change)),
     warnings: optional(body, "warnings", listOf(isString)) ?? [],
+    readAgainInMs: optional(body, "read_again_in_ms", isInteger),
   };
 }
 

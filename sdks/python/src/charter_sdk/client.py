@@ -15,7 +15,7 @@ from ._base import BaseClient, Permission
 from ._connections import PerProcess
 from ._feed import FeedPosition, feed_query
 from ._session import Session, append, require_response_to, unreachable
-from ._statement import Statement
+from ._statement import SPARE_SECONDS, Statement, beginning
 from .access_requests import AccessRequest, RequestView
 from .comparison import Comparison, Kind
 from .errors import CharterError, NotFound, Unavailable
@@ -167,19 +167,23 @@ class Charter(BaseClient[Permission]):
         kinds: Iterable[Kind] = (),
         repair: bool = False,
         allow_empty: bool = False,
+        spare_seconds: int = SPARE_SECONDS,
     ) -> Comparison:
         """Compares a container with the items of `read`, which has all of the `types` and `kinds` that should exist.
 
         Start your transaction inside `read`. After a `repair`, check `not_repaired` of each difference.
+
+        A repair may have to give access by undoing a change of the last `spare_seconds`, whose transaction may still
+        be open. It then waits until that time is over, and calls `read` once more.
         """
-        statement = Statement()
-        statement.take(self._send(statement.begin(container, types, kinds, repair, allow_empty)))
-        for change in read():
-            if (call := statement.add(change)) is not None:
-                statement.take(self._send(call))
-        while (call := statement.end()) is not None:
-            statement.take(self._send(call))
-        return statement.comparison
+        statement = Statement(beginning(container, types, kinds, repair, allow_empty, spare_seconds))
+        self._state(statement, read)
+        if statement.read_again_in_ms is None:
+            return statement.result()
+        time.sleep(statement.read_again_in_ms / 1000)
+        repetition = statement.repetition()
+        self._state(repetition, read)
+        return statement.result_with(repetition)
 
     def apply_catalog(self, file: _catalog.CatalogFile, *, dry_run: bool = False) -> _catalog.CatalogResult:
         """Applies the application's types, permissions and roles. A file with an older revision changes nothing.
@@ -332,6 +336,14 @@ class Charter(BaseClient[Permission]):
     def request(self, method: _other_routes.Method, path: str, body: object = None) -> Any:  # noqa: ANN401 - JSON
         """Calls any route below `/api/v1/`, such as `objects/doc/42`, and returns its JSON, or None for a 204."""
         return self._send(_other_routes.request(method, path, body))
+
+    def _state(self, statement: Statement, read: Callable[[], Iterable[Change]]) -> None:
+        statement.take(self._send(statement.begin()))
+        for change in read():
+            if (call := statement.add(change)) is not None:
+                statement.take(self._send(call))
+        while (call := statement.end()) is not None:
+            statement.take(self._send(call))
 
     def _finish_member_removal(self, removal: Change, result: ChangeResult) -> None:
         """The guards have judged the removal. The rest is the application's, because a user who has left can't act."""

@@ -1,6 +1,5 @@
 """Shows how Charter differs from the application's database, and repairs only what a preview has shown."""
 
-import json
 import logging
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -8,7 +7,7 @@ from typing import Generic
 
 from ._base import Permission
 from ._calls import key_list
-from ._statement import PAGE_ITEMS, kind_list
+from ._statement import PAGE_ITEMS, SPARE_SECONDS, kind_list, text_of
 from .client import Charter
 from .comparison import Comparison, Difference, Kind
 from .errors import Conflict, Invalid, invalid_argument
@@ -35,6 +34,7 @@ class Mirror(Generic[Permission]):
     It returns all objects of the `complete_types`, so any other object of those types is a difference too. The
     same holds for the `complete_kinds`. `roles` has all roles of the application, each with its permissions.
     Other customers, and other groups and roles of homes, are removed only if the kind `customer` is complete too.
+    A repair spares open transactions for `spare_seconds`, as `Charter.compare` does.
     """
 
     charter: Charter[Permission]
@@ -44,6 +44,7 @@ class Mirror(Generic[Permission]):
     roles: Mapping[str, Sequence[str]] | None = None
     container: str | None = None
     allow_empty: bool = False
+    spare_seconds: int = SPARE_SECONDS
 
     def __post_init__(self) -> None:
         kind_list(self.complete_kinds, "complete_kinds")
@@ -73,19 +74,21 @@ class Mirror(Generic[Permission]):
 
         If Charter leaves a difference alone, it repairs the others, and this call then raises `RepairIncomplete`.
         """
-        approved = {(difference.outcome, _text_of(difference.change)) for difference in preview}
-        remaining: list[Difference] = []
+        approved = {(difference.outcome, text_of(difference.change)) for difference in preview}
+        remaining_at_each_read: list[list[Difference]] = []
 
         # `compare` calls this after the begin, so Charter leaves alone whatever changes while the database is read.
         def approved_changes() -> list[Change]:
-            remaining.extend(it for it in self.preview() if (it.outcome, _text_of(it.change)) in approved)
+            remaining = [it for it in self.preview() if (it.outcome, text_of(it.change)) in approved]
+            remaining_at_each_read.append(remaining)
             return [difference.change for difference in remaining]
 
-        comparison = self.charter.compare(approved_changes, container=self.container, repair=True)
+        comparison = self.charter.compare(
+            approved_changes, container=self.container, repair=True, spare_seconds=self.spare_seconds
+        )
         _log_warnings(comparison)
         refused = [difference for difference in comparison.differences if difference.not_repaired is not None]
-        refused_items = {_text_of(difference.change) for difference in refused}
-        repaired = [replace(it, not_repaired=None) for it in remaining if _text_of(it.change) not in refused_items]
+        repaired = _repaired(remaining_at_each_read, comparison)
         if refused:
             raise _incomplete(repaired, refused)
         return repaired
@@ -112,7 +115,7 @@ class _Source:
         for change in self._read():
             self.is_empty = False
             if change.get("remove"):
-                self.removals.add(_text_of(change))
+                self.removals.add(text_of(change))
             # A role of a home waits for the first item that names it, because the home comes before that item.
             share = change.get("grant") or change.get("access")
             if share is not None and share.get("role") in unsent:
@@ -126,7 +129,7 @@ def _sparing_homes(differences: list[Difference], stated_removals: set[str]) -> 
     for difference in differences:
         change = difference.change
         group_or_role = change.get("group") or change.get("role")
-        if difference.outcome != "removed" or _text_of(change) in stated_removals:
+        if difference.outcome != "removed" or text_of(change) in stated_removals:
             yield difference
         elif "customer" in change:
             # The container is of a complete type. Charter refuses to remove it alone, so a repair says that it stays.
@@ -139,12 +142,16 @@ def _sparing_homes(differences: list[Difference], stated_removals: set[str]) -> 
             yield difference
 
 
+def _repaired(remaining_at_each_read: list[list[Difference]], comparison: Comparison) -> list[Difference]:
+    """A difference that a commit has ended between two reads was not repaired, and is left out."""
+    is_repaired = {text_of(it.change): True for it in remaining_at_each_read[-1]}
+    is_repaired |= {text_of(it.change): it.not_repaired is None for it in comparison.differences}
+    by_item = {text_of(it.change): it for remaining in remaining_at_each_read for it in remaining}
+    return [replace(it, not_repaired=None) for item, it in by_item.items() if is_repaired.get(item)]
+
+
 def _is_of_home(slug: str) -> bool:
     return "/" in slug
-
-
-def _text_of(change: Change) -> str:
-    return json.dumps(change, sort_keys=True)
 
 
 def _log_warnings(comparison: Comparison) -> None:
