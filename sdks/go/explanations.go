@@ -53,8 +53,8 @@ func (c *Client) ExplainRow(ctx context.Context, user, permission string, row St
 		return Explanation{}, err
 	}
 	body := members{"user": user, "permission": permission, "object": row.Object}
-	if row.Parent != "" {
-		body["parent"] = row.Parent
+	if parent := row.parentToName(); parent != "" {
+		body["parent"] = parent
 	}
 	var explanation Explanation
 	err = c.askForUser(ctx, "explain", body, func(body []byte) bool {

@@ -14,14 +14,26 @@ type Check struct {
 	Object     string `json:"object"`
 	// Parent is optional. With it, Charter need not know the object: see [StoredRow].
 	Parent string `json:"parent,omitempty"`
+	// Private is as in [StoredRow].
+	Private bool `json:"-"`
 }
 
-// StoredRow is a row of your database that Charter need not know, such as "task:7" in "project:2". Build both fields
+// StoredRow is a row of your database that Charter need not know, such as "task:7" in "project:2". Build the fields
 // from the row's columns. A parent from the URL would let a user name their own project. An id from the URL may be
 // spelled "007", which Charter would not recognise as the private "task:7".
 type StoredRow struct {
 	Object string
 	Parent string
+	// Private says that your table marks the row as private. The row is then denied until Charter knows it.
+	Private bool
+}
+
+// parentToName is empty for a private row, which would get its parent's access until Charter knows the row.
+func (r StoredRow) parentToName() string {
+	if r.Private {
+		return ""
+	}
+	return r.Parent
 }
 
 // Table describes the rows that [Client.FilterTable] selects from.
@@ -41,7 +53,8 @@ func (c *Client) Can(ctx context.Context, user, permission, object string) (bool
 
 // CanRow is Can for a row that Charter need not know. An unknown row gets the access that its parent passes on.
 func (c *Client) CanRow(ctx context.Context, user, permission string, row StoredRow) (bool, error) {
-	allowed, err := c.CanEach(ctx, user, []Check{{Permission: permission, Object: row.Object, Parent: row.Parent}})
+	check := Check{Permission: permission, Object: row.Object, Parent: row.Parent, Private: row.Private}
+	allowed, err := c.CanEach(ctx, user, []Check{check})
 	if err != nil {
 		return false, err
 	}
@@ -67,15 +80,18 @@ func (c *Client) CanEach(ctx context.Context, user string, checks []Check) ([]bo
 	if err := checkNotEmpty("user", user); err != nil {
 		return nil, err
 	}
+	toSend := make([]Check, 0, len(checks))
 	for _, check := range checks {
+		check.Parent = StoredRow{Parent: check.Parent, Private: check.Private}.parentToName()
 		err := firstError(checkObject("object", check.Object), checkOptionalObject("parent", check.Parent))
 		if err != nil {
 			return nil, err
 		}
+		toSend = append(toSend, check)
 	}
 	answers := make([]bool, 0, len(checks))
 	for len(answers) < len(checks) {
-		batch := checks[len(answers):]
+		batch := toSend[len(answers):]
 		if len(batch) > batchChecksMax {
 			batch = batch[:batchChecksMax]
 		}

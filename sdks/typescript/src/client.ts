@@ -5,6 +5,7 @@ import {
   objectKey,
   oneOf,
   optionalObjectKey,
+  parentToName,
   pathSegment,
   routePath,
   splitObject,
@@ -119,9 +120,11 @@ export class Charter<Permission extends string = string, Type extends string = s
     user: string,
     permission: Grantable<Permission>,
     object: ObjectKey<Type | "folder">,
-    options: Pick<Check<Permission, Type | "folder">, "parent"> = {},
+    options: Pick<Check<Permission, Type | "folder">, "parent" | "private"> = {},
   ): Promise<boolean> {
-    const [allowed] = await this.canEach(user, [{ permission, object, parent: options.parent }]);
+    const [allowed] = await this.canEach(user, [
+      { permission, object, parent: options.parent, private: options.private },
+    ]);
     return allowed === true;
   }
 
@@ -130,7 +133,7 @@ export class Charter<Permission extends string = string, Type extends string = s
     user: string,
     permission: Grantable<Permission>,
     object: ObjectKey<Type | "folder">,
-    options: Pick<Check<Permission, Type | "folder">, "parent"> = {},
+    options: Pick<Check<Permission, Type | "folder">, "parent" | "private"> = {},
   ): Promise<void> {
     if (await this.can(user, permission, object, options)) return;
     throw denied(permission);
@@ -142,7 +145,7 @@ export class Charter<Permission extends string = string, Type extends string = s
     const items = checks.map((check) => ({
       permission: check.permission,
       object: objectKey("object", check.object),
-      parent: optionalObjectKey("parent", check.parent),
+      parent: parentToName(check),
     }));
     const answers: boolean[] = [];
     for (let start = 0; start < items.length; start += BATCH_CHECKS_MAX) {
@@ -175,9 +178,9 @@ export class Charter<Permission extends string = string, Type extends string = s
     user: string,
     permission: Grantable<Permission>,
     object: ObjectKey<Type | "folder">,
-    options: Pick<Check<Permission, Type | "folder">, "parent"> = {},
+    options: Pick<Check<Permission, Type | "folder">, "parent" | "private"> = {},
   ): Promise<Explanation> {
-    const parent = optionalObjectKey("parent", options.parent);
+    const parent = parentToName(options);
     const body = { user: nonEmpty("user", user), permission, object: objectKey("object", object), parent };
     return await this.#caller.ask("explain", body, readExplanation);
   }

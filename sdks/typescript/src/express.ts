@@ -20,13 +20,15 @@ export type Middleware = <Params>(request: Request<Params>, response: Response, 
 export type GuardedRequest = Request<Record<string, string>>;
 
 /**
- * A row of your database that Charter need not know, such as `task:7` in `project:2`. Build both members from the row's
+ * A row of your database that Charter need not know, such as `task:7` in `project:2`. Build the members from the row's
  * columns. A parent from the URL would let a user name their own project. An id from the URL may be spelled `007`,
  * which Charter would not recognise as the private `task:7`.
  */
 export interface StoredRow<Type extends string = string> {
   object: ObjectKey<Type>;
   parent: ObjectKey<Type | "folder">;
+  /** Whether your table marks the row as private. The row is then denied until Charter knows it. */
+  private?: boolean | undefined;
 }
 
 /**
@@ -62,7 +64,7 @@ export function createGuard<Permission extends string, Type extends string>(
         const target = await object(request);
         if (target === undefined || target === null) throw denied(permission);
         if (typeof target === "string") await charter.require(user, permission, target);
-        else await charter.require(user, permission, target.object, { parent: target.parent });
+        else await charter.require(user, permission, target.object, { parent: target.parent, private: target.private });
         return true;
       } catch (error) {
         if (!(error instanceof CharterError)) throw error;

@@ -48,6 +48,8 @@ export interface Check<Permission extends string = string, Type extends string =
   object: ObjectKey<Type>;
   /** With a parent, Charter need not know the object. Take both from the stored row, and never from a request. */
   parent?: ObjectKey<Type> | undefined;
+  /** Whether your table marks the row as private. The row is then denied until Charter knows it. */
+  private?: boolean | undefined;
 }
 
 /** An object as it should be. An absent member stays as it is. */

@@ -16,6 +16,10 @@ from .filter import Filter
 from .items import AccessItem, Change, ChangeResult, GrantItem, ObjectItem, RoleItem, UserItem
 
 T = TypeVar("T")
+Key = TypeVar("Key", bound=str)
+
+# A permission and an object. The object's parent may follow, and then whether its row is private.
+Check = tuple[Key, str] | tuple[Key, str, str | None] | tuple[Key, str, str | None, bool]
 
 CHECKS_MAX = 1000
 PAGE_ROWS = 500
@@ -107,14 +111,15 @@ def change_headers(key: str | None = None) -> dict[str, str]:
     return {"Idempotency-Key": key or new_idempotency_key()}
 
 
-def check(permission: str, reference: str, parent: str | None = None) -> dict[str, str]:
+def check(permission: str, reference: str, parent: str | None = None, private: bool = False) -> dict[str, str]:
     row = {"permission": permission, "object": named_object(reference)}
-    if parent is not None:
+    # If Charter does not know a private row yet, it would answer with the access of the parent.
+    if parent is not None and not private:
         row["parent"] = named_object(parent, "parent")
     return row
 
 
-def checks(user: str, questions: Iterable[tuple[str, str] | tuple[str, str, str | None]]) -> list[Call[list[bool]]]:
+def checks(user: str, questions: Iterable[Check[Key]]) -> list[Call[list[bool]]]:
     named_user(user)
     rows = [check(*question) for question in questions]
     calls = []
@@ -163,8 +168,8 @@ def who_can(permission: str, reference: str, cursor: str | None) -> Call[_replie
     return Call("POST", "who-can", body, read)
 
 
-def explain(user: str, permission: str, reference: str, parent: str | None) -> Call[dict[str, Any]]:
-    body = {"user": named_user(user), **check(permission, reference, parent)}
+def explain(user: str, permission: str, reference: str, parent: str | None, private: bool) -> Call[dict[str, Any]]:
+    body = {"user": named_user(user), **check(permission, reference, parent, private)}
     return Call("POST", "explain", body, partial(_replies.document, name="decision", kind=dict))
 
 

@@ -58,27 +58,28 @@ class AsyncCharter(BaseClient[Permission]):
         await self._pools.get().close_of_running_loop()
 
     def can(
-        self, user: str, permission: Permission, object: str, *, parent: str | None = None
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
     ) -> Coroutine[Any, Any, bool]:
         """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`.
 
         With a `parent`, Charter need not know the object. Take both from the stored row, and never from a request.
+        A `private` row gets nothing from its parent, so it is denied until Charter knows it.
         """
-        return PendingAnswer(self._can(user, permission, object, parent))
+        return PendingAnswer(self._can(user, permission, object, parent, private))
 
-    async def _can(self, user: str, permission: Permission, object: str, parent: str | None) -> bool:
-        answers = await self.can_each(user, [(permission, object, parent)])
+    async def _can(self, user: str, permission: Permission, object: str, parent: str | None, private: bool) -> bool:
+        answers = await self.can_each(user, [(permission, object, parent, private)])
         return answers[0]
 
-    async def require(self, user: str, permission: Permission, object: str, *, parent: str | None = None) -> None:
+    async def require(
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+    ) -> None:
         """Raises `Denied` unless the user has the permission on the object."""
-        if not await self.can(user, permission, object, parent=parent):
+        if not await self.can(user, permission, object, parent=parent, private=private):
             raise _calls.denial(permission)
 
-    async def can_each(
-        self, user: str, checks: Iterable[tuple[Permission, str] | tuple[Permission, str, str | None]]
-    ) -> list[bool]:
-        """Answers each tuple of a permission, an object and an optional parent, with one request for each 1,000."""
+    async def can_each(self, user: str, checks: Iterable[_calls.Check[Permission]]) -> list[bool]:
+        """Answers each tuple of a permission, an object, and optionally `parent` and `private`, 1,000 at a time."""
         return [allowed for call in _calls.checks(user, checks) for allowed in await self._send(call)]
 
     async def filter(
@@ -304,10 +305,10 @@ class AsyncCharter(BaseClient[Permission]):
                 return
 
     async def explain(
-        self, user: str, permission: Permission, object: str, *, parent: str | None = None
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
     ) -> dict[str, Any]:
         """Returns the `decision` with its reasons and grants, as the API describes it."""
-        return await self._send(_calls.explain(user, permission, object, parent))
+        return await self._send(_calls.explain(user, permission, object, parent, private))
 
     async def effective(self, user: str, object: str) -> dict[str, Any]:
         """Returns the state of each of the user's `permissions` on the object, as the API describes it."""

@@ -54,22 +54,25 @@ class Charter(BaseClient[Permission]):
         """Closes the connections of this process, also those of the clients from `acting_for`."""
         self._http.get().close()
 
-    def can(self, user: str, permission: Permission, object: str, *, parent: str | None = None) -> bool:
+    def can(
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+    ) -> bool:
         """Says whether the user has the permission on the object, such as `doc:42`. An outage raises `Unavailable`.
 
         With a `parent`, Charter need not know the object. Take both from the stored row, and never from a request.
+        A `private` row gets nothing from its parent, so it is denied until Charter knows it.
         """
-        return self.can_each(user, [(permission, object, parent)])[0]
+        return self.can_each(user, [(permission, object, parent, private)])[0]
 
-    def require(self, user: str, permission: Permission, object: str, *, parent: str | None = None) -> None:
+    def require(
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+    ) -> None:
         """Raises `Denied` unless the user has the permission on the object."""
-        if not self.can(user, permission, object, parent=parent):
+        if not self.can(user, permission, object, parent=parent, private=private):
             raise _calls.denial(permission)
 
-    def can_each(
-        self, user: str, checks: Iterable[tuple[Permission, str] | tuple[Permission, str, str | None]]
-    ) -> list[bool]:
-        """Answers each tuple of a permission, an object and an optional parent, with one request for each 1,000."""
+    def can_each(self, user: str, checks: Iterable[_calls.Check[Permission]]) -> list[bool]:
+        """Answers each tuple of a permission, an object, and optionally `parent` and `private`, 1,000 at a time."""
         return [allowed for call in _calls.checks(user, checks) for allowed in self._send(call)]
 
     def filter(
@@ -293,9 +296,11 @@ class Charter(BaseClient[Permission]):
             if cursor is None:
                 return
 
-    def explain(self, user: str, permission: Permission, object: str, *, parent: str | None = None) -> dict[str, Any]:
+    def explain(
+        self, user: str, permission: Permission, object: str, *, parent: str | None = None, private: bool = False
+    ) -> dict[str, Any]:
         """Returns the `decision` with its reasons and grants, as the API describes it."""
-        return self._send(_calls.explain(user, permission, object, parent))
+        return self._send(_calls.explain(user, permission, object, parent, private))
 
     def effective(self, user: str, object: str) -> dict[str, Any]:
         """Returns the state of each of the user's `permissions` on the object, as the API describes it."""

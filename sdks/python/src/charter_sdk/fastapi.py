@@ -28,14 +28,17 @@ _STATUS_BY_ERROR: dict[type[Exception], int] = {
 
 @dataclass(frozen=True)
 class StoredRow:
-    """A row of your database, such as `task:7` in `project:2`. Build both members from the row's columns.
+    """A row of your database, such as `task:7` in `project:2`. Build the members from the row's columns.
 
     A parent from the URL would let a user name their own project. An id from the URL may be spelled `007`, which
     Charter would not recognise as the private `task:7`.
+
+    A `private` row gets nothing from its parent, so it is denied until Charter knows it.
     """
 
     object: str
     parent: str
+    private: bool = False
 
 
 class Guard(Generic[Permission]):
@@ -97,7 +100,10 @@ class Guard(Generic[Permission]):
             user: Annotated[str, Depends(self._user)],
             row: Annotated[StoredRow | None, Depends(load)],
         ) -> None:
-            if row is None or not await _is_allowed(charter, user, permission, row.object, row.parent):
+            if row is None:
+                raise _denial(permission, status)
+            parent = None if row.private else row.parent
+            if not await _is_allowed(charter, user, permission, row.object, parent):
                 raise _denial(permission, status)
 
         return params.Depends(check)
