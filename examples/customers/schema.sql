@@ -1,4 +1,5 @@
--- Each table counts from 1, so the ids overlap. AUTOINCREMENT keeps a new row from getting a deleted row's shares.
+-- Each table counts from 1, so the ids overlap. AUTOINCREMENT keeps a new row from getting a deleted row's id.
+-- After a rollback, the next row still gets the same id. So tell Charter an id only after its row is committed.
 PRAGMA foreign_keys = ON;
 
 CREATE TABLE organisations (
