@@ -25,8 +25,8 @@ export interface CompareOptions<Type extends string = string> extends Completene
   /** Whether a statement without any item may remove things. The default is false. */
   allowEmpty?: boolean | undefined;
   /**
-   * For how long a transaction may stay open after it has changed Charter, from 0 to 300. The default is 10. If a repair
-   * would give access by undoing such a recent change, it waits until that time is over, and calls `read` once more.
+   * For how long a transaction may stay open after it has changed Charter, from 0 to 300. The default is 10. If a
+   * repair would give access by undoing so recent a change, it waits out that time, and calls `read` once more.
    */
   spareSeconds?: number | undefined;
 }
