@@ -6,6 +6,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"sync"
@@ -17,6 +19,7 @@ import (
 
 const (
 	startTimeMax = time.Minute
+	resetTimeMax = time.Minute
 	stopTimeMax  = 10 * time.Second
 )
 
@@ -50,6 +53,34 @@ func Start(t testing.TB, catalog string, flags ...string) *Server {
 	}
 	t.Cleanup(server.Stop)
 	return server
+}
+
+// Reset empties the application for the next test. Its catalog, its token and your clients keep working.
+func (s *Server) Reset(t testing.TB) {
+	t.Helper()
+	if err := s.reset(); err != nil {
+		t.Fatalf("Charter did not reset the application: %v", err)
+	}
+}
+
+func (s *Server) reset() error {
+	request, err := http.NewRequest(http.MethodPost, s.URL+"/dev/reset", nil)
+	if err != nil {
+		return err
+	}
+	request.Header.Set("Authorization", "Bearer "+s.Token)
+	// Unlike the default transport, this transport takes no proxy from the environment.
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: resetTimeMax}
+	response, err := client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusNoContent {
+		return fmt.Errorf("%s %s", response.Status, body)
+	}
+	return err
 }
 
 // Stop ends the server, which deletes its data. Call it early to test an outage.

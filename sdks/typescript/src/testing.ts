@@ -3,6 +3,7 @@ import { createInterface } from "node:readline";
 import type { FolderKey } from "./types.js";
 
 const START_MS_MAX = 60_000;
+const RESET_MS_MAX = 60_000;
 const STOP_MS_MAX = 10_000;
 const ERROR_CHARS_MAX = 4096;
 
@@ -24,6 +25,8 @@ export interface DevServer {
   folder: FolderKey;
   /** The session of an administrator, for what an integration may not do. */
   adminToken: string;
+  /** Empties the application for the next test. Its catalog, its token and your clients keep working. */
+  reset: () => Promise<void>;
   /** Ends the server, which deletes its data. */
   stop: () => Promise<void>;
 }
@@ -53,11 +56,23 @@ export async function startDevServer(options: DevServerOptions): Promise<DevServ
 
   try {
     const { url, token, folder, admin_token } = JSON.parse(await firstLine(child)) as Announcement;
-    return { url, token, folder, adminToken: admin_token, stop };
+    return { url, token, folder, adminToken: admin_token, reset: () => reset(url, token), stop };
   } catch (cause) {
     await stop();
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new Error(`\`${program} serve --dev\` did not start: ${reason}`, { cause });
+  }
+}
+
+async function reset(url: string, token: string): Promise<void> {
+  const headers = { Authorization: `Bearer ${token}` };
+  const response = await fetch(`${url}/dev/reset`, {
+    method: "POST",
+    headers,
+    signal: AbortSignal.timeout(RESET_MS_MAX),
+  });
+  if (response.status !== 204) {
+    throw new Error(`Charter did not reset the application: ${response.status} ${await response.text()}`);
   }
 }
 

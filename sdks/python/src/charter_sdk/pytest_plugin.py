@@ -1,6 +1,7 @@
 """Fixtures for pytest, which loads them by itself."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -11,6 +12,7 @@ from .testing import DevServer, dev_server
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("charter_catalog", "the catalog file of the fixture `charter_server`", default="catalog.yaml")
+    parser.addini("charter_reset", "whether tests share a server, which is reset between them", "bool", default=False)
 
 
 @pytest.fixture
@@ -19,11 +21,36 @@ def charter_catalog(pytestconfig: pytest.Config) -> Path:
     return pytestconfig.rootpath / str(pytestconfig.getini("charter_catalog"))
 
 
+@pytest.fixture(scope="session")
+def _charter_emptied_server() -> Iterator[Callable[[Path], DevServer]]:
+    """Keeps a server for each catalog until the last test has ended."""
+    servers: dict[bytes, DevServer] = {}
+
+    def emptied_server(catalog: Path) -> DevServer:
+        content = Path(catalog).read_bytes()
+        if content in servers:
+            servers[content].reset()
+        else:
+            servers[content] = running.enter_context(dev_server(catalog))
+        return servers[content]
+
+    with ExitStack() as running:
+        yield emptied_server
+
+
 @pytest.fixture
-def charter_server(charter_catalog: Path) -> Iterator[DevServer]:
-    """A new server for this test, with an integration for the catalog."""
-    with dev_server(charter_catalog) as server:
-        yield server
+def charter_server(
+    charter_catalog: Path, pytestconfig: pytest.Config, _charter_emptied_server: Callable[[Path], DevServer]
+) -> Iterator[DevServer]:
+    """A server with an empty integration for the catalog. It is new for each test, unless `charter_reset` is set.
+
+    Sharing is not the default, because a reset keeps what an administrator has done outside the integration.
+    """
+    if pytestconfig.getini("charter_reset"):
+        yield _charter_emptied_server(charter_catalog)
+    else:
+        with dev_server(charter_catalog) as server:
+            yield server
 
 
 @pytest.fixture

@@ -10,8 +10,12 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass, field, fields
+from http import HTTPStatus
+
+import httpx
 
 START_SECONDS_MAX = 60
+RESET_SECONDS_MAX = 60
 STOP_SECONDS_MAX = 30
 
 
@@ -26,6 +30,13 @@ class DevServer:
     admin_username: str
     admin_password: str = field(repr=False)
     admin_token: str = field(repr=False)
+
+    def reset(self) -> None:
+        """Empties the application for the next test. Its catalog, its token and your clients keep working."""
+        headers = {"Authorization": f"Bearer {self.token}"}
+        response = httpx.post(f"{self.url}/dev/reset", headers=headers, timeout=RESET_SECONDS_MAX, trust_env=False)
+        if response.status_code != HTTPStatus.NO_CONTENT:
+            raise RuntimeError(f"Charter did not reset the application: {response.status_code} {response.text}")
 
 
 @contextmanager
