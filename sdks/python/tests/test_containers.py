@@ -191,9 +191,9 @@ def test_guard_judges_the_stored_row_whatever_the_url_says(charter_server, acme,
 
 def test_mirror_removes_and_restores_containers_whose_ids_overlap(charter, acme):
     types = ["organisation", "project", "task"]
-    whole = Mirror(charter, lambda: acme, types, ["grant"])
+    whole = Mirror(charter, lambda: acme, types, ["grant"], spare_seconds=0)
     assert whole.preview() == []
-    empty = Mirror(charter, list, types, allow_empty=True)
+    empty = Mirror(charter, list, types, allow_empty=True, spare_seconds=0)
     removed = [difference.change["object"]["type"] for difference in empty.repair(empty.preview())]
     assert removed == ["task", "project", "project", "organisation"]
     assert [difference.change for difference in whole.repair(whole.preview())] == acme[1:]

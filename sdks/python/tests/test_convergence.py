@@ -142,7 +142,7 @@ def assert_charter_equals(application, charter):
 
 
 def mirror_of(application, charter):
-    return Mirror(charter, application.items, TYPES, KINDS, ROLES)
+    return Mirror(charter, application.items, TYPES, KINDS, ROLES, spare_seconds=0)
 
 
 def found_in(preview):

@@ -23,7 +23,7 @@ def test_preview_changes_nothing_and_repair_fills_charter_over_several_requests(
         {"member": {"group": "team", "user": "alice"}},
         {"grant": {"subject": "group:team", "scope": "folder:late", "permissions": ["docs.doc.read"]}},
     ]
-    mirror = Mirror(charter, lambda: items, ["doc", "folder"])
+    mirror = Mirror(charter, lambda: items, ["doc", "folder"], spare_seconds=0)
     version = charter.version
     preview = mirror.preview()
     assert charter.version == version
@@ -38,7 +38,7 @@ def test_objects_that_only_charter_has_are_removed_deepest_first(charter):
     outer = item("folder", "outer")
     charter.apply([outer, item("folder", "inner", "outer"), item("doc", "lost", "inner"), item("doc", "kept", "inner")])
     assert summary(Mirror(charter, lambda: [item("doc", "kept")]).preview()) == [("changed", "kept")]
-    mirror = Mirror(charter, lambda: [item("doc", "kept")], ["folder", "doc"])
+    mirror = Mirror(charter, lambda: [item("doc", "kept")], ["folder", "doc"], spare_seconds=0)
     repaired = mirror.repair(mirror.preview())
     assert summary(repaired) == [("changed", "kept"), ("removed", "lost"), ("removed", "inner"), ("removed", "outer")]
     assert mirror.preview() == []
@@ -58,7 +58,14 @@ def test_repair_does_not_take_its_earlier_pages_for_changes_of_others(charter):
                 {"grant": {"subject": f"user:{key}", "scope": f"doc:{key}", "role": key}},
             ]
         )
-    mirror = Mirror(charter, list, ["folder", "doc"], ["user", "group", "member", "role", "grant"], allow_empty=True)
+    mirror = Mirror(
+        charter,
+        list,
+        ["folder", "doc"],
+        ["user", "group", "member", "role", "grant"],
+        allow_empty=True,
+        spare_seconds=0,
+    )
     assert len(mirror.repair(mirror.preview())) == 8 * len(keys)
     assert mirror.preview() == []
 
@@ -66,7 +73,7 @@ def test_repair_does_not_take_its_earlier_pages_for_changes_of_others(charter):
 def test_repair_makes_only_what_was_previewed_and_is_still_needed(charter):
     charter.apply([item("doc", "committed-later")])
     items = [item("doc", "missing"), item("doc", "renamed", name="Old")]
-    mirror = Mirror(charter, lambda: items, ["doc"])
+    mirror = Mirror(charter, lambda: items, ["doc"], spare_seconds=0)
     preview = mirror.preview()
     assert summary(preview) == [("created", "missing"), ("created", "renamed"), ("removed", "committed-later")]
     items[1:] = [item("doc", "renamed", name="New"), item("doc", "committed-later")]
@@ -84,7 +91,7 @@ def test_repair_leaves_alone_what_changes_while_the_database_is_read(charter):
         return items
 
     with pytest.raises(RepairIncomplete) as incomplete:
-        Mirror(charter, read_and_be_overtaken).repair(preview)
+        Mirror(charter, read_and_be_overtaken, spare_seconds=0).repair(preview)
     assert incomplete.value.code == "stale"
     assert summary(incomplete.value.not_repaired) == [("changed", "plan")]
     assert summary(incomplete.value.repaired) == [("created", "missing")]
@@ -94,7 +101,7 @@ def test_repair_leaves_alone_what_changes_while_the_database_is_read(charter):
 @pytest.mark.parametrize("roles", [None, {"viewer": ["docs.doc.read"]}])
 def test_empty_database_removes_nothing_unless_it_is_allowed(charter, roles):
     charter.apply([item("doc", "plan")])
-    allowed = Mirror(charter, list, ["doc"], roles=roles, allow_empty=True)
+    allowed = Mirror(charter, list, ["doc"], roles=roles, allow_empty=True, spare_seconds=0)
     preview = allowed.preview()
     careful = Mirror(charter, list, ["doc"], roles=roles)
     for call in [careful.preview, lambda: careful.repair(preview)]:
@@ -107,7 +114,7 @@ def test_empty_database_removes_nothing_unless_it_is_allowed(charter, roles):
 
 def test_roles_alone_are_no_empty_database(charter):
     charter.put_role("forgotten", ["docs.doc.read"])
-    mirror = Mirror(charter, list, roles={"viewer": ["docs.doc.read"]})
+    mirror = Mirror(charter, list, roles={"viewer": ["docs.doc.read"]}, spare_seconds=0)
     mirror.repair(mirror.preview())
     assert [role["slug"] for role in charter.roles()] == ["docs.viewer"]
 
@@ -131,7 +138,9 @@ def test_other_name_for_a_user_group_or_role_is_no_difference(charter, charter_s
     ]
     subjects = ["user:alice", "user:from-directory", "group:docs.team", "group:@users"]
     items += [{"grant": {"subject": subject, "scope": "folder:docs", "role": "viewer"}} for subject in subjects]
-    mirror = Mirror(charter, lambda: items, [], ["user", "group", "member", "grant"], {"viewer": ["docs.doc.read"]})
+    mirror = Mirror(
+        charter, lambda: items, [], ["user", "group", "member", "grant"], {"viewer": ["docs.doc.read"]}, spare_seconds=0
+    )
     mirror.repair(mirror.preview())
     assert len(list(charter.grants("folder:docs"))) >= len(subjects)
     assert mirror.preview() == []
@@ -151,7 +160,12 @@ def test_whole_memberships_and_only_roles_are_compared_and_fill_an_empty_server(
         {"access": {"subject": "group:team", "scope": "doc:plan", "role": "viewer"}},
     ]
     mirror = Mirror(
-        charter, lambda: items, ["doc"], ["user", "group", "member", "grant"], {"viewer": ["docs.doc.read"]}
+        charter,
+        lambda: items,
+        ["doc"],
+        ["user", "group", "member", "grant"],
+        {"viewer": ["docs.doc.read"]},
+        spare_seconds=0,
     )
     mirror.repair(mirror.preview())
     assert charter.can("ada", "docs.doc.read", "doc:plan")

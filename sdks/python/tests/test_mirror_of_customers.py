@@ -64,7 +64,7 @@ def slugs(rows):
 def test_surplus_administrator_is_found_and_removed(charter, items, kinds):
     charter.apply({"member": {"group": group, "user": "eve"}} for group in ["a/members", "a/admins"])
     assert charter.can("eve", READ, "doc:of-a")
-    mirror = Mirror(charter, lambda: items, complete_kinds=kinds)
+    mirror = Mirror(charter, lambda: items, complete_kinds=kinds, spare_seconds=0)
     preview = mirror.preview()
     assert [(it.outcome, it.change["member"]["user"]) for it in preview] == [("removed", "eve")] * 2
     assert mirror.repair(preview) == preview
@@ -79,7 +79,9 @@ def plant_customer_and_grant(charter, customer):
 
 def test_surplus_customer_and_surplus_grant_elsewhere_are_removed(charter, customer, items):
     plant_customer_and_grant(charter, customer)
-    mirror = Mirror(charter, lambda: items, ["folder", "doc"], ["group", "member", "grant", "customer"], ROLES)
+    mirror = Mirror(
+        charter, lambda: items, ["folder", "doc"], ["group", "member", "grant", "customer"], ROLES, spare_seconds=0
+    )
     preview = mirror.preview()
     assert mirror.repair(preview) == preview
     assert [row["external_id"] for row in charter.customers()] == ["a"]
@@ -91,7 +93,7 @@ def test_surplus_customer_and_surplus_grant_elsewhere_are_removed(charter, custo
 
 def test_customer_that_can_not_be_removed_is_named_and_holds_up_no_other_repair(charter, customer, items):
     plant_customer_and_grant(charter, customer)
-    mirror = Mirror(charter, lambda: items, ["folder", "doc"], ["grant"])
+    mirror = Mirror(charter, lambda: items, ["folder", "doc"], ["grant"], spare_seconds=0)
     preview = mirror.preview()
     with pytest.raises(RepairIncomplete) as incomplete:
         mirror.repair(preview)
@@ -106,7 +108,7 @@ def test_120_new_homes_are_previewed_with_their_groups_on_later_pages(charter):
     keys = [f"home{number}" for number in range(120)]
     items = [home_group_and_ceiling(key)[0] for key in keys]
     items += [{"group": {"slug": f"{key}/team{number}"}} for key in keys for number in range(4)]
-    mirror = Mirror(charter, lambda: items, ["folder"], ["group", "customer"])
+    mirror = Mirror(charter, lambda: items, ["folder"], ["group", "customer"], spare_seconds=0)
     preview = mirror.preview()
     assert [(it.outcome, it.change, it.not_repaired) for it in preview] == [("created", item, None) for item in items]
     assert mirror.repair(preview) == preview
@@ -127,7 +129,7 @@ def test_lost_customer_is_restored_with_their_roles(charter, items):
         {"grant": {"subject": "user:eve", "scope": "doc:of-a", "role": "a/rev"}},
     ]
     charter.remove_customer("a")
-    mirror = Mirror(charter, lambda: items, roles={"a/rev": [READ], "a/unused": [READ], **ROLES})
+    mirror = Mirror(charter, lambda: items, roles={"a/rev": [READ], "a/unused": [READ], **ROLES}, spare_seconds=0)
     preview = mirror.preview()
     assert mirror.repair(preview) == preview
     assert charter.can("eve", READ, "doc:of-a")
@@ -142,7 +144,7 @@ def test_groups_and_roles_of_homes_are_removed_only_with_the_kind_customer(chart
     (difference,) = Mirror(charter, lambda: [*items, stated_removal], [], ["group"], ROLES).preview()
     assert difference.change == stated_removal
 
-    mirror = Mirror(charter, lambda: items, [], ["group", "customer"], ROLES)
+    mirror = Mirror(charter, lambda: items, [], ["group", "customer"], ROLES, spare_seconds=0)
     assert len(mirror.repair(mirror.preview())) == 2
     assert slugs(charter.groups("a")) == ["a/admins", "a/members"]
     assert slugs(charter.roles("a")) == []
@@ -157,7 +159,7 @@ def test_surplus_group_of_a_home_that_stays_hides_no_member_or_grant(charter, it
             {"grant": {"subject": "user:ann", "scope": "folder:a", "role": "a/rev"}},
         ]
     )
-    mirror = Mirror(charter, lambda: items, [], ["group", "member", "grant"], ROLES)
+    mirror = Mirror(charter, lambda: items, [], ["group", "member", "grant"], ROLES, spare_seconds=0)
     assert len(mirror.repair(mirror.preview())) == 3
     assert members_of(charter, "a/own") == []
     assert [grant["role"]["slug"] for grant in charter.grants("folder:a")] == ["docs.admin"]
@@ -166,7 +168,9 @@ def test_surplus_group_of_a_home_that_stays_hides_no_member_or_grant(charter, it
 def test_mirror_of_one_container_leaves_the_rest_alone(charter, customer, items):
     plant_customer_and_grant(charter, customer)
     charter.apply([doc("surplus", "folder:a")])
-    mirror = Mirror(charter, lambda: content_of("a"), ["doc"], ["member", "grant"], container="folder:a")
+    mirror = Mirror(
+        charter, lambda: content_of("a"), ["doc"], ["member", "grant"], container="folder:a", spare_seconds=0
+    )
     (difference,) = mirror.repair(mirror.preview())
     assert difference.change == {"object": {"type": "doc", "external_id": "surplus"}, "remove": True}
     assert charter.can("ann", READ, "doc:of-b")

@@ -40,7 +40,7 @@ function comparisonOfOne(charter: Charter, org: Organisation): Compare {
 }
 
 async function repair(compare: Compare): Promise<void> {
-  const refused = (await compare({ repair: true })).filter((difference) => difference.notRepaired);
+  const refused = (await compare({ repair: true, spareSeconds: 0 })).filter((difference) => difference.notRepaired);
   assert.deepEqual(refused, []);
   assert.deepEqual(await compare(), []);
 }
@@ -119,7 +119,7 @@ test("a statement is sent in pages by number and by size, and so is what only Ch
   });
   const tasks = Array.from({ length: 1100 }, (_, index) => task(index));
   const project: Change = { object: { type: "project", external_id: '"'.repeat(256), parent: "folder:tracker" } };
-  const options = { types: ["task"], repair: true };
+  const options = { types: ["task"], repair: true, spareSeconds: 0 };
 
   const created = await charter.compare(() => [project, ...tasks], options);
   assert.deepEqual(
