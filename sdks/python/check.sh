@@ -23,11 +23,12 @@ compare_with_earlier_releases() {
 case ${1:-} in
 lint)
   cd "$checkout"
-  sources=(sdks/python sdks/cases examples/{customers,documents} crates/cli/deploy tests/compat/sdk_tests)
+  sources=(sdks/python sdks/cases examples/{customers,django,documents} crates/cli/deploy tests/compat/sdk_tests)
   ruff format --quiet --no-cache --config sdks/ruff.toml --diff "${sources[@]}"
   ruff check --quiet --no-cache --config sdks/ruff.toml "${sources[@]}"
   check_types --exclude '/test_' sdks/python/{src,tests/{driver,public_items,random_application,typed_keys}.py} \
     sdks/cases examples/{customers,documents} crates/cli/deploy
+  check_types examples/django
   check_types tests/compat/sdk_tests
   compare_with_earlier_releases
   ;;
