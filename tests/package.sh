@@ -120,6 +120,22 @@ tail -c "$(wc -c <dashboard/dist/assets/dashboard.js)" "$work/response" | cmp - 
 echo "the Minetest module of the package starts"
 charter module install "$root/usr/libexec/charter/charter-module-minetest"
 
+echo "the unit for an application's tables is confined, and its command feeds the server"
+sync_unit=${unit%.service}-sync@.service
+cp "$sync_unit" "${sync_unit%.service}docs.service"
+check_unit "${sync_unit%.service}docs.service"
+rm "${sync_unit%.service}docs.service"
+python3 -c 'import sqlite3, sys; sqlite3.connect(sys.argv[1]).execute("CREATE TABLE users (id text)")' "$work/docs.db"
+echo "users: SELECT 'bob' AS external_id, 'bob' AS username" >"$work/sync.yaml"
+token=$(charter application create docs -q --folder docs --catalog sdks/cases/catalog.yaml)
+read -ra command < <(unit=$sync_unit setting ExecStart | sed "s,%d,$work,")
+env -i "PATH=$root/usr/bin" "SSL_CERT_FILE=$work/certificate.pem" "CHARTER_SERVER=$CHARTER_SERVER" \
+  "CHARTER_TOKEN=$token" "CHARTER_SYNC_DATABASE=sqlite:$work/docs.db" "${command[@]}" 2>"$work/sync.log" &
+sync=$!
+for _ in {1..300}; do grep -q 'everything was compared' "$work/sync.log" && break; sleep 0.1; done
+kill "$sync"; wait "$sync"
+charter user show docs:bob >/dev/null
+
 echo "the agent of its package enrolls, and reports its runtime"
 crates/modules/agent/deploy/package.sh "$1" "$work" -Znone >/dev/null
 package --install "$work"/charter-agent_*.deb

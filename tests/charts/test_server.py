@@ -8,7 +8,7 @@ import pytest
 from cluster import Cluster
 from installation import PASSWORD, Installation
 from kubelet import Node
-from support import SERVER_CHART, CommandFailed, eventually, only, render, values_in_manual
+from support import CHECKOUT, SERVER_CHART, CommandFailed, eventually, only, render, values_in_manual
 
 MODULE = "/usr/libexec/charter/charter-module-minetest"
 
@@ -87,3 +87,27 @@ def test_replicas_on_postgresql_and_nats_answer_through_an_upgrade(node: Node) -
     first.stop()
     assert installation.answers_checks(second)
     assert installation.answers_checks(first.successor())
+
+
+def test_pod_of_sync_feeds_the_server_from_a_database(node: Node) -> None:
+    installation = Installation(node, "sync")
+    installation.create_certificate()
+    node.cluster.kubectl(
+        "create", "configmap", "authorities", "--namespace=sync", f"--from-file=ca.crt={node.cluster.authority}"
+    )
+    values = values_in_manual("one-server.yaml") | {"authoritiesConfigMap": "authorities"}
+    values["sync"] = {"docs": {"secret": "docs", "file": {"users": "SELECT 'bob' AS external_id, 'bob' AS username"}}}
+    installation.helm("install", values)
+    [server] = installation.start(1)
+    assert installation.accepts_code_of(server)
+    catalog = CHECKOUT / "sdks/cases/catalog.yaml"
+    token = installation.charter(server, f"application create docs --folder docs --catalog {catalog}")
+    node.cluster.create_secret("sync", "docs", {"token": token, "database": os.environ["CHARTER_MIGRATION_URL"]})
+
+    [manifest] = node.cluster.pods("sync", "app.kubernetes.io/component=sync-docs", 1)
+    pod = Pod(node, manifest).wait_until_ready()
+
+    eventually(lambda: "everything was compared" in pod.log())
+    assert "docs:bob" in installation.charter(server, "user show docs:bob")
+    assert b"\ncharter_sync_leader 1" in pod.request({"port": "metrics", "path": "/metrics"}).read()
+    pod.stop()

@@ -25,6 +25,8 @@ REFUSED = {
     "{settings: {webhook_secret: a}}": "set CHARTER_WEBHOOK_SECRET in env",
     "{settings: {public_uri: a}}": "public_uri",
     "{settings: {shutdown_delay: 5s}}": "shutdown_delay",
+    "{sync: {docs: {secret: a, file: {database: b}}}}": "may hold a secret",
+    "{sync: {docs: {file: {users: a}}}}": "secret",
     "{replicaCount: 2}": "replicaCount",
 }
 

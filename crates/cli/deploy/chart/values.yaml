@@ -61,6 +61,12 @@ gateways:
   # the content of the file of routes. With it, gateways are answered on port 7403
   routes: {}
 
+# The applications whose tables feed Charter, by name: docs/reference/sync.md. Each has these members:
+#   secret     a Secret with the application's token in the key `token`, and its database's URL in the key `database`
+#   file       the content of the file of queries, without `database`
+#   replicas   1 by default. Further copies wait for the first to fail
+sync: {}
+
 service:
   type: ClusterIP
   port: 7400

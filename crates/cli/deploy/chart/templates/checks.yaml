@@ -62,3 +62,8 @@
     {{- fail (printf "settings.%s may hold a secret: set CHARTER_%s in env, from a Secret" . (upper .)) }}
   {{- end }}
 {{- end }}
+{{- range $application, $sync := .Values.sync }}
+  {{- if hasKey $sync.file "database" }}
+    {{- fail (printf "sync.%s.file.database may hold a secret: put it into the Secret's key `database`" $application) }}
+  {{- end }}
+{{- end }}

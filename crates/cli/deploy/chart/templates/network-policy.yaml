@@ -16,6 +16,11 @@ spec:
       {{- with .Values.networkPolicy.from }}
       from: {{ toJson . }}
       {{- end }}
+    {{- range $application, $_ := .Values.sync }}
+    {{- $labels := set (include "charter.release" $ | fromYaml) "app.kubernetes.io/component" (print "sync-" $application) }}
+    - ports: [{port: 7400}]
+      from: [{podSelector: {matchLabels: {{ toJson $labels }}}}]
+    {{- end }}
     - ports: [{port: 7401}]
       from: [{podSelector: {{ $servers }}}]
   {{- if .Values.networkPolicy.egress }}
