@@ -5,9 +5,11 @@ use crate::request::Request;
 use charter_api_types::ItemOutcome;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use std::time::Duration;
 
 /// The server takes 1,000 items in a page, but only 1 MiB.
 const PAGE_ITEMS: usize = 500;
+const SPARE_SECONDS_DEFAULT: u32 = 10;
 
 /// What [`Charter::compare`] compares. The default is the application's folder, in which nothing counts as surplus.
 #[derive(Debug, Clone, Copy, Default)]
@@ -18,6 +20,7 @@ pub struct CompareOptions<'a> {
     kinds: &'a [&'a str],
     repairs: bool,
     allows_empty: bool,
+    spare_seconds: Option<u32>,
 }
 
 impl<'a> CompareOptions<'a> {
@@ -36,7 +39,8 @@ impl<'a> CompareOptions<'a> {
         Self { kinds, ..self }
     }
 
-    /// Has the server repair each difference. Without this, the comparison changes nothing.
+    /// Has [`Charter::compare`] repair each difference at once. That is safe only if your program changes Charter after
+    /// its commits. Otherwise call [`Charter::repair`].
     pub const fn repair(self) -> Self {
         Self { repairs: true, ..self }
     }
@@ -44,6 +48,12 @@ impl<'a> CompareOptions<'a> {
     /// Lets a statement without any item remove things. Without this, such a statement fails with the code `empty`.
     pub const fn allow_empty(self) -> Self {
         Self { allows_empty: true, ..self }
+    }
+
+    /// Tells [`Charter::repair`] for how long a transaction may stay open after it has changed Charter, from 0 to 300.
+    /// The default is 10.
+    pub const fn spare_seconds(self, seconds: u32) -> Self {
+        Self { spare_seconds: Some(seconds), ..self }
     }
 }
 
@@ -88,6 +98,7 @@ struct Reply {
     differences: Vec<ReportedDifference>,
     #[serde(default)]
     warnings: Vec<String>,
+    read_again_in_ms: Option<u32>,
 }
 
 /// A difference names a stated item by its index in the page, or else has an item of its own.
@@ -115,6 +126,8 @@ pub struct Statement {
     receipts: Vec<String>,
     unsent: Vec<Value>,
     found: Comparison,
+    /// Set if the server has left something alone for a transaction that may still be open.
+    read_again_in: Option<Duration>,
     /// The first error of `add`. If the caller ignores that error, the missing items must not count as surplus.
     failure: Option<Error>,
 }
@@ -129,9 +142,36 @@ impl Charter {
         options: CompareOptions<'_>,
         read: impl AsyncFnOnce(&mut Statement) -> Result<(), E>,
     ) -> Result<Comparison, E> {
-        let mut statement = Statement::begin(self, options).await?;
+        let mut statement = Statement::begin(self, options.spare_seconds(0)).await?;
         read(&mut statement).await?;
-        Ok(statement.finish().await?)
+        statement.finish().await?;
+        Ok(statement.found)
+    }
+
+    /// Like [`Self::compare`], and repairs each difference.
+    ///
+    /// A repair may have to give access by undoing a change of the last [seconds](CompareOptions::spare_seconds), whose
+    /// transaction may still be open. This function then waits until that time is over, and calls `read` once more.
+    /// The result has the repairs of the first round before the differences of the second.
+    pub async fn repair<E: From<Error>>(
+        &self,
+        options: CompareOptions<'_>,
+        read: impl AsyncFnOnce(&mut Statement) -> Result<(), E> + Clone,
+    ) -> Result<Comparison, E> {
+        let mut first = Statement::begin(self, options.repair()).await?;
+        read.clone()(&mut first).await?;
+        first.finish().await?;
+        let Some(wait) = first.read_again_in else { return Ok(first.found) };
+        tokio::time::sleep(wait).await;
+
+        // If what `read` takes its items from is used up by now, the second statement must remove nothing.
+        let allows_empty = options.allows_empty && first.receipts.is_empty();
+        let mut second = Statement::begin(self, CompareOptions { allows_empty, ..options.repair() }).await?;
+        first.found.differences.retain(|difference| difference.not_repaired.is_none());
+        second.found = first.found;
+        read(&mut second).await?;
+        second.finish().await?;
+        Ok(second.found)
     }
 }
 
@@ -148,7 +188,7 @@ impl Statement {
     }
 
     async fn begin(charter: &Charter, options: CompareOptions<'_>) -> Result<Self, Error> {
-        let CompareOptions { container, types, kinds, repairs, allows_empty } = options;
+        let CompareOptions { container, types, kinds, repairs, allows_empty, spare_seconds } = options;
         container.map(ObjectName::parse).transpose()?;
         let mut statement = Self {
             charter: charter.clone(),
@@ -156,11 +196,17 @@ impl Statement {
             receipts: Vec::new(),
             unsent: Vec::new(),
             found: Comparison::default(),
+            read_again_in: None,
             failure: None,
         };
-        let body = json!({
+        let mut body = json!({
             "container": container, "types": types, "kinds": kinds, "dry_run": !repairs, "allow_empty": allows_empty,
         });
+        // Earlier servers refuse the member.
+        let spare_seconds = spare_seconds.unwrap_or(SPARE_SECONDS_DEFAULT);
+        if let Some(members) = body.as_object_mut().filter(|_| spare_seconds > 0) {
+            members.insert("spare_seconds".to_owned(), spare_seconds.into());
+        }
         statement.exchange(&body, |reply| reply.cursor.is_some()).await?;
         Ok(statement)
     }
@@ -179,7 +225,7 @@ impl Statement {
         self.exchange(&body, |reply| reply.cursor.is_some() && reply.receipt.is_some()).await
     }
 
-    async fn finish(mut self) -> Result<Comparison, Error> {
+    async fn finish(&mut self) -> Result<(), Error> {
         self.require_whole()?;
         if !self.unsent.is_empty() {
             self.send_page().await?;
@@ -188,7 +234,7 @@ impl Statement {
             let body = json!({"cursor": self.cursor, "receipts": self.receipts});
             self.exchange(&body, |_| true).await?;
         }
-        Ok(self.found)
+        Ok(())
     }
 
     /// Sends one request of the comparison, and takes over its reply. The unsent items stay until there is a reply.
@@ -209,6 +255,8 @@ impl Statement {
                 self.found.warnings.push(warning);
             }
         }
+        let wait = reply.read_again_in_ms.map(|milliseconds| Duration::from_millis(milliseconds.into()));
+        self.read_again_in = self.read_again_in.max(wait);
         self.cursor = reply.cursor;
         self.receipts.extend(reply.receipt);
         self.unsent.clear();

@@ -77,17 +77,25 @@ pub struct Check<'a> {
     object: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     parent: Option<&'a str>,
+    #[serde(skip)]
+    is_private: bool,
 }
 
 impl<'a> Check<'a> {
     /// Creates the check of a permission on an object.
     pub const fn new(permission: &'a str, object: &'a str) -> Self {
-        Self { permission, object, parent: None }
+        Self { permission, object, parent: None, is_private: false }
     }
 
     /// Names the object's parent, as [`Charter::can_in`] does.
     pub const fn in_parent(self, parent: &'a str) -> Self {
-        Self { parent: Some(parent), ..self }
+        Self { parent: if self.is_private { None } else { Some(parent) }, ..self }
+    }
+
+    /// Says whether your table marks the row as private. A private row is denied until Charter knows it, and never gets
+    /// the access of the parent that you name.
+    pub const fn private(self, is_private: bool) -> Self {
+        Self { parent: if is_private { None } else { self.parent }, is_private, ..self }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::{application::create_integration, server::Server};
 use charter_client::{
-    application::{Charter, Column, Dialect, Filter, NewCustomer, Table},
+    application::{Charter, Check, Column, Dialect, Filter, NewCustomer, Table},
     types::{CheckBatchRequest, CheckItem, CheckRequest, FilterRequest},
 };
 use charter_events::PermissionKey;
@@ -29,6 +29,13 @@ async fn customer_of_a_container_type_reaches_its_unregistered_rows_until_it_is_
     charter.create_customer("7", customer).await.unwrap();
 
     assert!(charter.can_in("alice", READ, "doc:1", "team:7").await.unwrap());
+    let row = Check::new(READ, "doc:1");
+    let checks = [
+        row.in_parent("team:7").private(false),
+        row.in_parent("team:7").private(true),
+        row.private(true).in_parent("team:7"),
+    ];
+    assert_eq!(charter.check_each("alice", &checks).await.unwrap(), [true, false, false]);
     let filter = charter.filter_by_parents("alice", READ, "doc", None, &["team"]).await.unwrap();
     assert!(filter.selects_in("1", "team:7") && !filter.selects_in("1", "folder:7"));
     let in_teams = Table::new(Column::Integer("id")).parent("team", Column::Integer("team_id"));

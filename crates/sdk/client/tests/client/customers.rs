@@ -3,7 +3,10 @@
 use crate::{application::create_integration, server::Server};
 use charter_client::application::{Charter, CompareOptions, Error, NewCustomer};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::{
+    collections::BTreeMap,
+    sync::atomic::{AtomicUsize, Ordering},
+};
 
 async fn example(charter: &Charter) -> Result<(), Box<dyn std::error::Error>> {
     use charter_client::application::{CompareOptions, Error, NewCustomer};
@@ -12,9 +15,9 @@ async fn example(charter: &Charter) -> Result<(), Box<dyn std::error::Error>> {
     let acme = NewCustomer { parent: "folder:docs", administrator: "alice", role: "admin", name: None };
     charter.create_customer("acme", acme).await?;
 
-    let options = CompareOptions::default().container("folder:acme").kinds(&["member"]).repair();
+    let options = CompareOptions::default().container("folder:acme").kinds(&["member"]);
     let comparison = charter
-        .compare(options, async |statement| {
+        .repair(options, async |statement| {
             // Query your database here, and not before the call.
             for user in ["alice", "bob"] {
                 statement.add(json!({"member": {"customer": "folder:acme", "user": user}})).await?;
@@ -51,6 +54,27 @@ async fn example_of_the_readme_admits_the_missing_member() {
     let readme = include_str!("../../README.md");
     let printed = readme.split("```").filter_map(|block| block.strip_prefix("rust")).nth(1).unwrap();
     assert!(without_spaces(include_str!("customers.rs")).contains(&without_spaces(printed)));
+}
+
+#[tokio::test]
+async fn repair_reads_again_and_leaves_the_private_row_of_an_open_transaction() {
+    let server = Server::start().await;
+    let charter = client_with_users(&server).await;
+    let mut private = document(2);
+    private["object"]["inherits"] = json!(false);
+    charter.apply(&[private.clone()]).await.unwrap();
+    let reads = AtomicUsize::new(0);
+
+    let options = CompareOptions::default().types(&["doc"]).spare_seconds(3);
+    let comparison = charter.repair(options, async |statement| {
+        statement.add(document(1)).await?;
+        let is_committed = reads.fetch_add(1, Ordering::Relaxed) > 0;
+        if is_committed { statement.add(&private).await } else { Ok(()) }
+    });
+
+    let differences = comparison.await.unwrap().differences;
+    assert_eq!(differences.iter().map(|it| &it.change).collect::<Vec<_>>(), [&document(1)]);
+    assert_eq!(reads.into_inner(), 2);
 }
 
 #[tokio::test]
