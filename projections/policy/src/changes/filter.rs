@@ -8,9 +8,9 @@ use crate::{
     work,
 };
 use charter_events::{
-    Area, CatalogEvent, CeilingEvent, Content, Event, GrantEvent, GrantId, GrantIssued, GroupEvent, GroupId,
-    ObjectEvent, ObjectId, ObjectType, OperationsEvent, PermissionKey, RoleEvent, Scope, Timestamp,
-    UserEvent, UserId,
+    Area, CatalogEvent, CeilingEvent, ContainerTypesRegistered, Content, Event, GrantEvent, GrantId,
+    GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, ObjectType, OperationsEvent, PermissionKey,
+    RoleEvent, Scope, Timestamp, UserEvent, UserId,
 };
 
 /// The scopes on which access is followed.
@@ -123,6 +123,7 @@ impl<'p> Resolved<'p> {
             Area::Catalog(CatalogEvent::PermissionsRemoved(e)) => {
                 e.keys.iter().any(|key| self.follows_key(key))
             }
+            Area::Catalog(CatalogEvent::ContainerTypesRegistered(e)) => self.follows_more_keys_after(e),
             Area::Role(RoleEvent::PermissionsChanged(e)) => {
                 let mut changed = e.added.iter().chain(&e.removed);
                 self.filter.permission.as_ref().is_none_or(|key| changed.any(|pattern| pattern.matches(key)))
@@ -149,7 +150,6 @@ impl<'p> Resolved<'p> {
             Area::Catalog(
                 CatalogEvent::PermissionsDeprecated(_)
                 | CatalogEvent::ObjectTypesRegistered(_)
-                | CatalogEvent::ContainerTypesRegistered(_)
                 | CatalogEvent::ObjectTypesRemoved(_),
             )
             | Area::Role(RoleEvent::Created(_) | RoleEvent::Renamed(_) | RoleEvent::Deleted(_))
@@ -249,6 +249,14 @@ impl<'p> Resolved<'p> {
         (node.is_some() || scope == ObjectIx::NONE)
             && self.filter.object_type.as_ref().is_none_or(has_type)
             && self.has_place(scope)
+    }
+
+    /// Whether existing objects become containers. That changes no decision, but more permissions apply to them.
+    pub(super) fn follows_more_keys_after(self, event: &ContainerTypesRegistered) -> bool {
+        let has_leaves =
+            |name: &str| !self.policy.is_container_type(name) && self.policy.object_count_of_type(name) > 0;
+        self.filter.applicable_only
+            && event.types.iter().any(|definition| has_leaves(definition.name.as_str()))
     }
 
     /// Whether a key is followed on a scope that the filter covers.

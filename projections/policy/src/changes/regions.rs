@@ -116,6 +116,11 @@ impl Search<'_> {
             Area::Catalog(CatalogEvent::PermissionsRemoved(e)) => {
                 e.keys.iter().for_each(|key| self.add_key(key));
             }
+            Area::Catalog(CatalogEvent::ContainerTypesRegistered(e))
+                if self.side.follows_more_keys_after(e) =>
+            {
+                add(self.regions, self.side, ObjectIx::NONE, Region::WHOLE);
+            }
             Area::Role(RoleEvent::PermissionsChanged(e)) => {
                 let grants = policy.role_ix(e.role).and_then(|role| policy.roles.grants(role));
                 for (_, grant) in self.side.look_up(grants.into_iter().flat_map(|grants| grants.iter())) {

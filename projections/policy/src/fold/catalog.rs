@@ -68,17 +68,17 @@ impl Fold<'_> {
         Ok(())
     }
 
-    /// Each object stores whether it is a container, so a registered type can't become a container type.
+    /// A registered type may become a container type. Release 0.5.0 stops at such an event.
     pub(super) fn container_types_registered(&mut self, e: &ContainerTypesRegistered) -> FoldResult {
         for definition in &e.types {
             let name = &definition.name;
-            if self.policy.object_type(name.as_str()).is_some()
-                && !self.policy.is_container_type(name.as_str())
-            {
-                return Err(self.contradiction(name, "it was not registered as a container type"));
-            }
             self.register_type(definition, &e.namespace)?;
-            self.policy.catalog.container_types.registered.insert(name.clone());
+            let catalog = &mut self.policy.catalog;
+            let was_container = catalog.container_types.contains(name.as_str());
+            catalog.container_types.registered.insert(name.clone());
+            if let Some(object_type) = catalog.type_ix(name.as_str()).filter(|_| !was_container) {
+                self.policy.objects.make_containers(object_type);
+            }
         }
         Ok(())
     }

@@ -37,11 +37,15 @@ impl Fold<'_> {
             origin: CeilingOrigin { set_at: self.meta.recorded_at, set_by },
         };
         self.policy.ceilings.set(ceiling);
+        self.policy.objects.set_closed(scope, self.policy.ceilings.closes(scope));
         Ok(())
     }
 
     pub(super) fn ceiling_removed(&mut self, e: &CeilingRemoved) -> FoldResult {
-        if self.policy.ceilings.remove(e.ceiling) { Ok(()) } else { Err(self.missing("ceiling", &e.ceiling)) }
+        let scope =
+            self.policy.ceilings.remove(e.ceiling).ok_or_else(|| self.missing("ceiling", &e.ceiling))?;
+        self.policy.objects.set_closed(scope, self.policy.ceilings.closes(scope));
+        Ok(())
     }
 }
 

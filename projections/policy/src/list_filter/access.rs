@@ -35,7 +35,8 @@ impl Access<'_> {
     }
 
     /// Returns the objects with a grant of the permission to the user or a group of theirs, active or not. These are
-    /// candidates: only the evaluator says whether such a grant counts. Objects outside `root` may be left out.
+    /// candidates: only the evaluator says whether such a grant counts. Objects outside `root` may be left out,
+    /// and so may those on which a ceiling caps all of the user's permissions.
     pub(super) fn objects_with(&self, effect: Effect, root: ObjectIx) -> BTreeSet<ObjectIx> {
         let evaluator = Evaluator::new(self.policy, self.now);
         let candidate = |scope: ObjectIx, entry: Entry| {
@@ -43,7 +44,7 @@ impl Access<'_> {
                 entry.flags.effect() == effect && evaluator.content_includes(entry.content, self.requested);
             scope.to_option().filter(|_| counts)
         };
-        if let Some(nearby) = self.policy.nearby_grants(self.principal, root) {
+        if let Some(nearby) = self.policy.nearby_grants(self.principal, root, self.now) {
             return nearby.into_iter().filter_map(|grant| candidate(grant.scope, grant.entry)).collect();
         }
         let all = self.policy.grants_of_principal(self.principal);

@@ -101,7 +101,7 @@ impl Policy {
         domain: Domain,
         now: Timestamp,
     ) -> Option<Timestamp> {
-        if let Some(grants) = self.nearby_grants(principal, domain.root) {
+        if let Some(grants) = self.nearby_grants(principal, domain.root, now) {
             return self.next_boundary_of(&grants, now);
         }
         self.grant_boundaries_after(principal, now, |scope| self.can_reach(scope, domain)).first().copied()

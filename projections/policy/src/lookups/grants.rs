@@ -11,7 +11,7 @@ use crate::{
     work,
 };
 use charter_events::{
-    Actor, GrantId, GroupId, Pattern, RoleId, Scope, SeededRole, Subject, Timestamp, UserId,
+    Actor, ChildTypes, GrantId, GroupId, Pattern, RoleId, Scope, SeededRole, Subject, Timestamp, UserId,
 };
 
 impl Policy {
@@ -88,6 +88,14 @@ impl Policy {
     /// Returns all existing grants in the order in which they were issued.
     pub fn grants(&self) -> impl Iterator<Item = GrantView<'_>> {
         self.grants_after(None)
+    }
+
+    /// Returns the grants that reach only containers, or only other objects.
+    #[doc(hidden)]
+    pub fn grants_with_child_types(&self) -> impl Iterator<Item = GrantView<'_>> {
+        let all = self.grants.hot.entries().filter(|(_, grant)| grant.flags.exists());
+        let limited = all.filter(|(_, grant)| grant.flags.reach().child_types != ChildTypes::All);
+        limited.filter_map(|(index, _)| self.grant_view(GrantIx(index)))
     }
 
     /// Returns the existing grants after a position.

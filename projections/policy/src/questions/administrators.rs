@@ -73,7 +73,7 @@ impl Policy {
     }
 
     /// No ceiling caps an administrator. A narrower platform-wide wildcard than `*` is capped like any other grant.
-    pub(super) fn is_above_ceilings(&self, principal: Principal<'_>, now: Timestamp) -> bool {
+    pub(crate) fn is_above_ceilings(&self, principal: Principal<'_>, now: Timestamp) -> bool {
         self.has_grant_of_everything(principal, |grant| grant.is_active(now))
     }
 

@@ -195,6 +195,9 @@ fn index_objects(policy: &mut Policy) -> Option<()> {
         }
     }
     policy.users.owned = sets(owned);
+    for ceiling in policy.ceilings.all() {
+        policy.objects.set_closed(ceiling.scope, policy.ceilings.closes(ceiling.scope));
+    }
     Some(())
 }
 

@@ -108,6 +108,11 @@ impl Ceilings {
         self.by_scope.contains_key(&scope)
     }
 
+    /// Whether a ceiling on the scope caps every permission of all users but those that it excepts.
+    pub(crate) fn closes(&self, scope: ObjectIx) -> bool {
+        self.at(scope).any(|ceiling| ceiling.keys.is_none() && ceiling.binds.is_none())
+    }
+
     /// Returns the ceilings that bind or except a group.
     pub(crate) fn naming(&self, group: GroupIx) -> impl Iterator<Item = &Ceiling> {
         self.binding(group).chain(self.excepting(group))
@@ -147,9 +152,9 @@ impl Ceilings {
         self.by_id.insert(ceiling.id, ceiling);
     }
 
-    /// Returns whether the ceiling existed.
-    pub(crate) fn remove(&mut self, id: CeilingId) -> bool {
-        let Some(ceiling) = self.by_id.remove(&id) else { return false };
+    /// Returns the scope of the ceiling, if the ceiling existed.
+    pub(crate) fn remove(&mut self, id: CeilingId) -> Option<ObjectIx> {
+        let ceiling = self.by_id.remove(&id)?;
         remove_from(&mut self.by_bound_group, ceiling.binds.as_deref().unwrap_or_default(), ceiling.id);
         remove_from(&mut self.by_excepted_group, &ceiling.excepts, ceiling.id);
         remove_from(&mut self.by_integration, ceiling.integration.as_slice(), ceiling.id);
@@ -158,7 +163,7 @@ impl Ceilings {
         if of_scope.is_empty() {
             self.by_scope.remove(&ceiling.scope);
         }
-        true
+        Some(ceiling.scope)
     }
 }
 

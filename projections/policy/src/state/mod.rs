@@ -15,6 +15,7 @@ pub(crate) mod keys;
 pub(crate) mod name_history;
 pub(crate) mod name_index;
 pub(crate) mod objects;
+mod open_children;
 pub(crate) mod origins;
 pub(crate) mod roles;
 pub(crate) mod subject_filter;

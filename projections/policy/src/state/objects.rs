@@ -1,6 +1,12 @@
 //! Objects and the folder tree.
 
-use super::{ancestry::Ancestry, entries::Entries, keys::IndexHasher, name_index::NameIndex};
+use super::{
+    ancestry::Ancestry,
+    entries::Entries,
+    keys::IndexHasher,
+    name_index::NameIndex,
+    open_children::{Children, OpenChildren},
+};
 use crate::{
     containers::{
         index::{GrantIx, ObjectIx, TypeIx, UserIx},
@@ -11,7 +17,7 @@ use crate::{
     work,
 };
 use charter_events::{DisplayName, ExternalId, ObjectId, Offset, Timestamp};
-use imbl::{GenericHashMap, OrdMap, shared_ptr::DefaultSharedPtr};
+use imbl::OrdMap;
 use std::{collections::HashMap, hash::BuildHasherDefault, sync::Arc};
 use uuid::{Uuid, fmt::Urn};
 
@@ -85,9 +91,6 @@ pub(crate) struct ObjectFacts {
 pub(crate) type NodeList = SparseVec<Node, 62>;
 pub(crate) type ObjectFactsList = SparseVec<Option<ObjectFacts>, 56>;
 
-type Children =
-    GenericHashMap<ObjectIx, PersistentSet<ObjectIx>, BuildHasherDefault<IndexHasher>, DefaultSharedPtr>;
-
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Objects {
     pub(crate) ids: Interner,
@@ -98,6 +101,7 @@ pub(crate) struct Objects {
     pub(crate) names: NameIndex,
     /// The direct children of each folder that has any; top-level objects are under [`ObjectIx::NONE`].
     children: Children,
+    open_children: OpenChildren,
     of_type: Arc<Vec<PersistentSet<ObjectIx>>>,
     external: OrdMap<TypeIx, OrdMap<ExternalId, ObjectIx>>,
 }
@@ -134,6 +138,31 @@ impl Objects {
 
     pub(crate) fn children(&self, folder: ObjectIx) -> Option<&PersistentSet<ObjectIx>> {
         self.children.get(&folder)
+    }
+
+    /// Returns the direct children that are not [closed](super::open_children).
+    pub(crate) fn open_children(&self, folder: ObjectIx) -> Option<&PersistentSet<ObjectIx>> {
+        self.open_children.of(folder).or_else(|| self.children(folder))
+    }
+
+    pub(crate) fn is_closed(&self, container: ObjectIx) -> bool {
+        self.open_children.is_closed(container)
+    }
+
+    pub(crate) fn set_closed(&mut self, container: ObjectIx, is_closed: bool) {
+        let Some(parent) = self.node(container).map(|node| node.parent) else { return };
+        self.open_children.set_closed(container, is_closed);
+        self.open_children.update(container, parent, &self.children);
+    }
+
+    /// Lets the existing objects of a type hold other objects.
+    pub(crate) fn make_containers(&mut self, object_type: TypeIx) {
+        let Some(objects) = self.of_type.get(object_type.as_usize()) else { return };
+        for object in objects.iter() {
+            if let Some(node) = self.nodes.get_mut(object.as_usize()) {
+                node.kind = NodeKind::Container;
+            }
+        }
     }
 
     pub(crate) fn of_type(&self, object_type: TypeIx) -> Option<&PersistentSet<ObjectIx>> {
@@ -175,6 +204,7 @@ impl Objects {
             nodes,
             facts,
             children: children.collect(),
+            open_children: OpenChildren::default(),
             of_type: Arc::new(of_type.into_iter().map(PersistentSet::from_sorted).collect()),
             external,
         }
@@ -250,6 +280,7 @@ impl Objects {
 
     fn add_child(&mut self, ix: ObjectIx, parent: ObjectIx) {
         self.children.entry(parent).or_default().insert(ix);
+        self.open_children.update(ix, parent, &self.children);
     }
 
     fn remove_child(&mut self, ix: ObjectIx, parent: ObjectIx) {
@@ -259,6 +290,7 @@ impl Objects {
                 self.children.remove(&parent);
             }
         }
+        self.open_children.update(ix, parent, &self.children);
     }
 
     fn update_type_index(&mut self, ix: ObjectIx, object_type: TypeIx, is_in: bool) {

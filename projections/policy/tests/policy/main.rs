@@ -3,6 +3,7 @@
 mod aging;
 mod agreement;
 mod cost;
+mod filter_of_customers;
 mod held_permissions;
 mod list_filter;
 mod name_index;

@@ -83,16 +83,26 @@ fn everything() -> History {
 }
 
 #[test]
-fn container_type_changes_the_digest_and_never_replaces_another_kind_of_type() {
+fn container_type_changes_the_digest_and_stays_a_container_type() {
     let plain = world().object_type("game", "realm");
     let container = world().container_type("game", "realm");
     assert_ne!(folded(&plain).digest(), folded(&container).digest());
 
-    for history in [plain.container_type("game", "realm"), container.object_type("game", "realm")] {
-        let mut policy = Policy::new();
-        let refused = history.events().iter().position(|(meta, event)| policy.apply(meta, event).is_err());
-        assert_eq!(refused, Some(history.events().len() - 1));
-    }
+    let history = container.object_type("game", "realm");
+    let mut policy = Policy::new();
+    let refused = history.events().iter().position(|(meta, event)| policy.apply(meta, event).is_err());
+    assert_eq!(refused, Some(history.events().len() - 1));
+}
+
+#[test]
+fn objects_of_a_type_that_became_a_container_type_are_containers_in_a_snapshot() {
+    let history = world().object_type("game", "realm").object("realm", "north", None, None);
+    let policy = folded(&history.container_type("game", "realm"));
+
+    let loaded = Policy::from_snapshot(&policy.to_snapshot().unwrap()).unwrap();
+
+    assert_eq!(loaded.digest(), policy.digest());
+    assert!(loaded.object(ids::object("realm", "north")).unwrap().is_container());
 }
 
 fn session_ended(number: u128, expires_at: &str) -> CredentialSessionEnded {

@@ -59,7 +59,8 @@ impl World {
         let mut filter = Filter { top, parents, ..Filter::default() };
         for object in self.objects_in_question(question) {
             let is_allowed = check(Target::At(object.id)).allowed;
-            if is_allowed != filter.has_parent_of(object) {
+            // A query uses no parent for a row that its table marks as private, so such an object is named too.
+            if is_allowed != filter.has_parent_of(object) || (is_allowed && !object.inherits) {
                 let exceptions = if is_allowed { &mut filter.allow } else { &mut filter.deny };
                 exceptions.insert(object.id);
             }
