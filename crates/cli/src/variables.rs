@@ -7,11 +7,10 @@ use crate::{
     exit::{Failure, Outcome},
     proof::CODE_VARIABLE,
 };
+use charter_sync::DATABASE_VARIABLE;
 use clap::{Command, CommandFactory};
 use std::collections::BTreeSet;
 
-/// The address of an application's database. It has no flag, because it can hold a password.
-pub(crate) const SYNC_DATABASE: &str = "CHARTER_SYNC_DATABASE";
 /// Variables that belong to no flag.
 const WITHOUT_FLAG: [&str; 6] = [
     "CHARTER_CONFIG",
@@ -19,7 +18,7 @@ const WITHOUT_FLAG: [&str; 6] = [
     "CHARTER_PASSWORD",
     "CHARTER_SMB_PASSWORD",
     CODE_VARIABLE,
-    SYNC_DATABASE,
+    DATABASE_VARIABLE,
 ];
 /// How many letters a name may differ in from a known one to count as mistyped.
 const TYPO_LETTERS_MAX: usize = 2;

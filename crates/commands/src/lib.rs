@@ -94,6 +94,7 @@ commands! {
     "catalog.apply_file" catalog::ApplyCatalogFile;
     "catalog.remove_permissions" catalog::RemovePermissions;
     "catalog.remove_namespace" catalog::RemoveNamespace;
+    "catalog.remove_type" catalog::RemoveObjectType;
     "module.install" modules::InstallModule;
     "module.upgrade" modules::UpgradeModule;
     "module.assign" modules::AssignModule;

@@ -120,7 +120,7 @@ codes! {
     OutsideHome "outside_home" Conflict;
     /// No administrator would remain.
     LastAdministrator "last_administrator" Conflict;
-    /// The folder is not empty.
+    /// The container is not empty.
     NotEmpty "not_empty" Conflict;
     /// The user still owns objects; `objects` lists those that the caller may see.
     OwnsObjects "owns_objects" Conflict;

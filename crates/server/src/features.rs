@@ -88,7 +88,7 @@ impl Features {
             config.feature_states.insert(Arc::clone(&gateway.routes));
         }
         let mut routes = charter_http::routes_with_features(control.clone(), config.clone(), FEATURES);
-        if let Some(crate::OuterLayer(wrap)) = config.feature_states.get() {
+        if let Some(OuterLayer(wrap)) = config.feature_states.get() {
             routes = wrap(routes.into_router()).into();
         }
         let Some(gateway) = gateway else {
@@ -107,5 +107,15 @@ impl Features {
     /// Stops what does not end with the control plane. It must come before that ends.
     pub(crate) async fn stop(self) {
         self.modules.stop().await;
+    }
+}
+
+/// Wraps the router of the API.
+#[derive(Clone)]
+pub struct OuterLayer(pub Arc<dyn Fn(axum::Router) -> axum::Router + Send + Sync>);
+
+impl std::fmt::Debug for OuterLayer {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("OuterLayer")
     }
 }

@@ -6,7 +6,7 @@ use crate::{
     decision_log::DecisionLogArgs,
     demo_clock::DemoClock,
     error::{Result, ServerError},
-    features::FeatureArgs,
+    features::{FeatureArgs, OuterLayer},
     listening::ListeningArgs,
     nats::NatsArgs,
     schema::OwnerArgs,
@@ -87,16 +87,6 @@ pub struct Options {
     // A temporary installation puts a layer of its own in front of the API.
     #[arg(skip)]
     pub outer_layer: Option<OuterLayer>,
-}
-
-/// Wraps the router of the API.
-#[derive(Clone)]
-pub struct OuterLayer(pub Arc<dyn Fn(axum::Router) -> axum::Router + Send + Sync>);
-
-impl std::fmt::Debug for OuterLayer {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("OuterLayer")
-    }
 }
 
 /// The options, with what was read from them.

@@ -111,23 +111,24 @@ pub struct CatalogDocument {
     #[serde(default)]
     pub object_types: Vec<CatalogObjectType>,
     /// The roles of the application, at most 1,000. A role that is left out stays as it is.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(
+        default,
+        skip_serializing_if = "Vec::is_empty",
+        deserialize_with = "crate::included_roles::expand"
+    )]
     pub roles: Vec<CatalogRole>,
 }
 
-/// A role of an application, which is granted on objects.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+/// A role of an application, which is granted on objects. Reading a file expands the roles that a role `includes`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CatalogRole {
     /// The application's name for the role.
-    #[schema(value_type = String, example = "editor")]
     pub slug: Slug,
     /// The display name. Without it, an existing role keeps its name, and a new role shows its slug.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>, max_length = 128)]
     pub name: Option<DisplayName>,
     /// All permissions of the role: at most 1,000 keys and patterns.
-    #[schema(value_type = Vec<String>, max_items = 1000)]
     pub permissions: Vec<Pattern>,
 }
 
@@ -165,7 +166,7 @@ pub struct CatalogObjectType {
     /// The name of the type, unique in the installation.
     #[schema(value_type = String)]
     pub name: ObjectType,
-    /// Whether objects of the type hold other objects, as folders do. This can't be changed later.
+    /// Whether objects of the type hold other objects, as folders do. A container type stays a container type.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub container: bool,
     /// The permission needed to read an object of the type.

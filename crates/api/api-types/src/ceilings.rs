@@ -1,6 +1,6 @@
 //! Ceilings: limits that no grant overrides.
 
-use crate::common::{GroupRef, ScopeRef, UserRef};
+use crate::common::{GroupRef, ScopeRef, UserRef, required};
 use charter_events::{PermissionKey, Slug, Timestamp};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -52,11 +52,11 @@ pub struct CeilingTerms {
     #[schema(example = "folder:eu")]
     pub scope: String,
     /// The permissions that it caps. Without the list, a ceiling on a folder caps all permissions.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<String>>, min_items = 1, max_items = 100)]
     pub permissions: Option<Vec<PermissionKey>>,
     /// The groups whose members it binds, by id or slug. Without the list, it binds everyone.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "required", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100)]
     pub binds: Option<Vec<String>>,
     /// The groups whose members it does not cap, by id or slug.

@@ -32,6 +32,7 @@ mod goals;
 mod grants;
 mod groups;
 mod homes;
+mod included_roles;
 mod integrations;
 mod invitation_draft;
 mod invitations;

@@ -104,6 +104,8 @@ static ROUTES: &[Route] = routes! {
     read   GET    "/api/v1/catalog/{namespace}", Key(CorePermission::PermissionRead),
            [], catalog_file::get + ForIntegrations;
     write  DELETE "/api/v1/catalog/{namespace}", Key(CorePermission::ModuleUninstall), [], permissions::remove;
+    write  DELETE "/api/v1/catalog/{namespace}/types/{type}", Key(CorePermission::ModuleUninstall),
+           [], permissions::remove_type;
     read   GET    "/api/v1/demo/company", Key(CorePermission::ModuleInstall), [], demo::company;
 
     read   GET    "/api/v1/integrations", Key(CorePermission::ModuleRead), [], integrations::list;

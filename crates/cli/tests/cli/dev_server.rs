@@ -4,7 +4,8 @@ use crate::support::{Home, finish};
 use serde_json::Value;
 use std::{
     fs,
-    io::{BufRead, BufReader},
+    io::{BufRead, BufReader, Write},
+    net::TcpStream,
     process::{Child, Stdio},
 };
 
@@ -103,4 +104,37 @@ fn company_with_a_past_takes_no_real_store_and_serves_no_other_machine() {
     home.run("serve --dev --company --data real").fails(2, "takes none of");
     home.run("serve --dev --company --public-url https://charter.example").fails(2, "only this machine");
     home.run("serve --dev --company --listen 192.0.2.1:0 --allow-plaintext").fails(2, "only this machine");
+}
+
+#[test]
+fn chosen_token_stays_valid_when_a_test_empties_the_application() {
+    const TOKEN: &str = "token-for-development";
+    let home = Home::new();
+    let catalog = home.file("docs.yaml", CATALOG);
+    let mut command = home.command_of_this_build();
+    command.args(["serve", "--dev", "--catalog", &catalog, "--application-token", TOKEN]);
+    let mut server = Running(command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap());
+    let line = BufReader::new(server.0.stdout.take().unwrap()).lines().next().unwrap().unwrap();
+    let ready: Value = serde_json::from_str(&line).unwrap();
+    let url = ready["url"].as_str().unwrap();
+    let create_alice = || {
+        let mut client = home.command_of_this_build();
+        client.env("CHARTER_SERVER", url).env("CHARTER_TOKEN", TOKEN).args(["user", "create", "alice"]);
+        finish(&mut client, "").code
+    };
+    let reset = |token: &str| {
+        let mut connection = TcpStream::connect(url.strip_prefix("http://").unwrap()).unwrap();
+        write!(connection, "POST /dev/reset HTTP/1.0\r\nAuthorization: Bearer {token}\r\n\r\n").unwrap();
+        let status_line = BufReader::new(connection).lines().next().unwrap().unwrap();
+        status_line.split(' ').nth(1).unwrap().to_owned()
+    };
+
+    assert_eq!(create_alice(), 0);
+    assert_eq!(reset("another-token-of-this-length"), "401");
+    assert_ne!(create_alice(), 0);
+    assert_eq!(reset(TOKEN), "204");
+    assert_eq!(create_alice(), 0);
+
+    charter_test_services::signal(server.0.id(), "TERM").unwrap();
+    assert!(server.0.wait().unwrap().success());
 }

@@ -3,7 +3,8 @@
 //! Refusals: `forbidden` without `core.module.install`; `not_held` unless the caller is the module itself or an
 //! administrator; `foreign_namespace`; `outside_namespace`; `duplicate`; `unknown_permission` and `unknown_object_type`
 //! for names that are neither in the document nor in the catalog; `already_registered` for a type of another namespace
-//! or one whose meaning would change; `reserved_name`; `limit_exceeded`; `in_use` if a module owns the namespace.
+//! or one whose meaning would change; `reserved_name`; `limit_exceeded`; `in_use` if a module owns the namespace,
+//! or if a grant keeps a type from becoming a container type.
 
 use super::{
     chunks::chunks,
@@ -83,7 +84,7 @@ fn is_new_or_changed(policy: &Policy, permission: &PermissionDefinition) -> bool
 }
 
 /// Returns at least the size of the definition in an event payload, apart from escapes.
-fn permission_bytes(permission: &PermissionDefinition) -> usize {
+pub(super) fn permission_bytes(permission: &PermissionDefinition) -> usize {
     let types: usize = permission.object_types.iter().map(|name| name.as_str().len() + 3).sum();
     permission.key.as_str().len() + permission.description.as_str().len() + types + 64
 }

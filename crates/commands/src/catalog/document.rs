@@ -1,5 +1,6 @@
 //! The document of a namespace. It is validated as a whole, before any part of it is applied.
 
+use super::container_types::becomes_container;
 use crate::{
     Context, Guard,
     refusal::{Code, Refusal},
@@ -68,7 +69,8 @@ pub(super) fn valid_permissions(
     Ok(permissions)
 }
 
-/// Returns the document's types that are new or gain aliases, in byte order, with all their aliases.
+/// Returns the document's types that are new, gain aliases or become container types, in byte order, with all their
+/// aliases.
 pub(super) fn valid_types(
     policy: &Policy,
     ctx: &Context<'_>,
@@ -87,32 +89,12 @@ pub(super) fn valid_types(
             return Err(Refusal::for_field(Code::Duplicate, "object_types", detail));
         }
         validate_type(policy, ctx, &document.namespace, definition, permissions)?;
-        types.extend(changed_type(policy, ctx, &document.namespace, definition)?);
-        require_container_unchanged(policy, document, &definition.name)?;
+        let changed = changed_type(policy, ctx, &document.namespace, definition)?;
+        let new_container = becomes_container(policy, &definition.name, &document.container_types)?;
+        types.extend(changed.or(new_container.cloned()));
     }
     types.sort_by(|a, b| a.name.cmp(&b.name));
     Ok(types)
-}
-
-/// Whether a type is a container type never changes, because grants with `child_types` would reach other objects.
-fn require_container_unchanged(
-    policy: &Policy,
-    document: &ApplyCatalog,
-    name: &ObjectType,
-) -> Result<(), Refusal> {
-    let is_container = policy.is_container_type(name.as_str());
-    if policy.object_type(name.as_str()).is_none() || is_container == document.container_types.contains(name)
-    {
-        return Ok(());
-    }
-    let detail = if is_container {
-        format!("object type `{name}` was registered as a container type: keep `container: true`")
-    } else {
-        format!(
-            "object type `{name}` is already registered, so it can't become a container type: add a new type"
-        )
-    };
-    Err(Refusal::for_field(Code::AlreadyRegistered, "object_types", detail))
 }
 
 fn validate_type(

@@ -4,16 +4,19 @@
 mod apply;
 mod apply_file;
 pub(crate) mod chunks;
+mod container_types;
 mod document;
 mod integration_types;
 mod remove;
 mod remove_namespace;
+mod remove_type;
 
 pub use apply_file::{ApplyCatalogFile, RoleInFile};
 pub use document::ApplyCatalog;
 pub use remove::RemovePermissions;
 pub use remove_namespace::RemoveNamespace;
 pub(crate) use remove_namespace::{namespace_removal, require_no_dependents};
+pub use remove_type::RemoveObjectType;
 
 use crate::{
     Context, Guard,

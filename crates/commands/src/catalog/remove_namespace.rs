@@ -9,7 +9,7 @@ use super::{
     require_no_module, require_own_namespace,
 };
 use crate::{Code, CommandEvents, Context, Refusal, command::Decide};
-use charter_events::{CorePermission, Event, Namespace, ObjectTypesRemoved};
+use charter_events::{CorePermission, Event, Namespace, ObjectType, ObjectTypesRemoved};
 use charter_policy::{Policy, RequiredDuration};
 use std::collections::BTreeSet;
 
@@ -34,22 +34,36 @@ impl Decide for RemoveNamespace {
         if policy.permissions_in(namespace).next().is_none() {
             return Err(Refusal::not_found("namespace"));
         }
-        if let Some(used) =
-            policy.object_types_in(namespace).find(|name| policy.object_count_of_type(name.as_str()) > 0)
-        {
-            return Err(Refusal::new(
-                Code::InUse,
-                format!("there are objects of the type `{used}`: delete them first"),
-            ));
-        }
-        require_no_dependents(policy, namespace)?;
+        require_unused_types(policy, namespace, &policy.object_types_in(namespace).collect())?;
         Ok(CommandEvents::new(namespace_removal(policy, namespace)))
     }
 }
 
+/// Refuses while one of a namespace's types has objects, or another namespace needs the type.
+pub(super) fn require_unused_types(
+    policy: &Policy,
+    namespace: &Namespace,
+    types: &BTreeSet<&ObjectType>,
+) -> Result<(), Refusal> {
+    if let Some(used) = types.iter().find(|name| policy.object_count_of_type(name.as_str()) > 0) {
+        return Err(Refusal::new(
+            Code::InUse,
+            format!("there are objects of the type `{used}`: delete them first"),
+        ));
+    }
+    require_no_dependents_of(policy, namespace, types)
+}
+
 /// Refuses while a permission of another namespace applies to a type of this one: that catalog would become invalid.
 pub(crate) fn require_no_dependents(policy: &Policy, namespace: &Namespace) -> Result<(), Refusal> {
-    let types: BTreeSet<_> = policy.object_types_in(namespace).collect();
+    require_no_dependents_of(policy, namespace, &policy.object_types_in(namespace).collect())
+}
+
+fn require_no_dependents_of(
+    policy: &Policy,
+    namespace: &Namespace,
+    types: &BTreeSet<&ObjectType>,
+) -> Result<(), Refusal> {
     for other in policy.permissions().filter(|other| !other.deprecated && !other.key.is_in(namespace)) {
         if let Some(name) = other.object_types.iter().find(|name| types.contains(name)) {
             let detail =

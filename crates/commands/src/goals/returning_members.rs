@@ -23,8 +23,8 @@ struct Admission {
 }
 
 impl Command {
-    /// Returns the clean-up for the users whom this command's events admit; `None` if they have nothing left from before. What the
-    /// events take away themselves is not cleared, so a request can still name an heir.
+    /// Returns the clean-up for the users whom this command's events admit; `None` if they have nothing left from
+    /// before. What the events take away themselves is not cleared, so a request can still name an heir.
     pub(crate) fn clear_before_admissions(
         &self,
         before: &Policy,

@@ -32,7 +32,7 @@ impl Decide for DeleteObject {
                 return Err(Refusal::for_field(
                     Code::NotEmpty,
                     "object",
-                    "the folder is not empty: move or delete its objects first",
+                    format!("the {} is not empty: move or delete its objects first", object.object_type),
                 ));
             }
             Ok(())

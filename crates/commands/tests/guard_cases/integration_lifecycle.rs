@@ -3,7 +3,7 @@
 use crate::{commands::*, fixture::*, integration_fixture::*};
 use charter_commands::*;
 use charter_events::{ObjectId, Scope, UserKind};
-use charter_policy::UserStatus;
+use charter_policy::{Caller, UserStatus};
 use charter_testkit::{history::parsed, ids, to_user};
 
 fn removal(w: &World) -> RemoveIntegration {
@@ -77,7 +77,7 @@ cases! {
             w.ok("root", confirmed.clone());
         }
         let again = CreateIntegration { service: user("next"), ..new_integration("docs", "docs") };
-        w.refused("root", again, Code::NameTaken);
+        assert!(w.decide(&Caller::of(user("root")), again).is_ok(), "the name is free at once");
         for name in ["alice", "bob", "docs"] {
             w.refused("root", CancelDeletion { user: user(name) }, Code::InvalidState);
             w.ok("system", EraseUser { user: user(name) });

@@ -28,3 +28,6 @@ pub use follow::follow;
 pub use metrics::serve_metrics;
 pub use once::{preview, repair};
 pub use report::{Difference, Fault, Outcome, Report};
+
+/// The variable with the address of the database. The address has no flag, because it can hold a password.
+pub const DATABASE_VARIABLE: &str = "CHARTER_SYNC_DATABASE";

@@ -280,9 +280,12 @@ mod tests {
     fn described_metrics_are_those_recorded() {
         let mut found = BTreeMap::new();
         find_recorded(&Path::new(env!("CARGO_MANIFEST_DIR")).join(".."), &mut found);
-        // A follower and the Kubernetes connector are other processes, with separate recorders.
+        // A follower, the Kubernetes connector and `charter application sync` are other processes, with separate
+        // recorders.
         let of_others = |name: &str| {
-            ["charter_follower_", "charter_kubernetes_"].iter().any(|prefix| name.starts_with(prefix))
+            ["charter_follower_", "charter_kubernetes_", "charter_sync_"]
+                .iter()
+                .any(|prefix| name.starts_with(prefix))
         };
         found.retain(|name, _| name.starts_with("charter_") && !of_others(name));
         let described: BTreeMap<_, _> =

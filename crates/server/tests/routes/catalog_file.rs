@@ -102,7 +102,7 @@ async fn dry_run_reports_what_the_file_then_changes() {
 #[tokio::test]
 async fn file_that_the_server_gives_back_changes_nothing() {
     let docs = application().await;
-    apply(&docs, &file(2, &[PRINT])).await.ok(200);
+    apply(&docs, &file(2, &[])).await.ok(200);
     let mut third = file(3, &[]);
     third["roles"] = json!([{"slug": "docs.docs.odd", "name": "Odd", "permissions": ["docs.*"]}]);
     let applied = docs.api.admin("PUT", "/catalog/docs", third).await.ok(200);
@@ -115,6 +115,85 @@ async fn file_that_the_server_gives_back_changes_nothing() {
     let head = docs.api.head();
     assert_eq!(apply(&docs, &given.body).await.ok(200).body["changes"], json!([]));
     docs.api.unchanged_since(head);
+}
+
+#[tokio::test]
+async fn export_loads_elsewhere_after_a_type_and_a_role_were_left_out() {
+    let docs = application().await;
+    apply(&docs, &file(2, &[PRINT, "docs.doc.unused"])).await.ok(200);
+    let viewer = json!({"slug": "viewer", "permissions": [READ, PRINT]});
+    docs.apply(json!([{"role": viewer}])).await;
+    let only_report =
+        json!({"namespace": "docs", "revision": 3, "permissions": [{"key": "docs.report.read"}]});
+    apply(&docs, &only_report).await.ok(200);
+    docs.api.admin("DELETE", "/catalog/docs/types/doc", Value::Null).await.ok(204);
+
+    let given = exported(&docs).await;
+
+    assert!(!given.to_string().contains("unused"), "{given}");
+    let elsewhere = Api::populated().await;
+    let new = json!({"name": "docs", "folder": "docs", "catalog": given});
+    elsewhere.admin("POST", "/integrations", new).await.ok(201);
+    assert_eq!(elsewhere.admin("GET", "/catalog/docs", Value::Null).await.ok(200).body, given);
+}
+
+#[tokio::test]
+async fn type_without_objects_is_removed_and_registered_again_with_another_definition() {
+    let docs = application().await;
+    let remove = async |name: &str| {
+        docs.api.admin("DELETE", &format!("/catalog/docs/types/{name}"), Value::Null).await
+    };
+    docs.apply(json!([{"object": {"type": "doc", "external_id": "1", "parent": "folder:docs"}}])).await;
+    remove("doc").await.refused(409, "in_use");
+    remove("folder").await.refused(404, "not_found");
+    docs.send("DELETE", "/catalog/docs/types/project", Value::Null)
+        .await
+        .refused(403, "integration_boundary");
+    let mut changed = file(2, &[]);
+    changed["object_types"][2]["container"] = json!(false);
+    changed["object_types"][2]["read"] = json!(READ);
+    apply(&docs, &changed).await.refused(409, "already_registered");
+
+    remove("project").await.ok(204);
+    remove("server").await.ok(204);
+
+    let given = docs.send("GET", "/catalog/docs", Value::Null).await.ok(200);
+    assert_eq!(given.texts("object_types", "name"), ["doc"]);
+    assert_eq!(given.body["permissions"][1], json!({"key": "docs.project.use"}));
+    assert!(
+        docs.api.admin("GET", "/catalog/minecraft", Value::Null).await.ok(200).text.contains("\"server\"")
+    );
+    apply(&docs, &changed).await.ok(200);
+}
+
+#[tokio::test]
+async fn role_has_the_permissions_of_the_roles_that_it_includes() {
+    let docs = application().await;
+    let with_roles = |revision, roles: Value| {
+        let mut file = file(revision, &[PRINT]);
+        file["roles"] = roles;
+        file
+    };
+    let role = |slug: &str, own: &[&str], includes: &[&str]| json!({"slug": slug, "permissions": own, "includes": includes});
+    let admin = role("admin", &[], &["editor", "viewer"]);
+    let editor = role("editor", &[PRINT], &["viewer"]);
+    apply(&docs, &with_roles(2, json!([admin, editor, role("viewer", &[READ], &[])]))).await.ok(200);
+    assert_eq!(exported(&docs).await["roles"][0]["permissions"], json!([PRINT, READ]));
+
+    let grown = with_roles(3, json!([admin, editor, role("viewer", &[READ, "docs.project.use"], &[])]));
+    let applied = docs.send("PUT", "/catalog/docs", grown).await.ok(200);
+    assert_eq!(applied.texts("changes", "name"), ["admin", "editor", "viewer", "3"]);
+
+    let link = |number: usize| role(&format!("r{number}"), &[READ], &[&format!("r{}", number + 1)]);
+    for (roles, cause) in [
+        (json!([editor]), "`viewer`, which is no role of this file"),
+        (json!([editor, role("viewer", &[READ], &["editor"])]), "includes itself"),
+        ((0..100).map(link).collect(), "levels deep"),
+        (json!([role("a", &[], &["b"; 200]), role("b", &[READ; 1000], &[])]), "permissions in all"),
+    ] {
+        let refused = apply(&docs, &with_roles(4, roles)).await.ok(422);
+        assert!(refused.text.contains(cause), "{}", refused.text);
+    }
 }
 
 #[tokio::test]

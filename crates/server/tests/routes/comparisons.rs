@@ -48,7 +48,7 @@ impl<'a> Statement<'a> {
     }
 }
 
-async fn compare(docs: &Docs, terms: Value, items: &[Value]) -> Vec<Value> {
+pub(crate) async fn compare(docs: &Docs, terms: Value, items: &[Value]) -> Vec<Value> {
     let mut statement = Statement::begin(docs, terms).await;
     for page in items.chunks(500) {
         statement.page(page).await;
@@ -115,6 +115,7 @@ async fn surplus_of_every_kind_is_found_and_removed_in_one_container() {
     kinds.sort();
     assert_eq!(kinds, ["ceiling", "customer", "grant", "group", "member", "object", "role"]);
     let listed: Vec<&Value> = preview.iter().map(|it| &it["change"]).collect();
+    assert!(!json!(listed).to_string().contains("null"), "{listed:?}");
     let tried = docs.send("POST", "/changes", json!({"changes": listed, "dry_run": true})).await.ok(200);
     assert_eq!(tried.texts("results", "outcome"), ["removed"; 7]);
 
@@ -291,4 +292,25 @@ async fn member_who_is_surplus_in_another_excepted_group_stays_a_member() {
         removed(json!({"member": {"group": "acme/guests", "user": "acme1"}}))
     );
     assert!(can(&docs, "acme1", READ, "doc:diary").await);
+}
+
+#[tokio::test]
+async fn repair_that_gives_access_spares_recent_changes_and_a_revocation_never_waits() {
+    let docs = Docs::with_acme().await;
+    let mut private = doc("private");
+    private["object"]["inherits"] = json!(false);
+    docs.apply(json!([doc("open"), reader("acme1", "open"), private, reader("acme2", "open")])).await;
+    docs.apply(json!([removed(reader("acme1", "open"))])).await;
+    // The database does not have the private document and the revocation yet, and never had the grant to `acme2`.
+    let stated = acme_and(&[doc("open"), reader("acme1", "open")]);
+    let mut terms = all_of_acme(false);
+    terms["spare_seconds"] = json!(300);
+
+    let mut statement = Statement::begin(&docs, terms).await;
+    statement.page(&stated).await;
+    let end = statement.try_end().await.ok(200);
+
+    assert!(end.body["read_again_in_ms"].is_u64(), "{}", end.text);
+    assert!(!can(&docs, "acme1", READ, "doc:open").await && !can(&docs, "acme2", READ, "doc:open").await);
+    docs.send("GET", "/objects/doc/private", Value::Null).await.ok(200);
 }

@@ -1,6 +1,7 @@
 //! An application's own container types: their registration, their ids and keys, and their use as homes.
 
 use crate::{
+    comparisons::compare,
     integrations::{Docs, READ, create_empty},
     support::Reply,
 };
@@ -86,14 +87,10 @@ async fn installation_without_container_types_has_no_new_event_or_member() {
 }
 
 #[tokio::test]
-async fn type_is_a_container_type_from_its_registration_or_never() {
+async fn container_type_stays_a_container_type() {
     let docs = with_team().await;
     let head = docs.api.head();
-    for containers in [&["team"][..], &["doc", "project", "team"]] {
-        docs.send("PUT", "/catalog/docs", catalog("docs", containers))
-            .await
-            .refused(409, "already_registered");
-    }
+    docs.send("PUT", "/catalog/docs", catalog("docs", &["team"])).await.refused(409, "already_registered");
     let mut same = catalog("docs", &["project", "team"]);
     docs.send("PUT", "/catalog/docs", same.clone()).await.ok(200);
     docs.api.unchanged_since(head);
@@ -102,6 +99,65 @@ async fn type_is_a_container_type_from_its_registration_or_never() {
     docs.send("PUT", "/catalog/docs", same).await.ok(200);
     docs.apply(json!([object("project:3", "team:2"), object("doc:3", "project:3")])).await;
     docs.try_apply(json!([object("doc:4", "doc:3")])).await.refused(422, "not_a_folder");
+}
+
+#[tokio::test]
+async fn type_with_objects_becomes_a_container_type_and_its_grants_reach_new_children() {
+    let docs = with_team().await;
+    let reader = json!({"slug": "reader", "permissions": [READ, "docs.project.read"]});
+    let share = json!({"subject": "user:bob", "role": "reader", "scope": "doc:2"});
+    docs.apply(json!([{"role": reader}, {"grant": share}])).await;
+    let periods = async || {
+        let path = "/history/periods?from=0&user=docs:bob";
+        docs.api.admin("GET", path, Value::Null).await.ok(200).body["items"].as_array().unwrap().len()
+    };
+    let earlier_periods = periods().await;
+
+    let applied =
+        docs.send("PUT", "/catalog/docs", catalog("docs", &["doc", "project", "team"])).await.ok(200);
+
+    assert_eq!(applied.body["changes"], json!([{"kind": "object_type", "name": "doc", "change": "changed"}]));
+    assert_eq!(periods().await, earlier_periods + 1);
+    docs.apply(json!([object("doc:3", "doc:2")])).await;
+    assert!(reads(&docs, "bob", "doc:3").await);
+    let question =
+        json!({"user": "bob", "permission": READ, "type": "doc", "parent_types": ["project", "doc"]});
+    let filter = docs.send("POST", "/filter", question).await.ok(200).body;
+    assert_eq!(filter["container_parents"]["doc"], json!(["2", "3"]), "{filter}");
+}
+
+#[tokio::test]
+async fn grant_with_child_types_keeps_a_type_from_becoming_a_container_type() {
+    let docs = with_team().await;
+    docs.apply(json!([object("folder:empty", "folder:docs")])).await;
+    let limited = |permission: &str, scope: &str| {
+        let mut item = grant("user:bob", permission, scope);
+        item["grant"]["child_types"] = json!("objects");
+        item
+    };
+    let grown = catalog("docs", &["doc", "project", "team"]);
+    // The first grant reaches a registered document, and the second may reach a row that is not registered.
+    for mut item in [limited("core.grant.read", "team:2"), limited(READ, "folder:empty")] {
+        docs.apply(json!([item])).await;
+        docs.send("PUT", "/catalog/docs", grown.clone()).await.refused(409, "in_use");
+        item["remove"] = json!(true);
+        docs.apply(json!([item])).await;
+    }
+
+    docs.apply(json!([limited("core.grant.read", "folder:empty")])).await;
+    docs.send("PUT", "/catalog/docs", grown).await.ok(200);
+}
+
+#[tokio::test]
+async fn container_with_an_object_is_named_by_its_type_and_emptied_by_a_comparison() {
+    let docs = with_team().await;
+    let removal = json!([{"object": {"type": "project", "external_id": "2"}, "remove": true}]);
+    let refused = docs.try_apply(removal.clone()).await;
+    assert!(refused.text.contains("the project is not empty"), "{}", refused.text);
+
+    compare(&docs, json!({"container": "project:2", "types": ["doc"], "allow_empty": true}), &[]).await;
+
+    assert_eq!(docs.apply(removal).await, ["removed"]);
 }
 
 #[tokio::test]

@@ -1,6 +1,9 @@
 //! What the generators of clients need in the OpenAPI document. `make generated-clients` runs two real ones.
 
-use crate::openapi::document;
+use crate::{
+    openapi::{collect_references, document},
+    support::Api,
+};
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -73,3 +76,87 @@ fn codes_of_problems_are_listed_and_a_later_one_is_valid() {
     let code = &document["components"]["schemas"]["ProblemBody"]["properties"]["code"];
     assert!(code["type"] == "string" && code.get("enum").is_none(), "{code}");
 }
+
+#[tokio::test]
+async fn document_for_applications_has_only_their_routes_and_all_that_those_refer_to() {
+    let api = Api::new().await;
+    let document = api.call("GET", "/api/openapi/application.json").send().await.ok(200).body;
+
+    let paths = document["paths"].as_object().unwrap();
+    for path in ["/api/v1/check", "/api/v1/filter", "/api/v1/changes", "/api/v1/comparisons"] {
+        assert!(paths.contains_key(path), "{path}");
+    }
+    assert!(!paths.contains_key("/api/v1/integrations") && paths.len() < 60, "{:?}", paths.keys());
+    let mut references = BTreeSet::new();
+    collect_references(&document, &mut references);
+    for reference in references {
+        assert!(document.pointer(&reference[1..]).is_some(), "{reference}");
+    }
+}
+
+/// Collects the optional lists that can't be null, in a schema and in all that it refers to.
+fn collect_lists(
+    document: &Value,
+    schema: &Value,
+    name: &str,
+    seen: &mut BTreeSet<String>,
+    found: &mut BTreeSet<String>,
+) {
+    if let Some(reference) = schema["$ref"].as_str().filter(|reference| seen.insert((*reference).to_owned()))
+    {
+        let name = reference.rsplit('/').next().unwrap();
+        collect_lists(document, document.pointer(&reference[1..]).unwrap(), name, seen, found);
+    }
+    for (member, property) in schema["properties"].as_object().into_iter().flatten() {
+        if property["type"] == "array" && !texts(&schema["required"]).contains(&member.as_str()) {
+            found.insert(format!("{name}.{member}"));
+        }
+    }
+    let members = schema.as_object().into_iter().flat_map(|members| members.values());
+    for inner in members.chain(schema.as_array().into_iter().flatten()) {
+        collect_lists(document, inner, name, seen, found);
+    }
+}
+
+/// A generated client in Java sends an empty list for each such list that its caller has not set.
+#[test]
+fn optional_list_of_a_request_can_be_null_unless_an_empty_list_means_the_same_as_none() {
+    let document = document();
+    let operations =
+        document["paths"].as_object().unwrap().values().flat_map(|path| path.as_object().unwrap().values());
+    let mut seen = BTreeSet::new();
+    let mut found = BTreeSet::new();
+    for operation in operations {
+        collect_lists(&document, &operation["requestBody"], "body", &mut seen, &mut found);
+    }
+    assert_eq!(Vec::from_iter(found), EMPTY_MEANS_NONE);
+}
+
+/// The server reads each of these lists as empty if it is absent.
+const EMPTY_MEANS_NONE: [&str; 25] = [
+    "AccessReviewAnswers.keep",
+    "AccessReviewAnswers.revoke",
+    "AccessReviewCreate.reviewers",
+    "ApplicationDescription.types",
+    "AuthzenEvaluationsRequest.evaluations",
+    "CatalogDocument.object_types",
+    "CatalogDocument.permissions",
+    "CatalogDocument.roles",
+    "CatalogPermission.object_types",
+    "CatalogRole.includes",
+    "CeilingTerms.excepts",
+    "GrantBatch.inheritance",
+    "GrantBatch.issue",
+    "GrantBatch.revoke",
+    "GrantBatch.transfers",
+    "GrantBatch.unchanged",
+    "IntegrationCreate.acts_for",
+    "InvitationCreate.groups",
+    "MapRequest.closed",
+    "MapRequest.open",
+    "MembersChange.add",
+    "MembersChange.remove",
+    "RoleCreate.permissions",
+    "ScimUser.groups",
+    "TypeDescription.actions",
+];

@@ -238,6 +238,9 @@ async fn names_are_taken_as_people_type_them() {
     assert_eq!(docs.apply(named("")).await, ["changed", "unchanged", "unchanged"]);
 
     let without_owner = json!([{"object": {"type": "doc", "external_id": "plan", "owner": null}}]);
-    let refused = docs.try_apply(without_owner).await.refused(422, "invalid_type");
-    assert_eq!(refused.body["detail"], "must be a string, not null");
+    let of_user = docs.send_for("alice", "POST", "/changes", json!({"changes": without_owner})).await;
+    of_user.refused(422, "invalid_value");
+    assert_eq!(docs.apply(without_owner.clone()).await, ["changed"]);
+    assert_eq!(docs.apply(without_owner).await, ["unchanged"]);
+    assert!(!docs.reads_plan("alice").await);
 }

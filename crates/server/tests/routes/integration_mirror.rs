@@ -152,7 +152,7 @@ async fn lists_of_an_integration_end_at_its_folder() {
     let docs = mirrored().await;
     docs.api.admin("PUT", "/objects/doc/outside", json!({})).await.ok(201);
     let docs_of_ada = json!({"user": "ada", "permission": READ, "type": "doc"});
-    let all_folders = json!([["docs", "eu", "acme"], [], []]);
+    let all_folders = json!([["docs", "eu", "acme"], ["secret"], []]);
     assert_eq!(lists(docs.send("POST", "/filter", docs_of_ada.clone()).await), all_folders);
     assert_eq!(
         lists(docs.send_for("ada", "POST", "/filter", docs_of_ada.clone()).await),
@@ -163,7 +163,7 @@ async fn lists_of_an_integration_end_at_its_folder() {
     assert!(listed.body["all"] == false && listed.body["complete"] == true, "{}", listed.text);
 
     let mut folders = json!({"user": "ada", "permission": "core.folder.read", "type": "folder"});
-    assert_eq!(lists(docs.send("POST", "/filter", folders.clone()).await)[1], json!(["docs"]));
+    assert_eq!(lists(docs.send("POST", "/filter", folders.clone()).await)[1], json!(["docs", "acme"]));
     let outside = docs.api.admin("GET", "/objects/folder/eu", Value::Null).await.ok(200);
     folders["within"] = format!("folder:{}", outside.body["id"].as_str().unwrap()).into();
     docs.send("POST", "/filter", folders).await.refused(404, "not_found");

@@ -43,7 +43,7 @@ fn openapi_document_is_3_1_with_resolvable_references() {
     }
 }
 
-fn collect_references(value: &Value, found: &mut BTreeSet<String>) {
+pub(crate) fn collect_references(value: &Value, found: &mut BTreeSet<String>) {
     match value {
         Value::Object(members) => {
             if let Some(Value::String(reference)) = members.get("$ref") {

@@ -96,6 +96,11 @@ async fn batch_denies_a_missing_parent_and_refuses_a_mistaken_type() {
     send(item("doc:9", "projekt:1")).await.refused(422, "unknown_object_type");
     send(item("dok:9", "project:1")).await.refused(422, "unknown_object_type");
     send(json!({"permission": READ, "parent": "project:1"})).await.refused(422, "invalid_value");
+    for parent in ["project:1", "project:9"] {
+        let refused = send(item("doc:café", parent)).await;
+        assert!(refused.text.contains("printable ASCII"), "{}", refused.text);
+        refused.refused(422, "invalid_value");
+    }
 }
 
 #[tokio::test]

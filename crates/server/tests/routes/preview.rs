@@ -431,10 +431,8 @@ fn is_tested_elsewhere(row: &charter_http::RouteRule) -> bool {
         || row.path.starts_with("/api/v1/apps")
         || is_about_escalations(row)
         || crate::modules::code_without_prerequisite(row).is_some()
-        || matches!(
-            (row.method, row.path),
-            (_, "/api/v1/modules/{name}/uninstall") | ("DELETE", "/api/v1/catalog/{namespace}")
-        )
+        || row.path == "/api/v1/modules/{name}/uninstall"
+        || (row.method == "DELETE" && row.path.starts_with("/api/v1/catalog/"))
 }
 
 #[tokio::test]

@@ -275,9 +275,12 @@ impl RouteFixture {
     }
 
     async fn prepare_spare_namespace(&self, prepared: &mut PreparedRequest) {
-        let catalog = json!({"permissions": [{"key": "typo.thing.read"}]});
+        let key = "typo.thing.read";
+        let object_type = json!({"name": "thnig", "read": key, "create": key, "manage": key});
+        let catalog = json!({"permissions": [{"key": key}], "object_types": [object_type]});
         self.api.admin("PUT", "/catalog/typo", catalog).await.ok(200);
         prepared.set("{namespace}", "typo");
+        prepared.set("{type}", "thnig");
     }
 
     async fn prepare_node(&self, area: &str, prepared: &mut PreparedRequest) {

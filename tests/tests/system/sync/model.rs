@@ -82,8 +82,12 @@ impl Tables {
 
     pub(super) fn change_at_random(&mut self, rng: &mut Rng) {
         let mut id = |count: u8| rng.below(count.into()) as u8;
-        let (user, team, project, task) = (id(USERS), id(TEAMS), id(PROJECTS), id(TASKS));
-        let (first, second) = (rng.percent(50), rng.percent(50));
+        let user = id(USERS);
+        let team = id(TEAMS);
+        let project = id(PROJECTS);
+        let task = id(TASKS);
+        let first = rng.percent(50);
+        let second = rng.percent(50);
         match rng.below(100) {
             0..=9 => _ = self.users.insert(user, first || second),
             10..=12 if user != LASTING => _ = self.users.remove(&user),
@@ -163,7 +167,8 @@ impl Tables {
 
     /// Returns the statements that lead to other tables, with the marks that triggers would write.
     pub(super) fn statements_to(&self, next: &Self) -> String {
-        let (before, after) = (self.rows(), next.rows());
+        let before = self.rows();
+        let after = next.rows();
         let deletions =
             before.difference(&after).map(|row| format!("DELETE FROM {} WHERE {};", row.table, row.key));
         let insertions = after

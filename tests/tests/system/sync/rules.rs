@@ -7,7 +7,7 @@ use super::{
 use charter_tests::{Caller, Metrics, eventually};
 use serde_json::json;
 
-/// User 1 reads team 1, and user 2 reads team 2. Task 12 is private and shared with user 3.
+/// User 1 reads team 1, and user 2 reads team 2. `task:12` is private and shared with user 3.
 const ROWS: &str = "
     INSERT INTO people VALUES (1, true, 'Ann'), (2, true, 'Bob'), (3, true, 'Cem');
     INSERT INTO teams VALUES (1), (2);
@@ -224,9 +224,10 @@ async fn user_whom_the_application_deleted_directly_returns_without_their_old_gr
     tracker.sync();
 
     let question = json!({"user": "1", "permission": READ, "object": "task:11"});
-    let events = tracker.administrator.get(&format!("/api/v1/events?after={before}")).await.unwrap().body;
-    let types: Vec<&str> =
-        events["items"].as_array().unwrap().iter().map(|it| it["type"].as_str().unwrap()).collect();
+    let events = tracker.administrator.get("/api/v1/audit?limit=50").await.unwrap().body;
+    let entries =
+        events["items"].as_array().unwrap().iter().rev().filter(|it| it["offset"].as_u64() > Some(before));
+    let types: Vec<&str> = entries.map(|it| it["type"].as_str().unwrap()).collect();
     let place =
         |name: &str| types.iter().position(|it| it.ends_with(name)).unwrap_or_else(|| panic!("{types:?}"));
     assert!(place("grant.revoked") < place("user.reactivated"), "{types:?}");

@@ -42,8 +42,8 @@ grants:
     SELECT 'user:' || user_id AS subject, 'tracker.task.read' AS permissions, 'task:' || task_id AS scope,
     team_id AS container FROM shares JOIN tasks t ON t.id = task_id JOIN projects p ON p.id = t.project_id
   - >
-    SELECT 'user:' || user_id AS subject, 'reader' AS role, 'deny' AS effect, 'project:' || project_id AS scope,
-    team_id AS container FROM blocks JOIN projects p ON p.id = project_id
+    SELECT 'user:' || user_id AS subject, 'tracker.task.read' AS permissions, 'deny' AS effect,
+    'project:' || project_id AS scope, team_id AS container FROM blocks JOIN projects p ON p.id = project_id
 ";
 
 pub(super) struct Tracker {

@@ -2,7 +2,7 @@
 
 use crate::views;
 use charter_api_types as dto;
-use charter_commands::RemoveNamespace;
+use charter_commands::{RemoveNamespace, RemoveObjectType};
 use charter_events::{CorePermission, Namespace, ObjectType, Scope, names::ANY_TYPE};
 use charter_http::views::lists::filters;
 use charter_http_core::{
@@ -60,6 +60,21 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Permis
 pub(crate) async fn remove(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
     let namespace = request.path_param("namespace").parse().map_err(|_| Problem::not_found())?;
     Ok(ApiResponse::no_content(request.submit(RemoveNamespace { namespace }, body.hash).await?.last))
+}
+
+/// Removes an object type that has no objects.
+///
+/// Its permissions stay. A catalog file can then register the type again, with another definition.
+#[describe(operation_id = "remove_object_type", tag = "catalog",
+    params(
+        ("namespace" = String, Path, description = "The namespace"),
+        ("type" = String, Path, description = "The type, as the catalog file writes it")),
+    responses((status = 204, description = "The type is removed")))]
+pub(crate) async fn remove_type(request: AuthenticatedRequest, body: NoBody) -> ApiResult<()> {
+    let namespace = request.path_param("namespace").parse().map_err(|_| Problem::not_found())?;
+    let object_type = request.path_param("type").parse().map_err(|_| Problem::not_found())?;
+    let command = RemoveObjectType { namespace, object_type };
+    Ok(ApiResponse::no_content(request.submit(command, body.hash).await?.last))
 }
 
 fn matching(request: &AuthenticatedRequest) -> Result<Vec<PermissionView<'_>>, Problem> {

@@ -41,6 +41,9 @@ pub(crate) enum Verb {
     Rm {
         /// The namespace
         namespace: String,
+        /// Remove only this object type, which must have no objects. Its permissions stay
+        #[arg(long = "type", value_name = "TYPE")]
+        object_type: Option<String>,
         #[command(flatten)]
         confirm: ConfirmArgs,
     },
@@ -66,7 +69,14 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
         Verb::Apply { file, dry_run } => apply_file(app, &file, dry_run).await,
         Verb::Export { namespace } => export(app, &namespace).await,
         Verb::Types(args) => print_types(app, args).await,
-        Verb::Rm { namespace, confirm } => {
+        Verb::Rm { namespace, object_type: Some(name), confirm } => {
+            app.confirm(confirm.yes, "remove the object type from the catalog", &name)?;
+            let path = route(&["catalog", &namespace, "types", &name])?;
+            app.client()?.send(reqwest::Method::DELETE, &path).await?;
+            app.out.note(&format!("Object type {name} removed."));
+            Ok(Exit::Done)
+        }
+        Verb::Rm { namespace, object_type: None, confirm } => {
             app.confirm(confirm.yes, "remove the namespace from the catalog, roles and grants", &namespace)?;
             app.client()?.send(reqwest::Method::DELETE, &route(&["catalog", &namespace])?).await?;
             app.out.note(&format!("Namespace {namespace} removed."));

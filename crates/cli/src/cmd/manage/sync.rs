@@ -7,10 +7,9 @@ use crate::{
     exit::{Exit, Failure, Outcome, ResultExt},
     output::{TableLayout, as_sent, column},
     prompts::variable,
-    variables::SYNC_DATABASE,
 };
 use charter_daemon::LogQueue;
-use charter_sync::{Address, Error, Report, Settings, SyncFile};
+use charter_sync::{Address, DATABASE_VARIABLE, Error, Report, Settings, SyncFile};
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -73,12 +72,12 @@ fn settings(app: &App, path: &Path) -> Outcome<Settings> {
     let text = read_document(path)?;
     let mut file: SyncFile = serde_norway::from_str(&text)
         .map_err(|error| Failure::usage(format!("`{}` is not a file of queries: {error}", path.display())))?;
-    let address = match (variable(SYNC_DATABASE), file.database.take()) {
+    let address = match (variable(DATABASE_VARIABLE), file.database.take()) {
         (Some(text), _) => Address::parse(&text, Path::new("")),
         (None, Some(text)) => Address::parse(&text, path.parent().unwrap_or(Path::new(""))),
         (None, None) => {
             return Err(Failure::usage(format!("`{}` has no `database`", path.display()))
-                .hint(format!("add the database's address there, or set `{SYNC_DATABASE}`")));
+                .hint(format!("add the database's address there, or set `{DATABASE_VARIABLE}`")));
         }
     };
     let target = app.target()?;

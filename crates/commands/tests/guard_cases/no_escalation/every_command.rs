@@ -17,6 +17,7 @@ use charter_testkit::{at, history::parsed, ids};
 
 /// A namespace without objects, which can be removed.
 pub(super) const SPARE_NAMESPACE: &str = "spare";
+pub(super) const SPARE_TYPE: &str = "leftover";
 
 /// The commands of the core that only the server sends.
 const SENT_BY_SYSTEM: &[&str] = &[
@@ -111,6 +112,13 @@ impl CommandGenerator {
             "catalog.remove_namespace" => {
                 let namespace = if self.rng.percent(60) { parsed(SPARE_NAMESPACE) } else { self.namespace() };
                 RemoveNamespace { namespace }.into()
+            }
+            "catalog.remove_type" if self.rng.percent(60) => {
+                RemoveObjectType { namespace: parsed(SPARE_NAMESPACE), object_type: parsed(SPARE_TYPE) }
+                    .into()
+            }
+            "catalog.remove_type" => {
+                RemoveObjectType { namespace: self.namespace(), object_type: parsed("server") }.into()
             }
             _ => return None,
         })

@@ -7,11 +7,12 @@ use charter_commands::RenewToken;
 use charter_policy::{Caller, UserStatus};
 
 /// The commands of the administrator with which such a sequence begins.
-const FIRST_STEPS: [&str; 7] = [
+const FIRST_STEPS: [&str; 8] = [
     "agent.issue_bootstrap_token",
     "agent.queue_job",
     "agent.request_rotation",
     "catalog.remove_namespace",
+    "catalog.remove_type",
     "user.invite",
     "user.schedule_deletion",
     "user.suspend",

@@ -3,7 +3,7 @@
 
 use super::{
     escalation_commands::FIXER,
-    every_command::{SPARE_NAMESPACE, is_sent_by_system},
+    every_command::{SPARE_NAMESPACE, SPARE_TYPE, is_sent_by_system},
     knowledge::{Kind, Knowledge, Secret},
 };
 use crate::{
@@ -52,6 +52,7 @@ impl CommandGenerator {
         let role = ["srv.server.delete", "srv.server.start"];
         generator.world.given(|h| NEWCOMERS.iter().fold(h, |h, name| h.user(name)).role(FIXER, "both", role));
         generator.world.given(|h| h.keys(&[&format!("{SPARE_NAMESPACE}.thing.use")], &[]));
+        generator.world.given(|h| h.object_type(SPARE_NAMESPACE, SPARE_TYPE));
         generator.add_employee();
         for who in ACTORS {
             let held: Vec<_> = FEATURE_KEYS.into_iter().filter(|_| generator.rng.percent(35)).collect();

@@ -9,6 +9,15 @@ use charter_testkit::Surface;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
+/// Members that only a request can set to null, although a response shares their schema. The tests of comparisons check
+/// that the item of a difference has no null.
+const NEVER_NULL: [&str; 4] = [
+    "POST /api/v1/comparisons 200.differences[].change.ceiling.binds",
+    "POST /api/v1/comparisons 200.differences[].change.ceiling.permissions",
+    "POST /api/v1/comparisons 200.differences[].change.group.members",
+    "POST /api/v1/comparisons 200.differences[].change.object.owner",
+];
+
 /// Collects the interface from a document.
 struct Reader<'a> {
     document: &'a Value,
@@ -136,6 +145,7 @@ impl<'a> Reader<'a> {
         for kind in types(&parts, sender) {
             match sender {
                 Sender::Client => self.surface.offer_with(name, &kind),
+                Sender::Server if kind == "null" && NEVER_NULL.contains(&name) => {}
                 Sender::Server => self.surface.demand(name, &kind),
             }
         }

@@ -40,8 +40,8 @@ struct Follower {
     settings: Settings,
     /// Whether the file has worked once. A later error may come from a migration of the database that is under way.
     has_started: bool,
-    /// The parts whose repairs were under way when the lock was lost. A late repair may have undone the work of the copy
-    /// that has the lock now, so these parts get marks.
+    /// The parts whose repairs were under way when the lock was lost. A late repair may have undone the work of the
+    /// copy that has the lock now, so these parts get marks.
     interrupted: BTreeSet<Part>,
 }
 

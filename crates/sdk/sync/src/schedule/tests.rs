@@ -1,3 +1,5 @@
+//! The order in which the schedule starts jobs.
+
 use super::*;
 use crate::marks::Mark;
 use std::time::Duration;

@@ -107,7 +107,7 @@ deeds! {
     ];
     _ "a module" [
         InstallModule UpgradeModule AssignModule ReportModule RecordModuleAction RequestUninstall AbandonUninstall
-        ContinueUninstall RemovePermissions RemoveNamespace
+        ContinueUninstall RemovePermissions RemoveNamespace RemoveObjectType
     ];
     _ "an agent" [
         EnrollAgent RequestRotation RevokeAgent ReportAgent DisconnectAgent RecordSupersededUse QueueJob CancelJob

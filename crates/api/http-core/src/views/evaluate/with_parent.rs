@@ -64,8 +64,8 @@ impl Questions<'_> {
     /// Evaluates a key of the catalog on an object. A parent can only take access away from a registered object.
     ///
     /// # Errors
-    /// 422 for an unknown type, or a parent that is no container. 404 with the field `parent`, which is the same for a
-    /// hidden object, a hidden parent and a missing parent. Otherwise as [`Self::evaluate`].
+    /// 422 for an unknown type, an invalid id, or a parent that is no container. 404 with the field `parent`, which is
+    /// the same for a hidden object, a hidden parent and a missing parent. Otherwise as [`Self::evaluate`].
     pub fn evaluate_in_parent(
         &self,
         permission: &PermissionKey,
@@ -172,9 +172,12 @@ impl Questions<'_> {
             |(application, known)| !object_type.is_folder() && *known.namespace != application.name,
         );
         let parent = request.resolve_object_of(parent.object_type, parent.name).filter(|_| !is_foreign);
-        // An invalid id names nothing, as in a check without a parent.
-        let external_id = object.name.parse::<ExternalId>().ok();
-        let found = external_id.zip(parent).map(|(id, parent)| ObjectInParent::new(object_type, id, parent));
+        // A filter selects such a row through its parent, so a plain no would silently disagree with the list.
+        let external_id = object
+            .name
+            .parse::<ExternalId>()
+            .map_err(|error| Problem::invalid_member(codes::INVALID_VALUE, "object", error.to_string()))?;
+        let found = parent.map(|parent| ObjectInParent::new(object_type, external_id, parent));
         Ok(found.filter(|object| policy.registered_as(object).is_none()))
     }
 

@@ -1,21 +1,50 @@
 //! Writes the catalog file of a namespace from the policy.
 
 use charter_api_types as dto;
-use charter_events::{Namespace, ObjectType};
+use charter_events::{Namespace, ObjectType, Pattern, PermissionKey, names::ANY_TYPE};
 use charter_policy::{Caller, Integration, Policy, RoleView};
+use std::collections::BTreeSet;
+
+/// Returns a file that another installation can load. It has the deprecated permissions that its types and roles need.
+pub(super) fn loadable(policy: &Policy, namespace: &Namespace) -> dto::CatalogDocument {
+    let current = document(policy, namespace);
+    let of_types = current.object_types.iter().flat_map(|definition| {
+        [&definition.read, &definition.create, &definition.manage]
+            .into_iter()
+            .chain(definition.aliases.values())
+    });
+    let of_roles = current.roles.iter().flat_map(|role| &role.permissions);
+    let needed: BTreeSet<&str> =
+        of_types.map(PermissionKey::as_str).chain(of_roles.map(Pattern::as_str)).collect();
+    with_deprecated(policy, namespace, &needed)
+}
+
+/// Returns the file without any deprecated permission.
+pub(super) fn document(policy: &Policy, namespace: &Namespace) -> dto::CatalogDocument {
+    with_deprecated(policy, namespace, &BTreeSet::new())
+}
 
 /// Returns the file in a fixed order. An application's types and roles have the names that the application uses.
-pub(super) fn document(policy: &Policy, namespace: &Namespace) -> dto::CatalogDocument {
+fn with_deprecated(
+    policy: &Policy,
+    namespace: &Namespace,
+    deprecated: &BTreeSet<&str>,
+) -> dto::CatalogDocument {
     let application = policy.integration(namespace.as_str());
     let author = application.map_or(Caller::System, |it| Caller::of(it.service));
     let type_name = |stored: &ObjectType| -> ObjectType {
         policy.type_name_for(&author, stored.as_str()).parse().unwrap_or_else(|_| stored.clone())
     };
-    let current = policy.permissions_in(namespace).filter(|known| !known.deprecated);
-    let permissions = current.map(|known| dto::CatalogPermission {
+    // A deprecated permission may still list a type that has been removed.
+    let exists =
+        |name: &&ObjectType| name.as_str() == ANY_TYPE || policy.object_type(name.as_str()).is_some();
+    let listed = policy
+        .permissions_in(namespace)
+        .filter(|known| !known.deprecated || deprecated.contains(known.key.as_str()));
+    let permissions = listed.map(|known| dto::CatalogPermission {
         key: known.key.clone(),
         description: (known.description.as_str() != known.key.as_str()).then(|| known.description.clone()),
-        object_types: known.object_types.iter().map(type_name).collect(),
+        object_types: known.object_types.iter().filter(exists).map(type_name).collect(),
     });
     let own_types =
         policy.object_types().filter(|known| known.namespace == namespace).map(|it| it.definition);

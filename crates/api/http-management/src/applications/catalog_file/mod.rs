@@ -80,10 +80,10 @@ pub(crate) async fn post(
     submit(&request, file.clone().into(), &file, hash).await
 }
 
-/// Returns the catalog file of a namespace. Applying it changes nothing.
+/// Returns the catalog file of a namespace, which another installation can load.
 ///
-/// The file has no deprecated permissions, and no roles of homes. An application reads only its own file. Other callers
-/// also need `core.role.read` for an application's file.
+/// The file has no roles of homes, and a deprecated permission only if a type or a role needs it. An application reads
+/// only its own file. Other callers also need `core.role.read` for an application's file.
 #[describe(operation_id = "get_catalog", tag = "catalog",
     params(("namespace" = String, Path, description = "The namespace")),
     responses((status = 200, description = "The catalog file", body = dto::CatalogDocument)))]
@@ -101,7 +101,7 @@ pub(crate) async fn get(request: AuthenticatedRequest) -> ApiResult<dto::Catalog
     } else if policy.permissions_in(&namespace).next().is_none() {
         return Err(missing());
     }
-    Ok(ApiResponse::ok(policy.version(), export::document(policy, &namespace)))
+    Ok(ApiResponse::ok(policy.version(), export::loadable(policy, &namespace)))
 }
 
 async fn submit(

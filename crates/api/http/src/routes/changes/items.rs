@@ -108,7 +108,9 @@ pub(super) struct GroupItem {
     #[schema(value_type = Option<String>, max_length = 128)]
     pub(super) name: Option<TypedName>,
     /// All members, each by id, username or external id. Any other member is removed. Without the list, the members
-    /// stay.
+    /// stay. Null is refused, because some languages write it for an empty list.
+    // The schema allows null, because a generated client would otherwise send an empty list by default.
+    #[serde(default, deserialize_with = "required")]
     pub(super) members: Option<Vec<String>>,
 }
 

@@ -236,7 +236,8 @@ fn refusal_without_integration(
             OpenAccessRequest { object: None, ..it.clone() }.into()
         }
         (None, Command::ApplyChanges(it)) => {
-            with_ids_of_groups(&generator.world.policy, caller, it.clone()).into()
+            let policy = &generator.world.policy;
+            with_ids_of_scopes(policy, caller, with_ids_of_groups(policy, caller, it.clone())).into()
         }
         (None, other) => other.clone(),
     };
@@ -276,6 +277,22 @@ fn with_ids_of_groups(policy: &Policy, caller: &Caller, mut changes: ApplyChange
         };
         if let Some(group) = policy.group_by_name(caller, name) {
             *name = group.to_string();
+        }
+    }
+    changes
+}
+
+/// Only an integration names its folders without its prefix.
+fn with_ids_of_scopes(policy: &Policy, caller: &Caller, mut changes: ApplyChanges) -> ApplyChanges {
+    for goal in &mut changes.items {
+        let name = match goal {
+            Goal::Grant(GrantGoal { scope: Some(name), .. })
+            | Goal::NoGrant(GrantGoal { scope: Some(name), .. })
+            | Goal::Access(AccessGoal { object: name, .. }) => name,
+            _ => continue,
+        };
+        if let Some(object) = policy.object_by_key(caller, name.object_type.as_str(), name.key.as_str()) {
+            name.key = charter_testkit::history::parsed(&object.to_string());
         }
     }
     changes
