@@ -73,6 +73,16 @@ def test_guide_to_projects_and_tasks_works_as_printed(environment, tmp_path):
     assert printed.splitlines() == re.findall(r"print\(.*  # (.*)", guide["tasks.py"]) != []
 
 
+def test_recipes_for_modelling_work_as_printed(environment, tmp_path):
+    guide = files_of(CHECKOUT / "docs/integrate/modelling.md")
+    for name, text in guide.items():
+        (tmp_path / name).write_text(text)
+    with dev_server(tmp_path / "wiki.yaml") as server:
+        variables = environment | {"CHARTER_URL": server.url, "CHARTER_TOKEN": server.token}
+        printed = run("python", "wiki.py", cwd=tmp_path, env=variables)
+    assert printed.splitlines() == re.findall(r"print\(.*  # (.*)", guide["wiki.py"]) != []
+
+
 def test_manual_builds_the_example_and_its_test_passes(environment, postgres_url, tmp_path):
     for name, text in files_of(MANUAL).items():
         (tmp_path / name).write_text(text)
