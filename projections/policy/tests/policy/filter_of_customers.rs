@@ -1,5 +1,5 @@
 //! A filter passes over the customers that are closed to its user, and still selects what the checks allow.
-#![expect(clippy::unwrap_used, reason = "a test fails by it")]
+#![expect(clippy::unwrap_used, clippy::indexing_slicing, reason = "a test fails by it")]
 
 use crate::support::folded;
 use charter_events::{CeilingId, CeilingRemoved, CeilingSet, Scope};

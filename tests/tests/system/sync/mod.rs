@@ -1,4 +1,5 @@
 //! `charter application sync`, with real databases and real processes.
+#![expect(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "a test fails by it")]
 
 mod database;
 mod guide;

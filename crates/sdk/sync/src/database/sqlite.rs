@@ -50,7 +50,7 @@ pub(super) fn columns(connection: &mut Connection, sql: &str) -> Result<Vec<Colu
     block_in_place(|| {
         let statement = connection.prepare(sql)?;
         let column = |name: &str| Column { name: name.to_owned(), form: KeyForm::TextOrInteger };
-        Ok(statement.column_names().into_iter().map(column).collect())
+        Ok(statement.column_names().map(column).collect())
     })
 }
 
