@@ -95,6 +95,8 @@ CERBOS := target/tools/cerbos/node_modules/@cerbos/cerbos-linux-x64/cerbos-linux
 DASHBOARD := npm --prefix dashboard run --silent
 # runs the cases of all SDKs, for the drivers that follow
 SDK_CASES := python3 sdks/cases/run.py
+# PostgreSQL, MySQL and MariaDB on loopback, around a command
+SDK_DATABASES = $(BUILT)/debug/charter-services --without-nats run -- $(TOOLS)/with-mysql.sh
 CHARTER := $(QUICK)/charter
 # The selection decides the features, and so what the bills of materials have to list.
 BUILD_SHIPPED := $(CARGO) build $(FLAGS) --profile dist \
@@ -111,7 +113,8 @@ endef
 
 .PHONY: help run run-sqlite-none run-with-services services minetest kubernetes actors package bench \
   images package-charts charts lint-packaging example package-sdks sdks sdk-python sdk-typescript sdk-go sdk-rust \
-  sdk-versions sdk-compat sdk-compat-rust snippets lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
+  sdk-plans sdk-gorm sdk-versions sdk-compat sdk-compat-rust snippets \
+  lint-sdks lint-sdk-python lint-sdk-typescript lint-sdk-go \
   test test-all test-long suite-runner setup programs build test-programs test-artifacts tests-alone lint lint-bench \
   tests faults soak doc-tests browser firefox packages compat oldest-rust \
   bench-writes release-check release-status release-check-test rolling-upgrade year short-year keycloak lint-keycloak \
@@ -294,17 +297,23 @@ firefox: ## walk the journeys of `browser` in Firefox
 
 sdks: sdk-python sdk-typescript sdk-go sdk-rust snippets ## test the SDKs and the example
 
-SDK_STEPS := sdk-python sdk-typescript sdk-go sdk-rust sdk-versions sdk-compat snippets
+SDK_STEPS := sdk-python sdk-typescript sdk-go sdk-rust sdk-plans sdk-gorm sdk-versions sdk-compat snippets
 $(SDK_STEPS): programs
 $(SDK_STEPS): export CHARTER_PROGRAM := $(abspath $(BUILT))/debug/charter
 
 sdk-python:
 	$(SDK_CASES) --driver 'python=sdks/python/check.sh driver' --driver 'asyncio=sdks/python/check.sh driver --async'
-	$(BUILT)/debug/charter-services --without-nats run -- sdks/python/check.sh test
+	$(SDK_DATABASES) sdks/python/check.sh test
 
 sdk-typescript sdk-go: sdk-%:
 	$(SDK_CASES) --driver '$*=sdks/$*/check.sh driver'
-	$(BUILT)/debug/charter-services --without-nats run -- sdks/$*/check.sh test
+	$(SDK_DATABASES) sdks/$*/check.sh test
+
+sdk-plans:
+	$(SDK_DATABASES) sdks/python/check.sh plans
+
+sdk-gorm:
+	$(SDK_DATABASES) sdks/go/check.sh gorm
 
 sdk-versions:
 	for node in oldest-node newest-node; do \
@@ -360,8 +369,9 @@ short-year: programs
 	$(YEAR) --short --seed $(SEED)
 	$(YEAR) --short --seed $(SEED) --plant each
 
-generated-clients: programs ## generate clients in Go and TypeScript from the API's document, and try them; needs Java
-	tests/generated-clients/run.sh $(BUILT)/debug/charter
+generated-clients: programs ## generate clients in Go, TypeScript and Java from the API's document, and try them
+	$(SETUP) python postgres go java node dashboard-tools
+	$(BUILT)/debug/charter-services --without-nats run -- tests/generated-clients/run.sh $(BUILT)/debug/charter
 
 fuzz: need-cargo need-cc ## search for input that breaks a parser: TARGET=acl SECONDS=600
 	$(if $(JOBS),CARGO_BUILD_JOBS=$(JOBS)) tests/fuzz/run.sh "$(TARGET)" "$(SECONDS)"

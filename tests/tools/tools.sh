@@ -142,7 +142,7 @@ works_dashboard-tools() { [ -d "$folder" ] && works_node && [ -x dashboard/node_
 install_dashboard-tools() { from_npm dashboard; }
 
 tool sdk-typescript 'install Node.js with npm' sdks/typescript/{,tests/peers/}package{,-lock}.json \
-  sdks/typescript/tests/peers/schema.prisma
+  sdks/typescript/tests/peers/{schema,sqlite}.prisma
 works_sdk-typescript() {
   [ -d "$folder" ] && works_node && [ -x sdks/typescript/node_modules/.bin/tsc ] &&
     [ -d sdks/typescript/tests/peers/node_modules/.prisma/client ]
@@ -217,9 +217,16 @@ install_go() {
   expose usr/lib/go/bin/{go,gofmt} usr/bin/{protoc,protoc-gen-go}
 }
 
-tool sdk-go-drivers "use Debian, which packages Go's drivers for PostgreSQL and SQLite"
+tool sdk-go-drivers "use Debian, which packages Go's drivers for PostgreSQL, SQLite and MySQL"
 works_sdk-go-drivers() { [ -d "$folder/usr/share/gocode/src/github.com/lib/pq" ]; }
-install_sdk-go-drivers() { from_debian golang-github-{lib-pq,mattn-go-sqlite3}-dev libsqlite3-{0,dev}; }
+install_sdk-go-drivers() { from_debian golang-github-{lib-pq,mattn-go-sqlite3,go-sql-driver-mysql}-dev libsqlite3-{0,dev}; }
+
+# Debian has no current GORM, and GORM needs a recent Go.
+tool sdk-go-gorm 'install micromamba' sdks/go/e2e/gorm/go.{mod,sum}
+works_sdk-go-gorm() { [ -d "$folder/gorm.io" ]; }
+install_sdk-go-gorm() {
+  GOMODCACHE=$folder GOFLAGS=-modcacherw "$tools/newest-go/bin/go" -C "$checkout/sdks/go/e2e/gorm" mod download
+}
 
 tool minetest 'install the server of Minetest'
 works_minetest() { minetestserver --version; }
