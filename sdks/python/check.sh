@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Checks the Python SDK, with the runner of the cases and the examples.
-# Usage: check.sh lint | compat | test [options of pytest] | driver [--async] | package FOLDER
+# Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL, and the servers of tests/tools/with-mysql.sh.
+# Usage: check.sh lint | compat | test|plans [options of pytest] | driver [--async] | package FOLDER
 set -euo pipefail
 sdk=$(cd "$(dirname "$0")" && pwd)
 checkout=${sdk%/sdks/python}
@@ -35,8 +36,10 @@ lint)
 compat) compare_with_earlier_releases ;;
 test)
   cd "$sdk"
-  python_with_sdk -m pytest --quiet -p no:cacheprovider -p charter_sdk.pytest_plugin "${@:2}"
+  python_with_sdk -m pytest --quiet -p no:cacheprovider -p charter_sdk.pytest_plugin \
+    --ignore tests/test_plans.py "${@:2}"
   ;;
+plans) "$sdk/check.sh" test tests/test_plans.py "${@:2}" ;;
 driver) python_with_sdk "$sdk/tests/driver.py" "${@:2}" ;;
 package) python3 -m pip wheel --quiet --disable-pip-version-check --no-cache-dir --no-deps --wheel-dir "$2" "$sdk" ;;
 *)

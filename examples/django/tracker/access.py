@@ -3,7 +3,7 @@
 from functools import cache
 
 from django.conf import settings
-from django.db.models import Q, QuerySet
+from django.db.models import QuerySet
 from django.http import Http404, HttpRequest, HttpResponse
 from django.utils.deprecation import MiddlewareMixin
 
@@ -32,9 +32,7 @@ def require_on_issue(request: HttpRequest, permission: str, issue: Issue) -> Non
 
 def readable_issues(request: HttpRequest) -> QuerySet[Issue]:
     readable = charter().filter(str(request.user.pk), "tracker.issue.read", "issue", parent_types=["project"])
-    # Charter may not know a private issue yet, so such an issue needs a yes of its own.
-    is_public_or_shared = Q(private=False) | Q(pk__in=readable.allow)
-    return Issue.objects.filter(allowed(readable, "pk", parents={"project": "project"}), is_public_or_shared)
+    return Issue.objects.filter(allowed(readable, "pk", parents={"project": "project"}, private="private"))
 
 
 class OutageMiddleware(MiddlewareMixin):

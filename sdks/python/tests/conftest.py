@@ -1,10 +1,12 @@
 import os
 import socket
+from contextlib import contextmanager
 from pathlib import Path
 from uuid import uuid4
 
 import django
 import psycopg
+import pymysql
 import pytest
 import sqlalchemy as sa
 from django.conf import settings
@@ -68,26 +70,49 @@ def engine(request, engines):
     return engines[request.param]
 
 
+@contextmanager
+def mysql_engine(name):
+    """Gives a new database on the server `mysql` or `mariadb`, which tests/tools/with-mysql.sh starts."""
+    server_url = sa.make_url(os.environ[f"CHARTER_TEST_{name.upper()}_URL"]).set(drivername=f"{name}+pymysql")
+    database = f"python_sdk_{uuid4().hex}"
+    server = sa.create_engine(server_url, poolclass=sa.NullPool)
+    with server.begin() as connection:
+        connection.exec_driver_sql(f"CREATE DATABASE {database} CHARSET utf8mb4")
+    engine = sa.create_engine(server_url.set(database=database))
+    yield engine
+    engine.dispose()
+    with server.begin() as connection:
+        connection.exec_driver_sql(f"DROP DATABASE {database}")
+
+
 @pytest.fixture(scope="module")
-def django_databases(engines):
-    url = engines["postgresql"].url
-    postgres = {
-        "NAME": url.database,
-        "USER": url.username,
-        "PASSWORD": url.password,
-        "HOST": url.host,
-        "PORT": url.port,
-    }
-    databases = {
-        "default": {},
-        "postgresql": {"ENGINE": "django.db.backends.postgresql", **postgres},
-        "sqlite": {"ENGINE": "django.db.backends.sqlite3", "NAME": engines["sqlite"].url.database},
-    }
+def list_engines(engines):
+    """Has each database on which filters work."""
+    with mysql_engine("mysql") as mysql, mysql_engine("mariadb") as mariadb:
+        yield {**engines, "mysql": mysql, "mariadb": mariadb}
+
+
+@pytest.fixture(params=["postgresql", "sqlite", "mysql", "mariadb"])
+def list_engine(request, list_engines):
+    return list_engines[request.param]
+
+
+def django_settings_of(engine):
+    url = engine.url
+    backend = {"sqlite": "sqlite3", "mariadb": "mysql"}.get(engine.name, engine.name)
+    server = {"USER": url.username, "PASSWORD": url.password or "", "HOST": url.host, "PORT": url.port}
+    return {"ENGINE": f"django.db.backends.{backend}", "NAME": url.database, **server}
+
+
+@pytest.fixture(scope="module")
+def django_databases(list_engines):
+    databases = {name: django_settings_of(engine) for name, engine in list_engines.items()}
     if not settings.configured:
-        settings.configure(DATABASES=databases)
+        pymysql.install_as_MySQLdb()
+        settings.configure(DATABASES={"default": {}, **databases})
         django.setup()
     # Django is configured once, whereas each module has its own databases.
-    for name in engines:
+    for name in list_engines:
         connections[name].settings_dict["NAME"] = databases[name]["NAME"]
     yield
     connections.close_all()

@@ -10,6 +10,7 @@ import sqlalchemy as sa
 from django.db import models
 from fastapi import FastAPI
 from fastapi.testclient import TestClient
+from test_filters import PLAIN_SQL
 
 from charter_sdk import AsyncCharter, Charter, Invalid, sql
 from charter_sdk import django as django_adapter
@@ -61,7 +62,7 @@ def by_sqlalchemy(engine, filter, parent_types, is_negated=False):
 
 def by_sql(engine, filter, parent_types, is_negated=False):
     parents = {name: sql.Column(f"{name}_id", "bigint") for name in parent_types}
-    condition = getattr(sql, engine.name)(filter, sql.Column("id", "bigint"), parents=parents)
+    condition = PLAIN_SQL[engine.name](filter, sql.Column("id", "bigint"), parents=parents)
     query = f"SELECT id FROM tasks WHERE {'NOT' if is_negated else ''} {condition.sql}"
     with engine.connect() as connection:
         return set(connection.exec_driver_sql(query, tuple(condition.parameters)).scalars())
@@ -85,28 +86,31 @@ def allowed_ids(charter, user, rows, *, with_parent):
     return {row["id"] for row, is_allowed in zip(rows, answers, strict=True) if is_allowed}
 
 
-def test_check_with_a_parent_and_filter_and_check_after_registering_agree(charter, engine, adapters):
+def test_check_with_a_parent_and_filter_and_check_after_registering_agree(charter, list_engine, adapters):
     counts = set()
     for world in json.loads(subprocess.check_output([sys.executable, CHECKOUT / "sdks/cases/worlds.py"])):
         rows = world["rows"]
         charter.apply(world["changes"])
         charter.apply(world["ceilings"])
-        fill(engine, rows)
+        fill(list_engine, rows)
         allowed = {user: allowed_ids(charter, user, rows, with_parent=True) for user in world["users"]}
         for user, expected in allowed.items():
             counts.add(len(expected))
             filter = charter.filter(user, READ, "task", parent_types=NEAREST_FIRST).rooted_at("tracker")
             assert {row["id"] for row in rows if filter.selects_in(row["id"], row["parent"])} == expected
             for select in adapters:
-                assert select(engine, filter, NEAREST_FIRST) == expected, user
-                assert select(engine, filter, NEAREST_FIRST, is_negated=True) == {row["id"] for row in rows} - expected
+                assert select(list_engine, filter, NEAREST_FIRST) == expected, user
+                assert (
+                    select(list_engine, filter, NEAREST_FIRST, is_negated=True)
+                    == {row["id"] for row in rows} - expected
+                )
 
         charter.apply(world["registrations"])
         for user, expected in allowed.items():
             assert allowed_ids(charter, user, rows, with_parent=False) == expected
             for parent_types in [["project"], []]:
                 filter = charter.filter(user, READ, "task", parent_types=parent_types)
-                assert [select(engine, filter, parent_types) for select in adapters] == [expected] * len(adapters)
+                assert [select(list_engine, filter, parent_types) for select in adapters] == [expected] * len(adapters)
     assert len(counts) > 10
 
 
@@ -125,15 +129,15 @@ def acme(charter):
     return items
 
 
-def test_parent_or_allowed_row_that_no_column_can_hold_is_left_out(charter, acme, engine, adapters):
+def test_parent_or_allowed_row_that_no_column_can_hold_is_left_out(charter, acme, list_engine, adapters):
     charter.create("project:archive", "organisation:1")
     charter.create("task:readme", "project:2")
     charter.share("task:readme", "user:ann", permissions=[READ])
     filter = charter.filter("ann", READ, "task", parent_types=["project"])
     assert (filter.parents_of("project"), filter.allow) == ({"1", "archive"}, {"readme"})
-    fill(engine, [{"id": 1, "project_id": 1}, {"id": 2, "project_id": 2}, {"id": 7, "project_id": 1}])
+    fill(list_engine, [{"id": 1, "project_id": 1}, {"id": 2, "project_id": 2}, {"id": 7, "project_id": 1}])
     for select in adapters:
-        assert select(engine, filter, ["project"]) == {1}
+        assert select(list_engine, filter, ["project"]) == {1}
 
 
 def test_filter_that_does_not_fit_the_table_is_an_error(charter, acme, engine, adapters):

@@ -1,4 +1,4 @@
-"""Each adapter selects exactly the rows that Charter allows, on both databases and for each type of key."""
+"""Each adapter selects exactly the rows that Charter allows, on each database and for each type of key."""
 
 import random
 import sqlite3
@@ -11,7 +11,7 @@ import pytest
 import sqlalchemy as sa
 from django.db import connections, models
 from sqlalchemy import orm
-from sqlalchemy.dialects import mysql
+from sqlalchemy.dialects import mssql
 from sqlmodel import Field, SQLModel
 
 from charter_sdk import Charter, Filter, sql
@@ -31,6 +31,7 @@ KEY = {
 }
 COLUMN = {"text": sa.String(40), "bigint": sa.BigInteger, "uuid": sa.Uuid}
 FIELD = {"text": models.TextField, "bigint": models.BigIntegerField, "uuid": models.UUIDField}
+PLAIN_SQL = {"postgresql": sql.postgresql, "sqlite": sql.sqlite, "mysql": sql.mysql, "mariadb": sql.mysql}
 
 
 @dataclass
@@ -90,12 +91,12 @@ def shared(key_type):
 
 
 @pytest.fixture(scope="module")
-def world(key_type, shared, engines, django_databases):
+def world(key_type, shared, list_engines, django_databases):
     rows, items = random_items(key_type)
     shared.apply(items)
     columns = [sa.Column("id", COLUMN[key_type], primary_key=True), sa.Column("folder_id", COLUMN[key_type])]
     table = sa.Table(f"docs_{key_type}", sa.MetaData(), *columns)
-    for engine in engines.values():
+    for engine in list_engines.values():
         with engine.begin() as connection:
             table.create(connection)
             connection.execute(table.insert(), [{"id": key, "folder_id": folder} for key, folder in rows.items()])
@@ -121,21 +122,21 @@ def by_django(world, engine, filter, has_folder, is_negated=False):
 
 def by_sql(world, engine, filter, has_folder, is_negated=False):
     folder = has_folder and sql.Column("folder_id", world.key_type)
-    condition = getattr(sql, engine.name)(filter, sql.Column("id", world.key_type), folder)
+    condition = PLAIN_SQL[engine.name](filter, sql.Column("id", world.key_type), folder)
     query = f"SELECT id FROM {world.table.name} WHERE {'NOT' if is_negated else ''} {condition.sql}"
     with engine.connect() as connection:
-        cursor = connection.connection.cursor()
-        assert not cursor.execute(f"{query} AND id IS NULL", condition.parameters).fetchall()
-        keys = [key for (key,) in cursor.execute(query, condition.parameters)]
+        parameters = tuple(condition.parameters)
+        assert not connection.exec_driver_sql(f"{query} AND id IS NULL", parameters).all()
+        keys = connection.exec_driver_sql(query, parameters).scalars().all()
     return {UUID(str(key)) if world.key_type == "uuid" else key for key in keys}
 
 
 @pytest.fixture(params=[by_sqlalchemy, by_django, by_sql])
-def select(request, world, engine):
+def select(request, world, list_engine):
     """Each adapter also checks that a further condition with AND applies to all of the filter."""
 
     def select(filter, has_folder=True, is_negated=False):
-        return request.param(world, engine, filter, has_folder or None, is_negated)
+        return request.param(world, list_engine, filter, has_folder or None, is_negated)
 
     return select
 
@@ -207,7 +208,7 @@ def numbered_model(django_databases):
 
 
 @pytest.mark.parametrize("adapter", [by_sqlalchemy, by_django, by_sql])
-def test_integer_columns_are_listed_below_a_customer_with_a_name(adapter, engine, numbered_model, charter):
+def test_integer_columns_are_listed_below_a_customer_with_a_name(adapter, list_engine, numbered_model, charter):
     charter.put_role("admin", ["docs.*"])
     charter.apply([{"user": {"external_id": "ann"}}])
     charter.create_customer("acme", "folder:docs", administrator="ann", role="admin")
@@ -220,8 +221,8 @@ def test_integer_columns_are_listed_below_a_customer_with_a_name(adapter, engine
 
     columns = [sa.Column(name, sa.Integer) for name in ["id", "folder_id"]]
     world = World("bigint", sa.Table("numbered", sa.MetaData(), *columns), numbered_model, {})
-    with filled(engine, world.table, [{"id": 1, "folder_id": 17}, {"id": 2, "folder_id": 18}]):
-        assert adapter(world, engine, filter, True) == {1}
+    with filled(list_engine, world.table, [{"id": 1, "folder_id": 17}, {"id": 2, "folder_id": 18}]):
+        assert adapter(world, list_engine, filter, True) == {1}
 
 
 def test_no_column_needs_to_hold_the_folder_of_the_application(select, world, shared):
@@ -297,13 +298,14 @@ def caseless_model(engines, django_databases):
 
 
 @pytest.mark.parametrize("adapter", [by_sqlalchemy, by_django, by_sql])
-def test_collation_of_the_column_does_not_count(adapter, engine, caseless_model):
-    columns = [sa.Column(name, sa.String(collation="nocase")) for name in ["id", "folder_id"]]
+def test_collation_of_the_column_does_not_count(adapter, list_engine, caseless_model):
+    caseless = sa.String(collation="nocase").with_variant(sa.String(9, "utf8mb4_general_ci"), "mysql", "mariadb")
+    columns = [sa.Column(name, caseless) for name in ["id", "folder_id"]]
     world = World("text", sa.Table("caseless", sa.MetaData(), *columns), caseless_model, {})
     rows = {"ours": "acme", "theirs": "Acme", "plan": "other", "Plan": "other", "memo": "acme", "Memo": "acme"}
     filter = replace(NOTHING, parents=frozenset(["acme"]), allow=frozenset(["plan"]), deny=frozenset(["memo"]))
-    with filled(engine, world.table, [{"id": id, "folder_id": folder} for id, folder in rows.items()]):
-        assert adapter(world, engine, filter, True) == {"ours", "plan", "Memo"}
+    with filled(list_engine, world.table, [{"id": id, "folder_id": folder} for id, folder in rows.items()]):
+        assert adapter(world, list_engine, filter, True) == {"ours", "plan", "Memo"}
 
 
 class Note(SQLModel, table=True):
@@ -339,12 +341,12 @@ def test_loader_criteria_give_each_user_their_rows_or_fail(engine):
                 str(sa.lambda_stmt(lambda: sa.select(Note).where(condition_on(Note))))
 
 
-def test_uuid_that_is_stored_as_characters_is_filtered(engine):
+def test_uuid_that_is_stored_as_characters_is_filtered(list_engine):
     table = sa.Table("hex_keys", sa.MetaData(), sa.Column("id", sa.Uuid(native_uuid=False)))
     kept, hidden = map(KEY["uuid"], range(2))
     condition = sqlalchemy_adapter.allowed(replace(NOTHING, top=True, deny=frozenset([str(hidden)])), table.c.id, None)
-    with filled(engine, table, [{"id": kept}, {"id": hidden}]):
-        assert ids_of(engine, table.c.id, condition) == {kept}
+    with filled(list_engine, table, [{"id": kept}, {"id": hidden}]):
+        assert ids_of(list_engine, table.c.id, condition) == {kept}
 
 
 class Ticket(sa.TypeDecorator):
@@ -408,7 +410,7 @@ def test_other_fields_of_django_need_their_type_and_the_stored_keys(engine, host
 
 def test_filter_of_an_administrator_fails_where_those_of_other_users_do():
     everything = replace(NOTHING, all=True)
-    with pytest.raises(NotImplementedError, match="mysql"):
-        sqlalchemy_adapter.allowed(everything, Note.id, None).compile(dialect=mysql.dialect())
+    with pytest.raises(NotImplementedError, match="mssql"):
+        sqlalchemy_adapter.allowed(everything, Note.id, None).compile(dialect=mssql.dialect())
     with pytest.raises(TypeError, match="not a Float"):
         sqlalchemy_adapter.allowed(everything, sa.column("id", sa.Float), None)

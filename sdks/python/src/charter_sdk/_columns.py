@@ -1,16 +1,14 @@
-"""How the keys of a filter become one parameter of a query, whatever their number. The adapters share it."""
+"""Matches the lists of a filter with the columns of a table. The adapters share it."""
 
-import json
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
-from typing import Literal, TypeVar
-from uuid import UUID
+from typing import Literal, TypeVar, get_args
 
 from ._spellings import PREFIXED_INTEGER, PREFIXED_UUID, as_integer, as_uuid
 from .filter import Filter
 
 KeyType = Literal["text", "bigint", "uuid"]
-Database = Literal["postgresql", "sqlite"]
+Database = Literal["postgresql", "sqlite", "mysql"]
 AnyColumn = TypeVar("AnyColumn")
 
 MISFIT_REMEDY = (
@@ -21,11 +19,11 @@ MISFIT_REMEDY = (
 
 @dataclass(frozen=True)
 class Lists:
-    """The lists of a filter for one table. `parents` has a list for each type of parent that the table has."""
+    """The lists of a filter for one table: `allow`, then a list for each parent's column, and then `deny`."""
 
-    allow: list[str]
-    parents: dict[str, list[str]]
-    deny: list[str]
+    keys: tuple[list[str], ...]
+    # The type of each list's column.
+    types: tuple[KeyType, ...]
 
     @staticmethod
     def of(filter: Filter, id_type: KeyType, key_types: Mapping[str, KeyType], *, is_strict: bool) -> "Lists":
@@ -33,15 +31,15 @@ class Lists:
 
         Raises a `ValueError` if the filter does not fit the table, because the query would select the wrong rows.
         """
+        types = (id_type, *key_types.values(), id_type)
+        if not set(types) <= set(get_args(KeyType)):
+            raise ValueError("the type of a key is `text`, `bigint` or `uuid`")
         _require_columns(filter, key_types)
         require_exceptions_fit(filter, id_type, is_strict=is_strict)
         # `07` is another object than `7`. It still denies the row 7, in case it was meant for that row.
-        exceptions = [as_printed(key, id_type) or key for key in filter.deny]
-        return Lists(
-            allow=_fitting(filter.allow, id_type),
-            parents={name: _fitting(filter.parents_of(name), key_types[name]) for name in key_types},
-            deny=_fitting(exceptions, id_type),
-        )
+        exceptions = [as_printed(key, id_type) or key for key in sorted(filter.deny)]
+        lists = [sorted(filter.allow), *(sorted(filter.parents_of(name)) for name in key_types), exceptions]
+        return Lists(tuple(map(_fitting, lists, types)), types)
 
 
 def parent_columns(folder: AnyColumn | None, parents: Mapping[str, AnyColumn] | None) -> dict[str, AnyColumn]:
@@ -121,52 +119,11 @@ def as_printed(key: str, key_type: KeyType) -> str | None:
     return key
 
 
-def parameter(keys: Iterable[str], key_type: KeyType, database: Database) -> str:
-    """Returns the keys as one text, which every driver can bind: an array for PostgreSQL, and JSON for SQLite."""
-    if database == "postgresql":
-        escaped = (key.replace("\\", "\\\\").replace('"', '\\"') for key in keys)
-        return "{" + ",".join(f'"{key}"' for key in escaped) + "}"
-    if key_type == "bigint":
-        return json.dumps([int(key) for key in keys])
-    if key_type == "uuid":
-        # SQLAlchemy and Django store a UUID without hyphens, and other programs with them.
-        return json.dumps([form for key in keys for form in (key, UUID(key).hex)])
-    # A column without a type may hold the key as an integer, and then doesn't convert a text.
-    texts = list(keys)
-    return json.dumps([*texts, *(int(key) for key in texts if as_printed(key, "bigint") == key)])
-
-
-def rows_of(placeholder: str, key_type: KeyType, database: Database) -> str:
-    """Returns the subquery for `IN` that lists the keys of a `parameter`."""
-    if key_type not in ("text", "bigint", "uuid"):
-        raise ValueError("the type of a key is `text`, `bigint` or `uuid`")
-    if database == "postgresql":
-        return f"(SELECT unnest(CAST(CAST({placeholder} AS text) AS {key_type}[])))"
-    # SQLite keeps a UUID as text, in the case that it was written in.
-    collation = " COLLATE NOCASE" if key_type == "uuid" else ""
-    return f"(SELECT value{collation} FROM json_each({placeholder}))"
-
-
-def compared_form(key_type: KeyType, database: Database) -> str:
-    """Returns the SQL around a column, which is `{}`, with which it equals only the key that Charter has for it."""
-    if key_type == "bigint":
-        return "{}"
-    if key_type == "uuid":
-        # Some libraries keep a UUID as 32 characters on PostgreSQL too.
-        return "CAST({} AS uuid)" if database == "postgresql" else "{}"
-    # The column's own collation may ignore case, and so does the type `citext`. If a column of integers is taken for
-    # text, PostgreSQL refuses the collation, and SQLite needs the cast: it would let `007` allow the row 7.
-    return 'CAST({} COLLATE "C" AS text)' if database == "postgresql" else "CAST({} AS text) COLLATE BINARY"
-
-
-def denied_form(key_type: KeyType, database: Database) -> str:
-    """Returns the same for the exceptions. On SQLite it has no cast, so that `007` still hides the integer 7."""
-    return "{} COLLATE BINARY" if (key_type, database) == ("text", "sqlite") else compared_form(key_type, database)
-
-
 def database_named(name: str) -> Database:
     if name == "postgresql":
         return "postgresql"
     if name == "sqlite":
         return "sqlite"
-    raise NotImplementedError(f"filters work on PostgreSQL and SQLite, and not on {name}")
+    if name in ("mysql", "mariadb"):
+        return "mysql"
+    raise NotImplementedError(f"filters work on PostgreSQL, SQLite, MySQL and MariaDB, and not on {name}")

@@ -16,7 +16,7 @@ from ._columns import (
     unknown_key_type,
 )
 from .filter import Filter
-from .sql import Column, condition
+from .sql import Column, _UuidAsDigits, condition
 
 
 def allowed(
@@ -25,6 +25,7 @@ def allowed(
     folder: str | None = None,
     *,
     parents: Mapping[str, str] | None = None,
+    private: str | None = None,
     id_type: KeyType | None = None,
     folder_type: KeyType | None = None,
     key_types: Mapping[str, KeyType] | None = None,
@@ -32,13 +33,24 @@ def allowed(
     """Returns the condition on the fields with a row's id and parent, such as `pk` and `folder`.
 
     `parents` has a field for each type of parent, nearest first. A row lies in the first parent that is not NULL.
+    `private` names a boolean field. A row in which it is true gets nothing from its parent.
 
     For a field of another class than Django's texts, integers and UUIDs, say how the database stores its values: in
     `id_type`, in `folder_type`, or in `key_types` under the type of the parent.
     """
     stated = stated_key_types(folder_type, key_types)
     fields = parent_columns(folder, parents)
-    return models.Q(_Allowed(filter, id, fields, id_type, stated, has_only_folder=folder is not None))
+    expression = _Allowed(filter, id, fields, private, id_type, stated, has_only_folder=folder is not None)
+    return models.Q(_Holds(expression, True))
+
+
+class _Holds(models.Lookup):  # type: ignore[type-arg]  # only its stub is generic
+    """On MySQL, Django adds `= True` to a condition that is no lookup, which keeps the database from using an index."""
+
+    prepare_rhs = False
+
+    def as_sql(self, compiler: SQLCompiler, connection: BaseDatabaseWrapper) -> tuple[str, Any]:
+        return compiler.compile(self.lhs)
 
 
 class _Allowed(models.Func):
@@ -47,14 +59,17 @@ class _Allowed(models.Func):
         filter: Filter,
         id: str,
         parents: dict[str, str],
+        private: str | None,
         id_type: KeyType | None,
         key_types: dict[str, KeyType],
         *,
         has_only_folder: bool,
     ) -> None:
-        super().__init__(*map(models.F, [id, *parents.values()]), output_field=models.BooleanField())
+        fields = [id, *parents.values()] if private is None else [id, *parents.values(), private]
+        super().__init__(*map(models.F, fields), output_field=models.BooleanField())
         self.charter_filter = filter
         self.parent_types = list(parents)
+        self.has_private = private is not None
         self.id_type = id_type
         self.key_types = key_types
         self.has_only_folder = has_only_folder
@@ -63,6 +78,7 @@ class _Allowed(models.Func):
         self, compiler: SQLCompiler, connection: BaseDatabaseWrapper, *_: object, **__: object
     ) -> tuple[str, Any]:
         id_source, *parent_sources = self.get_source_expressions()
+        private = _name_of(compiler, parent_sources.pop()) if self.has_private else None
         id = _column(compiler, id_source, self.id_type, "id_type")
         # Such a field may convert its values, so that a key of any form may be meant for a row.
         if self.id_type is not None or hasattr(_stored_field(id_source.output_field), "from_db_value"):
@@ -73,18 +89,25 @@ class _Allowed(models.Func):
         }
         database = database_named(connection.vendor)
         if self.has_only_folder:
-            return condition(self.charter_filter, id, parents["folder"], database, "%s")
-        return condition(self.charter_filter, id, None, database, "%s", parents=parents)
+            return condition(self.charter_filter, id, parents["folder"], database, "%s", private=private)
+        return condition(self.charter_filter, id, None, database, "%s", parents=parents, private=private)
+
+
+def _name_of(compiler: SQLCompiler, source: models.Expression) -> str:
+    sql, parameters = compiler.compile(source)
+    if parameters:
+        raise TypeError("the columns of a filter are fields, and not computed values")
+    return sql
 
 
 def _column(compiler: SQLCompiler, source: models.Expression, stated_type: KeyType | None, argument: str) -> Column:
-    sql, parameters = compiler.compile(source)
-    if parameters:
-        raise TypeError("the id and the parents of a filter are fields, and not computed values")
+    sql = _name_of(compiler, source)
     field = _stored_field(source.output_field)
     if isinstance(field, models.GenericIPAddressField) and compiler.connection.vendor == "postgresql":
         # PostgreSQL stores an address as `inet`, and a cast to text would add a netmask.
         sql = f"host({sql})"
+    if isinstance(field, models.UUIDField) and stated_type is None:
+        return _UuidAsDigits(sql, "uuid")
     return Column(sql, stated_type or _key_type(field, argument))
 
 

@@ -4,18 +4,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from ._columns import (
-    MISFIT_REMEDY,
-    Database,
-    KeyType,
-    Lists,
-    compared_form,
-    denied_form,
-    first_misfit,
-    parameter,
-    parent_columns,
-    rows_of,
-)
+from ._columns import Database, KeyType, Lists, database_named, parent_columns
+from ._condition import Shape, Slot, Writer, as_digits, has_placeholder_for_each_key, parameter, stored_forms
 from .filter import Filter
 
 
@@ -34,18 +24,24 @@ class Column:
     type: KeyType = "text"
 
 
+class _UuidAsDigits(Column):
+    """A column in which Django keeps UUIDs, on MySQL as 32 digits."""
+
+
 def postgresql(
     filter: Filter,
     id: str | Column,
     folder: str | Column | None = None,
     *,
     parents: Mapping[str, str | Column] | None = None,
+    private: str | None = None,
 ) -> Condition:
     """Returns the condition with the placeholder `%s`, as psycopg takes it.
 
     `parents` has a column for each type of parent, nearest first. A row lies in the first parent that is not NULL.
+    `private` names a boolean column. A row in which it is true gets nothing from its parent.
     """
-    return condition(filter, id, folder, "postgresql", "%s", parents=parents)
+    return condition(filter, id, folder, "postgresql", "%s", parents=parents, private=private)
 
 
 def sqlite(
@@ -54,9 +50,22 @@ def sqlite(
     folder: str | Column | None = None,
     *,
     parents: Mapping[str, str | Column] | None = None,
+    private: str | None = None,
 ) -> Condition:
     """Returns the same as `postgresql` for SQLite, with the placeholder `?`."""
-    return condition(filter, id, folder, "sqlite", "?", parents=parents)
+    return condition(filter, id, folder, "sqlite", "?", parents=parents, private=private)
+
+
+def mysql(
+    filter: Filter,
+    id: str | Column,
+    folder: str | Column | None = None,
+    *,
+    parents: Mapping[str, str | Column] | None = None,
+    private: str | None = None,
+) -> Condition:
+    """Returns the same as `postgresql` for MySQL and MariaDB, with the placeholder `%s`."""
+    return condition(filter, id, folder, "mysql", "%s", parents=parents, private=private)
 
 
 def condition(
@@ -67,48 +76,34 @@ def condition(
     placeholder: str,
     *,
     parents: Mapping[str, str | Column] | None = None,
+    private: str | None = None,
 ) -> Condition:
-    def is_listed(column: Column) -> str:
-        value = compared_form(column.type, database).format(column.name)
-        return f"{value} IN {rows_of(placeholder, column.type, database)}"
-
+    """Returns the same as `postgresql` for any of the databases, with a placeholder such as `?`."""
+    database = database_named(database)
     id = _column(id)
     columns = {name: _column(column) for name, column in parent_columns(folder, parents).items()}
     key_types = {name: column.type for name, column in columns.items()}
     is_strict = bool(parents)
     lists = Lists.of(filter, id.type, key_types, is_strict=is_strict)
+    selecting_columns = [id, *columns.values()]
+    parameters: list[str] = []
 
-    # The condition is never NULL, because NULL would hide a row from the negation too.
-    parent_allows = "TRUE" if filter.top else "FALSE"
-    for column in reversed(columns.values()):
-        farther = "" if parent_allows == "FALSE" else f" OR ({column.name} IS NULL AND {parent_allows})"
-        parent_allows = f"(({is_listed(column)} AND {column.name} IS NOT NULL){farther})"
-    exceptions = rows_of(placeholder, id.type, database)
-    is_no_exception = f"{denied_form(id.type, database).format(id.name)} NOT IN {exceptions}"
+    def bind(slot: Slot) -> str:
+        keys = lists.keys[slot.list]
+        key_type = lists.types[slot.list]
+        if has_placeholder_for_each_key(slot, database):
+            has_digits = isinstance(selecting_columns[slot.list], _UuidAsDigits)
+            forms = as_digits(keys) if has_digits else stored_forms(keys, key_type)
+            parameters.extend(forms)
+            return f"({', '.join([placeholder] * len(forms))})"
+        parameters.append(parameter(keys, key_type, database, is_narrowing=slot.is_narrowing))
+        return placeholder
 
-    alternatives = ["TRUE"] if filter.all else []
-    if database == "sqlite":
-        alternatives += _refusal_of_integers(filter, id, is_strict=is_strict)
-    alternatives += [is_listed(id), f"({parent_allows} AND {is_no_exception})"]
-    parameters = [
-        parameter(lists.allow, id.type, database),
-        *(parameter(lists.parents[name], column.type, database) for name, column in columns.items()),
-        parameter(lists.deny, id.type, database),
-    ]
-    return Condition(f"({' OR '.join(alternatives)})", parameters)
+    shape = Shape.of(filter, lists, is_strict=is_strict)
+    names = [column.name for column in selecting_columns]
+    sql = Writer(shape, database, names, private, bind).condition()
+    return Condition(sql, parameters)
 
 
 def _column(column: str | Column) -> Column:
     return column if isinstance(column, Column) else Column(column)
-
-
-def _refusal_of_integers(filter: Filter, id: Column, *, is_strict: bool) -> list[str]:
-    """Fails the query if an id column that was taken for text has integers, and a denied key could miss its row.
-
-    PostgreSQL refuses such a column by itself. SQLite has no expression that fails, so this misuses a JSON path.
-    """
-    if id.type != "text" or first_misfit(filter, "bigint", is_strict=is_strict) is None:
-        return []
-    cause = "a Charter filter denies an id that does not fit its column of the type "
-    message = f"'{cause}' || typeof({id.name}) || '. {MISFIT_REMEDY}'"
-    return [f"CASE typeof({id.name}) WHEN 'integer' THEN json_extract('{{}}', {message}) END IS NOT NULL"]

@@ -9,20 +9,10 @@ from sqlalchemy.ext.compiler import compiles
 from sqlalchemy.sql import lambdas
 from sqlalchemy.sql.compiler import SQLCompiler
 from sqlalchemy.sql.functions import FunctionElement
+from sqlalchemy.sql.visitors import InternalTraversal
 
-from ._columns import (
-    Database,
-    KeyType,
-    Lists,
-    compared_form,
-    database_named,
-    denied_form,
-    parameter,
-    parent_columns,
-    rows_of,
-    stated_key_types,
-    unknown_key_type,
-)
+from ._columns import KeyType, Lists, database_named, parent_columns, stated_key_types, unknown_key_type
+from ._condition import Shape, Slot, Writer, as_digits, has_placeholder_for_each_key, parameter, stored_forms
 from .filter import Filter
 
 # With one of these methods, a `TypeDecorator` may store another value than the key that Charter has.
@@ -42,6 +32,7 @@ def allowed(
     folder: sa.SQLColumnExpression[Any] | None = None,
     *,
     parents: Mapping[str, sa.SQLColumnExpression[Any]] | None = None,
+    private: sa.SQLColumnExpression[Any] | None = None,
     id_type: KeyType | None = None,
     folder_type: KeyType | None = None,
     key_types: Mapping[str, KeyType] | None = None,
@@ -49,6 +40,7 @@ def allowed(
     """Returns the condition on a row's id and parent, such as `Doc.id` and `Doc.folder_id`.
 
     `parents` has a column for each type of parent, nearest first. A row lies in the first parent that is not NULL.
+    `private` is a boolean column. A row in which it is true gets nothing from its parent.
 
     For a column of another type than `String`, `Integer` and `Uuid`, say how the database stores its values: in
     `id_type`, in `folder_type`, or in `key_types` under the type of the parent.
@@ -61,16 +53,8 @@ def allowed(
     id_type = id_type or _key_type(id.label(None).type, "id_type")
     key_types = {name: stated.get(name) or _key_type(columns[name].label(None).type, "key_types") for name in columns}
     lists = Lists.of(filter, id_type, key_types, is_strict=is_strict)
-    if filter.all:
-        return _Everything()
-    # The condition is never NULL, because NULL would hide a row from the negation too.
-    parent_allows: sa.ColumnElement[bool] = sa.true() if filter.top else sa.false()
-    for name, column in reversed(columns.items()):
-        is_listed = _IsAmong(column, _keys(lists.parents[name], key_types[name]))
-        parent_allows = (is_listed & column.is_not(None)) | (column.is_(None) & parent_allows)
-    is_allowed = _IsAmong(id, _keys(lists.allow, id_type))
-    is_no_exception = _IsNoException(id, _keys(lists.deny, id_type))
-    return is_allowed | (parent_allows & is_no_exception)
+    shape = Shape.of(filter, lists, is_strict=is_strict)
+    return _Allowed(shape, [id, *columns.values()], private, lists)
 
 
 def _refuse_cached_lambda() -> None:
@@ -98,67 +82,90 @@ def _converts_values(decorator: type) -> bool:
     return any(getattr(decorator, name) is not getattr(sa.TypeDecorator, name) for name in _CONVERSIONS)
 
 
-def _keys(keys: list[str], key_type: KeyType) -> sa.BindParameter[list[str]]:
-    return sa.bindparam(None, keys, type_=_Keys(key_type))
-
-
 class _Keys(sa.TypeDecorator[list[str]]):
-    """The keys are a parameter, so a statement from SQLAlchemy's cache never has those of another user."""
+    """Turns keys into the text for one placeholder, once the database is known."""
 
     impl = sa.Text
     cache_ok = True
 
-    def __init__(self, key_type: KeyType) -> None:
+    def __init__(self, key_type: KeyType, is_narrowing: bool) -> None:
         super().__init__()
         self.key_type = key_type
+        self.is_narrowing = is_narrowing
 
     def process_bind_param(self, value: list[str] | None, dialect: sa.Dialect) -> str:
-        return parameter(value or [], self.key_type, database_named(dialect.name))
+        return parameter(value or [], self.key_type, database_named(dialect.name), is_narrowing=self.is_narrowing)
 
 
-class _Condition(FunctionElement[bool]):
-    """SQL that depends on the database, which is known only when the statement is compiled."""
+class _Allowed(FunctionElement[bool]):
+    """SQL that depends on the database, which is known only when the statement is compiled.
+
+    The keys are parameters, and the shape is part of the key in SQLAlchemy's cache. So a cached statement never has
+    anything of another user's filter.
+    """
 
     type = sa.Boolean()
     inherit_cache = True
-    # Otherwise SQLAlchemy adds `= 1` on SQLite, which keeps the database from using an index.
+    # Otherwise SQLAlchemy adds `= 1` on SQLite and MySQL, which keeps the database from using an index.
     _is_implicitly_boolean = True
+    _traverse_internals = [  # noqa: RUF012 - the base class declares it
+        *FunctionElement._traverse_internals,
+        ("shape", InternalTraversal.dp_plain_obj),
+        ("has_private", InternalTraversal.dp_boolean),
+    ]
+
+    def __init__(
+        self,
+        shape: Shape,
+        columns: list[sa.SQLColumnExpression[Any]],
+        private: sa.SQLColumnExpression[Any] | None,
+        lists: Lists,
+    ) -> None:
+        self.shape = shape
+        self.has_private = private is not None
+        privates = [] if private is None else [private]
+        parameters = [
+            _expanded(lists, slot, columns[slot.list]) if is_expanded else _single(lists, slot)
+            for slot, is_expanded in _parameters_in(shape)
+        ]
+        super().__init__(*columns, *privates, *parameters)
 
 
-class _Everything(_Condition):
-    """Unlike `sa.true()`, it refuses the databases on which the filters of other users would fail."""
-
-    inherit_cache = True
-
-
-class _IsAmong(_Condition):
-    inherit_cache = True
+def _parameters_in(shape: Shape) -> list[tuple[Slot, bool]]:
+    """Returns the slots that any database needs, each with whether it has a placeholder for each key."""
+    exact = [Slot(place, is_narrowing=False) for place in range(len(shape.key_types) + 1)]
+    narrowing = [Slot(place, is_narrowing=True) for place in shape.narrowing_lists or ()]
+    return [(slot, False) for slot in exact + narrowing] + [(slot, True) for slot in narrowing]
 
 
-class _IsNoException(_Condition):
-    inherit_cache = True
+def _single(lists: Lists, slot: Slot) -> sa.BindParameter[Any]:
+    return sa.bindparam(None, lists.keys[slot.list], type_=_Keys(lists.types[slot.list], slot.is_narrowing))
 
 
-@compiles(_Everything)
-def _compile_everything(_: _Everything, compiler: SQLCompiler, **__: object) -> str:
-    _database_of(compiler)
-    return "(1 = 1)"
+def _expanded(lists: Lists, slot: Slot, column: sa.SQLColumnExpression[Any]) -> sa.BindParameter[Any]:
+    keys = lists.keys[slot.list]
+    key_type = lists.types[slot.list]
+    has_digits = key_type == "uuid" and isinstance(column.label(None).type, sa.Uuid)
+    forms = as_digits(keys) if has_digits else stored_forms(keys, key_type)
+    return sa.bindparam(None, forms, type_=sa.Text, expanding=True)
 
 
-@compiles(_IsAmong)
-@compiles(_IsNoException)
-def _compile_comparison(element: _Condition, compiler: SQLCompiler, **options: object) -> str:
-    column, keys = element.clauses
-    assert isinstance(keys.type, _Keys)
-    key_type = keys.type.key_type
-    database = _database_of(compiler)
-    value = f"({compiler.process(column, **options)})"
-    rows = rows_of(compiler.process(keys, **options), key_type, database)
-    if isinstance(element, _IsNoException):
-        return f"({denied_form(key_type, database).format(value)} NOT IN {rows})"
-    return f"({compared_form(key_type, database).format(value)} IN {rows})"
-
-
-def _database_of(compiler: SQLCompiler) -> Database:
+@compiles(_Allowed)
+def _compile(element: _Allowed, compiler: SQLCompiler, **options: object) -> str:
     # `str` of a statement has no database.
-    return database_named("postgresql" if compiler.dialect.name == "default" else compiler.dialect.name)
+    database = database_named("postgresql" if compiler.dialect.name == "default" else compiler.dialect.name)
+    clauses = iter(element.clauses)
+
+    def next_column() -> str:
+        column = next(clauses)
+        sql = compiler.process(column, **options)
+        return sql if isinstance(column, sa.ColumnClause) else f"({sql})"
+
+    columns = [next_column() for _ in element.shape.key_types]
+    private = next_column() if element.has_private else None
+    parameters = dict(zip(_parameters_in(element.shape), clauses, strict=True))
+
+    def bind(slot: Slot) -> str:
+        return compiler.process(parameters[slot, has_placeholder_for_each_key(slot, database)], **options)
+
+    return Writer(element.shape, database, columns, private, bind).condition()
