@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Checks the TypeScript SDK. Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL.
+# Checks the TypeScript SDK. Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL, and the servers of
+# tests/tools/with-mysql.sh.
 # SDK_TOOLCHAIN names the folder of another Node.js to run them with.
 # Usage: check.sh lint | compat | test | driver | package FOLDER
 set -euo pipefail

@@ -1,7 +1,6 @@
 export type * from "./catalog-types.js";
 export { Charter } from "./client.js";
 export type * from "./comparison-types.js";
-export type { Dialect } from "./condition.js";
 export {
   CharterError,
   ConflictError,
@@ -15,5 +14,6 @@ export type * from "./explanation-types.js";
 export type * from "./feed-types.js";
 export { Filter, type RowKey } from "./filter.js";
 export { Outbox, OutboxError, type OutboxFailure, type OutboxKey, type OutboxOptions } from "./outbox.js";
-export { sqlFilter, type SqlOptions } from "./sql.js";
+export type { KeyType } from "./spellings.js";
+export { type Dialect, type MysqlOptions, sqlFilter, type SqlOptions } from "./sql.js";
 export type * from "./types.js";

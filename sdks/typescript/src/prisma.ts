@@ -39,6 +39,7 @@ export function prismaFilter(filter: Filter, fields: Columns<PrismaField>): Pris
     throw invalidArgument("filter", `has ${count} ids, and Prisma takes ${KEYS_MAX}: use \`within\` or \`sqlFilter\``);
   }
   requireExceptionsFit(table, keyTypeOf(fields.id));
+  const isNotPrivate = table.private === undefined ? [] : [isFalse(table.private)];
   const parentAllows: object[] = [];
   const nearerAreNull: object[] = [];
   for (const list of table.parents) {
@@ -50,8 +51,14 @@ export function prismaFilter(filter: Filter, fields: Columns<PrismaField>): Pris
   if (table.all) return { OR: [everyRow] };
   if (table.top) parentAllows.push({ AND: [...nearerAreNull, everyRow] });
   const isAllowed = comparison(table.allow, "in");
-  const inherits = { AND: [{ OR: parentAllows }, comparison(table.deny, "notIn")] };
+  const inherits = { AND: [...isNotPrivate, { OR: parentAllows }, comparison(table.deny, "notIn")] };
   return { OR: parentAllows.length === 0 ? [isAllowed] : [isAllowed, inherits] };
+}
+
+// Prisma doesn't say whether a field is optional, and refuses `null` for one that isn't. So NULL counts as private.
+function isFalse(field: PrismaField): object {
+  if (field.typeName !== "Boolean") throw invalidArgument("private", "must be a field of the type Boolean");
+  return { [field.name]: false };
 }
 
 function comparison(list: List<PrismaField>, operator: "in" | "notIn"): object {
@@ -66,7 +73,7 @@ function keyTypeOf(field: PrismaField): KeyType {
       return "uuid";
     case "BigInt":
     case "Int":
-      return "integer";
+      return "bigint";
     default:
       throw invalidArgument("fields", "must have the type String, Int or BigInt, such as `prisma.task.fields.id`");
   }

@@ -9,7 +9,8 @@ export function printedForms(key: string): string[] {
   return [asUuid(key), asInteger(key)].filter((form) => form !== undefined);
 }
 
-export type KeyType = "text" | "integer" | "uuid";
+/** The type of a column with keys. `bigint` stands for every type of integer. */
+export type KeyType = "text" | "bigint" | "uuid";
 
 /** Returns the key as a column of this type prints it, or `undefined` if the key is no value of the type. */
 export function printedAs(key: string, type: KeyType): string | undefined {

@@ -17,6 +17,8 @@ export interface Columns<Column> {
   folder?: Column;
   /** A column for each type of parent, **nearest first**. A row lies in the first parent that is not NULL. */
   parents?: Readonly<Record<string, Column>>;
+  /** A boolean column. A row in which it is true gets nothing from its parent. */
+  private?: Column;
   /** The folder in which the rows without a parent lie, such as `docs`. */
   rootedAt?: string;
 }
@@ -37,6 +39,7 @@ export interface TableFilter<Column> {
   allow: List<Column>;
   parents: List<Column>[];
   deny: List<Column>;
+  private: Column | undefined;
   /** The folders that are no rows of the application's database, so that no column needs to hold their keys. */
   roots: readonly (string | undefined)[];
   /** Whether the id column must hold every denied key. With `folder`, programs rely on `readme` being left out. */
@@ -60,6 +63,7 @@ export function tableFilter<Column>(filter: Filter, columns: Columns<Column>): T
       hides: false,
     })),
     deny: { column: id, keys: filter.deny, noun: "row", hides: true },
+    private: columns.private,
     roots: [filter.applicationFolder, rootedAt],
     isStrict: columns.folder === undefined,
   };

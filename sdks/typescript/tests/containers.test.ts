@@ -93,6 +93,13 @@ test("empty lists select nothing, and only the nearest parent counts", async () 
   await assertSelects(filterOf({ containerParents: { organisation: ["1"] } }), NEAREST_FIRST, []);
 });
 
+test("a private row gets nothing from its parent", async () => {
+  const inProject = { parent: "project:1", project_id: 1, folder_id: null, organisation_id: 1 } as const;
+  await table.fill([1, 2, 3].map((id) => ({ id, ...inProject, is_private: id > 1 })));
+  await assertSelects(filterOf({ containerParents: { project: ["1"] }, allow: ["3"] }), ["project"], [1, 3]);
+  await assertSelects(filterOf({ top: true }), [], [1]);
+});
+
 test("a parent or an allowed row that no column can hold is left out", async () => {
   await table.fill(TWO_TASKS);
   const strangers = ["readme", "task-1", "01", "9007199254740993", "9".repeat(30)];
@@ -104,7 +111,11 @@ test("a parent or an allowed row that no column can hold is left out", async () 
 test("Prisma lists UUIDs beside keys that are none", async () => {
   const key = (n: number) => `abcdef00-0000-4000-8000-00000000000${n}`;
   await table.fillDocs([1, 2, 3].map((n) => ({ id: key(n), folderId: key(n < 3 ? 8 : 9) })));
-  const lists = { parents: ["acme", key(8)], allow: ["readme", key(3).toUpperCase()] };
+  const lists = {
+    parents: ["docs", "acme", key(8)],
+    allow: ["readme", key(3).toUpperCase()],
+    applicationFolder: "docs",
+  };
   const deny = ["draft", key(2).toUpperCase()];
   assert.deepEqual(await table.selectDocs(filterOf({ ...lists, deny })), [key(1)]);
   await assert.rejects(table.selectDocs(filterOf({ ...lists, deny: [`doc-${key(1)}`] })), /does not fit its column/);
@@ -117,7 +128,8 @@ test("a filter that does not fit the table is an error", async () => {
   await assertFails(filterOf({ parents: ["1"] }), [], /`folder`, and the table has no column/);
   await assertFails(filterOf({ parentTypes: [] }), ["project"], /leaves out parents of the type `project`/);
   for (const key of ["task-1", "readme"]) {
-    await assertFails(filterOf({ deny: [key] }), ["project"], /does not fit its column.*private row.*delete an object/);
+    const filter = filterOf({ containerParents: { project: ["1"] }, deny: [key] });
+    await assertFails(filter, ["project"], /does not fit its column.*private row.*delete an object/);
   }
   assert.throws(() => inOrganisation.selects(1, 1), /selectsIn/);
 });
@@ -127,7 +139,7 @@ test("Prisma takes 30,000 ids, and a larger filter is refused", async () => {
   const project = Array.from({ length: 29_999 }, (_, place) => String(place));
   await assertSelects(filterOf({ containerParents: { project }, deny: ["1"] }), ["project"], [2]);
   const larger = filterOf({ containerParents: { project }, deny: ["1", "2"] });
-  assert.throws(() => table.adapters.prisma(larger, ["project"]), /has 30001 ids/);
+  assert.throws(() => table.adapters.prisma?.(larger, ["project"]), /has 30001 ids/);
 });
 
 test("a catalog that is read back can be applied, and so can the bytes of a file", async (t) => {

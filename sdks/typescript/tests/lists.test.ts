@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
-import { mysqlTable, text } from "drizzle-orm/mysql-core";
+import { singlestoreTable, text } from "drizzle-orm/singlestore-core";
 import { drizzleFilter } from "../src/drizzle.js";
 import { type Change, Charter, type Dialect, Filter, InvalidError, sqlFilter } from "../src/index.js";
 import { openDatabases, type Row } from "./databases.js";
@@ -202,10 +202,10 @@ test("an id column of another type fails the query", async () => {
 test("what is no filter, column or key is refused", () => {
   const options = { dialect: "sqlite", id: "id", folder: "folder" } as const;
   const filter = filterOf({ parents: ["f"] });
-  const onMysql = mysqlTable("docs", { id: text(), folder: text() });
+  const onAnother = singlestoreTable("docs", { id: text(), folder: text() });
   assert.throws(() => sqlFilter(Promise.resolve(filter) as never, options), { field: "filter" });
   assert.throws(() => sqlFilter(filter, { ...options, id: "id OR 1" }), { field: "id" });
-  assert.throws(() => sqlFilter(filter, { ...options, dialect: "mysql" as never }), { field: "dialect" });
-  assert.throws(() => drizzleFilter(filter, onMysql), InvalidError);
+  assert.throws(() => sqlFilter(filter, { ...options, dialect: "oracle" as never }), { field: "dialect" });
+  assert.throws(() => drizzleFilter(filter, onAnother), InvalidError);
   assert.throws(() => filter.selects(undefined as never, "f"), InvalidError);
 });

@@ -1,48 +1,85 @@
 // A table of tasks with a column for each type of parent, and each adapter on that table. Prisma also has a table of
 // documents, whose keys are UUIDs.
 
-import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { join } from "node:path";
+import * as mysqlCore from "drizzle-orm/mysql-core";
+import { drizzle as onMysql } from "drizzle-orm/mysql2";
 import { drizzle } from "drizzle-orm/node-postgres";
-import { bigint, integer, type PgColumn, pgTable, text } from "drizzle-orm/pg-core";
+import { bigint, boolean, integer, type PgColumn, pgTable, text } from "drizzle-orm/pg-core";
+import mysql from "mysql2/promise";
 import pg from "pg";
 import initSqlJs from "sql.js";
 import { drizzleFilter } from "../src/drizzle.js";
 import { type Filter, type ObjectKey, sqlFilter } from "../src/index.js";
 import { type PrismaField, prismaFilter, uuidField } from "../src/prisma.js";
 import type { Columns } from "../src/table.js";
+import { openServers, urlOf } from "./servers.js";
 import { PEERS_FOLDER } from "./world.js";
 
 export type ParentType = "project" | "folder" | "organisation";
-export type Task = { id: number; parent: ObjectKey } & Record<`${ParentType}_id`, number | null>;
-type Fields<Column> = Record<"id" | `${ParentType}Id`, Column>;
+export type Task = { id: number; parent: ObjectKey; is_private?: boolean } & Record<`${ParentType}_id`, number | null>;
+type Fields<Column> = Record<"id" | "isPrivate" | `${ParentType}Id`, Column>;
 type Doc = Record<"id" | "folderId", string>;
 type Adapter = (filter: Filter, types: readonly ParentType[]) => Promise<{ id: number }[]>;
 
+interface TaskModel {
+  fields: Fields<PrismaField>;
+  findMany: (query: object) => Promise<{ id: number }[]>;
+}
+
 /** What these tests use of Prisma. package.test.ts compiles the adapter with Prisma's own types. */
-interface Prisma {
-  task: { fields: Fields<PrismaField>; findMany: (query: object) => Promise<{ id: number }[]> };
+export interface Prisma {
+  task: TaskModel;
+  privateTask: TaskModel;
   doc: {
     fields: Record<keyof Doc, PrismaField>;
     createMany: (query: { data: Doc[] }) => Promise<unknown>;
     findMany: (query: object) => Promise<Doc[]>;
   };
+  $executeRawUnsafe: (statement: string) => Promise<number>;
   $disconnect: () => Promise<void>;
 }
 
-const CREATE_TABLE = "CREATE TABLE tasks (id integer, project_id integer, folder_id text, organisation_id bigint)";
-const NAMES = { id: "id", projectId: "project_id", folderId: "folder_id", organisationId: "organisation_id" };
+/** One copy of the table, with the adapters that read it. */
+interface Copy {
+  run: (statement: string) => unknown;
+  adapters: Record<string, Adapter>;
+  close: () => Promise<void> | void;
+}
+
+const TABLE = "tasks (id integer, project_id integer, folder_id text, organisation_id bigint, is_private boolean)";
+const NAMES = {
+  id: "id",
+  projectId: "project_id",
+  folderId: "folder_id",
+  organisationId: "organisation_id",
+  isPrivate: "is_private",
+};
+const TYPES = { idType: "bigint", keyTypes: { project: "bigint", folder: "text", organisation: "bigint" } } as const;
 const tasks = pgTable("tasks", {
   id: integer().notNull(),
   projectId: integer("project_id"),
   folderId: text("folder_id"),
   organisationId: bigint("organisation_id", { mode: "bigint" }),
+  isPrivate: boolean("is_private"),
+});
+const mysqlTasks = mysqlCore.mysqlTable("tasks", {
+  id: mysqlCore.int().notNull(),
+  projectId: mysqlCore.int("project_id"),
+  folderId: mysqlCore.text("folder_id"),
+  organisationId: mysqlCore.bigint("organisation_id", { mode: "bigint" }),
+  isPrivate: mysqlCore.boolean("is_private"),
 });
 
 function columnsOf<Column>(fields: Fields<Column>, types: readonly ParentType[]): Columns<Column> {
   const parents = Object.fromEntries(types.map((type) => [type, fields[`${type}Id`]]));
-  return { id: fields.id, parents, ...(types.includes("folder") && { rootedAt: "tracker" }) };
+  return {
+    id: fields.id,
+    parents,
+    private: fields.isPrivate,
+    ...(types.includes("folder") && { rootedAt: "tracker" }),
+  };
 }
 
 function openPrisma(connectionString: string, schema: string): Prisma {
@@ -52,42 +89,84 @@ function openPrisma(connectionString: string, schema: string): Prisma {
   return new PrismaClient({ adapter: new PrismaPg({ connectionString }, { schema }) });
 }
 
-export async function openTasks() {
-  const url = process.env.CHARTER_TEST_POSTGRES_URL;
-  assert.ok(url, "CHARTER_TEST_POSTGRES_URL names no PostgreSQL");
+async function openOnPostgresql(): Promise<Copy & { prisma: Prisma }> {
   const schema = `tasks_${crypto.randomUUID().replaceAll("-", "")}`;
-  const postgresql = new pg.Client(url);
-  await postgresql.connect();
-  await postgresql.query(`CREATE SCHEMA ${schema}; SET search_path = ${schema}; ${CREATE_TABLE}`);
-  await postgresql.query("CREATE TABLE docs (id uuid, folder_id uuid)");
-  const sqlite = new (await initSqlJs()).Database().run(CREATE_TABLE);
-  const prisma = openPrisma(url, schema);
-
-  const adapters: Record<"postgresql" | "sqlite" | "drizzle" | "prisma", Adapter> = {
+  const client = new pg.Client(urlOf("POSTGRES"));
+  await client.connect();
+  await client.query(`CREATE SCHEMA ${schema}; SET search_path = ${schema}; CREATE TABLE ${TABLE}`);
+  await client.query("CREATE VIEW private_tasks AS SELECT * FROM tasks");
+  await client.query("CREATE TABLE docs (id uuid, folder_id uuid)");
+  const prisma = openPrisma(urlOf("POSTGRES"), schema);
+  const adapters: Record<string, Adapter> = {
     async postgresql(filter, types) {
       const { text, values } = sqlFilter(filter, { dialect: "postgresql", ...columnsOf(NAMES, types) });
-      return (await postgresql.query<Task>(`SELECT id FROM tasks WHERE ${text} ORDER BY id`, values)).rows;
-    },
-    sqlite(filter, types) {
-      const { text, values } = sqlFilter(filter, { dialect: "sqlite", ...columnsOf(NAMES, types) });
-      const [result] = sqlite.exec(`SELECT id FROM tasks WHERE ${text} ORDER BY id`, values);
-      return Promise.resolve(result?.values.map(([id]) => ({ id: Number(id) })) ?? []);
+      return (await client.query<Task>(`SELECT id FROM tasks WHERE ${text} ORDER BY id`, values)).rows;
     },
     drizzle(filter, types) {
       const condition = drizzleFilter(filter, columnsOf<PgColumn>(tasks, types));
-      return drizzle(postgresql).select().from(tasks).where(condition).orderBy(tasks.id);
+      return drizzle(client).select().from(tasks).where(condition).orderBy(tasks.id);
     },
     prisma(filter, types) {
-      const condition = prismaFilter(filter, columnsOf(prisma.task.fields, types));
-      return prisma.task.findMany({ where: { AND: [{ id: { gt: 0 } }, condition] }, orderBy: { id: "asc" } });
+      const condition = prismaFilter(filter, columnsOf(prisma.privateTask.fields, types));
+      return prisma.privateTask.findMany({ where: { AND: [{ id: { gt: 0 } }, condition] }, orderBy: { id: "asc" } });
     },
   };
+  async function close(): Promise<void> {
+    await prisma.$disconnect();
+    await client.query(`DROP SCHEMA ${schema} CASCADE`);
+    await client.end();
+  }
+  return { run: (statement) => client.query(statement), adapters, close, prisma };
+}
+
+async function openOnSqlite(): Promise<Copy> {
+  const client = new (await initSqlJs()).Database().run(`CREATE TABLE ${TABLE}`);
+  const sqlite: Adapter = (filter, types) => {
+    const { text, values } = sqlFilter(filter, { dialect: "sqlite", ...columnsOf(NAMES, types) });
+    const [result] = client.exec(`SELECT id FROM tasks WHERE ${text} ORDER BY id`, values);
+    return Promise.resolve(result?.values.map(([id]) => ({ id: Number(id) })) ?? []);
+  };
+  return { run: (statement) => client.run(statement), adapters: { sqlite }, close: () => client.close() };
+}
+
+async function openOnMysql(name: "MYSQL" | "MARIADB"): Promise<Copy> {
+  const client = await mysql.createConnection(urlOf(name));
+  await client.query(`CREATE TEMPORARY TABLE ${TABLE}`);
+  const adapter: Adapter = (filter, types) => {
+    const condition = drizzleFilter(filter, columnsOf<mysqlCore.MySqlColumn>(mysqlTasks, types));
+    return onMysql(client).select().from(mysqlTasks).where(condition).orderBy(mysqlTasks.id);
+  };
+  const adapters = { [`drizzle on ${name}`]: adapter };
+  return { run: (statement) => client.query(statement), adapters, close: () => client.end() };
+}
+
+async function openWithStatedTypes(): Promise<Copy[]> {
+  const copies: Copy[] = [];
+  for (const { name, query, select, close } of await openServers()) {
+    await query(`CREATE TEMPORARY TABLE ${TABLE}`);
+    const adapter: Adapter = async (filter, types) => {
+      const rows = await select("tasks", filter, { ...columnsOf(NAMES, types), ...TYPES });
+      return rows.map((row) => ({ id: Number(row.id) }));
+    };
+    copies.push({ run: query, adapters: { [`stated types on ${name}`]: adapter }, close });
+  }
+  return copies;
+}
+
+export async function openTasks() {
+  const onPostgresql = await openOnPostgresql();
+  const { prisma } = onPostgresql;
+  const copies = [onPostgresql, await openOnSqlite(), await openOnMysql("MYSQL"), await openOnMysql("MARIADB")];
+  copies.push(...(await openWithStatedTypes()));
+  const adapters = Object.fromEntries(copies.flatMap((copy) => Object.entries(copy.adapters)));
 
   async function fill(rows: Task[]): Promise<void> {
-    const tuples = rows.map((row) => [row.id, row.project_id, row.folder_id, row.organisation_id].map(String).join());
-    const statements = `DELETE FROM tasks; INSERT INTO tasks VALUES (${tuples.join("), (")})`;
-    sqlite.run(statements);
-    await postgresql.query(statements);
+    const tuples = rows.map((row) => [row.id, row.project_id, row.folder_id, row.organisation_id, !!row.is_private]);
+    const values = tuples.map((tuple) => `(${tuple.map(String).join()})`).join();
+    for (const copy of copies) {
+      await copy.run("DELETE FROM tasks");
+      await copy.run(`INSERT INTO tasks VALUES ${values}`);
+    }
   }
 
   async function fillDocs(data: Doc[]): Promise<void> {
@@ -102,10 +181,7 @@ export async function openTasks() {
   }
 
   async function close(): Promise<void> {
-    sqlite.close();
-    await prisma.$disconnect();
-    await postgresql.query(`DROP SCHEMA ${schema} CASCADE`);
-    await postgresql.end();
+    for (const copy of copies) await copy.close();
   }
 
   return { adapters, fill, fillDocs, selectDocs, close };
