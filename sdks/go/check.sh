@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Checks the Go SDK. Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL.
+# Checks the Go SDK. Its tests need a PostgreSQL in CHARTER_TEST_POSTGRES_URL, and the servers of
+# tests/tools/with-mysql.sh.
 # SDK_TOOLCHAIN names the folder of another Go to run them with.
-# Usage: check.sh lint | compat | test [options of go test] | driver | package FOLDER
+# Usage: check.sh lint | compat | test [options of go test] | gorm | driver | package FOLDER
 set -euo pipefail
 sdk=$(cd "$(dirname "$0")" && pwd)
 checkout=${sdk%/sdks/go}
@@ -28,6 +29,7 @@ use_drivers() { # name of the workspace
 go 1.19
 use "$sdk"
 use "$sdk/e2e"
+replace github.com/go-sql-driver/mysql => "$GO_DRIVERS/github.com/go-sql-driver/mysql"
 replace github.com/lib/pq => "$GO_DRIVERS/github.com/lib/pq"
 replace github.com/mattn/go-sqlite3 => "$GO_DRIVERS/github.com/mattn/go-sqlite3"
 END
@@ -53,6 +55,11 @@ test)
   use_go
   use_drivers test
   go test -count=1 "${@:2}" ./e2e
+  ;;
+gorm)
+  SDK_TOOLCHAIN=$checkout/target/tools/newest-go
+  use_go
+  GOMODCACHE=$checkout/target/tools/sdk-go-gorm CGO_ENABLED=0 go -C e2e/gorm test -count=1 .
   ;;
 driver)
   use_go

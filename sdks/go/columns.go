@@ -11,6 +11,37 @@ type Columns struct {
 	Parents []ParentColumn
 	// RootedAt is optional. It is the folder in which the rows without a parent lie, such as "docs".
 	RootedAt string
+	// Private is optional. It is a boolean column, and a row in which it is true gets nothing from its parent.
+	Private string
+	// IDType is the type of ID. MySQL needs it, and PostgreSQL needs it to use an index of integers or UUIDs.
+	IDType KeyType
+	// KeyTypes has the same for the parents' columns, by the type of the parent, such as "folder".
+	KeyTypes map[string]KeyType
+}
+
+// KeyType is the type of a column with keys.
+type KeyType string
+
+// Integer stands for every type of integer.
+const (
+	Text    KeyType = "text"
+	Integer KeyType = "bigint"
+	UUID    KeyType = "uuid"
+
+	// Only the database knows the type of such a column.
+	unstated KeyType = ""
+)
+
+// printed returns the key as a column of this type prints it, or "" if the key is no value of the type.
+func (t KeyType) printed(key string) string {
+	switch t {
+	case Integer:
+		return printedInteger(key)
+	case UUID:
+		return printedUUID(key)
+	default:
+		return key
+	}
 }
 
 // ParentColumn is the column with the id of a row's parent of one type, such as "project" or "folder".
@@ -19,7 +50,8 @@ type ParentColumn struct {
 	Column string
 }
 
-const namePattern = `([A-Za-z_][A-Za-z0-9_]*|"[^"\x00]+")`
+// A name is plain, in double quotes, or in the backticks of MySQL.
+const namePattern = `([A-Za-z_][A-Za-z0-9_]*|"[^"\x00]+"|\x60[^\x60\x00]+\x60)`
 
 var columnPattern = regexp.MustCompile(`^` + namePattern + `(\.` + namePattern + `){0,2}$`)
 
@@ -56,7 +88,34 @@ func (c Columns) check(filter *Filter) error {
 			return err
 		}
 	}
+	if c.Private != "" {
+		if err := checkColumnName(c.Private); err != nil {
+			return err
+		}
+	}
 	return checkColumnName(c.ID)
+}
+
+// firstMisfit returns a denied key that may be meant for a row, although an id column of this type can't hold it and so
+// can't hide that row. That is a value with a prefix, such as `doc-7`. It is also any other key, such as `readme`,
+// unless the columns have Folder: there, programs rely on such a key being left out.
+func (c Columns) firstMisfit(filter *Filter, idType KeyType) (key string, isFound bool) {
+	isStrict := c.Folder == ""
+	prefixed := prefixedInteger
+	if idType == UUID {
+		prefixed = prefixedUUID
+	}
+	// These folders are no rows of the application's database, so no column needs to hold their keys.
+	roots := setOf([]string{filter.ApplicationFolder, c.RootedAt})
+	for _, key := range filter.Deny {
+		if idType.printed(key) != "" || roots[key] {
+			continue
+		}
+		if isStrict || prefixed.MatchString(key) {
+			return key, true
+		}
+	}
+	return "", false
 }
 
 func checkColumnName(name string) error {

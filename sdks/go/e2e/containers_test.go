@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"database/sql"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -36,20 +35,21 @@ type world struct {
 	Registrations []charter.Change
 }
 
-func (w world) newTable(t *testing.T) table {
-	tasks := newTable(t, columnTypes{postgresql: "integer", sqlite: "integer"}, nil)
-	for _, db := range []*sql.DB{tasks.postgresql, tasks.sqlite} {
-		for _, name := range []string{"project_id", "folder_id", "organisation_id"} {
-			_, err := db.Exec("ALTER TABLE docs ADD " + name + " integer")
-			must(t, err)
+func (w world) fill(t *testing.T, servers []server) {
+	sqlOf := func(key *int) string {
+		if key == nil {
+			return "NULL"
 		}
+		return fmt.Sprint(*key)
+	}
+	for _, server := range servers {
+		_, err := server.db.Exec("DELETE FROM docs")
+		must(t, err)
 		for _, row := range w.Rows {
-			const insert = "INSERT INTO docs VALUES ($1, NULL, 0, $2, $3, $4)"
-			_, err := db.Exec(insert, row.ID, row.Project, row.Folder, row.Organisation)
-			must(t, err)
+			values := []string{row.ID.String(), sqlOf(row.Project), sqlOf(row.Folder), sqlOf(row.Organisation)}
+			server.insert(t, strings.Join(values, ", "))
 		}
 	}
-	return tasks
 }
 
 func (w world) allowed(t *testing.T, client *charter.Client, user string, withParent bool) (ids []string) {
@@ -88,18 +88,21 @@ func TestCheckWithAParentAndFilterAndCheckAfterRegisteringAgree(t *testing.T) {
 	var worlds []world
 	must(t, json.Unmarshal(printed, &worlds))
 	counts := map[int]bool{}
+	servers := openServers(t, "id integer, project_id integer, folder_id integer, organisation_id integer")
 	for _, w := range worlds {
-		tasks := w.newTable(t)
+		w.fill(t, servers)
 		allowed := map[string][]string{}
 		expectListed := func(user string, parentTypes ...string) {
 			filter, err := client.FilterTable(ctx, user, readTask, charter.Table{Type: "task", ParentTypes: parentTypes})
 			must(t, err)
-			where, err := filter.PostgreSQL(columnsFor(parentTypes...), 2)
-			must(t, err)
-			expect(t, user+" in PostgreSQL", selectIDs(t, tasks.postgresql, "twin <> $1", where), allowed[user])
-			where, err = filter.SQLite(columnsFor(parentTypes...))
-			must(t, err)
-			expect(t, user+" in SQLite", selectIDs(t, tasks.sqlite, "twin <> ?", where), allowed[user])
+			for _, server := range servers {
+				what := user + " in " + server.name
+				columns := columnsFor(parentTypes...)
+				expect(t, what, server.selected(t, filter, withTypes(columns, charter.Integer)), allowed[user])
+				if server.dialect != charter.MySQL {
+					expect(t, what+" without types", server.selected(t, filter, columns), allowed[user])
+				}
+			}
 		}
 		apply(t, client, w.Changes...)
 		apply(t, client, w.Ceilings...)

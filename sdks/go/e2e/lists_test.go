@@ -249,7 +249,8 @@ func TestExceptionThatCouldMissItsRowFailsTheQuery(t *testing.T) {
 		table.expectFailure(t, &charter.Filter{Parents: []string{"1"}, Deny: []string{key}}, columns, message)
 	}
 	for _, key := range []string{"doc-7", "readme", "8.5", strings.Repeat("9", 30)} {
-		table.expectFailure(t, &charter.Filter{Top: true, Deny: []string{key}}, inProjects, message)
+		filter := &charter.Filter{ContainerParents: map[string][]string{"project": {"1"}}, Deny: []string{key}}
+		table.expectFailure(t, filter, inProjects, message)
 	}
 }
 
