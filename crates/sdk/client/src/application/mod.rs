@@ -38,6 +38,7 @@ mod pages;
 mod questions;
 mod roles;
 mod sql;
+mod sql_text;
 mod transport;
 mod users;
 
@@ -52,4 +53,4 @@ pub use feed::{Feed, FeedOptions, FeedPage};
 pub use grants::Grants;
 pub use lists::List;
 pub use questions::{Check, Filter};
-pub use sql::{Column, Condition, Dialect, Table};
+pub use sql::{Column, Condition, Dialect, PositionalCondition, Table};

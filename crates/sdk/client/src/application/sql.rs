@@ -1,8 +1,11 @@
 //! Turns a filter into a condition in SQL, for any database driver.
 
-use super::{error::Error, questions::Filter};
+use super::{
+    error::Error,
+    questions::Filter,
+    sql_text::{self, List, Lists},
+};
 use charter_events::names::FOLDER;
-use serde_json::Value;
 use uuid::Uuid;
 
 /// The database that runs a condition.
@@ -13,6 +16,8 @@ pub enum Dialect {
     Postgres,
     /// SQLite, whose parameters are written like `?1`.
     Sqlite,
+    /// MySQL or MariaDB, which need [`Filter::to_positional_sql`].
+    MySql,
 }
 
 /// A column with ids. Its name, such as `tasks.id`, is put into the SQL as it is.
@@ -23,12 +28,12 @@ pub enum Column {
     Text(&'static str),
     /// A column of integers with up to 64 bits.
     Integer(&'static str),
-    /// A column of UUIDs. In SQLite, it must hold them as text in lower case.
+    /// A column of UUIDs. In SQLite and MySQL, it holds them as text, with or without hyphens.
     Uuid(&'static str),
 }
 
 impl Column {
-    const fn name(self) -> &'static str {
+    pub(super) const fn name(self) -> &'static str {
         let (Self::Text(name) | Self::Integer(name) | Self::Uuid(name)) = self;
         name
     }
@@ -37,9 +42,18 @@ impl Column {
     fn can_hold(self, id: &str) -> bool {
         match self {
             Self::Text(_) => true,
-            Self::Integer(_) => id.parse::<i64>().is_ok_and(|number| number.to_string() == id),
+            Self::Integer(_) => sql_text::as_integer(id).is_some(),
             Self::Uuid(_) => Uuid::try_parse(id).is_ok_and(|uuid| uuid.to_string() == id),
         }
+    }
+
+    fn list<'a>(self, ids: impl IntoIterator<Item = &'a String>) -> Result<List<'a>, Error> {
+        let ids: Vec<&str> = ids.into_iter().map(String::as_str).filter(|id| self.can_hold(id)).collect();
+        // These characters separate the ids and the lists in a parameter.
+        if ids.iter().any(|id| id.contains(['\n', '\t'])) {
+            return Err(Error::invalid_argument("the filter has an id with a line break or a tab"));
+        }
+        Ok(List { column: self, ids })
     }
 }
 
@@ -49,6 +63,7 @@ impl Column {
 pub struct Table {
     id: Column,
     parents: Vec<ParentColumn>,
+    private: Option<&'static str>,
 }
 
 #[derive(Debug, Clone)]
@@ -60,13 +75,19 @@ struct ParentColumn {
 impl Table {
     /// Describes a table without a column for a parent.
     pub const fn new(id: Column) -> Self {
-        Self { id, parents: Vec::new() }
+        Self { id, parents: Vec::new(), private: None }
     }
 
     /// Adds the column for one type of parent. Add the nearest parent first: a row lies in the first parent that is not
     /// `NULL`. So a task with a project and an organisation gets only what its project allows.
     pub fn parent(mut self, parent_type: &'static str, column: Column) -> Self {
         self.parents.push(ParentColumn { parent_type, column });
+        self
+    }
+
+    /// Names a boolean column. A row in which it is true gets nothing from its parent.
+    pub const fn private(mut self, column: &'static str) -> Self {
+        self.private = Some(column);
         self
     }
 
@@ -86,6 +107,16 @@ pub struct Condition {
     pub parameter: String,
 }
 
+/// A condition for a `WHERE` clause, with a `?` for each parameter. Its SQL contains no id.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PositionalCondition {
+    /// The condition, in parentheses.
+    pub sql: String,
+    /// The texts to bind, in their order. Their number depends on the filter.
+    pub parameters: Vec<String>,
+}
+
 impl Filter {
     /// Returns the condition that selects the rows of a table. `parameter` is the number of its parameter, from 1.
     ///
@@ -93,25 +124,48 @@ impl Filter {
     /// `invalid_argument` if the filter names a type of container that the table has no column for, or denies an id
     /// that the column can't hold. The same error is returned if the filter was requested without one of the table's
     /// types of parent. Any other id that its column can't hold is left out, because it selects no row.
+    /// [`Dialect::MySql`] is refused, because MySQL has no numbered parameters.
     pub fn to_sql(&self, table: &Table, dialect: Dialect, parameter: usize) -> Result<Condition, Error> {
+        let lists = self.lists_for(table)?;
+        match dialect {
+            Dialect::Postgres => {
+                let field = |index: usize| format!("split_part(${parameter}::text, chr(9), {})", index + 1);
+                let written = sql_text::write(&lists, dialect, &field);
+                Ok(Condition { sql: written.sql, parameter: written.values.join("\t") })
+            }
+            Dialect::Sqlite => {
+                // These are the two arguments of `json_each`.
+                let element = |index: usize| format!("?{parameter}, '$[{index}]'");
+                let written = sql_text::write(&lists, dialect, &element);
+                Ok(Condition { sql: written.sql, parameter: format!("[{}]", written.values.join(",")) })
+            }
+            Dialect::MySql => {
+                Err(Error::invalid_argument("MySQL has no numbered parameters: call `to_positional_sql`"))
+            }
+        }
+    }
+
+    /// Returns the same condition as [`Self::to_sql`], with a `?` for each of several parameters.
+    ///
+    /// # Errors
+    /// `invalid_argument` if the filter does not fit the table, as for [`Self::to_sql`].
+    pub fn to_positional_sql(&self, table: &Table, dialect: Dialect) -> Result<PositionalCondition, Error> {
+        let lists = self.lists_for(table)?;
+        let written = sql_text::write(&lists, dialect, &|_| "?".to_owned());
+        Ok(PositionalCondition { sql: written.sql, parameters: written.values })
+    }
+
+    fn lists_for(&self, table: &Table) -> Result<Lists<'_>, Error> {
         self.require_columns(table)?;
         self.require_parent_types(table)?;
         self.require_denied_ids_to_fit(table.id)?;
-        let mut lists = IdLists { dialect, parameter, lists: Vec::new() };
-        let allowed = lists.contains(table.id, self.allow.iter());
-        let denied = lists.contains(table.id, self.deny.iter());
-        let mut in_parents = Vec::new();
-        let mut without_nearer = String::new();
+        let mut parents = Vec::new();
         for ParentColumn { parent_type, column } in &table.parents {
-            let in_parent = lists.contains(*column, self.parents_of_type(parent_type).into_iter().flatten());
-            // The condition is never NULL, because NULL would hide a row from the negation too.
-            in_parents.push(format!("({without_nearer}{} IS NOT NULL AND {in_parent})", column.name()));
-            without_nearer = format!("{without_nearer}{} IS NULL AND ", column.name());
+            parents.push(column.list(self.parents_of_type(parent_type).into_iter().flatten())?);
         }
-        in_parents.push(format!("({without_nearer}{})", self.top));
-        let sql =
-            format!("({} OR {allowed} OR (({}) AND NOT ({denied})))", self.all, in_parents.join(" OR "));
-        Ok(Condition { sql, parameter: Value::Array(lists.lists).to_string() })
+        let allow = table.id.list(&self.allow)?;
+        let deny = table.id.list(&self.deny)?;
+        Ok(Lists { all: self.all, top: self.top, allow, parents, deny, private: table.private })
     }
 
     /// A denied id that matches no row may be another name for a private row, which the list would then show.
@@ -145,40 +199,5 @@ impl Filter {
             ))),
             None => Ok(()),
         }
-    }
-}
-
-/// The lists of ids in a condition. They are sent as one JSON array, so no limit on parameters applies.
-struct IdLists {
-    dialect: Dialect,
-    parameter: usize,
-    lists: Vec<Value>,
-}
-
-impl IdLists {
-    /// Adds a list of the ids that the column can hold, and returns the SQL that tests whether the list contains the
-    /// column's value.
-    fn contains<'a>(&mut self, column: Column, ids: impl Iterator<Item = &'a String>) -> String {
-        let name = column.name();
-        let ids: Vec<&str> = ids.map(String::as_str).filter(|id| column.can_hold(id)).collect();
-        let index = self.lists.len();
-        let parameter = self.parameter;
-        self.lists.push(ids.into());
-        let value = match column {
-            Column::Integer(_) => "CAST(value AS bigint)",
-            Column::Uuid(_) if self.dialect == Dialect::Postgres => "CAST(value AS uuid)",
-            Column::Text(_) | Column::Uuid(_) => "value",
-        };
-        let list = match self.dialect {
-            Dialect::Postgres => format!("jsonb_array_elements_text(${parameter}::text::jsonb -> {index})"),
-            Dialect::Sqlite => format!("json_each(?{parameter}, '$[{index}]')"),
-        };
-        // The column's own collation may ignore case, and so does the type `citext`.
-        let compared = match (column, self.dialect) {
-            (Column::Text(_), Dialect::Postgres) => format!(r#"CAST({name} COLLATE "C" AS text)"#),
-            (Column::Text(_), Dialect::Sqlite) => format!("{name} COLLATE BINARY"),
-            (Column::Integer(_) | Column::Uuid(_), _) => name.to_owned(),
-        };
-        format!("{compared} IN (SELECT {value} FROM {list})")
     }
 }

@@ -72,20 +72,6 @@ fn filter_that_does_not_fit_the_table_is_refused() {
 }
 
 #[test]
-fn key_that_no_row_can_have_is_left_out_of_allows_and_parents() {
-    let table = Table::new(Column::Integer("id")).parent("folder", Column::Integer("folder_id"));
-    let members = json!({
-        "all": false, "top": false, "parents": ["17", "acme"], "allow": ["1", "readme"], "deny": ["2"],
-        "complete": true, "policy_version": 1,
-    });
-    let filter: Filter = serde_json::from_value(members).unwrap();
-
-    let condition = filter.to_sql(&table, Dialect::Postgres, 1).unwrap();
-
-    assert_eq!(condition.parameter, r#"[["1"],["2"],["17"]]"#);
-}
-
-#[test]
 fn struct_literals_of_earlier_programs_compile_and_send_no_new_member() {
     let key = || READ.parse::<PermissionKey>().unwrap();
     let check = CheckRequest { user: None, permission: key(), object: None };

@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "tests")]
 
 mod application;
+mod conditions;
 mod connections;
 mod containers;
 mod customers;
