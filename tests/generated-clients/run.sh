@@ -83,6 +83,7 @@ try_java() {
     --input-spec application.json --output java-client
   cp -r "$sources/java" java
   cp -r java-client/src/main/java/org java/src/main/java
+  export CONDITIONS_FILE=$checkout/sdks/cases/conditions.json
   CHARTER_URL=$url CHARTER_TOKEN=$token mvn --batch-mode --no-transfer-progress "-Dmaven.repo.local=$tools/maven" \
     --file java/pom.xml test >maven.log 2>&1 || { cat maven.log; exit 1; }
   grep 'Tests run: [1-9].*DocumentsTest' maven.log

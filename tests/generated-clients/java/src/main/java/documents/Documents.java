@@ -21,8 +21,17 @@ import org.springframework.stereotype.Service;
 class Documents {
     static final String READ = "docs.doc.read";
 
-    private static final String READABLE = """
-        SELECT id FROM docs WHERE ? OR id = ANY(?) OR (folder_id = ANY(?) AND id <> ALL(?)) ORDER BY updated DESC
+    /** The condition that all SDKs write for columns of text. Each parameter has one key on each line. */
+    static final String IS_SELECTED = """
+        ((CAST(id AS text) = ANY(string_to_array(CAST(? AS text), chr(10)))
+          OR CAST(folder_id AS text) = ANY(string_to_array(CAST(? AS text), chr(10))))
+        AND (CAST(id COLLATE "C" AS text) IN (SELECT unnest((SELECT string_to_array(CAST(? AS text), chr(10)))))
+          OR (CASE WHEN folder_id IS NOT NULL
+              THEN CAST(folder_id COLLATE "C" AS text)
+                IN (SELECT unnest((SELECT string_to_array(CAST(? AS text), chr(10)))))
+              ELSE 1 = 0 END
+            AND CAST(id COLLATE "C" AS text)
+              NOT IN (SELECT unnest((SELECT string_to_array(CAST(? AS text), chr(10))))))))
         """;
 
     private final JdbcClient database;
@@ -61,8 +70,15 @@ class Documents {
     List<String> readableBy(String user) throws ApiException {
         FilterRequest request = new FilterRequest().user(user).permission(READ).type("doc");
         FilterResponse filter = questions.filter(request, null, null, null);
-        return database.sql(READABLE)
-            .params(filter.getAll(), array(filter.getAllow()), array(filter.getParents()), array(filter.getDeny()))
+        if (filter.getAll()) {
+            return database.sql("SELECT id FROM docs ORDER BY updated DESC").query(String.class).list();
+        }
+        // Each document has a folder, so `top` selects none.
+        String allow = String.join("\n", filter.getAllow());
+        String parents = String.join("\n", filter.getParents());
+        String deny = String.join("\n", filter.getDeny());
+        return database.sql("SELECT id FROM docs WHERE " + IS_SELECTED + " ORDER BY updated DESC")
+            .params(allow, parents, allow, parents, deny)
             .query(String.class)
             .list();
     }
@@ -80,9 +96,5 @@ class Documents {
             .param(id)
             .query(String.class)
             .optional();
-    }
-
-    private static String[] array(List<String> keys) {
-        return keys.toArray(String[]::new);
     }
 }

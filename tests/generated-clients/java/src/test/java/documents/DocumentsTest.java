@@ -5,9 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import java.io.File;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,6 +83,17 @@ class DocumentsTest {
 
         ProblemBody problem = charter.getObjectMapper().readValue(refusal.getResponseBody(), ProblemBody.class);
         assertEquals("not_found", problem.getCode());
+    }
+
+    @Test
+    void theConditionIsThatOfTheSharedCases() throws Exception {
+        List<String> conditions = new ArrayList<>();
+        for (JsonNode shared : charter.getObjectMapper().readTree(new File(System.getenv("CONDITIONS_FILE")))) {
+            JsonNode lines = shared.at("/conditions/postgresql/sql");
+            conditions.add(String.join(" ", charter.getObjectMapper().treeToValue(lines, String[].class)));
+        }
+
+        assertTrue(conditions.contains(Documents.IS_SELECTED.strip().replaceAll("\\s+", " ")));
     }
 
     private void assertReads(String user, List<String> ids) throws ApiException {
