@@ -19,6 +19,7 @@ class Team(models.Model):
 
 class Membership(models.Model):
     team = models.ForeignKey(Team, models.CASCADE)
+    team_id: int
     user = models.ForeignKey(User, models.CASCADE)
     role = models.TextField(choices=Role)
 
@@ -28,11 +29,13 @@ class Membership(models.Model):
 
 class Project(models.Model):
     team = models.ForeignKey(Team, models.CASCADE)
+    team_id: int
     name = models.TextField()
 
 
 class Issue(models.Model):
     project = models.ForeignKey(Project, models.CASCADE)
+    project_id: int
     title = models.TextField()
     # Only its shares give access to a private issue.
     private = models.BooleanField(default=False)

@@ -63,7 +63,7 @@ class TrackerTest(TransactionTestCase):
         output, _ = command.communicate(timeout=SYNC_SECONDS_MAX)
         self.assertEqual(command.returncode, 0, output)
 
-    def post(self, username: str, path: str, **fields: str) -> int:
+    def post(self, username: str, path: str, /, **fields: str) -> int:
         self.client.force_login(User.objects.get(username=username))
         return self.client.post(path, fields).status_code
 

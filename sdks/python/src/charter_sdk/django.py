@@ -44,7 +44,7 @@ def allowed(
     return models.Q(_Holds(expression, True))
 
 
-class _Holds(models.Lookup):  # type: ignore[type-arg]  # only its stub is generic
+class _Holds(models.Lookup):
     """On MySQL, Django adds `= True` to a condition that is no lookup, which keeps the database from using an index."""
 
     prepare_rhs = False
