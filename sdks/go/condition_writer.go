@@ -70,7 +70,9 @@ func (w *writer) condition() string {
 	for _, list := range w.parents {
 		keyCount += len(list.keys)
 	}
-	if selectsAnyRow || keyCount > narrowingKeysMax {
+	// Such a filter selects no row, but the exact part must still get to refuse an exception that doesn't fit.
+	hasOnlyExceptions := keyCount == 0 && !w.top && len(w.deny.keys) > 0
+	if selectsAnyRow || hasOnlyExceptions || keyCount > narrowingKeysMax {
 		return w.exact()
 	}
 	narrowing := w.narrowing()

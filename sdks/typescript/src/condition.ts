@@ -60,7 +60,9 @@ class Writer<Column> {
     const { all, top } = this.#table;
     const selectsAnyRow = all || (top && this.#parents.length === 0);
     const keyCount = [this.#allow, ...this.#parents].reduce((sum, list) => sum + list.keys.length, 0);
-    if (selectsAnyRow || keyCount > NARROWING_KEYS_MAX) return this.#exact();
+    // Such a filter selects no row, but the exact part must still get to refuse an exception that doesn't fit.
+    const hasOnlyExceptions = keyCount === 0 && !top && this.#deny.keys.length > 0;
+    if (selectsAnyRow || hasOnlyExceptions || keyCount > NARROWING_KEYS_MAX) return this.#exact();
     return ["(", ...this.#narrowing(), " AND ", ...this.#exact(), ")"];
   }
 

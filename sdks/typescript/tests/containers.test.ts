@@ -128,8 +128,7 @@ test("a filter that does not fit the table is an error", async () => {
   await assertFails(filterOf({ parents: ["1"] }), [], /`folder`, and the table has no column/);
   await assertFails(filterOf({ parentTypes: [] }), ["project"], /leaves out parents of the type `project`/);
   for (const key of ["task-1", "readme"]) {
-    const filter = filterOf({ containerParents: { project: ["1"] }, deny: [key] });
-    await assertFails(filter, ["project"], /does not fit its column.*private row.*delete an object/);
+    await assertFails(filterOf({ deny: [key] }), ["project"], /does not fit its column.*private row.*delete an object/);
   }
   assert.throws(() => inOrganisation.selects(1, 1), /selectsIn/);
 });

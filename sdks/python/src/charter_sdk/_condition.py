@@ -42,7 +42,10 @@ class Shape:
         selecting = lists.keys[:-1]
         has_parents = len(selecting) > 1
         selects_any_row = filter.all or (filter.top and not has_parents)
-        is_narrow = not selects_any_row and sum(map(len, selecting)) <= NARROWING_KEYS_MAX
+        key_count = sum(map(len, selecting))
+        # Such a filter selects no row, but the exact part must still get to refuse an exception that doesn't fit.
+        has_only_exceptions = key_count == 0 and not filter.top and len(lists.keys[-1]) > 0
+        is_narrow = not selects_any_row and not has_only_exceptions and key_count <= NARROWING_KEYS_MAX
         has_misfit = lists.types[0] == "text" and first_misfit(filter, "bigint", is_strict=is_strict) is not None
         return Shape(
             all=filter.all,

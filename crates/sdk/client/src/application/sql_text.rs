@@ -57,10 +57,12 @@ impl Writer<'_> {
     }
 
     fn condition(&mut self) -> String {
-        let Lists { all, top, allow, parents, .. } = self.lists;
+        let Lists { all, top, allow, parents, deny, .. } = self.lists;
         let selects_any_row = *all || (*top && parents.is_empty());
         let id_count = allow.ids.len() + parents.iter().map(|list| list.ids.len()).sum::<usize>();
-        if selects_any_row || id_count > NARROWING_IDS_MAX {
+        // Such a filter selects no row, but the exact part must still get to refuse an exception that doesn't fit.
+        let has_only_exceptions = id_count == 0 && !top && !deny.ids.is_empty();
+        if selects_any_row || has_only_exceptions || id_count > NARROWING_IDS_MAX {
             return self.exact();
         }
         let narrowing = self.narrowing();
