@@ -219,7 +219,9 @@ install_go() {
 
 tool sdk-go-drivers "use Debian, which packages Go's drivers for PostgreSQL, SQLite and MySQL"
 works_sdk-go-drivers() { [ -d "$folder/usr/share/gocode/src/github.com/lib/pq" ]; }
-install_sdk-go-drivers() { from_debian golang-github-{lib-pq,mattn-go-sqlite3,go-sql-driver-mysql}-dev libsqlite3-{0,dev}; }
+install_sdk-go-drivers() {
+  from_debian golang-github-{lib-pq,mattn-go-sqlite3,go-sql-driver-mysql}-dev libsqlite3-{0,dev}
+}
 
 # Debian has no current GORM, and GORM needs a recent Go.
 tool sdk-go-gorm 'install micromamba' sdks/go/e2e/gorm/go.{mod,sum}

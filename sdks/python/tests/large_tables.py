@@ -70,7 +70,7 @@ def add_hyphens(engine: sa.Engine, table: sa.Table) -> sa.Table:
     return table.to_metadata(sa.MetaData(), name=name)
 
 
-def reads_of(action: Callable[[], object], cursor: Any, database: str, table: str) -> int:  # noqa: ANN401 - any driver's
+def reads_of(action: Callable[[], object], cursor: Any, database: str, table: str) -> int:  # noqa: ANN401
     """Returns the pages that an action on the cursor's connection reads, or the rows on MySQL and MariaDB."""
     if database == "sqlite":
         # With an empty cache, SQLite reads each page from its file.

@@ -132,7 +132,7 @@ class Writer<Column> {
     return filled(comparison.rows, [{ parameter: parameter(keys, type, this.#dialect, false), place }]);
   }
 
-  /** Returns an alternative that is false or fails, if the id may have a type with which an exception misses its row. */
+  /** Returns an alternative that is false or fails, if an exception could miss its row under the id's type. */
   #refusalOfMisfits(): Piece<Column>[][] {
     const { column, type } = this.#deny;
     const inspection = INSPECTIONS[this.#dialect];
