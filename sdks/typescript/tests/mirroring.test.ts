@@ -39,8 +39,8 @@ function comparisonOfOne(charter: Charter, org: Organisation): Compare {
     (await charter.compare(() => organisationItems(org), { ...complete, ...options })).differences;
 }
 
-async function repair(compare: Compare): Promise<void> {
-  const refused = (await compare({ repair: true, spareSeconds: 0 })).filter((difference) => difference.notRepaired);
+async function repair(compare: Compare, spareSeconds = 0): Promise<void> {
+  const refused = (await compare({ repair: true, spareSeconds })).filter((difference) => difference.notRepaired);
   assert.deepEqual(refused, []);
   assert.deepEqual(await compare(), []);
 }
@@ -69,7 +69,8 @@ for (const seed of SEEDS) {
     const presentAndDeletedUsers = new Set<string>();
     for (let round = 0; round < ROUNDS; round++) {
       changeAtRandom(database, random);
-      await repair(compareAll);
+      // The previous round is recent, so this repair spares some differences and makes them in a second round.
+      await repair(compareAll, 2);
 
       assert.deepEqual(await factsOfCharter(charter), factsOfDatabase(database), `round ${round}`);
       for (const user of database.users.keys()) presentAndDeletedUsers.add(user);

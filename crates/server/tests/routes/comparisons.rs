@@ -314,3 +314,19 @@ async fn repair_that_gives_access_spares_recent_changes_and_a_revocation_never_w
     assert!(!can(&docs, "acme1", READ, "doc:open").await && !can(&docs, "acme2", READ, "doc:open").await);
     docs.send("GET", "/objects/doc/private", Value::Null).await.ok(200);
 }
+
+#[tokio::test]
+async fn repair_that_admits_a_member_keeps_what_the_statement_gives_them() {
+    let docs = Docs::with_acme().await;
+    let team = json!({"group": {"slug": "acme/team", "members": ["acme1"]}});
+    let stated = acme_and(&[doc("plan2"), team, reader("acme1", "plan2")]);
+    docs.apply(json!(stated)).await;
+    docs.apply(json!([doc("old"), reader("acme1", "old")])).await;
+    docs.apply(json!([removed(json!({"member": {"group": "acme/members", "user": "acme1"}}))])).await;
+
+    let repaired = compare(&docs, json!({"container": "folder:acme"}), &stated).await;
+
+    assert_eq!(reasons(&repaired), ["repaired"]);
+    assert_eq!(compare(&docs, json!({"dry_run": true}), &stated).await, [Value::Null; 0]);
+    assert!(!can(&docs, "acme1", READ, "doc:old").await);
+}

@@ -8,6 +8,7 @@
 //! The application has read its database at some time after the statement began. So whatever has changed in Charter
 //! since that version may be newer than the statement, and is left alone.
 
+mod admissions;
 mod gains;
 mod items;
 mod parts;

@@ -25,6 +25,9 @@ pub struct Completeness {
     pub kinds: Vec<Kind>,
     /// The type of the containers that are compared separately. What they hold is no part of the application's folder.
     pub split_by: Option<ObjectType>,
+    /// Whether the denies of users who await deletion count. A repair that spares open transactions may delete a user
+    /// in its first round, and remove that user's deny only in its second round.
+    pub has_denies_of_deleted_users: bool,
 }
 
 impl Completeness {
@@ -142,7 +145,10 @@ impl Comparison<'_> {
         }
         if complete.has(Kind::Grant) {
             things.extend(
-                policy.grants_at(scope).filter(|it| self.is_statable(it)).map(|it| Thing::Grant(it.id)),
+                policy
+                    .grants_at(scope)
+                    .filter(|it| self.is_statable(it, complete))
+                    .map(|it| Thing::Grant(it.id)),
             );
         }
         if complete.has(Kind::Ceiling) {
@@ -162,11 +168,12 @@ impl Comparison<'_> {
     }
 
     /// An owner's grant follows the object, an escalation ends by itself, and a grant that has ended gives nothing.
-    fn is_statable(&self, grant: &GrantView<'_>) -> bool {
+    fn is_statable(&self, grant: &GrantView<'_>, complete: &Completeness) -> bool {
+        let is_of_deleted_user = matches!(grant.subject, Subject::User(user) if self.is_deleted(user));
         !grant.is_owner_grant
             && !grant.has_ended(self.names.now)
             && !self.names.policy.is_escalation_grant(grant.id)
-            && !matches!(grant.subject, Subject::User(user) if self.is_deleted(user))
+            && (!is_of_deleted_user || (grant.effect == Effect::Deny && complete.has_denies_of_deleted_users))
     }
 
     /// A user who awaits deletion has no access, and keeps their grants and groups until they are erased.

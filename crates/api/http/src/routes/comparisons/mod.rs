@@ -116,6 +116,8 @@ struct Step<'a> {
 struct Repair {
     difference: MirrorDifference,
     planned: PlannedGoal,
+    /// Whether the item holds, and is sent again because an admission may clear it. Only its refusal is reported.
+    is_restated: bool,
 }
 
 impl<'a> Step<'a> {
@@ -131,6 +133,7 @@ impl<'a> Step<'a> {
         let mut keys = Vec::with_capacity(items.len());
         let mut parts = BTreeSet::new();
         let mut repairs = Vec::new();
+        let mut holding = Vec::new();
         for (index, (planned, item)) in all_planned.into_iter().zip(items).enumerate() {
             require_comparable(&planned.goal).map_err(|problem| in_item(problem, index, item))?;
             let finding = comparison.find(&planned.goal);
@@ -142,23 +145,30 @@ impl<'a> Step<'a> {
             if let Some(split_by) = self.statement.split_by.as_ref().filter(|_| asks_for_parts) {
                 parts.extend(comparison.parts_of(&finding, split_by));
             }
-            if finding.outcome != ItemOutcome::Unchanged {
-                let reason_to_leave = if finding.is_outdated {
-                    Some(changed_meanwhile())
-                } else {
-                    sparing.spare_item(&planned.goal, &finding)
-                };
-                let difference = MirrorDifference {
-                    outcome: to_outcome(finding.outcome),
-                    item: Some(index),
-                    change: None,
-                    changed: finding.changed.iter().map(|member| (*member).to_owned()).collect(),
-                    not_repaired: reason_to_leave.map(|refusal| Problem::from(refusal).into()),
-                    unfinished: false,
-                };
-                repairs.push(Repair { difference, planned });
+            if finding.outcome == ItemOutcome::Unchanged {
+                holding.push((index, planned));
+                continue;
             }
+            let reason_to_leave = if finding.is_outdated {
+                Some(changed_meanwhile())
+            } else {
+                sparing.spare_item(&planned.goal, &finding)
+            };
+            let difference = MirrorDifference {
+                outcome: to_outcome(finding.outcome),
+                item: Some(index),
+                change: None,
+                changed: finding.changed.iter().map(|member| (*member).to_owned()).collect(),
+                not_repaired: reason_to_leave.map(|refusal| Problem::from(refusal).into()),
+                unfinished: false,
+            };
+            repairs.push(Repair { difference, planned, is_restated: false });
         }
+        let attempted = repairs.iter().filter(|repair| repair.difference.not_repaired.is_none());
+        let admitted: BTreeSet<_> =
+            attempted.flat_map(|it| comparison.admitted_by(&it.planned.goal)).collect();
+        let cleared = holding.into_iter().filter(|(_, planned)| planned.goal.gives_to_any_of(&admitted));
+        repairs.extend(cleared.map(|(index, planned)| Repair::restating(index, planned)));
         let thing_count = keys.len();
         let receipt = receipt::write(keys);
         self.statement.add_page(items.len(), thing_count, &receipt)?;
@@ -234,7 +244,9 @@ impl<'a> Step<'a> {
     ) -> Result<ComparisonResponse, Problem> {
         let mut differences = Vec::with_capacity(repairs.len());
         let mut planned = Vec::new();
+        let mut restated = BTreeSet::new();
         for repair in repairs {
+            restated.extend(repair.difference.item.filter(|_| repair.is_restated));
             if !self.statement.dry_run && repair.difference.not_repaired.is_none() {
                 planned.push(repair.planned);
             }
@@ -257,6 +269,8 @@ impl<'a> Step<'a> {
                 difference.not_repaired = Some(named.into());
             }
         }
+        differences
+            .retain(|it| it.not_repaired.is_some() || it.item.is_none_or(|item| !restated.contains(&item)));
         Ok(ComparisonResponse { differences, policy_version, ..ComparisonResponse::default() })
     }
 
@@ -299,7 +313,19 @@ impl Repair {
             not_repaired: None,
             unfinished: false,
         };
-        Self { difference, planned: PlannedGoal { goal, key: None } }
+        Self { difference, planned: PlannedGoal { goal, key: None }, is_restated: false }
+    }
+
+    const fn restating(index: usize, planned: PlannedGoal) -> Self {
+        let difference = MirrorDifference {
+            outcome: dto::ItemOutcome::Changed,
+            item: Some(index),
+            change: None,
+            changed: Vec::new(),
+            not_repaired: None,
+            unfinished: false,
+        };
+        Self { difference, planned, is_restated: true }
     }
 }
 

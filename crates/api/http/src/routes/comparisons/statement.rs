@@ -164,7 +164,13 @@ impl Statement {
         }
         let kinds = self.kinds.iter().map(|kind| (*kind).into()).collect();
         let split_by = self.split_by.clone();
-        Ok(Completeness { container: self.container, types: self.types.clone(), kinds, split_by })
+        Ok(Completeness {
+            container: self.container,
+            types: self.types.clone(),
+            kinds,
+            split_by,
+            has_denies_of_deleted_users: self.spared.is_some(),
+        })
     }
 
     pub(super) fn has_all_users(&self) -> bool {
