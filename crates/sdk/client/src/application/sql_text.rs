@@ -4,7 +4,7 @@
 //! filter with few ids also gets a narrowing part, which compares the bare columns with the same ids and so finds the
 //! user's rows by the indexes. A collation may let that part find further rows, which the exact part then refuses.
 
-use super::sql::{Column, Dialect};
+use super::sql_columns::{Column, Dialect};
 use serde_json::Value;
 
 /// With more ids, a page is found sooner by reading the table in its order, and planning the query takes too long.
