@@ -184,3 +184,13 @@ async fn limit_of_a_plan_stops_no_everyday_work() {
     }
     assert!(!can(&docs, "acme1", MOVE, "folder:acme").await);
 }
+
+#[tokio::test]
+async fn group_of_all_users_is_shown_as_capped_before_any_customer_has_shared_with_it() {
+    let docs = Docs::with_acme().await;
+    let path = "/objects/folder/acme/access?subject=group:@users";
+
+    let shown = docs.send_for("acme0", "GET", path, Value::Null).await.ok(200);
+
+    assert_eq!(shown.body["subjects"][0]["permissions"][0]["source"]["reason_code"], "ceiling");
+}

@@ -3,7 +3,7 @@
 
 use super::evaluator::{Evaluator, Principal, RequestedPermission, subjects_of};
 use crate::{
-    Decision, DecisionReason, GrantView, Policy,
+    Decision, GrantView, Policy,
     containers::index::{GrantIx, RoleOrKeys, SubjectIx},
     state::entries::{Entries, Entry},
 };
@@ -21,11 +21,12 @@ impl Policy {
         scope: Scope,
         now: Timestamp,
     ) -> Decision {
-        let Some(group) = self.group_ix(group) else { return self.denied(DecisionReason::NotSet, now) };
-        let groups = [group];
+        // A built-in group is stored only when it is first used, and ceilings cap its members before that too.
+        let groups = self.group_ix(group);
         let requested = self.registered_permission(key);
         let mut evaluator = Evaluator::new(self, now);
-        self.check_principal(&mut evaluator, Principal::member_of(&groups), requested, self.target(scope))
+        let principal = Principal::member_of(groups.as_slice());
+        self.check_principal(&mut evaluator, principal, requested, self.target(scope))
     }
 
     /// Returns the scopes whose grants a check reads, nearest first. An object that does not exist has none.

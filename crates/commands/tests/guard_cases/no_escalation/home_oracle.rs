@@ -56,6 +56,7 @@ impl AcceptedCommand<'_> {
                 e.user == caller
                     || !self.customers_admitting(e.user).is_empty()
                     || self.after.groups.iter().all(|it| it.id != e.group)
+                    || self.is_clean_up_in_inner_home(e.group, e.user, caller)
             }
             _ => self.before.keys != self.after.keys,
         };
@@ -70,6 +71,9 @@ impl AcceptedCommand<'_> {
     /// Removing another user from a customer's members ends all of their access there, so the caller must hold it.
     fn removal_by_weaker_user(&self, event: &Event) -> Option<String> {
         let Event::GroupMemberRemoved(e) = event else { return None };
+        if self.is_clean_up_in_inner_home(e.group, e.user, self.caller.user()?) {
+            return None;
+        }
         let caller = self
             .caller
             .user()

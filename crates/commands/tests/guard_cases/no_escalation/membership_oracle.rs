@@ -5,7 +5,7 @@ use super::{
     exemptions::{allows_on, is_in, items_of},
     gain_oracle::AcceptedCommand,
 };
-use charter_events::{CeilingSet, Effect, Event, ObjectId, Scope, Subject, UserId};
+use charter_events::{CeilingSet, Effect, Event, GroupId, ObjectId, Scope, Subject, UserId};
 use charter_testkit::model::{Coverage, World};
 
 /// Returns the ceilings that make a home a customer, each with that home.
@@ -29,6 +29,22 @@ impl AcceptedCommand<'_> {
             !is_excepted(self.before) && is_excepted(self.after)
         };
         customers(self.before).filter(|(_, ceiling)| admits(ceiling)).map(|(home, _)| home).collect()
+    }
+
+    /// Whether a group's home lies inside another customer that the user is shut out of afterwards, and whose members
+    /// the caller manages. The clean-up after the user's removal from that customer also ends their groups in the inner
+    /// home.
+    pub(super) fn is_clean_up_in_inner_home(&self, group: GroupId, user: UserId, caller: UserId) -> bool {
+        let Some(&inner) = self.after.group_homes.get(&group) else { return false };
+        customers(self.after).any(|(outer, ceiling)| {
+            outer != inner
+                && self.after.is_at_or_above(Scope::Object(outer), Some(inner))
+                && !ceiling.excepts.iter().any(|group| is_in(self.after, *group, user))
+                && self
+                    .before
+                    .check(caller, &crate::fixture::key("core.group.manage"), Scope::Object(outer), self.now)
+                    .allowed
+        })
     }
 
     /// No ceiling has shut out an administrator, so they lose nothing by joining.

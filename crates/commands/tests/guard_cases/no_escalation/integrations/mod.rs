@@ -106,6 +106,12 @@ fn comparison_finds_the_grant_that_a_past_end_revokes() {
     assert_eq!(run_worlds(std::iter::once(1_093)).err(), None);
 }
 
+/// In this world, a user is removed from a customer that holds another customer.
+#[test]
+fn removal_from_a_customer_ends_the_groups_in_a_customer_inside_it() {
+    assert_eq!(run_worlds(std::iter::once(FIRST_WORLD_WITH_CUSTOMERS + 259)).err(), None);
+}
+
 /// Runs the worlds of these seeds. Returns the first violation with the events that lead to it.
 pub(crate) fn run_worlds(seeds: impl Iterator<Item = u64>) -> Result<Accepted, String> {
     let mut accepted = Accepted::default();
