@@ -129,11 +129,13 @@ python3 -c 'import sqlite3, sys; sqlite3.connect(sys.argv[1]).execute("CREATE TA
 echo "users: SELECT 'bob' AS external_id, 'bob' AS username" >"$work/sync.yaml"
 token=$(charter application create docs -q --folder docs --catalog sdks/cases/catalog.yaml)
 read -ra command < <(unit=$sync_unit setting ExecStart | sed "s,%d,$work,")
-env -i "PATH=$root/usr/bin" "SSL_CERT_FILE=$work/certificate.pem" "CHARTER_SERVER=$CHARTER_SERVER" \
-  "CHARTER_TOKEN=$token" "CHARTER_SYNC_DATABASE=sqlite:$work/docs.db" "${command[@]}" 2>"$work/sync.log" &
+env -i "PATH=$root/usr/bin" "$(unit=$sync_unit setting Environment)" "SSL_CERT_FILE=$work/certificate.pem" \
+  "CHARTER_SERVER=$CHARTER_SERVER" "CHARTER_TOKEN=$token" "CHARTER_SYNC_DATABASE=sqlite:$work/docs.db" \
+  "${command[@]}" 2>"$work/sync.log" &
 sync=$!
 for _ in {1..300}; do grep -q 'everything was compared' "$work/sync.log" && break; sleep 0.1; done
-kill "$sync"; wait "$sync"
+kill "$sync" || { cat "$work/sync.log"; exit 1; }
+wait "$sync"
 charter user show docs:bob >/dev/null
 
 echo "the agent of its package enrolls, and reports its runtime"

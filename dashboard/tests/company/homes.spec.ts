@@ -80,6 +80,8 @@ test("the owner of a home removes a user with an heir, and starts a review", asy
   const server = "server:eu-staging-lobbies-1";
   const home = { type: "folder", external_id: "eu-staging", home: true, owner: "carl.jensen" };
   await site.api("POST", "/changes", { changes: [{ object: home }] });
+  // A ceiling caps contractors, so as a contractor Carl would lack a permission that the heir gets.
+  await site.api("DELETE", "/groups/contractors/members/carl.jensen");
   await site.api("POST", "/objects/server/eu-staging-lobbies-1/transfer", { owner: "sam.okafor" });
   const carl = await browse("carl.jensen");
   await carl.open("/objects/folder/eu-staging/groups-and-roles");

@@ -275,7 +275,10 @@ impl World {
     /// Returns a grant to a group, or to a user who is not of the staff. An owner's grant can't be revoked.
     fn any_grant(&mut self) -> Option<Grant> {
         let is_free = |grant: &&Grant| match grant.subject {
-            Subject::User(user) => self.facts.name(user).starts_with('u'),
+            // The model keeps an expired grant, even after its user has been erased.
+            Subject::User(user) => {
+                self.facts.statuses.contains_key(&user) && self.facts.name(user).starts_with('u')
+            }
             Subject::Group(_) => true,
         };
         let grants: Vec<&Grant> = self.facts.model.grants.iter().filter(is_free).collect();

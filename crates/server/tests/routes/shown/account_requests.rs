@@ -176,9 +176,13 @@ impl World {
                 "<by> removed <user> from * OR <by> made * changes OR <by> ended all sessions of the inactive user *"
             }
         };
-        // The log has the sign of an offboarding only once, until the user has been active again.
+        // The log has the sign of an offboarding only once, until the user has been active again. Without the
+        // sign, the history tells what the command has taken from the user.
         let sentence = match self.api.control.policy().has_left(user) {
-            true => "<by> offboarded <user> OR <by> ended all sessions of the inactive user <user>*",
+            true => {
+                "<by> offboarded <user> OR <by> ended all sessions of the inactive user <user>* OR \
+                 <by> removed <user> from * OR <by> revoked the grant to <user> * OR <by> made * changes"
+            }
             false => "<by> offboarded <user>",
         };
         let if_refused = Some(if_refused.replace("<user>", &self.named(user)));

@@ -5,7 +5,7 @@ use super::{
     facts::{KEYS, keys},
     world::{Logged, World, id_in, list},
 };
-use charter_events::{Event, GroupId, ObjectId, PermissionKey, Scope, UserId};
+use charter_events::{Event, GroupId, ObjectId, PermissionKey, Scope, Subject, UserId};
 use charter_testkit::{history::parsed, model};
 use serde_json::Value;
 
@@ -18,8 +18,9 @@ struct Access {
 
 impl Logged {
     /// Returns the indexes of the events that decided a gain or a loss. Such an event turns the decision that way when
-    /// the events are applied in order, or the change would not happen without it. The issue of a grant that decides
-    /// afterwards counts too. So does the end of the account or the object, whose grants end only as a consequence.
+    /// the events are applied in order, or the change would not happen without it. No state inside a command exists, so
+    /// an event also counts if it gives the user a grant that decides afterwards, or takes a grant that decided before.
+    /// So does the end of the account or the object, whose grants end only as a consequence.
     fn deciding(&self, access: &Access, is_gain: bool) -> Vec<usize> {
         let Access { user, key, object } = access;
         let allows = |model: &model::World| {
@@ -35,7 +36,18 @@ impl Logged {
                 .for_each(|(_, event)| model.apply(event));
             model
         };
-        let deciding_grants = applied(&|_| true).check(*user, key, Scope::Object(*object), self.at).grants;
+        let deciding_in = |model: &model::World| -> Vec<model::Grant> {
+            let exists = model.objects.iter().any(|it| it.id == *object);
+            let ids = exists.then(|| model.check(*user, key, Scope::Object(*object), self.at).grants);
+            model
+                .grants
+                .iter()
+                .filter(|it| ids.as_ref().is_some_and(|ids| ids.contains(&it.id)))
+                .cloned()
+                .collect()
+        };
+        let earlier = deciding_in(&self.before.model);
+        let later = deciding_in(&applied(&|_| true));
         let after = |is_applied: &dyn Fn(usize) -> bool| allows(&applied(is_applied));
         if allows(&self.before.model) == is_gain || after(&|_| true) != is_gain {
             return Vec::new();
@@ -44,7 +56,11 @@ impl Logged {
             Event::UserSuspended(e) => e.user == *user,
             Event::UserDeletionScheduled(e) => e.user == *user,
             Event::ObjectDeleted(e) => e.object == *object,
-            Event::GrantIssued(e) if deciding_grants.contains(&e.grant) => true,
+            Event::GrantIssued(e) if later.iter().any(|it| it.id == e.grant) => true,
+            Event::GrantEnded(e) if earlier.iter().any(|it| it.id == e.grant) => true,
+            Event::GrantRevoked(e) if earlier.iter().any(|it| it.id == e.grant) => true,
+            Event::GroupMemberAdded(e) if e.user == *user && is_for_group(&later, e.group) => true,
+            Event::GroupMemberRemoved(e) if e.user == *user && is_for_group(&earlier, e.group) => true,
             _ => {
                 let turns = after(&|it| it < *index) != is_gain && after(&|it| it <= *index) == is_gain;
                 turns || after(&|it| it != *index) != is_gain
@@ -52,6 +68,10 @@ impl Logged {
         };
         (0..self.events.len()).filter(decides).collect()
     }
+}
+
+fn is_for_group(grants: &[model::Grant], group: GroupId) -> bool {
+    grants.iter().any(|grant| grant.subject == Subject::Group(group))
 }
 
 impl World {
