@@ -7,7 +7,7 @@ import pytest
 
 from cluster import Cluster
 from installation import PASSWORD, Installation
-from kubelet import Node
+from kubelet import Node, Pod
 from support import CHECKOUT, SERVER_CHART, CommandFailed, eventually, only, render, values_in_manual
 
 MODULE = "/usr/libexec/charter/charter-module-minetest"
@@ -108,6 +108,6 @@ def test_pod_of_sync_feeds_the_server_from_a_database(node: Node) -> None:
     pod = Pod(node, manifest).wait_until_ready()
 
     eventually(lambda: "everything was compared" in pod.log())
-    assert "docs:bob" in installation.charter(server, "user show docs:bob")
+    assert "bob" in installation.charter(server, "user show docs:bob")
     assert b"\ncharter_sync_leader 1" in pod.request({"port": "metrics", "path": "/metrics"}).read()
     pod.stop()

@@ -96,5 +96,6 @@ test("the owner of a home removes a user with an heir, and starts a review", asy
   await carl.press("Start a review");
   await carl.type("Name", "Spring");
   await carl.confirm("Start the review");
-  await carl.sees("Spring");
+  await carl.sees(/ for your decision$/);
+  await expect(carl.main).toContainText("Spring");
 });
