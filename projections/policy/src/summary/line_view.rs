@@ -109,8 +109,11 @@ impl<'s> LineView<'s> {
         let Exception { object, users, keys } = exception.exception;
         let is_gain = self.change() == DiffChange::Gained;
         let mut evaluator = Evaluator::new(policy, self.from().unwrap_or(now));
-        let principals = users.iter().filter_map(|user| {
-            let node = policy.users.node(*user).filter(|node| node.active || self.line.is_for_invited)?;
+        // The line also speaks for its invited users, so the exception must hide nothing about them either.
+        let invited = &self.line.invited;
+        let principals = users.iter().chain(invited).filter_map(|user| {
+            let is_invited = || self.line.is_for_invited || invited.contains(user);
+            let node = policy.users.node(*user).filter(|node| node.active || is_invited())?;
             Some(Principal::new(*user, node))
         });
         let objects = std::iter::once(*object).chain(policy.objects.below(*object).map(|(below, _)| below));

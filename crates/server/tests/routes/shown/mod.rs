@@ -79,6 +79,14 @@ async fn all_that_is_shown_equals_the_naive_model() {
     assert!(missing.len() <= short_or_full(8, 0), "these were never accepted: {missing:?}");
 }
 
+/// In these worlds, an exception holds anyway for a line's active user, and not for its invited user.
+#[tokio::test]
+async fn preview_names_an_exception_that_matters_only_to_an_invited_user() {
+    for seed in [70, 183] {
+        Tally::of(seed..seed + 1, None).await.assert_no_faults();
+    }
+}
+
 #[tokio::test]
 #[ignore = "takes long: make test SUITE=slow"]
 async fn search_finds_a_planted_fault_in_each_thing_that_it_compares() {
