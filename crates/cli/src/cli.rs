@@ -108,7 +108,7 @@ pub(crate) enum Verb {
     Events(cmd::history::events::Verb),
     /// Print the log's head, signed checkpoints and proofs
     #[command(subcommand)]
-    Log(cmd::history::log::Verb),
+    Log(cmd::log::Verb),
     /// Follow the log, and decide in this process
     Follow(cmd::history::follow::Args),
     /// Print who gains and loses a permission, or publish that to NATS

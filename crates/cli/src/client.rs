@@ -37,14 +37,14 @@ pub(crate) struct Rows {
 }
 
 #[derive(serde::Deserialize)]
-struct Page {
-    items: Vec<Value>,
-    next: Option<String>,
+pub(crate) struct Page {
+    pub(crate) items: Vec<Value>,
+    pub(crate) next: Option<String>,
     complete: Option<bool>,
     #[serde(default)]
-    reused_names: Vec<charter_api_types::ReusedName>,
+    pub(crate) reused_names: Vec<charter_api_types::ReusedName>,
     #[serde(default)]
-    unknown: Vec<charter_api_types::UnknownSpan>,
+    pub(crate) unknown: Vec<charter_api_types::UnknownSpan>,
 }
 
 /// Sends requests to one server.
@@ -213,10 +213,8 @@ impl Client {
         let mut found = Rows::default();
         let mut cursor = None;
         loop {
-            let limit = rows_max.saturating_sub(found.rows.len()).clamp(1, PAGE_ROWS);
-            let mut query = [query, &[("limit", limit.to_string())]].concat();
-            query.extend(cursor.map(|cursor| ("cursor", cursor)));
-            let page: Page = self.outcome_of(self.api.get(path, &query).await).await?;
+            let page_rows = rows_max.saturating_sub(found.rows.len()).clamp(1, PAGE_ROWS);
+            let page = self.page(path, query, page_rows, cursor).await?;
             found.rows.extend(page.items);
             found.may_hide_rows = found.may_hide_rows.max(page.complete.map(|complete| !complete));
             found.unknown = page.unknown;
@@ -227,6 +225,19 @@ impl Client {
                 return Ok(Rows { has_more: cursor.is_some(), ..found });
             }
         }
+    }
+
+    /// Reads one page of a list.
+    pub(crate) async fn page(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+        rows: usize,
+        cursor: Option<String>,
+    ) -> Outcome<Page> {
+        let mut query = [query, &[("limit", rows.to_string())]].concat();
+        query.extend(cursor.map(|cursor| ("cursor", cursor)));
+        self.outcome_of(self.api.get(path, &query).await).await
     }
 
     /// Reads a list that has no pages.

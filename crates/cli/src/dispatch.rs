@@ -117,7 +117,7 @@ async fn dispatch(app: &App, verb: Verb) -> Outcome {
         Verb::Decisions(args) => history::decisions::run(app, *args).await,
         Verb::Findings(args) => history::findings::run(app, args).await,
         Verb::Events(verb) => history::events::run(app, verb).await,
-        Verb::Log(verb) => history::log::run(app, verb).await,
+        Verb::Log(verb) => crate::cmd::log::run(app, verb).await,
         Verb::Follow(args) => history::follow::run(app, args).await,
         Verb::Feed(args) => history::feed::run(app, args).await,
         Verb::Backup(args) => host::backup::run(app, args).await,

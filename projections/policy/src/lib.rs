@@ -46,6 +46,7 @@ pub use features::{
 };
 pub use list_filter::{ContainerFilter, FILTER_IDS_MAX, FilterError, FilterQuery, FilterReader, ListFilter};
 pub use lookups::{
+    approvals::{Approval, RequestKind},
     built_in_groups::BuiltInGroup,
     credential_makers::{AccountCredential, CredentialMadeByOther, CredentialMaker, MakerLimit},
     escalations::{escalation_grant, potential_grants},

@@ -38,7 +38,7 @@ pub struct Secrets {
     pub signing_key: Option<Key32>,
     pub passwords: BTreeMap<UserId, PasswordHash>,
     pub tokens: Vec<(SecretHash, CredentialRow)>,
-    /// The records that every backup has, such as second factors and rotated keys.
+    /// The records that every backup has, such as second factors and rotated keys, and the kept names of erased users.
     pub records: Vec<Record>,
 }
 
@@ -235,7 +235,8 @@ async fn tokens_of(store: &dyn Store) -> Result<Vec<(SecretHash, CredentialRow)>
 
 async fn records_of(store: &dyn Store) -> Result<Vec<Record>, StoreError> {
     let mut records = Vec::new();
-    for kind in RECORDS_BACKED_UP {
+    // No whole backup has the kept names, because an old backup must not bring back the name of an erased user.
+    for kind in RECORDS_BACKED_UP.into_iter().chain([charter_store::RecordKind::KeptNames]) {
         let mut query = RecordQuery::of_kind(kind);
         loop {
             let page = store.records(query).await?;

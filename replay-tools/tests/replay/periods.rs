@@ -1,17 +1,19 @@
 //! The changes and periods of access in random histories, compared with the naive model.
 
 use crate::as_of::log;
-use charter_events::{Scope, Timestamp};
+use charter_events::{Pattern, Scope, Timestamp};
 use charter_policy::{
     DiffChange, Policy,
     changes::{AccessChange, AccessFilter, AccessReplay, AccessRow, AccessState, Places, RowPosition},
-    periods::{PageLimits, Period, PeriodCause, PeriodError, PeriodQuestion},
+    periods::{
+        PagePosition, Period, PeriodCause, PeriodError, PeriodQuestion, PermissionSelection, QuestionParts,
+    },
     work,
 };
 use charter_replay_tools::{
     as_of::fold_to,
     commands::Commands,
-    periods::{KnownLog, PeriodReader, PeriodsError},
+    periods::{KnownLog, PeriodReader, PeriodsError, Reading, Start},
 };
 use charter_store::{AsOf, LogStore, as_of::head_at, chain};
 use charter_testkit::{
@@ -22,7 +24,15 @@ use charter_testkit::{
 };
 use std::collections::BTreeSet;
 
-const ONE_PAGE: PageLimits = PageLimits { first: 0, rows: usize::MAX, steps_max: u64::MAX };
+#[derive(Clone, Copy)]
+struct Limits {
+    rows: usize,
+    steps_max: u64,
+    /// Whether the reading pauses after every command.
+    pauses: bool,
+}
+
+const ONE_PAGE: Limits = Limits { rows: usize::MAX, steps_max: u64::MAX, pauses: false };
 /// Stands for the start of a period that was open before the reader's first state.
 const EARLIER: Moment = Moment { version: 0, at: Timestamp::MIN, is_command: false };
 
@@ -35,14 +45,22 @@ fn real(asked: &Question) -> PeriodQuestion {
 }
 
 async fn pages(
-    reader: &PeriodReader<'_>,
+    reader: PeriodReader<'_>,
+    start: &Start,
     question: &PeriodQuestion,
-    limits: PageLimits,
+    limits: Limits,
 ) -> Result<Vec<Vec<Period>>, PeriodsError> {
     let mut pages = Vec::new();
-    let mut next = Some(0);
+    let mut next = Some(PagePosition::default());
     while let Some(first) = next {
-        let page = reader.page(question, PageLimits { first, ..limits }).await?.page;
+        let start = Start { policy: start.policy.clone(), head: start.head };
+        let mut reading = reader.begin(question, start, first, limits.steps_max)?;
+        let page = loop {
+            reading = reader.read_on(reading, |_, _| limits.pauses).await?;
+            if let Reading::Finished(list) = &reading {
+                break list.page(first, limits.rows);
+            }
+        };
         assert!(page.next.is_none_or(|next| next > first));
         next = page.next;
         pages.push(page.periods);
@@ -92,15 +110,16 @@ async fn periods_equal_those_of_the_naive_model() {
             let span = known.span(AsOf::Time(asked.span.start), Some(AsOf::Time(asked.span.end)));
             let span = span.await.unwrap().unwrap();
             let mut expected = timeline.periods(&asked);
-            let mut reader = PeriodReader::from_first_event(known, &span);
+            let reader = PeriodReader { log: known, span: &span };
+            let mut start = reader.before_first_event();
             if rng.percent(25) {
-                reader.start_head = head_at(&store, span.states.first.version).await.unwrap().unwrap();
-                reader.start = fold_to(&store, &reader.start_head, |_| ()).await.unwrap();
-                forget_causes_until(&mut expected, reader.start_head.offset.get());
+                start.head = head_at(&store, span.states.first.version).await.unwrap().unwrap();
+                start.policy = fold_to(&store, &start.head, |_| ()).await.unwrap();
+                forget_causes_until(&mut expected, start.head.offset.get());
             }
-            let limits = PageLimits { rows: *rng.pick(&[2, 1_000]), ..ONE_PAGE };
+            let limits = Limits { rows: *rng.pick(&[2, 1_000]), pauses: seed % 4 == 0, ..ONE_PAGE };
 
-            let found = pages(&reader, &real(&asked), limits).await.unwrap().concat();
+            let found = pages(reader, &start, &real(&asked), limits).await.unwrap().concat();
 
             assert_eq!(as_in_model(&found), expected, "seed {seed}: {asked:?}");
             let causes = found.iter().flat_map(|period| period.began.iter().chain(&period.ended));
@@ -115,6 +134,79 @@ async fn periods_equal_those_of_the_naive_model() {
     {
         assert!(seen.contains(cause), "no period had `{cause}`: {seen:?}");
     }
+}
+
+#[tokio::test]
+async fn periods_of_a_wildcard_a_role_and_two_permissions_equal_those_of_the_naive_model() {
+    let mut compared = [0; 3];
+    for seed in 0..short_or_full(40, 1_000) {
+        let history = History::over_time(seed);
+        let timeline = Timeline::of(&history);
+        let store = log(&history).await;
+        let head = store.head().await.unwrap();
+        let policy = fold_to(&store, &head, |_| ()).await.unwrap();
+        let known = KnownLog { store: &store, head, policy: &policy, now: history.now, ends_at: None };
+        let mut rng = Rng::new(seed);
+        for asked in timeline.questions(&mut rng).into_iter().filter(|asked| asked.user.is_none()) {
+            let span = known.span(AsOf::Time(asked.span.start), Some(AsOf::Time(asked.span.end)));
+            let span = span.await.unwrap().unwrap();
+            let reader = PeriodReader { log: known, span: &span };
+            let at_end = fold_to(&store, &span.last_head, |_| ()).await.unwrap();
+            let parts = QuestionParts {
+                scope: Some(asked.scope),
+                contents: asked.contents,
+                every_place: asked.every_place,
+                ..QuestionParts::default()
+            };
+            let state = timeline.states.iter().rfind(|it| it.version == span.last_head.offset.get()).unwrap();
+            for (kind, case) in cases(&timeline, state, &asked, &mut rng).into_iter().enumerate() {
+                let Some(Case { permissions, with, expected }) = case else { continue };
+                let parts = QuestionParts { permissions: Some(permissions), with, ..parts.clone() };
+                let question = parts.question(&policy, &at_end).unwrap();
+                let limits = Limits { rows: *rng.pick(&[5, 1_000]), ..ONE_PAGE };
+
+                let found =
+                    pages(reader, &reader.before_first_event(), &question, limits).await.unwrap().concat();
+
+                assert_eq!(as_in_model(&found), expected, "seed {seed}: {parts:?} {asked:?}");
+                compared[kind] += expected.len();
+            }
+        }
+    }
+    assert!(compared.iter().all(|periods| *periods > 50), "{compared:?}");
+}
+
+struct Case {
+    permissions: PermissionSelection,
+    with: Option<charter_events::PermissionKey>,
+    expected: Vec<timeline::Period>,
+}
+
+/// Returns a question about a wildcard, one about a role and one about two permissions, as far as the world has those.
+fn cases(timeline: &Timeline, at_end: &State, asked: &Question, rng: &mut Rng) -> [Option<Case>; 3] {
+    let of_all = timeline.periods(&Question { permission: None, ..asked.clone() });
+    let case_of = |permissions, patterns: &[Pattern]| {
+        let expected =
+            of_all.iter().filter(|it| patterns.iter().any(|pattern| pattern.matches(&it.permission)));
+        Case { permissions, with: None, expected: expected.cloned().collect() }
+    };
+    let key = asked.permission.clone().unwrap();
+    let namespace = key.as_str().split('.').next().unwrap();
+    let wildcard: Pattern =
+        if rng.percent(50) { Pattern::all() } else { format!("{namespace}.*").parse().unwrap() };
+    let of_role = rng.any(&at_end.world.roles.iter().collect::<Vec<_>>());
+    let of_role =
+        of_role.map(|role| case_of(PermissionSelection::Role(role.id.to_string()), &role.permissions));
+    let others: Vec<_> = at_end.world.keys.iter().filter(|other| **other != key).collect();
+    let of_both = rng.any(&others).map(|second| {
+        let mut expected = timeline.periods(&Question { with: Some(second.clone()), ..asked.clone() });
+        expected.extend(
+            expected.clone().into_iter().map(|it| timeline::Period { permission: second.clone(), ..it }),
+        );
+        expected.sort();
+        Case { permissions: PermissionSelection::Key(key.clone()), with: Some(second.clone()), expected }
+    });
+    [Some(case_of(PermissionSelection::Wildcard(wildcard.clone()), &[wildcard])), of_role, of_both]
 }
 
 fn forget_causes_until(periods: &mut [timeline::Period], version: u64) {
@@ -134,18 +226,21 @@ async fn small_budget_gives_the_same_periods_on_more_pages_or_a_refusal() {
     let policy = fold_to(&store, &head, |_| ()).await.unwrap();
     let known = KnownLog { store: &store, head, policy: &policy, now: history.now, ends_at: None };
     let span = known.span(AsOf::Time(Timestamp::MIN), None).await.unwrap().unwrap();
-    let reader = PeriodReader::from_first_event(known, &span);
+    let reader = PeriodReader { log: known, span: &span };
+    let start = reader.before_first_event();
     let key = policy.permissions().next().unwrap().key.clone();
     let user = policy.users().find(|user| policy.allows_anywhere(user.id, &key, history.now)).unwrap().id;
-    for question in
-        [PeriodQuestion::who(key, Scope::Global, true), PeriodQuestion::what(user, None, None, false)]
-    {
+    for question in [
+        PeriodQuestion::who(key.clone(), Scope::Global, true),
+        PeriodQuestion::who(key, Scope::Global, true).with_every_place(true),
+        PeriodQuestion::what(user, None, None, false),
+    ] {
         let before = work::steps_taken();
-        let whole = pages(&reader, &question, ONE_PAGE).await.unwrap();
+        let whole = pages(reader, &start, &question, ONE_PAGE).await.unwrap();
         let steps_max = (work::steps_taken() - before) * 9 / 10;
 
-        let divided = pages(&reader, &question, PageLimits { steps_max, ..ONE_PAGE }).await.unwrap();
-        let refused = pages(&reader, &question, PageLimits { steps_max: 100, ..ONE_PAGE }).await;
+        let divided = pages(reader, &start, &question, Limits { steps_max, ..ONE_PAGE }).await.unwrap();
+        let refused = pages(reader, &start, &question, Limits { steps_max: 100, ..ONE_PAGE }).await;
 
         assert!(whole.len() == 1 && divided.len() > 1);
         assert_eq!(divided.concat(), whole.concat());
@@ -201,7 +296,7 @@ async fn rows_of_the_changes_keep_an_index_equal_to_the_naive_model() {
                 user: asked.user,
                 places: if asked.contents { contents } else { Places::One(asked.scope) },
                 object_type: asked.every_place.then(|| "server".parse().unwrap()),
-                applicable_only: false,
+                ..AccessFilter::default()
             };
             let mut replay =
                 AccessReplay::new(filter.clone(), AccessState { policy: Policy::new(), now: Timestamp::MIN });

@@ -75,6 +75,40 @@ pub struct AuditEntry {
     /// has the permission for its kind. Guards and later changes can still refuse it, as its preview shows.
     #[serde(default)]
     pub undoable: bool,
+    /// The access request or escalation that the event belongs to, or from which its grant resulted. It needs
+    /// `core.audit.read` platform-wide.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approval: Option<Approval>,
+    /// With `type=movements`: what the event meant for its user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub movement: Option<Movement>,
+}
+
+/// An access request or an escalation, with the approvals that it had at the time.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Approval {
+    /// The id of the access request or the escalation.
+    pub request: Uuid,
+    /// `access_request`, `escalation` or `break_glass`.
+    pub kind: String,
+    /// The users who had approved it. Break-glass has none.
+    pub approved_by: Vec<UserRef>,
+    /// The id of its grant, once it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Uuid>)]
+    pub grant: Option<GrantId>,
+}
+
+/// What a change of an account or of its groups meant.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Movement {
+    /// `joiner` if the account became active or was still invited, `leaver` if it was suspended, deleted or erased
+    /// after the command, and otherwise `mover`.
+    pub kind: String,
+    /// For a leaver who was ever active: when their access ended. That may be long before the event.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub access_ended_at: Option<Timestamp>,
 }
 
 /// A command of the history, with what one sentence about it needs.

@@ -83,7 +83,8 @@ pub use apps::{
     DeployRequest, DeployResult, DeployWarning, RollbackRequest,
 };
 pub use audit::{
-    AuditAction, AuditActor, AuditCommand, AuditEntry, AuditResource, AuditUndo, Origin, ReusedName,
+    Approval, AuditAction, AuditActor, AuditCommand, AuditEntry, AuditResource, AuditUndo, Movement, Origin,
+    ReusedName,
 };
 pub use catalog::{
     CatalogApplied, CatalogChange, CatalogChangeKind, CatalogDocument, CatalogFile, CatalogObjectType,
@@ -164,8 +165,8 @@ pub use oidc::{
 pub use own_access::{OwnAccess, OwnGrant};
 pub use parent_checks::{CheckBatchWithParents, CheckItemWithParent, CheckWithParent};
 pub use periods::{
-    AccessPeriod, AccessPeriods, PeriodCause, PeriodCommand, PeriodGrant, PeriodMembership, SpanEnd,
-    UnknownSpan,
+    AccessPeriod, AccessPeriods, PeriodCause, PeriodCommand, PeriodEligibility, PeriodGrant,
+    PeriodMembership, SpanEnd, UnknownSpan,
 };
 pub use projections::{
     BackupResult, Operation, Projection, ProjectionFault, ProjectionGeneration, RebuildRequest, SkipRequest,
@@ -175,8 +176,8 @@ pub use question_details::{ExplanationDetails, InactiveGrant};
 pub use questions::{
     AllowedObjectsRequest, AllowedObjectsResponse, CheckBatchRequest, CheckBatchResponse, CheckItem,
     CheckRequest, Decision, DecisionReason, EffectivePermission, EffectiveRequest, EffectiveResponse,
-    Explanation, LogInfo, PermissionState, ShortCheckBatchResponse, UserAccess, Verdict, WhoCanDetails,
-    WhoCanRequest, WhoCanResponse,
+    Explanation, LogInfo, LostTime, PermissionState, ShortCheckBatchResponse, UserAccess, Verdict,
+    WhoCanDetails, WhoCanRequest, WhoCanResponse,
 };
 pub use roles::{Role, RoleCreate, RolePatch};
 pub use schema::{

@@ -12,6 +12,17 @@ pub struct AccessPeriods {
     pub from: SpanEnd,
     /// The end of the span. It is never in the future.
     pub to: SpanEnd,
+    /// The hash of the event at the policy version of `to`. An export with that hash gives the same periods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub hash: Option<charter_events::Hash>,
+    /// For a question about a role: the role's permissions and wildcards that were asked about.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub role_permissions: Vec<String>,
+    /// Present on an empty page while the server is still reading the log: the offset that it has reached.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u64>)]
+    pub read_to: Option<Offset>,
     /// The times that the log does not cover. Other users may have had access then.
     pub unknown: Vec<UnknownSpan>,
     /// The names in the question that others have had too. The answer is not about those others.
@@ -66,7 +77,7 @@ pub struct AccessPeriod {
     /// The permissions that have exactly this period.
     #[schema(value_type = Vec<String>)]
     pub permissions: Vec<PermissionKey>,
-    /// What began the period, which may precede the span. Absent if that is too long before the span.
+    /// What began the period, which may precede the span. Only a server before release 0.6.0 leaves it out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub began: Option<PeriodCause>,
     /// What ended the period. Absent if the period did not end in the span.
@@ -86,6 +97,27 @@ pub struct AccessPeriod {
     pub partial: bool,
     /// Whether the access existed under a clock that was later corrected. Its times are then uncertain.
     pub clock_corrected: bool,
+    /// Present if the period is not one of access, but one in which the user could escalate to the permissions, or
+    /// approve that. `through` is empty then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub eligibility: Option<PeriodEligibility>,
+}
+
+/// An eligibility, with the names that applied at the time.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PeriodEligibility {
+    /// The id of the eligibility.
+    pub id: uuid::Uuid,
+    /// What the user could do: `request` the role from approvers, `escalate` without an approval, use `break_glass`, or
+    /// `approve` and oversee the escalations of others.
+    pub lets: String,
+    /// The group by which the eligibility reached the user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<GroupRef>,
+    /// The role.
+    pub role: RoleRef,
+    /// Who gave the eligibility its rules, when and why.
+    pub origin: crate::Origin,
 }
 
 /// What began or ended a period: a command, or grants whose time came.
@@ -111,6 +143,10 @@ pub struct PeriodCause {
 /// A command that began or ended a period.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PeriodCommand {
+    /// The id of the command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Uuid>)]
+    pub id: Option<charter_events::CommandId>,
     /// The offset of the command's first event.
     #[schema(value_type = u64)]
     pub first_offset: Offset,
@@ -149,6 +185,9 @@ pub struct PeriodGrant {
     pub issued_at: Timestamp,
     /// Who issued the grant.
     pub issued_by: AuditActor,
+    /// The request from which the grant resulted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approval: Option<crate::Approval>,
     /// The reason that was given for issuing the grant, or else the reason of the request that the grant answered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,

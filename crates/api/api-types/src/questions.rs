@@ -445,6 +445,23 @@ pub struct LogInfo {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub state_digest: Option<charter_events::Hash>,
+    /// The losses of events that operators have accepted. No event records them, so an export names them separately.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lost_times: Vec<LostTime>,
+}
+
+/// A time whose events were lost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LostTime {
+    /// The last event before the loss.
+    #[schema(value_type = u64)]
+    pub version: Offset,
+    /// The time of that event.
+    #[schema(value_type = String, format = DateTime)]
+    pub from: Timestamp,
+    /// The time from which the log continues.
+    #[schema(value_type = String, format = DateTime)]
+    pub to: Timestamp,
 }
 
 /// The users that a list of who has a permission on a scope leaves out.

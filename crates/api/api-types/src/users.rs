@@ -40,7 +40,7 @@ pub struct User {
     /// Whether the user was offboarded, and has not been active since. Absent otherwise.
     #[serde(default, skip_serializing_if = "crate::common::is_false")]
     pub has_left: bool,
-    /// The username. Absent for an erased user.
+    /// The username. An erased user has none, unless the installation keeps their names for auditors.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub username: Option<String>,
     /// The display name.
@@ -75,7 +75,12 @@ pub struct User {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, format = DateTime)]
     pub erase_at: Option<Timestamp>,
-    /// The groups of the user. Absent in lists.
+    /// With `details`: when the user last signed in. Absent if no kept entry says that, and for a caller without
+    /// `core.audit.read`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = DateTime, nullable = false)]
+    pub last_sign_in: Option<Timestamp>,
+    /// The groups of the user. A list has them only with `details`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub groups: Option<Vec<GroupRef>>,
     /// The other users who set the user's password, identity or e-mail address. Absent in lists.

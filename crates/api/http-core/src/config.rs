@@ -11,6 +11,8 @@ use std::{num::NonZeroU32, str::FromStr, time::Duration};
 pub struct HttpConfig {
     /// How long a response may take. A command may still be carried out after a timeout.
     pub request_timeout: Duration,
+    /// How long one request reads the log for a report. The report then continues with its cursor.
+    pub reading_time_max: Duration,
     /// The most requests that are answered at once; further ones get 503 `overloaded`. Requests to public routes and
     /// requests that change something have limits of their own, each a quarter of this one. Probes are not counted.
     /// Once more than half of the places are taken, a caller may hold no more places than are free.
@@ -79,6 +81,7 @@ impl Default for HttpConfig {
     fn default() -> Self {
         Self {
             request_timeout: Duration::from_secs(30),
+            reading_time_max: Duration::from_secs(5),
             requests_at_once_max: 1_024,
             streams_at_once_max: 256,
             heartbeat_every: Duration::from_secs(15),

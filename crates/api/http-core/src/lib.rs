@@ -20,6 +20,7 @@ pub mod last_calls;
 pub mod lock_out;
 pub mod oidc;
 pub mod parameter;
+pub mod paused_work;
 pub mod problem;
 pub mod public_url;
 pub mod query_params;

@@ -60,7 +60,7 @@ static ROUTES: &[Route] = routes! {
 
     read   GET    "/api/v1/users", Key(CorePermission::UserRead),
            [LIMIT, CURSOR, search::TEXT, search::SORT_USERS, search::KIND, search::STATUS, search::GROUP,
-            search::ADMINISTRATOR, AS_OF],
+            search::ADMINISTRATOR, users::DETAILS, AS_OF],
            users::list + ForIntegrations;
     write  POST   "/api/v1/users", Key(CorePermission::UserCreate), [], users::create + ForIntegrations;
     read   GET    "/api/v1/users/{id}", Key(CorePermission::UserRead), [AS_OF],
@@ -169,7 +169,7 @@ static ROUTES: &[Route] = routes! {
            diff::diff;
     read   GET    "/api/v1/history/periods", Key(CorePermission::AuditRead),
            [periods::FROM, periods::TO, periods::USER, periods::PERMISSION, periods::OBJECT, periods::CONTENTS,
-            periods::EVERY_PLACE, periods::COMMANDS, periods::ROWS, CURSOR],
+            periods::EVERY_PLACE, periods::WITH, periods::ELIGIBLE, periods::COMMANDS, periods::ROWS, CURSOR],
            periods::periods;
     read   GET    "/api/v1/history/activity", Key(CorePermission::AuditRead), [], map::activity;
 

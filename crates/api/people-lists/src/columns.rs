@@ -101,6 +101,8 @@ pub struct Column {
     pub(crate) is_verbatim: bool,
     /// Whether the column has neither a heading nor a value, as after a separator at the end of each line.
     pub(crate) is_blank: bool,
+    /// Whether only a list of Charter has the column, and an import does not need it.
+    is_for_auditors: bool,
 }
 
 impl Column {
@@ -136,6 +138,7 @@ impl Column {
             kept,
             is_verbatim: false,
             is_blank,
+            is_for_auditors: false,
             heading: shown(&heading),
         }
     }
@@ -148,7 +151,7 @@ impl Column {
             }
             Subject::Groups => "slug name members group",
         };
-        own.split(' ').any(|word| word == self.spelling)
+        self.is_for_auditors || own.split(' ').any(|word| word == self.spelling)
     }
 }
 
@@ -167,6 +170,27 @@ pub(crate) fn mark_verbatim(columns: &mut [Column]) {
     for column in columns.iter_mut().filter(|_| has_own_key) {
         column.is_verbatim =
             ["display_name", "name", "login_name", "external_id"].contains(&column.heading.as_str());
+    }
+}
+
+/// Skips the columns that Charter's own lists have for auditors. Their `id` is Charter's id, and would otherwise be read
+/// as an external id.
+pub(crate) fn skip_report_columns(columns: &mut [Column]) {
+    let has = |heading: &str| columns.iter().any(|column| column.heading == heading);
+    let skipped = if has("username") && has("group_ids") {
+        "id created application has_left erase_at groups group_ids last_sign_in"
+    } else if has("group") && has("slug") && has("id") {
+        "id slug"
+    } else {
+        return;
+    };
+    for column in columns.iter_mut().filter(|column| !column.is_chosen) {
+        if skipped.split(' ').any(|heading| heading == column.heading) {
+            column.field = None;
+            column.word = "";
+            column.kept = Kept::Nothing;
+            column.is_for_auditors = true;
+        }
     }
 }
 

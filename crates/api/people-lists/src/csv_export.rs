@@ -1,7 +1,7 @@
 //! Reads CSV whose separator is not known, and whose headings may stand below a title.
 
 use crate::{
-    columns::{Column, ColumnChoice, Kept, ReadOptions, is_known, mark_verbatim},
+    columns::{Column, ColumnChoice, Kept, ReadOptions, is_known, mark_verbatim, skip_report_columns},
     rows::Table,
     table::{COLUMNS_MAX, Cells, InvalidList, Line, LineFault, plain_text, text_of_bytes, trimmed},
 };
@@ -142,6 +142,7 @@ pub(crate) fn read(text: &str, options: &ReadOptions<'_>) -> Result<Table, Inval
                 };
                 table.columns = headings.iter().enumerate().map(column).collect();
                 mark_verbatim(&mut table.columns);
+                skip_report_columns(&mut table.columns);
             }
             std::cmp::Ordering::Greater => {
                 let read =

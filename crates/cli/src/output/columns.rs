@@ -25,11 +25,18 @@ pub(super) enum CsvColumn {
     Named(&'static str),
     /// CSV does not have it, and tables only have it if a row has a value.
     Absent,
+    /// It stands for the columns of this report that the layout lacks.
+    RestOf(&'static str),
 }
 
 /// Creates a column with its heading and the pointer to its value.
 pub(crate) const fn column(heading: &'static str, pointer: &'static str) -> Column {
     Column { heading, pointer, csv: CsvColumn::Heading, is_exact: false }
+}
+
+/// Stands for the [columns of a report](super::report_columns) that a layout lacks. CSV has them last.
+pub(crate) const fn rest_of_report(name: &'static str) -> Column {
+    Column { heading: "", pointer: "", csv: CsvColumn::RestOf(name), is_exact: false }
 }
 
 impl Column {
@@ -50,7 +57,7 @@ impl Column {
 
     /// Whether tables leave the column out if no row has a value.
     pub(super) fn is_optional(&self) -> bool {
-        self.csv == CsvColumn::Absent
+        matches!(self.csv, CsvColumn::Absent | CsvColumn::RestOf(_))
     }
 }
 
@@ -95,7 +102,7 @@ pub(crate) fn as_sent(row: &Value) -> Cow<'_, Value> {
 }
 
 fn lookup(row: &Value, pointers: &str) -> Option<String> {
-    pointers.split(' ').find_map(|pointer| {
+    pointers.split_whitespace().find_map(|pointer| {
         let parts: Option<Vec<String>> =
             pointer.split('+').map(|p| row.pointer(p).filter(|v| !v.is_null()).map(text_of)).collect();
         parts.map(|parts| parts.join(":"))

@@ -1,22 +1,40 @@
 //! Formats rows as comma-separated values (RFC 4180). No cell can pass for a formula in a spreadsheet.
 
-use super::columns::{Column, CsvColumn, TableLayout, text_of};
+use super::{
+    columns::{Column, CsvColumn, TableLayout, text_of},
+    report_columns::{self, ReportColumn},
+};
 use crate::exit::{Outcome, ResultExt};
 use charter_import_files::escape_formula;
 use serde_json::Value;
 
-/// Formats rows below their headings.
+/// Formats rows below their headings. Programs may count the columns of earlier releases, so those and the mark
+/// `incomplete` come before the other columns of a report.
 pub(super) fn rows(shape: &TableLayout, rows: &[Value], is_incomplete: bool) -> Outcome<String> {
     let mut csv = csv::Writer::from_writer(Vec::new());
     let mark = |text: &str| is_incomplete.then(|| text.to_owned());
-    csv.write_record(shape.columns.iter().filter_map(name).chain(mark("incomplete"))).context("write CSV")?;
+    let appended = appended_columns(shape)?;
+    let names = shape.columns.iter().filter_map(name).chain(mark("incomplete"));
+    csv.write_record(names.chain(appended.iter().map(|column| column.name.clone()))).context("write CSV")?;
     for row in rows {
-        let cells = shape.columns.iter().zip(shape.optional_cells(row));
-        let cells = cells.filter(|(column, _)| name(column).is_some());
-        csv.write_record(cells.map(|(_, cell)| escape_formula(cell.unwrap_or_default())).chain(mark("yes")))
-            .context("write CSV")?;
+        let own = shape.columns.iter().zip(shape.optional_cells(row));
+        let own = own.filter(|(column, _)| name(column).is_some()).map(|(_, cell)| cell.unwrap_or_default());
+        let cells = own.chain(mark("yes")).chain(appended.iter().map(|column| column.cell(row)));
+        csv.write_record(cells.map(escape_formula)).context("write CSV")?;
     }
     into_text(csv)
+}
+
+fn appended_columns(shape: &TableLayout) -> Outcome<Vec<ReportColumn>> {
+    let mut appended = Vec::new();
+    for column in shape.columns {
+        if let CsvColumn::RestOf(report) = column.csv {
+            appended = report_columns::of_report(report)?;
+        }
+    }
+    let own: Vec<String> = shape.columns.iter().filter_map(name).collect();
+    appended.retain(|column| !own.contains(&column.name));
+    Ok(appended)
 }
 
 /// Formats the heading of a report. A file gets a byte order mark in any case, because its rows are not known yet.
@@ -39,13 +57,18 @@ fn name(column: &Column) -> Option<String> {
     match column.csv {
         CsvColumn::Heading => Some(column.heading.to_ascii_lowercase().replace(' ', "_")),
         CsvColumn::Named(name) => Some(name.to_owned()),
-        CsvColumn::Absent => None,
+        CsvColumn::Absent | CsvColumn::RestOf(_) => None,
     }
 }
 
 /// Adds the byte order mark without which Excel misreads other text than ASCII. Programs that read a pipe get none.
 pub(super) fn for_stdout(text: String) -> String {
-    if !text.is_ascii() && is_stdout_an_empty_file() { format!("\u{feff}{text}") } else { text }
+    if text.is_ascii() { text } else { with_mark(text) }
+}
+
+/// Adds the byte order mark to the start of a file whose later rows are not known yet.
+pub(super) fn with_mark(text: String) -> String {
+    if is_stdout_an_empty_file() { format!("\u{feff}{text}") } else { text }
 }
 
 fn is_stdout_an_empty_file() -> bool {

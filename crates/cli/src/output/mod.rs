@@ -3,10 +3,13 @@
 mod columns;
 mod csv;
 mod progress;
+mod report_columns;
+mod row_writer;
 mod table;
 
-pub(crate) use columns::{TableLayout, as_sent, column, text_of};
+pub(crate) use columns::{TableLayout, as_sent, column, rest_of_report, text_of};
 pub(crate) use progress::{Progress, hide_progress};
+pub(crate) use row_writer::RowWriter;
 
 use crate::exit::{Failure, Outcome, ResultExt};
 use serde::Serialize;
@@ -48,10 +51,10 @@ impl Out {
         Self { format, quiet, colour: io::stdout().is_terminal() && !no_color(), is_incomplete: false }
     }
 
-    /// Says whether the rows may lack what the caller can't see. A warning on stderr does not stay with a saved file,
-    /// so comma-separated values then get a last column `incomplete`.
+    /// Says whether the rows were cut, or may lack what the caller can't see. A warning on stderr does not stay with a
+    /// saved file, so comma-separated values then get a column `incomplete`.
     pub(crate) const fn incomplete_if(self, is_incomplete: bool) -> Self {
-        Self { is_incomplete, ..self }
+        Self { is_incomplete: self.is_incomplete || is_incomplete, ..self }
     }
 
     pub(crate) fn format(&self) -> Format {
@@ -91,21 +94,20 @@ impl Out {
             _ if rows.is_empty() => return self.rows(shape, &[]),
             _ => {}
         }
-        let mut text = String::new();
+        let mut table = String::new();
+        let mut writer = RowWriter::new(*self, shape);
         for part in rows.chunks(ROWS_AT_ONCE_MAX) {
             let values: Vec<Value> =
                 part.iter().map(serde_json::to_value).collect::<Result<_, _>>().context("write JSON")?;
-            let with_headings = match self.format {
-                Format::Table => table::rows(shape, &values),
-                Format::Csv => csv::rows(shape, &values, self.is_incomplete)?,
-                _ => {
-                    self.rows(shape, &values)?;
-                    continue;
-                }
-            };
-            text.extend(with_headings.split_inclusive('\n').skip(usize::from(!text.is_empty())));
+            if self.format == Format::Table {
+                table.extend(
+                    table::rows(shape, &values).split_inclusive('\n').skip(usize::from(!table.is_empty())),
+                );
+            } else {
+                writer.push(values)?;
+            }
         }
-        self.text(&if self.format == Format::Csv { csv::for_stdout(text) } else { text })
+        if self.format == Format::Table { self.text(&table) } else { writer.finish() }
     }
 
     /// Prints one resource.

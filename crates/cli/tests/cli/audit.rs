@@ -98,7 +98,11 @@ fn empty_report_says_what_it_is_and_files_for_programs_get_no_heading() {
 
     assert_contains(&ada.run(question).done().stdout, &heading);
     assert_contains(&ada.run(&format!("{question} -o csv --heading")).done().stdout, &heading);
-    ada.run(&format!("{question} -o csv")).is(0, "offset,recorded,who,what,on,change,reason\n", "");
+    let file = ada.run(&format!("{question} -o csv")).done().stdout;
+    assert!(
+        file.starts_with("offset,recorded,who,what,on,change,reason") && file.lines().count() == 1,
+        "{file}"
+    );
     ada.run(&format!("{question} -o json")).is(0, "[]\n", "");
     for report in ["audit decisions", "audit sign-in ls", "audit findings", "what ada --all"] {
         assert!(ada.run(report).done().stdout.starts_with("Question"), "{report}");

@@ -18,6 +18,16 @@ struct Recorded {
     events: Vec<Event>,
 }
 
+/// Starts a server on a history in which each event is a command.
+pub(crate) fn serve_history(history: History) -> (Server, Home) {
+    let events = history.into_events().into_iter();
+    serve(events.map(|(meta, event)| Recorded {
+        at: meta.recorded_at,
+        actor: meta.actor,
+        events: vec![event],
+    }))
+}
+
 /// Starts a server on a log, and signs in as a new administrator. The home has the log's export in `log.jsonl`.
 fn serve(commands: impl Iterator<Item = Recorded>) -> (Server, Home) {
     let mut home = Home::new();
@@ -49,7 +59,7 @@ fn items(home: &Home, command: &str) -> Vec<AccessPeriod> {
     serde_json::from_value(home.run(&format!("{command} -o json")).done().json()["items"].take()).unwrap()
 }
 
-fn csv_rows(home: &Home, command: &str) -> Vec<BTreeMap<String, String>> {
+pub(crate) fn csv_rows(home: &Home, command: &str) -> Vec<BTreeMap<String, String>> {
     let text = home.run(&format!("{command} -o csv")).done().stdout;
     csv::Reader::from_reader(text.as_bytes()).deserialize().map(Result::unwrap).collect()
 }
@@ -213,12 +223,7 @@ fn march() -> History {
 
 #[test]
 fn all_eight_readers_of_march_are_listed_with_who_began_and_ended_their_access() {
-    let events = march().into_events().into_iter();
-    let (_server, home) = serve(events.map(|(meta, event)| Recorded {
-        at: meta.recorded_at,
-        actor: meta.actor,
-        events: vec![event],
-    }));
+    let (_server, home) = serve_history(march());
     let name = |id: &str| PEOPLE.into_iter().find(|name| ids::user(name).to_string() == id).unwrap_or("-");
     let object = format!("doc:{}", ids::object("doc", "x"));
     for command in [
@@ -256,6 +261,37 @@ fn all_eight_readers_of_march_are_listed_with_who_began_and_ended_their_access()
         let cut = home.run(&format!("{command} --limit 7")).done().stdout;
         assert!(cut.contains("Only the first 7"), "{cut}");
     }
+}
+
+#[test]
+#[ignore = "writes 100,000 events: make test SUITE=slow"]
+fn open_period_has_its_cause_after_many_unrelated_events() {
+    let busy = (0..51_000).fold(march().at("2026-05-01T00:00:00Z").group("other", []), |history, _| {
+        history.joined("other", "april").left("other", "april")
+    });
+    let (_server, home) = serve_history(busy);
+
+    let rows = csv_rows(&home, &format!("who {READ} doc:{} --from 2026-06-01", ids::object("doc", "x")));
+
+    assert_eq!([&rows[0]["began_cause"], &rows[0]["began_reason"]], ["grant.issued", "on 2026-02-01"]);
+}
+
+#[test]
+#[ignore = "writes 10,000 objects: make test SUITE=slow"]
+fn folder_with_many_objects_continues_on_further_pages() {
+    let shared = march().grant("all", to_user("ann").keys([READ]).on("folder", "open"));
+    let tasks = (0..10_500)
+        .fold(shared, |history, task| history.object("doc", &format!("t{task}"), Some("open"), None));
+    let (_server, home) = serve_history(tasks);
+    let question =
+        format!("who {READ} folder:{} --from 2026-04-01 --contents --every-place", ids::folder("open"));
+
+    let rows = csv_rows(&home, &question);
+
+    let of_ann = rows.iter().filter(|row| row["user_id"] == ids::user("ann").to_string());
+    assert_eq!(of_ann.map(|row| &row["object_id"]).collect::<BTreeSet<_>>().len(), 10_501);
+    assert_eq!(rows.iter().collect::<BTreeSet<_>>().len(), rows.len());
+    assert!(home.run(&format!("{question} --limit 10")).done().stdout.contains("Only the first 10"));
 }
 
 /// Returns a home with a stopped installation in `data`, and its files `backup`, `keys` and `checkpoint`.
@@ -319,6 +355,7 @@ fn time_of_an_accepted_loss_is_unknown() {
 
     home.run("replay export --data data --out export").done();
     home.run("replay verify --file export").done();
+    home.run("audit log export --out fetched").done();
     home.run("replay import export --data imported").done();
     home.run("replay export --data data --out ocsf --format ocsf").fails(0, "is unknown");
 
@@ -326,6 +363,7 @@ fn time_of_an_accepted_loss_is_unknown() {
         "check ada core.user.read --as-of",
         "replay as-of --data data",
         "replay as-of --file export",
+        "replay as-of --file fetched",
         "replay as-of --data imported",
     ] {
         home.run(&format!("{instant} {lost}")).fails(1, "is unknown");

@@ -95,6 +95,8 @@ pub struct AccountsConfig {
     pub session_idle: Duration,
     /// For how many days sign-ins and failures are kept. With 0, none is recorded.
     pub sign_in_days: u16,
+    /// For how many days the names of a deleted user are kept after the erasure.
+    pub deleted_name_days: u16,
     /// The users that may have a password and sign in with it.
     pub password_users: PasswordUsers,
     pub require_factor: Option<FactorRequirement>,
@@ -124,6 +126,7 @@ impl Default for AccountsConfig {
             session_duration: Duration::from_secs(12 * 3_600),
             session_idle: Duration::from_secs(12 * 3_600),
             sign_in_days: 90,
+            deleted_name_days: 0,
             password_users: PasswordUsers::All,
             require_factor: None,
             sign_in: SignInLimits::default(),

@@ -86,7 +86,7 @@ impl Accounts {
     /// Users who were erased since are found only by id, as everywhere.
     pub fn resolve_historical_user(&self, historical: &Policy, text: &str) -> Option<UserId> {
         let newest = self.engine.policy();
-        let name = PastName::User { text, tags: &self.name_tags(&newest, text) };
+        let name = PastName::User { text, tags: &self.name_tags(&newest, text), kept: &[] };
         let holder = newest.holder_of_name(name, Some(historical.version()..=historical.version())).ok()?;
         Some(historical.user(UserId::new(holder.id))?.id)
     }

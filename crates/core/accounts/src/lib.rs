@@ -23,6 +23,7 @@ mod gateway_sessions;
 mod handover;
 mod integrations;
 mod invitations;
+mod kept_names;
 mod listener;
 mod mail_port;
 mod mail_queue;

@@ -17,6 +17,8 @@ use uuid::Uuid;
 
 /// How often the store is read for one page. Then the page ends, and the next one continues the search.
 const READS_PER_PAGE_MAX: usize = 10;
+/// A user's last sign-in is usually among so many of their newest entries.
+const NEWEST_ENTRIES: usize = 10;
 
 /// Selects a page of the history.
 #[derive(Debug, Clone, Copy)]
@@ -152,6 +154,35 @@ impl Accounts {
             read.before = records.last().map(|last| last.id);
         }
         Ok(SignInPage { entries, continues_before: read.before })
+    }
+
+    /// Returns when a user last signed in up to a time, as far as the kept entries say.
+    ///
+    /// # Errors
+    /// [`StoreError`].
+    pub async fn last_sign_in(
+        &self,
+        user: UserId,
+        until: Timestamp,
+    ) -> Result<Option<Timestamp>, StoreError> {
+        let now = self.engine.time();
+        let oldest = now.saturating_add_micros(-self.sign_in_micros());
+        let is_kept = |record: &&Record| record.created_at >= oldest && !has_expired(record, now);
+        let mut read =
+            RecordQuery { kind: RecordKind::SignIn, user: Some(user), before: None, limit: NEWEST_ENTRIES };
+        loop {
+            let records = self.store.records(read).await?;
+            for record in records.iter().filter(is_kept).filter(|record| record.created_at <= until) {
+                if SignInEntry::from_record(record)?.outcome == SignInOutcome::Accepted {
+                    return Ok(Some(record.created_at));
+                }
+            }
+            if records.len() < read.rows_max() {
+                return Ok(None);
+            }
+            read =
+                RecordQuery { before: records.last().map(|last| last.id), limit: RECORDS_LISTED_MAX, ..read };
+        }
     }
 
     /// Returns how many sign-ins all servers have dropped on the days that are kept, as far as they have written that.

@@ -118,11 +118,18 @@ impl ControlPlane {
         let mut overdue = users.len();
         let mut erased = 0;
         for user in users {
-            let secrets = vec![
+            let mut secrets = vec![
                 SecretWrite::DestroyUserKey { user },
                 SecretWrite::RemovePassword { user },
                 SecretWrite::RemoveCredentialsOf { user, kind: None },
             ];
+            match self.accounts().keep_names_of(user).await {
+                Ok(kept_names) => secrets.extend(kept_names),
+                Err(error) => {
+                    tracing::warn!(error = %causes(&error), "erasures wait until the names can be kept");
+                    break;
+                }
+            }
             match self.submit_as_system(EraseUser { user }.into(), secrets).await {
                 Ok(()) => {
                     self.accounts().forget(user);

@@ -29,6 +29,22 @@ impl State {
         [vec![scope], self.path(object.parent.map_or(Scope::Global, Scope::Object))].concat()
     }
 
+    /// Returns the answers for each key on each place. It returns none unless each key is allowed on some place.
+    fn answers<'a>(
+        &self,
+        user: UserId,
+        keys: impl Iterator<Item = &'a PermissionKey>,
+        places: &[Scope],
+    ) -> Vec<Answer> {
+        let of_key = |key| places.iter().map(|place| self.world.check(user, key, *place, self.now)).collect();
+        let of_keys: Vec<Vec<Answer>> = keys.map(of_key).collect();
+        if of_keys.iter().all(|answers| answers.iter().any(|it| it.allowed)) {
+            of_keys.concat()
+        } else {
+            Vec::new()
+        }
+    }
+
     /// Returns a scope if it exists, and with `contents` all objects in it.
     pub fn places(&self, scope: Scope, contents: bool) -> Vec<Scope> {
         let all = self.world.objects.iter().map(|object| Scope::Object(object.id)).chain([Scope::Global]);
@@ -41,6 +57,8 @@ impl State {
 pub struct Question {
     pub user: Option<UserId>,
     pub permission: Option<PermissionKey>,
+    /// A second permission that the user must have at the same time.
+    pub with: Option<PermissionKey>,
     pub scope: Scope,
     pub contents: bool,
     pub every_place: bool,
@@ -151,6 +169,7 @@ impl Timeline {
             Question {
                 user: (kind >= 2).then(|| rng.pick(&self.last().world.users).id),
                 permission: (kind < 2 || rng.percent(50)).then(|| rng.pick(&keys).clone()),
+                with: None,
                 scope: if contents { folder } else { *rng.pick(&scopes) },
                 contents,
                 every_place: rng.percent(30),
@@ -182,12 +201,13 @@ impl Timeline {
                 let check = |index: usize, place: Scope| {
                     states[index].world.check(user, key, place, states[index].now)
                 };
-                let answers_at = |index: usize| -> Vec<Answer> {
-                    places[index]
-                        .iter()
-                        .filter(|it| is_whole || **it == scope)
-                        .map(|it| check(index, *it))
-                        .collect()
+                let answers_at = |index: usize| {
+                    let asked = places[index].iter().copied().filter(|it| is_whole || *it == scope);
+                    states[index].answers(
+                        user,
+                        [key].into_iter().chain(&question.with),
+                        &Vec::from_iter(asked),
+                    )
                 };
                 let answers: Vec<_> = (0..states.len()).map(answers_at).collect();
                 let is_listed_at = |index: usize| {

@@ -57,6 +57,22 @@ impl Columns {
             "child_types",
         ],
         lists: &["permissions"],
-        listed: &["grant", "to", "what", "on", "reach", "until", "live", "incomplete"],
+        listed: &[
+            "grant",
+            "to",
+            "what",
+            "on",
+            "reach",
+            "until",
+            "live",
+            "incomplete",
+            "user_id",
+            "group_id",
+            "role_id",
+            "object_id",
+            "begins",
+            "issued",
+            "issued_by_id",
+        ],
     };
 }

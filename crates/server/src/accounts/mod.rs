@@ -30,6 +30,11 @@ pub(crate) struct AccountArgs {
     #[arg(long, env = "CHARTER_SIGN_IN_DAYS", value_name = "DAYS", default_value_t = 90)]
     #[arg(value_parser = clap::value_parser!(u16).range(0..=3650))]
     sign_in_days: u16,
+    /// Keep the username, display name and external id of a deleted user for this many days after their erasure, for
+    /// auditors
+    #[arg(long, env = "CHARTER_DELETED_NAME_DAYS", value_name = "DAYS", default_value_t = 0)]
+    #[arg(value_parser = clap::value_parser!(u16).range(0..=3650))]
+    deleted_name_days: u16,
     /// The longest life of a new API token, such as `90d`. A token that is created without an expiry lasts this long
     #[arg(long, env = "CHARTER_TOKEN_MAX", value_name = "DURATION", value_parser = parse_seconds)]
     token_max: Option<u32>,
@@ -85,6 +90,7 @@ impl AccountArgs {
         config.accounts.password_users = self.users()?;
         config.accounts.session_idle = session_idle;
         config.accounts.sign_in_days = self.sign_in_days;
+        config.accounts.deleted_name_days = self.deleted_name_days;
         config.engine.limits.token_seconds = self.token_max;
         config.accounts.require_factor = self.require_factor;
         config.engine.limits.proof_demands = self.step_up.clone().unwrap_or_default();

@@ -218,6 +218,8 @@ const OTHER_PARAMETERS: &[&str] = &[
     "from",
     "to",
     "permission",
+    "with",
+    "eligible",
     "expires_before",
     "every_place",
     "commands",

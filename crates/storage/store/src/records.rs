@@ -29,11 +29,13 @@ pub enum RecordKind {
     DirectoryRefusal,
     /// A time whose events were lost, and which an operator has accepted without a restore.
     LostTime,
+    /// The names of an erased user, which the installation keeps for its auditors.
+    KeptNames,
 }
 
 impl RecordKind {
     /// All kinds.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Factor,
         Self::Challenge,
         Self::Spent,
@@ -44,6 +46,7 @@ impl RecordKind {
         Self::DecisionPeriod,
         Self::DirectoryRefusal,
         Self::LostTime,
+        Self::KeptNames,
     ];
 
     /// The text that stores save.
@@ -59,6 +62,7 @@ impl RecordKind {
             Self::DecisionPeriod => "decision_period",
             Self::DirectoryRefusal => "directory_refusal",
             Self::LostTime => "lost_time",
+            Self::KeptNames => "kept_names",
         }
     }
 

@@ -9,9 +9,10 @@ use crate::{
 };
 use charter_events::{
     Area, CatalogEvent, CeilingEvent, ContainerTypesRegistered, Content, Event, GrantEvent, GrantId,
-    GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, ObjectType, OperationsEvent, PermissionKey,
-    RoleEvent, Scope, Timestamp, UserEvent, UserId,
+    GrantIssued, GroupEvent, GroupId, ObjectEvent, ObjectId, ObjectType, OperationsEvent, Pattern,
+    PermissionKey, RoleEvent, Scope, Timestamp, UserEvent, UserId,
 };
+use std::sync::Arc;
 
 /// The scopes on which access is followed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -30,6 +31,8 @@ pub enum Places {
 pub struct AccessFilter {
     /// Only this permission.
     pub permission: Option<PermissionKey>,
+    /// Only the permissions that one of these patterns matches.
+    pub patterns: Option<Arc<[Pattern]>>,
     /// Only this user.
     pub user: Option<UserId>,
     /// Only these scopes.
@@ -65,6 +68,11 @@ impl AccessFilter {
             }
         }
         next
+    }
+
+    pub(crate) fn follows_key(&self, key: &PermissionKey) -> bool {
+        self.permission.as_ref().is_none_or(|followed| followed == key)
+            && self.patterns.as_ref().is_none_or(|patterns| patterns.iter().any(|it| it.matches(key)))
     }
 
     /// Returns the object that `places` names.
@@ -169,8 +177,8 @@ impl<'p> Resolved<'p> {
         }
     }
 
-    fn follows_key(self, key: &PermissionKey) -> bool {
-        self.filter.permission.as_ref().is_none_or(|followed| followed == key)
+    pub(super) fn follows_key(self, key: &PermissionKey) -> bool {
+        self.filter.follows_key(key)
     }
 
     fn follows_content(self, content: ContentIx) -> bool {
@@ -330,12 +338,12 @@ pub(super) fn includes_key(policy: &Policy, content: ContentIx, key: KeyIx) -> b
         .is_some_and(|requested| evaluator.content_includes(content, requested))
 }
 
-pub(super) fn find_grant(policy: &Policy, id: GrantId) -> Option<(GrantIx, &Grant)> {
+pub(crate) fn find_grant(policy: &Policy, id: GrantId) -> Option<(GrantIx, &Grant)> {
     let ix = GrantIx(policy.grants.ids.get(id.as_uuid())?);
     Some((ix, policy.grants.get(ix)?))
 }
 
-pub(super) const fn grant_of(event: GrantEvent<'_>) -> GrantId {
+pub(crate) const fn grant_of(event: GrantEvent<'_>) -> GrantId {
     match event {
         GrantEvent::Issued(e) => e.grant,
         GrantEvent::Revoked(e) => e.grant,
@@ -345,7 +353,7 @@ pub(super) const fn grant_of(event: GrantEvent<'_>) -> GrantId {
     }
 }
 
-pub(super) const fn user_of(event: UserEvent<'_>) -> UserId {
+pub(crate) const fn user_of(event: UserEvent<'_>) -> UserId {
     match event {
         UserEvent::Invited(e) => e.user,
         UserEvent::Registered(e) => e.user,

@@ -6,7 +6,7 @@
 //! [`AccessReplay`] takes the steps of a log one after the other.
 
 mod causes;
-mod filter;
+pub(crate) mod filter;
 mod regions;
 mod replay;
 pub(crate) mod rows;

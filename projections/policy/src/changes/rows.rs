@@ -241,7 +241,9 @@ fn possible_keys(side: Resolved<'_>, scope: ObjectIx) -> Vec<KeyIx> {
     if let Some(key) = side.key {
         return vec![key];
     }
-    let registered = side.policy.catalog.registered.values().copied();
+    let catalog = &side.policy.catalog;
+    let is_followed = |key: &KeyIx| catalog.key_text(*key).is_some_and(|text| side.follows_key(text));
+    let registered = catalog.registered.values().copied().filter(is_followed);
     let Some(principal) = side.principal else { return registered.collect() };
     let entries = entries_above(side.policy, scope)
         .flat_map(|entries| subjects_of(principal).flat_map(move |subject| entries.addressed_to(subject)));

@@ -2,16 +2,17 @@
 
 use super::Fold;
 use crate::state::name_history::NameKey;
-use charter_events::{Event, ExternalId, GroupId, ObjectId, SealedProfile, UserId};
+use charter_events::{Event, ExternalId, GroupId, NameTag, ObjectId, SealedProfile, UserId};
 use uuid::Uuid;
 
 impl Fold<'_> {
-    /// An erasure notes nothing, because an erased user has no name, even in the past.
+    /// An erasure frees names too. They lead to the erased user only while the installation keeps the user's names.
     pub(super) fn note_names(&mut self, event: &Event) {
         match event {
             Event::UserInvited(e) => self.note_profile_names(e.user, &e.profile),
             Event::UserRegistered(e) => self.note_profile_names(e.user, &e.profile),
             Event::UserProfileChanged(e) => self.note_profile_names(e.user, &e.profile),
+            Event::UserErased(e) => self.note_erasure(e.user),
             Event::GroupCreated(e) => {
                 self.note_creation(|| NameKey::of_group(e.slug.as_str()), e.group.as_uuid())
             }
@@ -32,18 +33,22 @@ impl Fold<'_> {
     }
 
     fn note_profile_names(&mut self, user: UserId, profile: &SealedProfile) {
-        let tags =
-            |profile: &SealedProfile| [Some(profile.username), profile.external_id].into_iter().flatten();
-        let Some(ix) = self.policy.user_ix(user) else {
-            return tags(profile)
+        if self.policy.user_ix(user).is_none() {
+            return tags_of(profile)
                 .for_each(|tag| self.note_creation(|| NameKey::of_user(&tag), user.as_uuid()));
-        };
-        let names = |profile| tags(profile).map(|tag| NameKey::of_user(&tag)).collect::<Vec<_>>();
-        let Some(earlier) = self.policy.users.get(ix).and_then(|facts| facts.profile.as_ref()) else {
-            return;
-        };
-        let before = names(earlier);
-        self.note_change(user.as_uuid(), &before, &names(profile));
+        }
+        let Some(before) = self.present_names(user) else { return };
+        self.note_change(user.as_uuid(), &before, &names_of(profile));
+    }
+
+    fn note_erasure(&mut self, user: UserId) {
+        let Some(before) = self.present_names(user) else { return };
+        self.note_change(user.as_uuid(), &before, &[]);
+    }
+
+    fn present_names(&self, user: UserId) -> Option<Vec<NameKey>> {
+        let facts = self.policy.users.get(self.policy.user_ix(user)?)?;
+        facts.profile.as_ref().map(|profile| names_of(profile))
     }
 
     fn note_slug(&mut self, group: GroupId, slug: Option<&str>) {
@@ -75,4 +80,12 @@ impl Fold<'_> {
             history.note_taking(*name, holder, self.meta.offset);
         }
     }
+}
+
+fn tags_of(profile: &SealedProfile) -> impl Iterator<Item = NameTag> {
+    [Some(profile.username), profile.external_id].into_iter().flatten()
+}
+
+fn names_of(profile: &SealedProfile) -> Vec<NameKey> {
+    tags_of(profile).map(|tag| NameKey::of_user(&tag)).collect()
 }

@@ -16,7 +16,10 @@ impl Fold<'_> {
             }
             // A deletion is cancelled, and the earlier suspension applies again.
             UserStatus::Suspended => suspension.deleted_only_by = None,
-            UserStatus::AwaitingDeletion => suspension.deleted_only_by = actor,
+            UserStatus::AwaitingDeletion => {
+                suspension.deleted_only_by = actor;
+                suspension.deleted_at = Some(self.meta.recorded_at);
+            }
             UserStatus::Active | UserStatus::Invited | UserStatus::Erased => {
                 *suspension = Suspension::default()
             }

@@ -2,6 +2,7 @@
 //! decide anything.
 
 mod applicability;
+pub(crate) mod approvals;
 pub(crate) mod built_in_groups;
 mod catalog;
 mod ceilings;

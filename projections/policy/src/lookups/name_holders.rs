@@ -14,6 +14,8 @@ pub enum PastName<'a> {
         text: &'a str,
         /// Its tags, the most likely first.
         tags: &'a [NameTag],
+        /// The erased users whose names the installation still keeps.
+        kept: &'a [UserId],
     },
     /// A group's slug.
     Group(&'a str),
@@ -51,7 +53,8 @@ struct Tenure {
 
 impl Policy {
     /// Finds the holder of a name in a span of policy versions. Without a span, or without a holder in the span, the
-    /// name means its latest holder. An erased user has no name. Ask the newest policy, which knows all holders.
+    /// name means its latest holder. An erased user has no name, unless it is kept. Ask the newest policy, which
+    /// knows all holders.
     ///
     /// # Errors
     /// [`NoNameHolder`].
@@ -81,6 +84,15 @@ impl Policy {
         }
     }
 
+    /// Returns the erased users who had a name with one of these tags.
+    #[doc(hidden)]
+    pub fn erased_holders_of(&self, tags: &[NameTag]) -> Vec<UserId> {
+        let tenures: Vec<Tenure> =
+            tags.iter().flat_map(|tag| self.tenures(NameKey::of_user(tag), None)).collect();
+        let users = holders(tenures.iter()).into_iter().map(UserId::new);
+        users.filter(|user| self.user(*user).is_some_and(|it| it.profile.is_none())).collect()
+    }
+
     /// An object's external id may look like an id, and then means that object.
     fn id_written_as(&self, name: PastName<'_>) -> Option<Uuid> {
         match name {
@@ -99,10 +111,12 @@ impl Policy {
     /// Returns the tenures of a name, the latest first.
     fn tenures_of(&self, name: PastName<'_>) -> Vec<Tenure> {
         let mut tenures = match name {
-            PastName::User { tags, .. } => {
+            PastName::User { tags, kept, .. } => {
                 let of_tag = |tag: &NameTag| self.tenures(NameKey::of_user(tag), self.user_named_by(tag));
-                let has_name =
-                    |it: &Tenure| self.user(UserId::new(it.holder)).is_some_and(|it| it.profile.is_some());
+                let has_name = |it: &Tenure| {
+                    let user = self.user(UserId::new(it.holder));
+                    user.is_some_and(|user| user.profile.is_some() || kept.contains(&user.id))
+                };
                 let mut of_each =
                     tags.iter().map(|tag| of_tag(tag).into_iter().filter(has_name).collect::<Vec<_>>());
                 of_each.find(|tenures| !tenures.is_empty()).unwrap_or_default()

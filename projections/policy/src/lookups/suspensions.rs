@@ -19,6 +19,12 @@ impl Policy {
         self.suspension(user).is_some_and(|suspension| suspension.left_at.is_some())
     }
 
+    /// Returns when the deletion of an account was scheduled, while the account awaits it.
+    #[doc(hidden)]
+    pub fn deleted_at(&self, user: UserId) -> Option<charter_events::Timestamp> {
+        self.user(user)?.erase_at.and(self.suspension(user)?.deleted_at)
+    }
+
     /// Whether a user was offboarded after an event, and has not been active since.
     #[doc(hidden)]
     pub fn has_left_after(&self, user: UserId, offset: Offset) -> bool {

@@ -1,9 +1,10 @@
 //! Periods as they are answered. They carry the names of their time, because what they name may be deleted later.
 
+use super::question::PagePosition;
 use crate::{Caller, ContentView, GrantView, Policy};
 use charter_events::{
-    Actor, Effect, GrantId, GroupId, Namespace, ObjectId, ObjectType, Offset, PermissionKey, RoleId, Scope,
-    Subject, Timestamp, UserId,
+    Actor, CommandId, Effect, EligibilityId, GrantId, GroupId, Namespace, ObjectId, ObjectType, Offset,
+    PermissionKey, RoleId, Scope, Subject, Timestamp, UserId,
 };
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ pub struct PeriodPage {
     /// The periods, by user and scope, and then in the order of the log.
     pub periods: Vec<Period>,
     /// Where the next page begins, unless this page is the last.
-    pub next: Option<u32>,
+    pub next: Option<PagePosition>,
 }
 
 /// A longest time in which a user was allowed.
@@ -44,6 +45,50 @@ pub struct Period {
     pub partial: bool,
     /// Whether the access existed under a clock that was later corrected.
     pub clock_corrected: bool,
+    /// Present if the user did not have the permissions by this period, but could get or give them by an escalation.
+    pub eligibility: Option<Arc<PeriodEligibility>>,
+}
+
+/// What an eligibility lets a user do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum EligibleTo {
+    /// Escalate after an approval.
+    Request,
+    /// Escalate without an approval.
+    Escalate,
+    /// Escalate in an emergency.
+    BreakGlass,
+    /// Approve or oversee the escalations of others.
+    Approve,
+}
+
+impl EligibleTo {
+    /// Returns the name used in the API.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Request => "request",
+            Self::Escalate => "escalate",
+            Self::BreakGlass => "break_glass",
+            Self::Approve => "approve",
+        }
+    }
+}
+
+/// An eligibility with its names.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PeriodEligibility {
+    /// The id.
+    pub id: EligibilityId,
+    /// What it lets the user do.
+    pub lets: EligibleTo,
+    /// The group by which it reaches the user.
+    pub group: Option<Named<GroupId>>,
+    /// The role.
+    pub role: Named<RoleId>,
+    /// `None` for the global scope.
+    pub object: Option<NamedObject>,
+    /// The event that gave the eligibility its rules.
+    pub origin: Offset,
 }
 
 /// A user's membership in a group.
@@ -96,6 +141,8 @@ pub struct PeriodCause {
 /// A command that began or ended a period.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CommandCause {
+    /// The id of the command.
+    pub id: CommandId,
     /// The command's first event.
     pub first_offset: Offset,
     /// The event that decided the change.
@@ -119,6 +166,28 @@ pub struct Named<Id> {
     pub slug: String,
     /// The display name.
     pub name: String,
+}
+
+impl Named<GroupId> {
+    pub(super) fn group(policy: &Policy, id: GroupId) -> Option<Self> {
+        let group = policy.group(id)?;
+        Some(Self {
+            id,
+            slug: policy.slug_for(&Caller::System, group.reference),
+            name: group.name.to_string(),
+        })
+    }
+}
+
+impl Named<RoleId> {
+    pub(super) fn role(policy: &Policy, id: RoleId) -> Option<Self> {
+        let role = policy.role(id)?;
+        Some(Self {
+            id,
+            slug: policy.slug_for(&Caller::System, role.slug.as_str()),
+            name: role.name.to_string(),
+        })
+    }
 }
 
 /// An object with its names.
@@ -228,20 +297,19 @@ pub struct PeriodGrant {
 impl PeriodGrant {
     pub(super) fn of(policy: &Policy, id: GrantId) -> Option<Self> {
         let grant = policy.grant(id)?;
-        let slug = |stored: &str| policy.slug_for(&Caller::System, stored);
         let group = match grant.subject {
-            Subject::Group(group) => policy.group(group),
+            Subject::Group(group) => Named::group(policy, group),
             Subject::User(_) => None,
         };
         let role = match grant.content {
-            ContentView::Role(role) => policy.role(role),
+            ContentView::Role(role) => Named::role(policy, role),
             ContentView::Keys(_) => None,
         };
         Some(Self {
             id,
             kind: GrantKind::of(policy, &grant),
-            group: group.map(|it| Named { id: it.id, slug: slug(it.reference), name: it.name.to_string() }),
-            role: role.map(|it| Named { id: it.id, slug: slug(it.slug.as_str()), name: it.name.to_string() }),
+            group,
+            role,
             object: NamedObject::of(policy, grant.scope),
             expires_at: grant.expires_at,
             issued_at: grant.issued_at,

@@ -4,7 +4,7 @@ use crate::{
     ClockCorrection, FoldError, Policy,
     changes::{AccessFilter, Places},
 };
-use charter_events::{ObjectId, Offset, PermissionKey, Scope, Timestamp, UserId};
+use charter_events::{ObjectId, Offset, Pattern, PermissionKey, Scope, Timestamp, UserId};
 
 /// The scopes for which periods are listed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -18,24 +18,39 @@ pub(super) enum PeriodRows {
     WholeFolder,
 }
 
+/// The permissions whose periods are listed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Permissions {
+    All,
+    One(PermissionKey),
+    AnyOf(Vec<Pattern>),
+    /// A period lasts while a user has both permissions.
+    Both([PermissionKey; 2]),
+}
+
+/// How the users of an answer come by the permissions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ways {
+    Held,
+    /// They may escalate to a role with the permission, or approve such an escalation.
+    Eligible,
+    HeldOrEligible,
+}
+
 /// A question about periods.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PeriodQuestion {
     pub(super) filter: AccessFilter,
     pub(super) rows: PeriodRows,
+    pub(super) ways: Ways,
+    /// The two permissions that a user must have at the same time.
+    pub(super) together: Option<[PermissionKey; 2]>,
 }
 
 impl PeriodQuestion {
     /// Asks who had a permission on a scope. With `contents`, access to anything in a folder counts too.
     pub fn who(permission: PermissionKey, scope: Scope, contents: bool) -> Self {
-        let places = places(scope, contents);
-        let filter = AccessFilter {
-            permission: Some(permission),
-            places,
-            applicable_only: true,
-            ..Default::default()
-        };
-        Self { filter, rows: if contents { PeriodRows::WholeFolder } else { PeriodRows::EachPlace } }
+        Self::new(None, Permissions::One(permission), Some(scope), contents)
     }
 
     /// Asks what a user could do on a scope, or without a scope anywhere. It lists the topmost scopes.
@@ -45,15 +60,55 @@ impl PeriodQuestion {
         scope: Option<Scope>,
         contents: bool,
     ) -> Self {
-        let places = scope.map_or(Places::All, |scope| places(scope, contents));
-        let filter = AccessFilter {
-            permission,
-            user: Some(user),
-            places,
-            applicable_only: true,
-            ..Default::default()
+        Self::new(Some(user), permission.map_or(Permissions::All, Permissions::One), scope, contents)
+    }
+
+    pub(super) fn new(
+        user: Option<UserId>,
+        permissions: Permissions,
+        scope: Option<Scope>,
+        contents: bool,
+    ) -> Self {
+        let places = match (scope, user) {
+            (None, Some(_)) => Places::All,
+            (scope, _) => places(scope.unwrap_or(Scope::Global), contents),
         };
-        Self { filter, rows: PeriodRows::Topmost }
+        let rows = match user {
+            Some(_) => PeriodRows::Topmost,
+            None if contents => PeriodRows::WholeFolder,
+            None => PeriodRows::EachPlace,
+        };
+        let mut filter = AccessFilter { user, places, applicable_only: true, ..Default::default() };
+        let mut together = None;
+        match permissions {
+            Permissions::All => {}
+            Permissions::One(key) => filter.permission = Some(key),
+            Permissions::AnyOf(patterns) => filter.patterns = Some(patterns.into()),
+            Permissions::Both(keys) => {
+                filter.patterns = Some(keys.iter().cloned().map(Pattern::from).collect());
+                together = Some(keys);
+            }
+        }
+        Self { filter, rows, ways: Ways::Held, together }
+    }
+
+    /// Returns the patterns whose permissions are listed, unless the question is about one permission or all.
+    pub fn patterns(&self) -> &[Pattern] {
+        self.filter.patterns.as_deref().unwrap_or_default()
+    }
+
+    /// Returns when the question's user or object was created, whichever is later, as far as a policy has them. No
+    /// period can have begun earlier.
+    pub fn earliest_start(&self, policy: &Policy) -> Option<Timestamp> {
+        let of_user = self.filter.user.and_then(|user| policy.user(user)).map(|user| user.created_at);
+        let of_object = self.filter.object().and_then(|id| policy.object(id)).map(|object| object.created_at);
+        of_user.max(of_object)
+    }
+
+    /// Whether a policy is from before the creation of the question's user or object.
+    pub fn is_later_than(&self, policy: &Policy) -> bool {
+        self.filter.user.is_some_and(|user| policy.user(user).is_none())
+            || self.filter.object().is_some_and(|object| !policy.has_had_object(object))
     }
 
     /// Lists the periods of each scope separately, if `every_place` is set.
@@ -102,21 +157,19 @@ pub struct Span {
     pub corrections: Vec<ClockCorrection>,
 }
 
-/// Which page is wanted, and what the page may cost.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct PageLimits {
-    /// 0, or the `next` of the previous page.
-    pub first: u32,
-    /// The page ends with the user or scope whose periods reach this number.
-    pub rows: usize,
-    /// The most steps of [work](crate::work).
-    pub steps_max: u64,
+/// Where a page begins. The default is the start of the answer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub struct PagePosition {
+    /// The number of the user, or in a question about one user, of the scope.
+    pub number: u32,
+    /// The number of the scope, if the periods of one user continue from the previous page.
+    pub place: u32,
 }
 
 /// Why there is no page.
 #[derive(Debug, thiserror::Error)]
 pub enum PeriodError {
-    /// Even one user or scope has too many periods, or takes too much work.
+    /// Even one user on one scope has too many periods, or takes too much work.
     #[error("the answer is too large: ask about a shorter time, a smaller folder or one permission")]
     TooLarge,
     /// The log contradicts itself.

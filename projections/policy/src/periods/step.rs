@@ -3,9 +3,9 @@
 use super::answer::{CommandCause, GRANTS_MAX, PeriodCause, PeriodGrant};
 use crate::{
     ClockCorrection,
-    changes::{AccessChange, LoggedCommand, RowCauses, RowPosition},
+    changes::{AccessChange, AccessState, LoggedCommand, RowCauses, RowPosition},
 };
-use charter_events::{Event, GrantId, Namespace, Timestamp};
+use charter_events::{Event, GrantId, Offset};
 use std::{collections::BTreeMap, sync::Arc};
 
 #[derive(Clone, Copy)]
@@ -21,25 +21,18 @@ pub(super) enum StepKind<'a> {
 pub(super) struct Step<'a> {
     pub(super) change: &'a AccessChange,
     pub(super) kind: StepKind<'a>,
-    at: Timestamp,
-    application: Option<Namespace>,
+    corrections: &'a [ClockCorrection],
     causes: BTreeMap<RowCauses, Arc<PeriodCause>>,
     grants: BTreeMap<GrantId, Option<Arc<PeriodGrant>>>,
 }
 
 impl<'a> Step<'a> {
-    pub(super) fn new(change: &'a AccessChange, kind: StepKind<'a>, corrections: &[ClockCorrection]) -> Self {
-        let after = change.after();
-        let later = corrections.iter().filter(|correction| correction.offset > after.policy.version());
-        let at = later.fold(after.now, |at, correction| at.min(correction.to));
-        let events = if let StepKind::Command(command) = kind { command.events.as_slice() } else { &[] };
-        let application = events.iter().find_map(|(_, event)| match event {
-            Event::IntegrationActed(e) => {
-                Some(after.policy.integration_of_service(e.integration)?.name.clone())
-            }
-            _ => None,
-        });
-        Self { change, kind, at, application, causes: BTreeMap::new(), grants: BTreeMap::new() }
+    pub(super) const fn new(
+        change: &'a AccessChange,
+        kind: StepKind<'a>,
+        corrections: &'a [ClockCorrection],
+    ) -> Self {
+        Self { change, kind, corrections, causes: BTreeMap::new(), grants: BTreeMap::new() }
     }
 
     pub(super) fn grant(&mut self, id: GrantId) -> Option<Arc<PeriodGrant>> {
@@ -56,29 +49,46 @@ impl<'a> Step<'a> {
         if let Some(known) = self.causes.get(&causes) {
             return Some(Arc::clone(known));
         }
-        let version = self.change.after().policy.version();
-        let mut cause = PeriodCause { at: self.at, version, command: None, grants: Vec::new() };
+        let after = self.change.after();
+        let mut cause = cause_at(after, self.corrections);
         if let StepKind::Command(command) = self.kind {
-            cause.command = self.describe(command, &causes);
+            cause.command = describe(command, after, causes.event);
         } else {
             cause.grants = causes.grants.iter().filter_map(|grant| self.grant(*grant)).collect();
         }
         Some(Arc::clone(self.causes.entry(causes).or_insert(Arc::new(cause))))
     }
+}
 
-    /// No event decides a row that changed because the clock was set back. The last event is named then.
-    fn describe(&self, command: &LoggedCommand, causes: &RowCauses) -> Option<CommandCause> {
-        let offset = causes.event.unwrap_or(command.head.offset);
-        let index = command.events.binary_search_by_key(&offset, |(meta, _)| meta.offset).ok()?;
-        let (_, event) = command.events.get(index)?;
-        let (first, _) = command.events.first()?;
-        Some(CommandCause {
-            first_offset: first.offset,
-            offset,
-            type_name: event.type_name(),
-            actor: command.meta.actor.clone(),
-            application: self.application.clone(),
-            reason: command.meta.reason.clone(),
-        })
-    }
+/// Returns a cause that has only the time and the version of a state.
+pub(super) fn cause_at(state: &AccessState, corrections: &[ClockCorrection]) -> PeriodCause {
+    let version = state.policy.version();
+    let later = corrections.iter().filter(|correction| correction.offset > version);
+    let at = later.fold(state.now, |at, correction| at.min(correction.to));
+    PeriodCause { at, version, command: None, grants: Vec::new() }
+}
+
+/// No event decides a row that changed because the clock was set back. The last event is named then.
+pub(super) fn describe(
+    command: &LoggedCommand,
+    after: &AccessState,
+    deciding_event: Option<Offset>,
+) -> Option<CommandCause> {
+    let offset = deciding_event.unwrap_or(command.head.offset);
+    let index = command.events.binary_search_by_key(&offset, |(meta, _)| meta.offset).ok()?;
+    let (_, event) = command.events.get(index)?;
+    let (first, _) = command.events.first()?;
+    let application = command.events.iter().find_map(|(_, event)| match event {
+        Event::IntegrationActed(e) => Some(after.policy.integration_of_service(e.integration)?.name.clone()),
+        _ => None,
+    });
+    Some(CommandCause {
+        id: command.meta.command_id,
+        first_offset: first.offset,
+        offset,
+        type_name: event.type_name(),
+        actor: command.meta.actor.clone(),
+        application,
+        reason: command.meta.reason.clone(),
+    })
 }

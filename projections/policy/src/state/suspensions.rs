@@ -1,7 +1,7 @@
 //! Who has suspended or deleted an account, and whether its user has left.
 
 use crate::containers::index::UserIx;
-use charter_events::Offset;
+use charter_events::{Offset, Timestamp};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
@@ -10,6 +10,8 @@ pub(crate) struct Suspension {
     pub(crate) suspended_only_by: Option<UserIx>,
     /// The user who scheduled the deletion, unless another caller has suspended the account since.
     pub(crate) deleted_only_by: Option<UserIx>,
+    /// When the deletion was last scheduled.
+    pub(crate) deleted_at: Option<Timestamp>,
     /// The user who last ended the sessions of the suspended or deleted account.
     pub(crate) sessions_ended_by: Option<UserIx>,
     /// The last event that changed the password, the identity or the factors of the suspended or deleted account.

@@ -83,7 +83,7 @@ fn dead_items_take_no_more_of_a_snapshot_than_the_manual_says() {
         (Turnover::Token, 0),
         (Turnover::AccessRequest, 280),
         (Turnover::Escalation, 320),
-        (Turnover::User, 70),
+        (Turnover::User, 105),
     ] {
         let mut aging = aging();
         let young = continued(&Policy::new(), (0..ROUNDS).flat_map(|_| aging.round(kind)));

@@ -12,8 +12,10 @@ use charter_events::{
 use charter_policy::Policy;
 use serde_json::Value as Json;
 
-/// The maximum number of items of a list in an entry. A longer list has its length beside it.
-pub(super) const LIST_ITEMS_MAX: usize = 100;
+/// The maximum number of items of a list in an entry. It is the number of permissions that a namespace can have.
+const LIST_ITEMS_MAX: usize = 10_000;
+/// A list with more items has its length beside it.
+const UNCOUNTED_ITEMS_MAX: usize = 100;
 /// The maximum length of an entry's search text, in bytes; the rest is cut off.
 pub(super) const SEARCH_BYTES_MAX: usize = 8 * 1024;
 /// Most search texts fit into this many bytes.
@@ -278,7 +280,7 @@ const fn acting_user(actor: &Actor) -> Option<UserId> {
 fn list(members: &mut Members, member: &'static str, items: &[&str]) {
     let listed: Vec<_> = items.iter().take(LIST_ITEMS_MAX).copied().collect();
     members.insert(member, listed.into());
-    if items.len() > LIST_ITEMS_MAX {
+    if items.len() > UNCOUNTED_ITEMS_MAX {
         members.insert(format!("{member}_count"), items.len().into());
     }
 }

@@ -118,13 +118,13 @@ fn audit_entry_of_a_grant_has_the_names_at_that_time() {
 }
 
 #[test]
-fn long_list_in_an_audit_entry_is_cut_and_counted() {
+fn long_list_in_an_audit_entry_is_whole_and_counted() {
     let keys: Vec<String> = (0..250).map(|number| format!("mc.server.a{number:03}")).collect();
     let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
     let events = History::new().keys(&keys, &["any"]).role("many", "both", keys.clone()).into_events();
     let entries = fold(&events, 1).rows("audit_history", "audit_entries");
     let created = as_json(entries.last().unwrap());
-    assert_eq!(created["new_value"]["permissions"].as_array().unwrap().len(), 100);
+    assert_eq!(created["new_value"]["permissions"].as_array().unwrap().len(), 250);
     assert_eq!(created["new_value"]["permissions_count"], 250);
     assert!(created["search"].as_str().unwrap().contains("mc.server.a249"), "all items are searchable");
     let system = as_json(&entries[0]);

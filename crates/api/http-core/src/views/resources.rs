@@ -37,6 +37,7 @@ pub fn user_without_profile(view: &UserView<'_>) -> dto::User {
         administrator: None,
         created_at: None,
         erase_at: None,
+        last_sign_in: None,
         groups: None,
         set_by: None,
         privileged: None,

@@ -27,6 +27,7 @@ impl UserNames {
             ids.retain(|user| !request.is_staff(*user));
         }
         let mut profiles = request.app.control.accounts().shared_profiles(&ids).await;
+        profiles.extend(kept_names(request, &ids).await);
         let previewed = request.previewed_users.iter().filter(|(user, _)| ids.binary_search(user).is_ok());
         profiles.extend(previewed.map(|(user, profile)| (*user, Arc::clone(profile))));
         let (own_users, others): (Vec<UserId>, Vec<UserId>) =
@@ -46,7 +47,7 @@ impl UserNames {
             .map_or_else(|| name.to_owned(), |integration| format!("{integration}:{name}"))
     }
 
-    /// Returns a user's names. An erased user has none.
+    /// Returns a user's names. An erased user has none, unless they are kept and the caller is an auditor.
     pub fn profile(&self, user: UserId) -> Option<&Profile> {
         self.profiles.get(&user).map(Arc::as_ref)
     }
@@ -66,6 +67,19 @@ impl UserNames {
             deleted: false,
         }
     }
+}
+
+/// Only callers who may read the whole log get the kept names of erased users.
+async fn kept_names(request: &AuthenticatedRequest, users: &[UserId]) -> Vec<(UserId, Arc<Profile>)> {
+    let accounts = request.app.control.accounts();
+    if !accounts.keeps_names() || !request.has_core_permission_now(CorePermission::AuditRead) {
+        return Vec::new();
+    }
+    let found = accounts.kept_names(users).await.unwrap_or_else(|error| {
+        tracing::error!(error = %charter_store::causes(&error), "the kept names of erased users can't be read");
+        HashMap::new()
+    });
+    found.into_iter().map(|(user, names)| (user, Arc::new(names))).collect()
 }
 
 /// Returns the name by which a user is printed, and found again. Outside their integration, a user of one has its name

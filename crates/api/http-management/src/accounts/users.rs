@@ -9,22 +9,27 @@ use charter_commands::{
     CancelDeletion, Command, ConfirmIdentity, LockOut, ReactivateUser, ScheduleDeletion, SuspendUser,
 };
 use charter_control::{IssuedResetLink, NewUser, ProfilePatch, SecretText};
-use charter_events::{CorePermission, Hash, Offset, Profile, Scope, UserId, UserKind};
+use charter_events::{CorePermission, Hash, Offset, Profile, Scope, Timestamp, UserId, UserKind};
 use charter_http::views::lists::search::{self, ADMINISTRATOR, GROUP, KIND, STATUS};
 use charter_http_core::{
     body::{Body, NoBody, Patch},
     config::DELETION_GRACE_MICROSECONDS,
     describe, lock_out,
+    parameter::Parameter,
     problem::Problem,
     request_context::AuthenticatedRequest,
     response::{ApiResponse, ApiResult},
 };
 use charter_policy::UserStatus;
 
+pub(crate) const DETAILS: Parameter =
+    Parameter::flag("details", "Whether each user has their groups and their last sign-in");
+
 /// Lists all users.
 ///
 /// Without `q` and `sort`, the oldest account comes first. With a search, a filter or an order, the response has
-/// `total`. The filter `group` needs `core.group.read`.
+/// `total`. The filter `group` needs `core.group.read`. With `details`, the groups need that permission too, and the
+/// last sign-in needs `core.audit.read`.
 #[describe(operation_id = "list_users", tag = "users",
     responses((status = 200, description = "One page of users", body = dto::UserList)))]
 pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserList> {
@@ -43,13 +48,40 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::UserLi
         page.take_page(request.policy.users_after(page.after()), |user| user.position)
     };
     // The log, which is all that a historical request needs, does not show profiles.
-    let items = if request.has_core_permission_now(CorePermission::UserRead) {
+    let mut items: Vec<dto::User> = if request.has_core_permission_now(CorePermission::UserRead) {
         let names = UserNames::of(&request, views.iter().map(|view| view.id)).await;
         views.iter().map(|view| views::user(&request, view, &names)).collect()
     } else {
         views.iter().map(views::user_without_profile).collect()
     };
+    if request.params.is_true(DETAILS)? {
+        add_details(&request, &mut items).await?;
+    }
     Ok(ApiResponse::ok(request.policy.version(), dto::UserList { items, next, total }))
+}
+
+async fn add_details(request: &AuthenticatedRequest, users: &mut [dto::User]) -> Result<(), Problem> {
+    for user in users.iter_mut() {
+        user.groups = groups_of(request, user.id);
+    }
+    if request.has_core_permission_now(CorePermission::AuditRead) {
+        let accounts = request.app.control.accounts();
+        accounts.flush_sign_ins().await;
+        for user in users {
+            user.last_sign_in = accounts.last_sign_in(user.id, request.now).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns `None` if the caller may not read the groups.
+fn groups_of(request: &AuthenticatedRequest, user: UserId) -> Option<Vec<dto::GroupRef>> {
+    if !request.has_core_permission(CorePermission::GroupRead, Scope::Global) && !request.is_own_user(user) {
+        return None;
+    }
+    let named = request.policy.groups_of(user).filter(|group| request.may_name_group(*group));
+    let groups = named.filter_map(|group| request.policy.group(group));
+    Some(groups.map(|group| views::group_ref(request, &group)).collect())
 }
 
 /// Creates a user.
@@ -159,6 +191,9 @@ pub(crate) async fn reactivate(request: AuthenticatedRequest, body: NoBody) -> A
 /// Suspends an account and schedules its deletion.
 ///
 /// Until the account is erased, it can be restored.
+///
+/// If the installation keeps the names of deleted users, an erasure within the usual 30 days keeps none. For an account
+/// that is already deleted, a permanent administrator's request with `erase_at` erases the kept names.
 #[describe(operation_id = "schedule_user_deletion", tag = "users",
     params(("id" = String, Path, description = "The user's id, username or external id")),
     request_body = dto::ScheduleDeletionRequest,
@@ -168,9 +203,30 @@ pub(crate) async fn schedule_deletion(
     body: Body<dto::ScheduleDeletionRequest>,
 ) -> ApiResult<dto::User> {
     let user = path_user(&request, CorePermission::UserDelete)?;
+    if body.value.erase_at.is_some_and(|erase_at| erases_kept_names(&request, user, erase_at)) {
+        let control = &request.app.control;
+        let meta = request.begin_command(body.hash).await?;
+        let receipt = control.acknowledge_unchanged(request.caller.clone(), meta).await?;
+        if request.preview.is_none() {
+            control.accounts().erase_kept_names(user).await?;
+            tracing::info!(%user, by = %request.user, "the kept names of a deleted user were erased");
+        }
+        return respond_with_user(&request, receipt.last, user).await;
+    }
     let erase_at =
         body.value.erase_at.unwrap_or_else(|| request.now.saturating_add_micros(DELETION_GRACE_MICROSECONDS));
     submit_change(&request, user, ScheduleDeletion { user, erase_at }, body.hash).await
+}
+
+/// A request that repeats the scheduled time is a retry, and erases nothing.
+fn erases_kept_names(request: &AuthenticatedRequest, user: UserId, erase_at: Timestamp) -> bool {
+    let is_deleted = request.policy.user(user).is_some_and(|account| {
+        account.status == UserStatus::Erased || account.erase_at.is_some_and(|time| time != erase_at)
+    });
+    is_deleted
+        && request.app.control.accounts().keeps_names()
+        && request.integration().is_none()
+        && request.policy.permanent_administrators(request.now).contains(&request.user)
 }
 
 /// Cancels a scheduled deletion.
@@ -357,13 +413,6 @@ async fn user_details(request: &AuthenticatedRequest, id: UserId) -> Result<(dto
         let [password, identity, email] = setters.map(|by| by.map(|by| names.user(by)));
         user.set_by = Some(dto::SetBy { password, identity, email });
     }
-    if request.has_core_permission(CorePermission::GroupRead, Scope::Global) || request.is_own_user(id) {
-        let groups = request
-            .policy
-            .groups_of(id)
-            .filter(|group| request.may_name_group(*group))
-            .filter_map(|group| request.policy.group(group));
-        user.groups = Some(groups.map(|group| views::group_ref(request, &group)).collect());
-    }
+    user.groups = groups_of(request, id);
     Ok((user, view.changed_at))
 }

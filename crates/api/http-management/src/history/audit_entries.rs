@@ -1,5 +1,6 @@
 //! Converts rows of the audit history to API responses. Names are the current ones. An erased user has no name.
 
+use super::period_views::approval;
 use charter_api_types as dto;
 use charter_commands::{Purpose, RecordedReason};
 use charter_events::{
@@ -9,7 +10,7 @@ use charter_http_core::{
     request_context::AuthenticatedRequest,
     views::{UserNames, object_path},
 };
-use charter_policy::ObjectView;
+use charter_policy::{Approval, ObjectView, Policy};
 use charter_tables::{AUDIT_HISTORY, Row, Value};
 use serde_json::{Map, Value as Json};
 use uuid::Uuid;
@@ -25,8 +26,16 @@ pub(crate) async fn entries(
     may_read_all: bool,
 ) -> Vec<dto::AuditEntry> {
     let cells: Vec<Cells<'_>> = rows.iter().map(Cells).collect();
-    let names = UserNames::of(request, cells.iter().flat_map(Cells::users)).await;
-    cells.iter().filter_map(|cells| entry(request, cells, &names, may_read_all)).collect()
+    let approvals: Vec<Option<Approval>> =
+        cells.iter().map(|cells| may_read_all.then(|| cells.approval(&request.policy))?).collect();
+    let approvers = approvals.iter().flatten().flat_map(|approval| approval.approvers.iter().copied());
+    let users: Vec<UserId> = cells.iter().flat_map(Cells::users).chain(approvers).collect();
+    let names = UserNames::of(request, users).await;
+    let with_approval = |(cells, found): (&Cells<'_>, Option<Approval>)| {
+        let approval = found.map(|found| approval(&found, &|user| names.user(user)));
+        Some(dto::AuditEntry { approval, ..entry(request, cells, &names, may_read_all)? })
+    };
+    cells.iter().zip(approvals).filter_map(with_approval).collect()
 }
 
 /// Reads the cells of a row by column name.
@@ -75,6 +84,20 @@ impl<'a> Cells<'a> {
 
     pub(crate) fn json(&self, column: &str) -> Option<Map<String, Json>> {
         serde_json::from_str(self.text(column)?).ok()
+    }
+
+    /// Returns the request that the row is a step of, or from which its grant resulted.
+    fn approval(&self, policy: &Policy) -> Option<Approval> {
+        let at = Timestamp::from_micros(self.int("recorded_at")?)?;
+        if let Some(grant) = self.id("grant_id") {
+            return policy.approval_of_grant(GrantId::new(grant), UserId::new(self.id("user_id")?), at);
+        }
+        let member = match self.event_type().split_once('.')?.0 {
+            "escalation" => "escalation",
+            "access_request" => "request",
+            _ => return None,
+        };
+        policy.approval(self.json("new_value")?.get(member)?.as_str()?.parse().ok()?, at)
     }
 
     /// Returns all users that the row refers to.
@@ -159,6 +182,8 @@ fn entry(
         old: side("old_value"),
         new: side("new_value"),
         undoable: false,
+        approval: None,
+        movement: None,
     })
 }
 

@@ -113,7 +113,7 @@ pub(crate) async fn diff(request: AuthenticatedRequest) -> ApiResult<dto::DiffRe
     let compared = [from.policy.version(), to.policy.version()];
     let mut past =
         PastNames::during(&newest, Some(compared[0].min(compared[1])..=compared[0].max(compared[1])));
-    let filter = filter(&sides, &request, &mut past)?;
+    let filter = filter(&sides, &request, &mut past).await?;
     let mut changes = Vec::new();
     if rows_max > 0 {
         let control = &request.app.control;
@@ -167,17 +167,20 @@ async fn historical_policy(
 }
 
 /// Returns the filters of the request. A user or an object must exist in one of the two versions.
-fn filter(
+async fn filter(
     sides: &BeforeAndAfter,
     request: &AuthenticatedRequest,
     past: &mut PastNames<'_>,
 ) -> Result<DiffFilter, Problem> {
     let either = [&sides.after.policy, &sides.before.policy];
-    let user = request.params.text(USER).map(|text| {
-        let user = past.user_in_request(request, text).map_err(|error| error.of_parameter(USER))?;
-        let exists = either.iter().any(|policy| policy.user(user).is_some());
-        exists.then_some(user).ok_or_else(|| Problem::no_such("user", text).with_field(USER.name))
-    });
+    let mut user = None;
+    if let Some(text) = request.params.text(USER) {
+        let named = past.user_in_request(request, USER, text).await?;
+        if either.iter().all(|policy| policy.user(named).is_none()) {
+            return Err(Problem::no_such("user", text).with_field(USER.name));
+        }
+        user = Some(named);
+    }
     let scope = request.params.text(OBJECT).map(|text| {
         let scope = match past.scope(text) {
             // The usual refusal also says what is wrong with the form of the name.
@@ -194,12 +197,7 @@ fn filter(
         require_in_catalog(&sides.after, key, "permission")
             .or_else(|_| require_in_catalog(&sides.before, key, "permission"))?;
     }
-    Ok(DiffFilter {
-        user: user.transpose()?,
-        scope: scope.transpose()?,
-        key,
-        every_place: request.params.is_true(EVERY_PLACE)?,
-    })
+    Ok(DiffFilter { user, scope: scope.transpose()?, key, every_place: request.params.is_true(EVERY_PLACE)? })
 }
 
 fn too_large(request: &AuthenticatedRequest, bound: DiffBound, rows_max: usize) -> Problem {

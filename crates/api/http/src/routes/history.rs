@@ -15,12 +15,13 @@ use charter_http_core::{
     response::{ApiResponse, ApiResult, POLICY_VERSION},
 };
 use charter_http_server::ShutdownSignal;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 /// The number of events in a response if the request does not set a limit.
 const EVENTS_DEFAULT: usize = 100;
 /// The size at which no further event is added to a response, in bytes.
 const RESPONSE_BYTES_MAX: usize = 8 * 1024 * 1024;
+const STORE_WAIT: Duration = Duration::from_secs(1);
 
 pub(super) const AFTER: Parameter = Parameter::number(
     "after",
@@ -117,7 +118,11 @@ pub(crate) async fn log(request: AuthenticatedRequest) -> ApiResult<dto::LogInfo
         version = request.policy.version();
         state_digest = Some(digest(&request).await?);
     }
+    let lost_times = lost_times(&request).await.into_iter();
     let info = dto::LogInfo {
+        lost_times: lost_times
+            .map(|it| dto::LostTime { version: it.version, from: it.from, to: it.to })
+            .collect(),
         log_id: head.log_id,
         head: head.offset,
         head_hash: head.hash,
@@ -126,6 +131,15 @@ pub(crate) async fn log(request: AuthenticatedRequest) -> ApiResult<dto::LogInfo
         state_digest,
     };
     Ok(ApiResponse::ok(version, info))
+}
+
+/// The head is also asked for while the store is away. The losses that the server knew at its start are named then.
+async fn lost_times(request: &AuthenticatedRequest) -> Vec<charter_store::as_of::LostTime> {
+    let control = &request.app.control;
+    match tokio::time::timeout(STORE_WAIT, control.lost_times()).await {
+        Ok(Ok(lost_times)) => lost_times,
+        Ok(Err(_)) | Err(_) => control.lost_times_at_start().to_vec(),
+    }
 }
 
 /// Returns the digest of the request's policy. This runs on a blocking thread, because the CPU time grows with the size

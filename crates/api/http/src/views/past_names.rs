@@ -64,16 +64,23 @@ impl<'a> PastNames<'a> {
         Ok(Self::during(&request.policy, from.or(to).map(|_| first..=last)))
     }
 
-    pub fn user_in_request(
+    /// Resolves the user that a parameter names. An erased user is found while their names are kept.
+    pub async fn user_in_request(
         &mut self,
         request: &AuthenticatedRequest,
+        parameter: Parameter,
         text: &str,
-    ) -> Result<UserId, PastNameError> {
-        self.user(text, &request.app.control.accounts().name_tags(self.newest, text))
+    ) -> Result<UserId, Problem> {
+        let accounts = request.app.control.accounts();
+        let tags = accounts.name_tags(self.newest, text);
+        let kept =
+            Vec::from_iter(accounts.kept_names(&self.newest.erased_holders_of(&tags)).await?.into_keys());
+        let holder = self.holder(PastName::User { text, tags: &tags, kept: &kept });
+        holder.map(UserId::new).map_err(|error| error.of_parameter(parameter))
     }
 
     pub fn user(&mut self, text: &str, tags: &[NameTag]) -> Result<UserId, PastNameError> {
-        self.holder(PastName::User { text, tags }).map(UserId::new)
+        self.holder(PastName::User { text, tags, kept: &[] }).map(UserId::new)
     }
 
     pub fn group(&mut self, text: &str) -> Result<GroupId, PastNameError> {

@@ -8,7 +8,7 @@ use crate::{
         args::{AsOfArgs, LimitArgs},
         eligible_access,
         lists::note_more,
-        names::{parse_permission, without_user_prefix},
+        names::{parse_permission, parse_selection, without_user_prefix},
         object_names::resolve_optional,
         period_report::{PeriodArgs, PeriodReport},
         table_layouts::{ALLOWED_USER, CEILING, EFFECTIVE, GRANT, OBJECT_REF},
@@ -23,6 +23,7 @@ use charter_api_types::{
     Explanation, WhoCanRequest,
 };
 use charter_events::{PermissionKey, suggested_command};
+use charter_policy::periods::PermissionSelection;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -51,16 +52,22 @@ pub(crate) struct Check {
 #[command(after_help = example(&[
     "charter who minecraft.server.restart server:survival",
     "charter who minecraft.server.restart server:survival --from 2026-03-01 --to 2026-03-31",
+    "charter who 'minecraft.*' folder:eu --contents --from 30d",
+    "charter who privileged --from 90d",
 ]))]
 pub(crate) struct Who {
-    /// Permission, such as minecraft.server.restart
-    #[arg(value_parser = parse_permission::<PermissionKey>)]
-    permission: PermissionKey,
+    /// Permission, such as minecraft.server.restart. With `core.audit.read`, also a wildcard, `role:SLUG` for any
+    /// permission of a role, or `privileged`
+    #[arg(value_parser = parse_selection)]
+    permission: PermissionSelection,
     /// Object as `type:id`, such as server:s1 [default: platform-wide]
     object: Option<String>,
     /// List only the users who may escalate to a role with the permission
     #[arg(long)]
     eligible: bool,
+    /// List only the users who had this second permission at the same time. Needs `core.audit.read`
+    #[arg(long, value_name = "KEY", value_parser = parse_permission::<PermissionKey>)]
+    with: Option<PermissionKey>,
     #[command(flatten)]
     limit: LimitArgs,
     #[command(flatten)]
@@ -71,6 +78,7 @@ pub(crate) struct Who {
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&["charter what alice server:survival", "charter what alice --all"]))]
+#[command(mut_arg("limit", |limit| limit.requires("from")))]
 pub(crate) struct What {
     /// Username, external id or id; `me` is you
     user: String,
@@ -86,12 +94,11 @@ pub(crate) struct What {
     as_of: AsOfArgs,
     #[command(flatten)]
     period: PeriodArgs,
-    /// With `--from`: only this permission
-    #[arg(long, value_name = "KEY", value_parser = parse_permission::<PermissionKey>, requires = "from")]
-    permission: Option<PermissionKey>,
-    /// With `--from`: print at most this many rows
-    #[arg(long, default_value_t = 1000, value_name = "ROWS", requires = "from")]
-    limit: usize,
+    /// With `--from`: only this permission, those of a wildcard or of `role:SLUG`, or `privileged`
+    #[arg(long, value_name = "KEY", value_parser = parse_selection, requires = "from")]
+    permission: Option<PermissionSelection>,
+    #[command(flatten)]
+    limit: LimitArgs,
 }
 
 /// On which objects a user may do something.
@@ -219,17 +226,12 @@ fn yes_or_no(app: &App, decision: &Decision) -> String {
 }
 
 pub(crate) async fn who(app: &App, args: Who) -> Outcome {
-    if args.period.from.is_some() {
-        if args.eligible || !args.as_of.is_now() {
-            return Err(Failure::usage("`--from` can't be combined with `--as-of` or `--eligible`"));
-        }
-        let Who { permission, object, period, limit, .. } = args;
-        let report =
-            PeriodReport { user: None, permission: Some(permission), object, period, limit: limit.limit };
-        return super::periods::run(app, report).await;
-    }
+    let permission = match &args.permission {
+        PermissionSelection::Key(key) if args.period.from.is_none() && args.with.is_none() => key.clone(),
+        _ => return who_in_periods(app, args).await,
+    };
     let request = WhoCanRequest {
-        permission: args.permission,
+        permission,
         object: resolve_optional(&app.client()?, args.object).await?,
         limit: Some(PAGE_ROWS),
         cursor: None,
@@ -243,12 +245,27 @@ pub(crate) async fn who(app: &App, args: Who) -> Outcome {
         eligible_access::print_alone(app, &found.eligibilities)?;
         return Ok(Exit::Done);
     }
-    app.out.rows(&ALLOWED_USER, &found.rows)?;
+    app.out.incomplete_if(found.has_more).rows(&ALLOWED_USER, &found.rows)?;
     if found.has_more {
         note_more(app, args.limit.limit);
     }
     eligible_access::print_below(app, &found.eligibilities)?;
     Ok(Exit::Done)
+}
+
+/// Only periods answer a question about several permissions. Without `--from`, their span is one version.
+async fn who_in_periods(app: &App, args: Who) -> Outcome {
+    let Who { permission, object, eligible, with, limit, as_of, mut period } = args;
+    if period.from.is_some() && !as_of.is_now() {
+        return Err(Failure::usage("`--from` can't be combined with `--as-of`"));
+    }
+    if period.from.is_none() {
+        period.from = as_of.version();
+        period.to = as_of.version();
+    }
+    let report =
+        PeriodReport { user: None, permission: Some(permission), with, eligible, object, period, limit };
+    super::periods::run(app, report).await
 }
 
 pub(crate) async fn where_(app: &App, args: Where) -> Outcome {
@@ -265,7 +282,7 @@ pub(crate) async fn where_(app: &App, args: Where) -> Outcome {
     if found.has_omissions {
         note_incomplete(app);
     }
-    app.out.incomplete_if(found.has_omissions).rows(&OBJECT_REF, &found.rows)?;
+    app.out.incomplete_if(found.has_omissions || found.has_more).rows(&OBJECT_REF, &found.rows)?;
     if found.has_more {
         note_more(app, args.limit.limit);
     }
@@ -278,7 +295,8 @@ pub(crate) async fn what(app: &App, args: What) -> Outcome {
             return Err(Failure::usage("`--from` can't be combined with `--as-of`, `--all` or `--unset`"));
         }
         let What { user, permission, object, period, limit, .. } = args;
-        let report = PeriodReport { user: Some(user), permission, object, period, limit };
+        let report =
+            PeriodReport { user: Some(user), permission, with: None, eligible: false, object, period, limit };
         return super::periods::run(app, report).await;
     }
     // Programs that read another format still get the platform-wide permissions.

@@ -3,22 +3,26 @@
 use super::audit_sentences::{COMMAND, rows_of};
 use crate::{
     app::App,
-    client::Rows,
+    client::{Client, PAGE_ROWS, Rows},
     cmd::shared::{
         args::LimitArgs,
         heading::{Heading, HeadingArgs},
         names::user_name,
         object_names::resolve_optional,
-        table_layouts::AUDIT,
+        table_layouts::{AUDIT, AUDIT_FILE},
         times::{parse_first_version, parse_last_version},
     },
     example::example,
     exit::{Exit, Outcome, ResultExt},
-    output::Format,
+    output::{Format, RowWriter},
 };
-use charter_api_types::AuditCommand;
+use charter_api_types::{AuditCommand, LogInfo};
 use charter_events::written_time::WrittenTime;
 use charter_store::AsOf;
+use serde_json::Value;
+
+/// The value of `--type` for joiners, movers and leavers.
+const MOVEMENTS: &str = "movements";
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&[
@@ -38,7 +42,8 @@ pub(crate) struct Args {
     /// Also show changes to folders, groups, roles and ceilings that affected the object
     #[arg(long, requires = "object")]
     inherited: bool,
-    /// Only changes of this type, such as `grant.issued`, or of an area, such as `grant`. Commas separate several
+    /// Only changes of this type, such as `grant.issued`, or of an area, such as `grant`. Commas separate several.
+    /// `movements` lists joiners, movers and leavers
     #[arg(long = "type", value_name = "TYPE")]
     kind: Option<String>,
     /// Start at an offset, a date, a time, or some time ago, such as `12h` or `30d`
@@ -47,7 +52,8 @@ pub(crate) struct Args {
     /// End at an offset, a date (its end in UTC), a time, or some time ago
     #[arg(long, value_parser = parse_last_version, value_name = "OFFSET|TIME")]
     to: Option<AsOf>,
-    /// Only changes with this text in their type, reason, permissions, or the names of users, roles, groups and objects
+    /// Only changes with this text in their type, reason, permissions, or the names of users, roles, groups and
+    /// objects. A request's id finds its steps, its grant and the reviews of that grant
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
     /// List each event instead of one sentence for each command. All formats other than a table do so anyway
@@ -70,6 +76,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         Some(text) => Some(user_name(&client, &text).await?),
         None => None,
     };
+    let is_of_movements = args.kind.as_deref() == Some(MOVEMENTS);
     let all = [
         ("actor", actor),
         ("subject", subject),
@@ -91,8 +98,11 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
         heading =
             heading.caveat("Changes to its folders, groups, roles and ceilings, which `--inherited` adds.");
     }
+    if is_of_movements {
+        heading = heading.caveat("Changes of a user's own grants. A mover is a user whose groups changed.");
+    }
     let limit = args.limit.limit;
-    if app.out.format() == Format::Table && !args.events {
+    if app.out.format() == Format::Table && !args.events && !is_of_movements {
         match client.list("/audit/commands", &query, limit).await {
             Ok(found) => return print_commands(app, heading.cut(found.has_more, limit), args.heading, found),
             // A server of an earlier release lists only events. If a name is unknown, that request says so again.
@@ -100,11 +110,55 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
             Err(failure) => return Err(failure),
         }
     }
-    let found = client.list("/audit", &query, limit).await?;
-    heading = heading.omissions(found.unknown.iter().map(unknown_changes).collect());
-    heading.reused_names(&found.reused_names).cut(found.has_more, limit).print(app, args.heading)?;
-    app.out.rows(&AUDIT, &found.rows)?;
+    print_events(app, &client, &query, heading, args.heading, args.limit).await
+}
+
+/// Without a limit, the rows are printed page by page, because they may be millions.
+async fn print_events(
+    app: &App,
+    client: &Client,
+    query: &[(&str, String)],
+    heading: Heading,
+    args: HeadingArgs,
+    limit: LimitArgs,
+) -> Outcome {
+    let log = if args.is_printed(app) { readable_log(client).await? } else { None };
+    let mut cursor = None;
+    let found = if limit.is_none() {
+        let page = client.page("/audit", query, PAGE_ROWS, None).await?;
+        cursor = page.next;
+        Rows { rows: page.items, unknown: page.unknown, reused_names: page.reused_names, ..Rows::default() }
+    } else {
+        client.list("/audit", query, limit.limit).await?
+    };
+    let heading = heading
+        .omissions(found.unknown.iter().map(unknown_changes).collect())
+        .reused_names(&found.reused_names)
+        .cut(found.has_more, limit.limit)
+        .version(log.as_ref().map(|log| log.head))
+        .hash(log.as_ref().map(|log| log.head_hash));
+    let out = heading.print(app, args)?.incomplete_if(!found.unknown.is_empty());
+    let mut writer = RowWriter::new(out, if out.format() == Format::Csv { &AUDIT_FILE } else { &AUDIT });
+    // The heading's hash does not cover what was recorded after the head was read.
+    let head = log.map_or(u64::MAX, |log| log.head.get());
+    let is_covered = |row: &Value| row.get("offset").and_then(Value::as_u64) <= Some(head);
+    writer.push(found.rows.into_iter().filter(is_covered).collect())?;
+    while cursor.is_some() {
+        let page = client.page("/audit", query, PAGE_ROWS, cursor).await?;
+        writer.push(page.items.into_iter().filter(is_covered).collect())?;
+        cursor = page.next;
+    }
+    writer.finish()?;
     Ok(Exit::Done)
+}
+
+/// Returns `None` for a caller who may read only the history of single objects.
+async fn readable_log(client: &Client) -> Outcome<Option<LogInfo>> {
+    match client.get("/log", &[]).await {
+        Ok(response) => response.parse().map(Some),
+        Err(failure) if failure.status == Some(403) => Ok(None),
+        Err(failure) => Err(failure),
+    }
 }
 
 pub(crate) fn unknown_changes(span: &charter_api_types::UnknownSpan) -> String {

@@ -176,12 +176,12 @@ async fn list(
         Ok(())
     };
     let has_more = read_pages(client, "/decisions", &filters, rows_max, collect).await?;
-    Heading::new("What was Charter asked, and what did it answer?")
+    let out = Heading::new("What was Charter asked, and what did it answer?")
         .query(&filters)
         .omissions(missing.unwrap_or_default())
         .cut(has_more, rows_max)
         .print(app, heading)?;
-    app.out.rows(&DECISION, &rows)
+    out.rows(&DECISION, &rows)
 }
 
 /// Prints the decisions that a route without filters lists, after what they lack.

@@ -3,9 +3,9 @@
 use crate::{
     app::App,
     client::Client,
-    cmd::shared::table_layouts::EVENT,
+    cmd::shared::{args::LimitArgs, table_layouts::EVENT},
     exit::{Exit, Failure, Outcome, ResultExt},
-    output::Format,
+    output::{Format, RowWriter},
 };
 use serde_json::Value;
 use std::time::Duration;
@@ -22,9 +22,8 @@ pub(crate) enum Verb {
         /// Only events after this offset
         #[arg(long, default_value_t = 0, value_name = "OFFSET")]
         after: u64,
-        /// Print at most this many events
-        #[arg(long, default_value_t = 1000, value_name = "EVENTS")]
-        limit: usize,
+        #[command(flatten)]
+        limit: LimitArgs,
     },
     /// Print new events until interrupted
     Tail {
@@ -49,37 +48,38 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     }
 }
 
-async fn ls(app: &App, client: &Client, mut after: u64, limit: usize) -> Outcome {
-    let mut events = Vec::new();
-    // One event more than the limit shows that there are more.
-    while events.len() <= limit {
-        let count = PAGE_EVENTS.min(limit + 1 - events.len());
+async fn ls(app: &App, client: &Client, mut after: u64, LimitArgs { limit }: LimitArgs) -> Outcome {
+    // Offsets have no gaps, so the head says beforehand whether the list is cut.
+    let head = head(client).await?;
+    let end = head.min(after.saturating_add(limit as u64));
+    let mut writer = RowWriter::new(app.out.incomplete_if(end < head), &EVENT);
+    while after < end {
+        let count = usize::try_from(end - after).map_or(PAGE_EVENTS, |left| left.min(PAGE_EVENTS));
         let page = page(client, after, count).await?;
-        let Some(last) = page.last() else { break };
-        after = offset_of(last)?;
-        events.extend(page);
+        after = offset_of(page.last().ok_or_else(|| Failure::error("the log ends before its head"))?)?;
+        if app.out.format() == Format::Jsonl {
+            page.iter().try_for_each(|received| app.out.line(&received.line))?;
+        } else {
+            writer.push(page.into_iter().map(|received| received.event).collect())?;
+        }
     }
-    let more = events.len() > limit;
-    events.truncate(limit);
-    let last = events.last().map_or(Ok(after), offset_of)?;
-    if app.out.format() == Format::Jsonl {
-        events.iter().try_for_each(|received| app.out.line(&received.line))?;
-    } else {
-        let rows: Vec<Value> = events.into_iter().map(|received| received.event).collect();
-        app.out.rows(&EVENT, &rows)?;
-    }
-    if more {
+    writer.finish()?;
+    if end < head {
         app.out.note(&format!(
-            "Only the first {limit} are shown. `--limit` shows more, and `--after {last}` the next ones."
+            "Only the first {limit} are shown. `--limit` shows more, and `--after {end}` the next ones."
         ));
     }
     Ok(Exit::Done)
 }
 
+async fn head(client: &Client) -> Outcome<u64> {
+    Ok(client.get("/log", &[]).await?.parse::<charter_api_types::LogInfo>()?.head.get())
+}
+
 async fn tail(app: &App, client: &Client, after: Option<u64>) -> Outcome {
     let mut after = match after {
         Some(offset) => offset,
-        None => client.get("/log", &[]).await?.body.get("head").and_then(Value::as_u64).unwrap_or(0),
+        None => head(client).await?,
     };
     loop {
         let page = page(client, after, PAGE_EVENTS).await?;

@@ -137,8 +137,7 @@ async fn list(
             break;
         }
     }
-    heading.cut(cursor.is_some(), rows_max).print(app, args)?;
-    app.out.rows(&FINDING, &rows)?;
+    heading.cut(cursor.is_some(), rows_max).print(app, args)?.rows(&FINDING, &rows)?;
     Ok(Exit::Done)
 }
 
@@ -148,13 +147,13 @@ async fn list_leavers(app: &App, client: &Client, args: HeadingArgs) -> Outcome 
     let page: FindingList = client.get("/findings", &query).await?.parse()?;
     let rows: Vec<Value> =
         page.leavers.iter().flat_map(|leavers| &leavers.items).map(|item| json!(item)).collect();
+    let is_cut = page.leavers.as_ref().is_some_and(|leavers| leavers.count > rows.len() as u64);
     let mut heading = Heading::new("Which leavers still have access, objects or working tokens?");
-    if let Some(leavers) = page.leavers.filter(|leavers| leavers.count > rows.len() as u64) {
+    if let Some(leavers) = page.leavers.filter(|_| is_cut) {
         heading =
             heading.omission(format!("These are the first {} of {} findings.", rows.len(), leavers.count));
     }
-    heading.print(app, args)?;
-    app.out.rows(&LEAVER_FINDING, &rows)?;
+    heading.print(app, args)?.incomplete_if(is_cut).rows(&LEAVER_FINDING, &rows)?;
     Ok(Exit::Done)
 }
 

@@ -8,6 +8,5 @@ pub(crate) mod events;
 pub(crate) mod feed;
 pub(crate) mod findings;
 pub(crate) mod follow;
-pub(crate) mod log;
 pub(crate) mod sign_ins;
 pub(crate) mod undo;

@@ -132,8 +132,8 @@ async fn list(app: &App, mut pages: Pages<'_>, rows_max: usize, args: HeadingArg
         entries.extend(page.items);
     }
     let rows: Result<Vec<Value>, _> = entries.iter().take(rows_max).map(serde_json::to_value).collect();
-    heading.cut(pages.cursor.is_some() || entries.len() > rows_max, rows_max).print(app, args)?;
-    app.out.rows(&SIGN_IN, &rows.context("print the sign-ins")?)
+    let out = heading.cut(pages.cursor.is_some() || entries.len() > rows_max, rows_max).print(app, args)?;
+    out.rows(&SIGN_IN, &rows.context("print the sign-ins")?)
 }
 
 async fn export(app: &App, mut pages: Pages<'_>) -> Outcome<()> {

@@ -12,7 +12,7 @@ use crate::{
     },
     example::example,
     exit::{Exit, Failure, Outcome},
-    output::{TableLayout, column, text_of},
+    output::{TableLayout, column, rest_of_report, text_of},
 };
 use charter_api_types::{
     Escalation, EscalationApproval, EscalationCreate, EscalationDryRun, EscalationNote, EscalationReason,
@@ -40,6 +40,7 @@ pub(super) const ESCALATION: TableLayout = TableLayout {
         column("CLUSTER", "/cluster").if_set(),
         column("TICKET", "/ticket").if_set(),
         column("REASON", "/reason"),
+        rest_of_report("requests"),
     ],
     name: "/id",
     view: in_words,

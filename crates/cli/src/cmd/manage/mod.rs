@@ -31,3 +31,4 @@ pub(crate) mod role;
 mod sharing;
 mod sync;
 pub(crate) mod user;
+mod user_list;

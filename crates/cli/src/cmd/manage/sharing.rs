@@ -53,8 +53,9 @@ impl SharingArgs {
         }
         let options = client.get(&object_route(client, &object, &["sharing"]).await?, query).await?.body;
         let rows = options.pointer(path).and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
-        app.out.rows(&layout, rows.get(..limit.limit).unwrap_or(rows))?;
-        if is_true(&options, "more") || rows.len() > limit.limit {
+        let has_more = is_true(&options, "more") || rows.len() > limit.limit;
+        app.out.incomplete_if(has_more).rows(&layout, rows.get(..limit.limit).unwrap_or(rows))?;
+        if has_more {
             app.out.note("There are more matches than are shown.");
         }
         Ok(())

@@ -6,14 +6,13 @@ use super::{
     identity,
     invitation::{Invite, invite, reset_link},
     offboard::{CopyAccess, Offboard, copy_access, offboard},
-    reset_links_in_bulk,
-    sharing::SharingArgs,
+    reset_links_in_bulk, user_list,
 };
 use crate::{
     app::App,
     client::{Client, route},
     cmd::shared::{
-        args::{AsOfArgs, ConfirmArgs, LimitArgs, SearchArgs},
+        args::{AsOfArgs, ConfirmArgs},
         names::{parse_username, user_name, without_user_prefix},
         table_layouts::{OBJECT_REF, USER},
         times::parse_start,
@@ -48,20 +47,7 @@ impl From<Kind> for UserKind {
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Verb {
     /// List users
-    Ls {
-        #[command(flatten)]
-        sharing: SharingArgs,
-        #[command(flatten)]
-        search: SearchArgs,
-        /// Only users of this kind: `person` or `service`
-        #[arg(long, value_name = "KIND")]
-        kind: Option<String>,
-        /// Only users with this status: `active`, `invited`, `suspended`, `awaiting_deletion` or `erased`
-        #[arg(long, value_name = "STATUS")]
-        status: Option<String>,
-        #[command(flatten)]
-        limit: LimitArgs,
-    },
+    Ls(user_list::Args),
     /// Show a user
     #[command(alias = "get")]
     Show {
@@ -127,7 +113,8 @@ pub(crate) enum Verb {
     Rm {
         /// Username, external id or id
         user: String,
-        /// When to delete the account, such as `30d` or `2030-12-31` [default: after 30 days]
+        /// When to delete the account, such as `30d` or `2030-12-31` [default: after 30 days]. For a deleted user,
+        /// it erases the names that the installation keeps
         #[arg(long, value_parser = parse_start, value_name = "TIME")]
         at: Option<Timestamp>,
         #[command(flatten)]
@@ -198,12 +185,7 @@ pub(crate) struct Edit {
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
-        Verb::Ls { sharing, search, kind, status, limit } => {
-            let mut query = search.query();
-            query.extend(kind.map(|kind| ("kind", kind)));
-            query.extend(status.map(|status| ("status", status)));
-            sharing.list(app, &client, "/users", &query, limit, &USER).await?;
-        }
+        Verb::Ls(args) => user_list::run(app, &client, args).await?,
         Verb::Show { user, as_of } => {
             let path = route(&["users", &user_name(&client, &user).await?])?;
             app.out.one(&USER, &client.get(&path, &as_of.query()).await?.body)?
@@ -237,6 +219,10 @@ pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
                 }
                 response => response?,
             };
+            if response.body.get("status").is_some_and(|status| status == "erased") {
+                app.report(&format!("The kept names of {user} are erased."), &USER, &response.body)?;
+                return Ok(Exit::Done);
+            }
             let time = response.body.get("erase_at").filter(|time| !time.is_null()).map(text_of);
             let when = time.map_or_else(|| "later".to_owned(), |time| format!("after {time}"));
             let text = format!(

@@ -5,6 +5,7 @@ mod as_of;
 mod change_rows;
 mod changes;
 mod checkpoint_files;
+pub(crate) mod fetch;
 mod import;
 mod inventory;
 mod periods;

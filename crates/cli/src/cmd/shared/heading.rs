@@ -7,10 +7,10 @@ use super::{lists::note_more, times::now};
 use crate::{
     app::App,
     exit::{Failure, Outcome},
-    output::Format,
+    output::{Format, Out},
 };
 use charter_api_types::ReusedName;
-use charter_events::{Offset, Timestamp};
+use charter_events::{Hash, Offset, Timestamp};
 use charter_store::AsOf;
 use std::fmt::Display;
 
@@ -24,6 +24,10 @@ pub(crate) struct HeadingArgs {
 impl HeadingArgs {
     /// For a table that makes no sense without its heading, even with `--quiet`.
     pub(crate) const ALWAYS: Self = Self { heading: true };
+
+    pub(crate) fn is_printed(self, app: &App) -> bool {
+        self.heading || (app.out.format() == Format::Table && !app.out.is_quiet())
+    }
 }
 
 #[derive(Debug, Default)]
@@ -37,6 +41,8 @@ pub(crate) struct Heading {
     caveats: Vec<String>,
     totals: Vec<String>,
     version: Option<Offset>,
+    /// The hash of the event at that version.
+    hash: Option<Hash>,
 }
 
 impl Heading {
@@ -101,20 +107,25 @@ impl Heading {
         Self { version, ..self }
     }
 
-    /// Prints the heading, which comes before the rows.
-    pub(crate) fn print(self, app: &App, args: HeadingArgs) -> Outcome<()> {
+    pub(crate) fn hash(self, hash: Option<Hash>) -> Self {
+        Self { hash, ..self }
+    }
+
+    /// Prints the heading, and returns the output for the rows. That output marks a file that was cut.
+    pub(crate) fn print(self, app: &App, args: HeadingArgs) -> Outcome<Out> {
+        let out = app.out.incomplete_if(self.cut_after.is_some());
         let format = app.out.format();
         if args.heading && !matches!(format, Format::Table | Format::Csv) {
             return Err(Failure::usage("only a table and `-o csv` can have a heading"));
         }
-        if args.heading || (format == Format::Table && !app.out.is_quiet()) {
-            return app.out.heading(&self.into_lines());
+        if args.is_printed(app) {
+            return out.heading(&self.into_lines()).map(|()| out);
         }
         self.omissions.iter().for_each(|sentence| app.out.warn(sentence));
         if let Some(limit) = self.cut_after {
             note_more(app, limit);
         }
-        Ok(())
+        Ok(out)
     }
 
     /// Returns each line with its label.
@@ -129,6 +140,7 @@ impl Heading {
         lines.extend(missing.map(|sentence| ("Not included", sentence)));
         lines.extend(self.totals.into_iter().map(|sentence| ("Totals", sentence)));
         lines.push(("Made", format!("{}{}", now(), source.unwrap_or_default())));
+        lines.extend(self.hash.map(|hash| ("Hash", hash.to_string())));
         lines
     }
 }

@@ -26,7 +26,7 @@ pub(crate) fn print_rows(app: &App, found: &Rows, limit: LimitArgs, shape: &Tabl
     if may_hide_rows == Some(true) {
         app.out.warn("incomplete: this list has only what you may see");
     }
-    app.out.incomplete_if(may_hide_rows == Some(true)).rows(shape, &found.rows)?;
+    app.out.incomplete_if(has_more || may_hide_rows == Some(true)).rows(shape, &found.rows)?;
     if has_more {
         note_more(app, limit.limit);
     }

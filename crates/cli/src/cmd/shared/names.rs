@@ -49,6 +49,14 @@ pub(crate) fn parse_permission<T: FromStr<Err = InvalidName>>(text: &str) -> Res
     })
 }
 
+/// Like [`parse_permission`], for a question that also takes a wildcard, `role:SLUG` or `privileged`.
+pub(crate) fn parse_selection(text: &str) -> Result<charter_policy::periods::PermissionSelection, String> {
+    if text.contains(',') {
+        return Err("name one permission, a wildcard such as `wiki.*`, or `role:SLUG`".to_owned());
+    }
+    parse_permission(text)
+}
+
 /// Like [`parse_permission`], for a command that can grant a role instead.
 pub(crate) fn parse_permission_to_allow(text: &str) -> Result<PermissionKey, String> {
     if text.parse::<Pattern>().is_ok_and(|pattern| pattern.is_wildcard()) {

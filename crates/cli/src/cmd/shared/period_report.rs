@@ -1,21 +1,26 @@
 //! The report on periods of access, which looks the same from a server and from a file.
 
 use super::{
+    args::LimitArgs,
     heading::{Heading, HeadingArgs},
     table_layouts::set,
     times::{parse_first_version, parse_last_version},
 };
 use crate::{
     app::App,
-    exit::{Exit, Outcome, ResultExt},
-    output::{Format, TableLayout, as_sent, column},
+    exit::{Exit, Outcome},
+    output::{Format, TableLayout, as_sent, column, rest_of_report},
 };
 use charter_api_types::{
-    AccessPeriod, AccessPeriods, AuditActor, Change, PeriodCause, PeriodGrant, ScopeRef,
+    AccessPeriod, AccessPeriods, AuditActor, Change, GroupRef, PeriodCause, PeriodEligibility, PeriodGrant,
+    ScopeRef,
 };
 use charter_events::PermissionKey;
+use charter_policy::periods::PermissionSelection;
 use charter_store::AsOf;
+use serde::Deserialize;
 use serde_json::{Value, json};
+use std::borrow::Cow;
 
 /// The most permissions or grants that a cell of a table names.
 const SHOWN_ITEMS_MAX: usize = 3;
@@ -56,7 +61,11 @@ const FILE: TableLayout = TableLayout {
         column("PARTIAL", "/partial"),
         column("CLOCK CORRECTED", "/clock_corrected"),
         column("GIVEN BY", "/given_by"),
+        rest_of_report("periods"),
     ],
+    view: |row| {
+        AccessPeriod::deserialize(row).map_or(Cow::Borrowed(row), |period| Cow::Owned(file_row(&period)))
+    },
     ..TABLE
 };
 
@@ -82,35 +91,35 @@ pub(crate) struct PeriodArgs {
 /// A question as it was typed.
 pub(crate) struct PeriodReport {
     pub(crate) user: Option<String>,
-    pub(crate) permission: Option<PermissionKey>,
+    pub(crate) permission: Option<PermissionSelection>,
+    pub(crate) with: Option<PermissionKey>,
+    pub(crate) eligible: bool,
     pub(crate) object: Option<String>,
     pub(crate) period: PeriodArgs,
-    pub(crate) limit: usize,
+    pub(crate) limit: LimitArgs,
 }
 
 impl PeriodReport {
     /// Prints the rows of all pages that were read. JSON is one document, so that the unknown times stay with the rows.
     pub(crate) fn print(&self, app: &App, mut answer: AccessPeriods, has_next_page: bool) -> Outcome {
-        let has_more = has_next_page || answer.items.len() > self.limit;
-        answer.items.truncate(self.limit);
-        self.heading(&answer).cut(has_more, self.limit).print(app, self.period.heading)?;
+        let limit = self.limit.limit;
+        let has_more = has_next_page || answer.items.len() > limit;
+        answer.items.truncate(limit);
+        self.heading(&answer).cut(has_more, limit).print(app, self.period.heading)?;
         let is_incomplete = has_more || !answer.unknown.is_empty();
         let items = answer.items.iter();
         match app.out.format() {
             Format::Table | Format::Name => {
                 app.out.rows(&TABLE, &items.map(|period| self.table_row(period)).collect::<Vec<_>>())?;
             }
-            Format::Csv => {
-                app.out.incomplete_if(is_incomplete).rows(&FILE, &items.map(file_row).collect::<Vec<_>>())?
-            }
-            Format::Jsonl => {
-                let rows: Result<Vec<Value>, _> = items.map(serde_json::to_value).collect();
-                app.out.rows(&FILE, &rows.context("write JSON")?)?;
+            Format::Csv | Format::Jsonl => {
+                app.out.incomplete_if(is_incomplete).many_rows(&FILE, &answer.items)?
             }
             Format::Json | Format::Yaml => {
                 let mut document = json!({
                     "from": answer.from,
                     "to": answer.to,
+                    "hash": answer.hash,
                     "unknown": answer.unknown,
                     "complete": !is_incomplete,
                     "items": answer.items,
@@ -124,23 +133,53 @@ impl PeriodReport {
         Ok(Exit::Done)
     }
 
-    fn heading(&self, answer: &AccessPeriods) -> Heading {
+    fn question(&self, answer: &AccessPeriods) -> String {
         let place = match (&self.object, self.has_several_places()) {
             (Some(object), true) => format!("on {object}, or on anything in it"),
             (Some(object), false) => format!("on {object}"),
             (None, true) => "anywhere".to_owned(),
             (None, false) => "platform-wide".to_owned(),
         };
-        let permission = self.permission.as_ref().map_or("access", PermissionKey::as_str);
-        let question = match &self.user {
-            Some(user) => format!("When did {user} have {permission} {place}?"),
-            None => format!("Who had {permission} {place}?"),
+        let permission = match (&self.permission, &self.with) {
+            (None, _) => "access".to_owned(),
+            (Some(first), Some(second)) => format!("both {first} and {second}"),
+            (Some(PermissionSelection::Key(key)), None) => key.to_string(),
+            (Some(PermissionSelection::Wildcard(pattern)), None) => format!("any permission of {pattern}"),
+            (Some(PermissionSelection::Role(role)), None) => {
+                format!("any permission of the role {role} ({})", answer.role_permissions.join(", "))
+            }
+            (Some(PermissionSelection::Privileged), None) => "a privileged permission".to_owned(),
         };
-        let mut heading = Heading::new(question)
+        match &self.user {
+            Some(user) if self.lists_eligibilities() => {
+                format!("When did or could {user} have {permission} {place}?")
+            }
+            Some(user) => format!("When did {user} have {permission} {place}?"),
+            None if self.eligible => format!("Who could escalate to {permission} {place}, or approve that?"),
+            None if self.lists_eligibilities() => {
+                format!("Who had {permission} {place}, or could escalate to one or approve that?")
+            }
+            None => format!("Who had {permission} {place}?"),
+        }
+    }
+
+    fn lists_eligibilities(&self) -> bool {
+        self.eligible || self.permission == Some(PermissionSelection::Privileged)
+    }
+
+    fn heading(&self, answer: &AccessPeriods) -> Heading {
+        let mut heading = Heading::new(self.question(answer))
             .period(Some(AsOf::Time(answer.from.at)), Some(AsOf::Time(answer.to.at)))
             .version(Some(answer.to.policy_version))
+            .hash(answer.hash)
             .reused_names(&answer.reused_names)
             .caveat("Actual use. The report shows what was allowed, and not what was done.");
+        if matches!(self.permission, Some(PermissionSelection::Role(_))) {
+            heading = heading.caveat("Permissions that the role had lost by the end of the period.");
+        }
+        if self.lists_eligibilities() {
+            heading = heading.caveat("Whether a deny or a ceiling would have limited an escalation.");
+        }
         for gap in &answer.unknown {
             let why = match gap.restore {
                 Some(_) => "a backup was restored",
@@ -158,8 +197,8 @@ impl PeriodReport {
         heading
     }
 
-    const fn has_several_places(&self) -> bool {
-        self.period.contents || (self.user.is_some() && self.object.is_none())
+    fn has_several_places(&self) -> bool {
+        self.period.contents || (self.user.is_some() && self.object.is_none() && !self.lists_eligibilities())
     }
 
     /// Leaves out the cells that the question already answers.
@@ -172,11 +211,11 @@ impl PeriodReport {
             partial.into_iter().chain(period.clock_corrected.then_some("clock corrected")).collect();
         json!({
             "user": self.user.is_none().then(|| period.user.to_string()),
-            "object": (self.user.is_some() || self.period.every_place).then(|| scope_name(&period.scope)),
-            "permissions": self.permission.is_none().then_some(permissions),
+            "object": (self.user.is_some() || self.period.every_place || self.eligible).then(|| scope_name(&period.scope)),
+            "permissions": (!matches!(self.permission, Some(PermissionSelection::Key(_)))).then_some(permissions),
             "began": began,
             "ended": period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost)),
-            "through": shortened(through(period, with_origin)),
+            "through": shortened(through(period, Detail::WithOrigin)),
             "note": (!notes.is_empty()).then_some(notes),
         })
     }
@@ -198,8 +237,8 @@ fn file_row(period: &AccessPeriod) -> Value {
         "permissions": period.permissions,
         "began": period.began.as_ref().map(|cause| cause_cells(cause, Change::Gained)),
         "ended": period.ended.as_ref().map(|cause| cause_cells(cause, Change::Lost)),
-        "through": through(period, |_, grant| source(grant)),
-        "given_by": through(period, with_origin),
+        "through": through(period, Detail::Source),
+        "given_by": through(period, Detail::WithOrigin),
         "partial": period.partial,
         "clock_corrected": period.clock_corrected,
     })
@@ -235,9 +274,36 @@ fn boundary_name(grant: &PeriodGrant, change: Change) -> &'static str {
     }
 }
 
-fn through(period: &AccessPeriod, describe: impl Fn(&AccessPeriod, &PeriodGrant) -> String) -> Vec<String> {
-    let grants = period.through.iter().map(|grant| describe(period, grant));
-    grants.chain(period.through_more.then(|| "and more".to_owned())).collect()
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Detail {
+    Source,
+    /// Also who gave it, and who added the user to its group. What began the period may have been another grant.
+    WithOrigin,
+}
+
+fn through(period: &AccessPeriod, detail: Detail) -> Vec<String> {
+    let describe = |source: String, origin: String, group: Option<&GroupRef>| {
+        let of_group = period.memberships.iter().filter(|it| group.is_some_and(|group| group.id == it.group));
+        let added = of_group.map(|it| format!("added to the group by {}", it.origin));
+        let parts: Vec<String> = [origin].into_iter().chain(added).collect();
+        if detail == Detail::Source { source } else { format!("{source} ({})", parts.join("; ")) }
+    };
+    let grants = period.through.iter().map(|it| describe(source(it), origin(it), it.group.as_ref()));
+    let eligibility = period.eligibility.iter().map(|it| {
+        describe(eligibility_source(it, &period.scope), format!("from {}", it.origin), it.group.as_ref())
+    });
+    grants.chain(eligibility).chain(period.through_more.then(|| "and more".to_owned())).collect()
+}
+
+fn eligibility_source(it: &PeriodEligibility, scope: &ScopeRef) -> String {
+    let lets = match it.lets.as_str() {
+        "request" => "may request",
+        "break_glass" => "may use break-glass for",
+        "approve" => "may approve or oversee",
+        _ => "may escalate to",
+    };
+    let group = it.group.as_ref().map(|group| format!(", in group {}", group.slug)).unwrap_or_default();
+    format!("{lets} role {} on {}{group}", it.role.slug, scope_name(scope))
 }
 
 fn source(grant: &PeriodGrant) -> String {
@@ -247,14 +313,9 @@ fn source(grant: &PeriodGrant) -> String {
     format!("{content}{group} on {}", scope_name(&grant.scope))
 }
 
-/// Names who gave a grant and who added the user to its group. What began the period may have been another grant.
-fn with_origin(period: &AccessPeriod, grant: &PeriodGrant) -> String {
+fn origin(grant: &PeriodGrant) -> String {
     let reason = grant.reason.as_ref().map(|reason| format!(": \"{reason}\"")).unwrap_or_default();
-    let mut parts = vec![format!("from {} at {:.19}Z{reason}", grant.issued_by, grant.issued_at.to_string())];
-    let of_group =
-        period.memberships.iter().filter(|it| grant.group.as_ref().is_some_and(|group| group.id == it.group));
-    parts.extend(of_group.map(|it| format!("added to the group by {}", it.origin)));
-    format!("{} ({})", source(grant), parts.join("; "))
+    format!("from {} at {:.19}Z{reason}", grant.issued_by, grant.issued_at.to_string())
 }
 
 /// A module has no prefix here, because programs read this column.

@@ -1,7 +1,7 @@
 //! How each kind of resource is shown in tables, and by which name other commands take it.
 
 use super::values::is_true;
-use crate::output::{TableLayout, as_sent, column, text_of};
+use crate::output::{TableLayout, as_sent, column, rest_of_report, text_of};
 use serde_json::{Value, json};
 use std::borrow::Cow;
 
@@ -18,6 +18,25 @@ pub(crate) const USER: TableLayout = TableLayout {
     ],
     name: "/username /id",
     view: user_in_words,
+};
+
+/// Users in a list that may have their groups and their last sign-in.
+pub(crate) const ACCOUNT: TableLayout = TableLayout {
+    columns: &[
+        column("USERNAME", "/username /id"),
+        column("NAME", "/display_name"),
+        column("LOGIN NAME", "/login_name").if_set(),
+        column("APPLICATION", "/integration").if_set(),
+        column("KIND", "/kind"),
+        column("STATUS", "/status"),
+        column("HAS LEFT", "/has_left").if_set(),
+        column("ADMINISTRATOR", "/administrator"),
+        column("GROUPS", "/groups").if_set(),
+        column("LAST SIGN-IN", "/last_sign_in").if_set(),
+        rest_of_report("accounts"),
+    ],
+    view: account_in_words,
+    ..USER
 };
 
 /// A user's identity at a provider.
@@ -40,6 +59,7 @@ pub(crate) const ROLE: TableLayout = TableLayout {
         column("NAME", "/name"),
         column("SCOPE", "/scope"),
         column("PERMISSIONS", "/permissions"),
+        rest_of_report("roles"),
     ],
     name: "/slug",
     view: as_sent,
@@ -58,7 +78,12 @@ fn ceiling_in_words(row: &Value) -> Cow<'_, Value> {
 }
 
 pub(crate) const GROUP: TableLayout = TableLayout {
-    columns: &[column("GROUP", "/slug"), column("NAME", "/name"), column("MEMBERS", "/members")],
+    columns: &[
+        column("GROUP", "/slug"),
+        column("NAME", "/name"),
+        column("MEMBERS", "/members"),
+        rest_of_report("groups"),
+    ],
     name: "/slug",
     view: as_sent,
 };
@@ -115,6 +140,7 @@ pub(crate) const GRANT: TableLayout = TableLayout {
         column("ACTIVE", "/live").csv("live"),
         column("GIVEN BY", "/given_by").if_set(),
         column("ADDED TO THE GROUP BY", "/added_by").if_set(),
+        rest_of_report("grants"),
     ],
     name: "/id",
     view: grant_in_words,
@@ -207,10 +233,16 @@ pub(crate) const AUDIT: TableLayout = TableLayout {
         column("ON", "/on"),
         column("CHANGE", "/change"),
         column("REASON", "/reason"),
+        column("MOVEMENT", "/movement/kind").if_set(),
+        column("ACCESS ENDED", "/movement/access_ended_at").if_set(),
+        rest_of_report("history"),
     ],
     name: "/offset",
-    view: audit_in_words,
+    view: |row| audit_in_words(row, shorten),
 };
+
+/// The same entries with whole values.
+pub(crate) const AUDIT_FILE: TableLayout = TableLayout { view: |row| audit_in_words(row, text_of), ..AUDIT };
 
 /// Names a scope: `global`, `type:external_id`, or a note that the caller may not see it.
 pub(crate) fn scope_name(scope: &Value) -> String {
@@ -247,6 +279,15 @@ fn user_in_words(row: &Value) -> Cow<'_, Value> {
     }
     if let Some(keepers) = row.get("keepers").and_then(Value::as_array) {
         set(shown.to_mut(), "keepers", keepers.iter().filter_map(keeper_in_words).collect());
+    }
+    shown
+}
+
+/// Only a list with details has groups. There, a missing sign-in must not read as "never".
+fn account_in_words(row: &Value) -> Cow<'_, Value> {
+    let mut shown = user_in_words(row);
+    if row.get("groups").is_some() && row.get("last_sign_in").is_none() {
+        set(shown.to_mut(), "last_sign_in", "not known".into());
     }
     shown
 }
@@ -340,7 +381,7 @@ pub(crate) fn effective_in_words(row: &Value) -> Cow<'_, Value> {
     Cow::Owned(json!({"permission": row.get("permission"), "state": state, "from": from}))
 }
 
-fn audit_in_words(row: &Value) -> Cow<'_, Value> {
+fn audit_in_words(row: &Value, word: fn(&Value) -> String) -> Cow<'_, Value> {
     let text = |at: &str| row.pointer(at).filter(|v| !v.is_null()).map(text_of);
     let who = text("/actor/user/username")
         .or_else(|| text("/actor/user/id"))
@@ -362,7 +403,7 @@ fn audit_in_words(row: &Value) -> Cow<'_, Value> {
         resource("object"),
     ];
     let on: Vec<String> = about.into_iter().flatten().collect();
-    let side = |at: &str| row.get(at).and_then(Value::as_object).map(members_in_words);
+    let side = |at: &str| row.get(at).and_then(Value::as_object).map(|side| members_in_words(side, word));
     let change = text("/new/summary").or_else(|| match (side("old"), side("new")) {
         (Some(old), Some(new)) => Some(format!("{old} -> {new}")),
         (Some(old), None) => Some(format!("was {old}")),
@@ -375,11 +416,11 @@ fn audit_in_words(row: &Value) -> Cow<'_, Value> {
     Cow::Owned(row)
 }
 
-fn members_in_words(members: &serde_json::Map<String, Value>) -> String {
+fn members_in_words(members: &serde_json::Map<String, Value>, word: fn(&Value) -> String) -> String {
     let parts = members.iter().map(|(member, value)| {
         let name = value.get("username").or_else(|| value.get("id")).unwrap_or(value);
         let kind = value.get("kind").map(|kind| format!("{} ", text_of(kind))).unwrap_or_default();
-        format!("{member}={kind}{}", shorten(name))
+        format!("{member}={kind}{}", word(name))
     });
     parts.collect::<Vec<_>>().join(" ")
 }

@@ -84,7 +84,7 @@ fn describe_lists_of_access(surface: &mut Surface, home: &Home) {
 }
 
 /// Creates a person, and returns the home in which they are signed in.
-pub(super) fn person(server: &Server, admin: &Home, name: &str) -> Home {
+pub(crate) fn person(server: &Server, admin: &Home, name: &str) -> Home {
     let home = Home::at(server);
     admin.run(&format!("user create {name}")).done();
     let link = admin.run(&format!("user reset-link {name} -q")).done().stdout;

@@ -3,7 +3,7 @@
 mod background;
 mod delegation;
 mod deploys;
-mod features;
+pub(crate) mod features;
 mod other_programs;
 mod output;
 mod oversight;

@@ -64,7 +64,7 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Record
     let control = &request.app.control;
     let from = request.params.get(FROM)?.map(AsOf::Time);
     let mut past = PastNames::between(&request, from, request.params.get(TO)?.map(AsOf::Time)).await?;
-    let filter = row_filter(&request, &mut past)?;
+    let filter = row_filter(&request, &mut past).await?;
     let is_object_unknown = filter.object == Some(ObjectId::UNKNOWN);
     let search = control.decision_log().search(request.share, filter, before, page.limit);
     let Report { found, coverage: covered } = search.await?;
@@ -90,15 +90,20 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<dto::Record
     Ok(ApiResponse::ok(reader.policy.version(), list))
 }
 
-fn row_filter(request: &AuthenticatedRequest, past: &mut PastNames<'_>) -> Result<RowFilter, Problem> {
+async fn named_user(
+    request: &AuthenticatedRequest,
+    past: &mut PastNames<'_>,
+    parameter: Parameter,
+) -> Result<Option<charter_events::UserId>, Problem> {
+    let Some(name) = request.params.text(parameter) else { return Ok(None) };
+    past.user_in_request(request, parameter, name).await.map(Some)
+}
+
+async fn row_filter(request: &AuthenticatedRequest, past: &mut PastNames<'_>) -> Result<RowFilter, Problem> {
     let params = &request.params;
-    let mut user = |parameter: Parameter| {
-        let found = params.text(parameter).map(|name| past.user_in_request(request, name));
-        found.transpose().map_err(|error| error.of_parameter(parameter))
-    };
     Ok(RowFilter {
-        user: user(USER)?,
-        caller: user(CALLER)?,
+        user: named_user(request, past, USER).await?,
+        caller: named_user(request, past, CALLER).await?,
         object: match params.text(OBJECT).map(|text| past.object(text)) {
             Some(Err(PastNameError::Unknown { .. })) => Some(ObjectId::UNKNOWN),
             found => found.transpose().map_err(|error| error.of_parameter(OBJECT))?,

@@ -1,5 +1,6 @@
 //! The audit history: readable entries for all changes, newest first.
 
+mod movements;
 mod names;
 
 use super::{
@@ -10,8 +11,8 @@ use super::{
 use charter_api_types as dto;
 use charter_control::{AsOfError, NameSearchError};
 use charter_events::{
-    CorePermission, EVENT_TYPES, GroupId, Namespace, Offset, Profile, Scope, SubjectReference, UserId,
-    unicode::search_key,
+    CorePermission, EVENT_TYPES, GroupId, Namespace, Offset, Profile, Scope, SubjectReference, Timestamp,
+    UserId, unicode::search_key,
 };
 use charter_http::views::{
     lists::{filters, search::TEXT},
@@ -65,7 +66,8 @@ pub(crate) const OBJECT: Parameter =
     Parameter::text("object", "Only changes that concern this object, as `<type>:<id or external id>`");
 pub(crate) const TYPE: Parameter = Parameter::text(
     "type",
-    "Only events of this type, such as `grant.issued`, or of this area, such as `grant`. Commas separate up to 8",
+    "Only events of this type, such as `grant.issued`, or of this area, such as `grant`. Commas separate up to 8. \
+     `movements` selects joiners, movers and leavers",
 );
 pub(crate) const FROM: Parameter =
     Parameter::text("from", "Only changes from this offset or RFC 3339 time on");
@@ -106,11 +108,14 @@ pub(crate) struct EntryPage {
 /// username. `from` and `to` are included. A `from` in the future is refused with `beyond_head`, and one after `to`
 /// with `invalid_range`.
 ///
+/// The id of an access request or an escalation as `q` finds its steps, its grant and the reviews of that grant.
+///
 /// `inherited` adds the changes that reached the object while they applied to it: of grants and escalations on its
 /// folders and the platform, of the ceilings over it, of the groups and roles that those name, and moves and
 /// inheritance of its folders. A page can then be short or empty, and still have a `next`.
 ///
-/// Entries show current names, or the last names of deleted resources. Erased users have no name.
+/// Entries show current names, or the last names of deleted resources. Erased users have no name, unless the
+/// installation keeps it.
 ///
 /// With `from` or `to`, a name in a filter means its holder in that range, and is refused if several had it. Otherwise
 /// it means its latest holder, who may be deleted. Both take `core.audit.read` platform-wide.
@@ -122,6 +127,9 @@ pub(crate) async fn list(request: AuthenticatedRequest) -> ApiResult<EntryPage> 
     let found = search.read(&request, page.after().map(Position::get), page.limit).await?;
     let mut items = entries(&request, &found.rows, search.readable_object.is_none()).await;
     undo_offers::mark(&request, &found.rows, &mut items).await?;
+    if request.params.text(TYPE) == Some(movements::TYPE_NAME) {
+        movements::mark(&request, &mut items).await?;
+    }
     let next = found.continues_before.map(|offset| page.next_cursor(Position::new(offset)));
     let unknown = unknown_spans(&request).await?;
     Ok(ApiResponse::ok(
@@ -153,8 +161,8 @@ impl Search {
         let own = object.filter(|_| inherited_by.is_none());
         let mut filters: Vec<Filter> =
             own.iter().map(|id| Filter::Is("object_id", Value::Uuid(*id))).collect();
-        let actors = actor_filters(request, &mut names)?;
-        filters.extend(subject_filter(request, &mut names)?);
+        let actors = actor_filters(request, &mut names).await?;
+        filters.extend(subject_filter(request, &mut names).await?);
         let types = type_filters(request)?;
         filters.extend(range);
         let texts = text_filters(request, may_read_all).await?;
@@ -215,7 +223,7 @@ fn inheriting_object(request: &AuthenticatedRequest, object: Option<Uuid>) -> Re
 }
 
 /// Returns the alternatives for the actor.
-fn actor_filters(
+async fn actor_filters(
     request: &AuthenticatedRequest,
     names: &mut FilterNames<'_>,
 ) -> Result<Vec<Vec<Filter>>, Problem> {
@@ -228,8 +236,8 @@ fn actor_filters(
             filters::require_namespace(request, "actor", &name)?;
             Ok(vec![vec![Filter::Is("actor_module", Value::text(name.as_str()))]])
         }
-        Some(("user", name)) => Ok(acting_user_filters(request, names.user(ACTOR, name)?)),
-        None | Some(_) => Ok(acting_user_filters(request, names.user(ACTOR, text)?)),
+        Some(("user", name)) => Ok(acting_user_filters(request, names.user(ACTOR, name).await?)),
+        None | Some(_) => Ok(acting_user_filters(request, names.user(ACTOR, text).await?)),
     }
 }
 
@@ -249,14 +257,14 @@ fn id_value(found: Option<Uuid>) -> Value {
 }
 
 /// Returns the filter for the affected user or group.
-fn subject_filter(
+async fn subject_filter(
     request: &AuthenticatedRequest,
     names: &mut FilterNames<'_>,
 ) -> Result<Option<Filter>, Problem> {
     let Some(text) = request.params.text(SUBJECT) else { return Ok(None) };
     match SubjectReference::parse(text) {
         Some(SubjectReference::User(name)) => {
-            Ok(Some(Filter::Is("user_id", id_value(names.user(SUBJECT, name)?.map(UserId::as_uuid)))))
+            Ok(Some(Filter::Is("user_id", id_value(names.user(SUBJECT, name).await?.map(UserId::as_uuid)))))
         }
         Some(SubjectReference::Group(name)) => {
             Ok(Some(Filter::Is("group_id", id_value(names.group(name)?.map(GroupId::as_uuid)))))
@@ -271,6 +279,10 @@ fn subject_filter(
 /// Returns one alternative for each requested type or area.
 fn type_filters(request: &AuthenticatedRequest) -> Result<Vec<Vec<Filter>>, Problem> {
     let Some(text) = request.params.text(TYPE) else { return Ok(vec![Vec::new()]) };
+    if text == movements::TYPE_NAME {
+        request.require(CorePermission::AuditRead, Scope::Global)?;
+        return movements::EVENT_TYPES.into_iter().map(type_filter).collect();
+    }
     if text.split(',').count() > TYPES_MAX {
         return Err(Problem::invalid_parameter(
             TYPE.name,
@@ -370,12 +382,27 @@ async fn text_filters(
         ));
     }
     let mut alternatives = vec![vec![Filter::Contains(vec!["search"], search_key(text))]];
+    alternatives.extend(filters_of_request(request, text));
     let users = users_named(request, text).await?;
     if !users.is_empty() {
         alternatives
             .extend(["user_id", "asked_by_id"].map(|column| vec![Filter::OneOf(column, users.clone())]));
     }
     Ok(alternatives)
+}
+
+/// If the text is the id of a request, returns the alternatives for the events of its grant, and for the answers about
+/// that grant in access reviews. Those events don't name the request.
+fn filters_of_request(request: &AuthenticatedRequest, text: &str) -> Vec<Vec<Filter>> {
+    let approval = Uuid::try_parse(text).ok().and_then(|id| request.policy.approval(id, Timestamp::MAX));
+    let Some(grant) = approval.and_then(|approval| approval.grant) else { return Vec::new() };
+    let of_reviews = request.policy.times_of_reviews(grant).into_iter().map(|time| {
+        vec![
+            Filter::Is("recorded_at", Value::Int(time.as_micros())),
+            Filter::Is("event_type", Value::text("access_review.answered")),
+        ]
+    });
+    of_reviews.chain([vec![Filter::Is("grant_id", Value::Uuid(grant.as_uuid()))]]).collect()
 }
 
 /// Returns the users with a text in one of the names that entries show. No table has names of users, so they are

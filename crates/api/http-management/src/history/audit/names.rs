@@ -47,11 +47,9 @@ impl<'a> FilterNames<'a> {
         Ok(id.as_uuid())
     }
 
-    pub(super) fn user(&mut self, parameter: Parameter, text: &str) -> Result<Option<UserId>, Problem> {
+    pub(super) async fn user(&mut self, parameter: Parameter, text: &str) -> Result<Option<UserId>, Problem> {
         match &mut self.past {
-            Some(past) => {
-                past.user_in_request(self.request, text).map(Some).map_err(|it| it.of_parameter(parameter))
-            }
+            Some(past) => past.user_in_request(self.request, parameter, text).await.map(Some),
             None => filters::user(self.request, parameter.name, text),
         }
     }

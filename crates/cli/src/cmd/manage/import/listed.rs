@@ -20,6 +20,7 @@ pub(super) fn user(user: &mut Members) -> Result<(), String> {
             user,
             &["id", "changed_at", "created_at", "erase_at", "has_password", "identity", "groups", "set_by"],
         );
+        remove(user, &["last_sign_in"]);
     }
     if user.contains_key("status") {
         remove(user, &["administrator", "has_left"]);
@@ -71,13 +72,14 @@ fn grant_from_json(grant: &mut Members) {
 }
 
 fn grant_from_csv(grant: &mut Members) -> Result<(), String> {
-    // The list has no column for the start, so such a grant would begin at once.
+    let start = grant.remove("begins").filter(|start| !start.is_null() && start != "");
+    // Without its start, such a grant would begin at once.
     if grant.remove("live").is_some_and(|live| live != "yes") {
-        return Err(
-            "the grant is not active, and the list lacks its start: use `charter export grants`".to_owned()
-        );
+        let start = start
+            .ok_or("the grant is not active, and the list lacks its start: use `charter export grants`")?;
+        insert(grant, "not_before", start)?;
     }
-    remove(grant, &["grant"]);
+    remove(grant, &["grant", "user_id", "group_id", "role_id", "object_id", "issued", "issued_by_id"]);
     if let Some(Value::String(what)) = grant.remove("what") {
         match what.strip_prefix("role ") {
             Some(role) => insert(grant, "role", role.into())?,

@@ -64,6 +64,7 @@ pub(super) const ITEM: TableLayout = TableLayout {
         column("STILL HAS", "/still_has"),
         column("ROLE GREW", "/role_grew").if_set(),
         column("GIVEN BY", "/given_by"),
+        crate::output::rest_of_report("review_items"),
     ],
     name: "/number",
     view: item_in_words,
@@ -83,6 +84,7 @@ pub(super) const ANSWERED_ITEM: TableLayout = TableLayout {
         column("ROLE GREW", "/role_grew"),
         column("STILL HAS", "/still_has"),
         column("GIVEN BY", "/given_by"),
+        crate::output::rest_of_report("review_items"),
     ],
     ..ITEM
 };

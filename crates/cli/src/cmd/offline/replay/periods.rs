@@ -8,20 +8,24 @@ use crate::{
     app::App,
     cmd::shared::{
         args::LimitArgs,
+        names::parse_selection,
         period_report::{PeriodArgs, PeriodReport},
         times::now,
     },
     example::example,
     exit::{Failure, Outcome, error_chain},
 };
-use charter_events::{PermissionKey, Scope};
+use charter_events::PermissionKey;
 use charter_http::views::past_names::PastNames;
 use charter_http_management::{periods_response, users_in_periods};
 use charter_policy::{
     Policy,
-    periods::{PageLimits, PeriodQuestion},
+    periods::{PermissionSelection, QuestionParts},
 };
-use charter_replay_tools::periods::{KnownLog, PeriodReader, PeriodsError};
+use charter_replay_tools::{
+    as_of::fold_to,
+    periods::{KnownLog, PeriodReader, PeriodsError},
+};
 use charter_store::AsOf;
 
 #[derive(Debug, clap::Args)]
@@ -34,9 +38,15 @@ pub(crate) struct Args {
     /// List the periods of this user. In an export, use their id
     #[arg(long)]
     user: Option<String>,
-    /// List who had this permission, such as minecraft.server.restart
-    #[arg(long, value_name = "KEY", required_unless_present = "user")]
-    permission: Option<PermissionKey>,
+    /// List who had this permission, any of a wildcard or of `role:SLUG`, or a `privileged` one
+    #[arg(long, value_name = "KEY", value_parser = parse_selection, required_unless_present = "user")]
+    permission: Option<PermissionSelection>,
+    /// List only the users who had this second permission at the same time
+    #[arg(long, value_name = "KEY")]
+    with: Option<PermissionKey>,
+    /// List only the users who could escalate to a role with the permission
+    #[arg(long)]
+    eligible: bool,
     /// Object as `type:id`, such as server:s1 [default: platform-wide; with `--user`, anywhere]
     #[arg(long, value_name = "OBJECT")]
     object: Option<String>,
@@ -47,12 +57,12 @@ pub(crate) struct Args {
 }
 
 pub(super) async fn run(app: &App, args: Args) -> Outcome {
-    let Args { source, user, permission, object, period, limit } = args;
+    let Args { source, user, permission, with, eligible, object, period, limit } = args;
     let from = period
         .from
         .ok_or_else(|| Failure::usage("`--from` is missing").hint("`--from 0` is the whole log"))?;
     let log = source.open(app).await?;
-    let report = PeriodReport { user, permission, object, period, limit: limit.limit };
+    let report = PeriodReport { user, permission, with, eligible, object, period, limit };
     let done = print_periods(app, &log, from, &report).await;
     log.close().await;
     done
@@ -66,48 +76,50 @@ async fn print_periods(app: &App, log: &Log, from: AsOf, report: &PeriodReport) 
     let span = known.span(from, report.period.to).await.map_err(|error| tool_failure(&error.into()))?;
     let span = span.ok_or_else(|| Failure::usage("`--to` is before `--from`"))?;
     let span = span.with_lost_times(log.lost_times());
-    let reader = PeriodReader::from_first_event(known, &span);
+    let reader = PeriodReader { log: known, span: &span };
     let mut past = PastNames::during(&policy, Some(span.states.first.version..=span.states.last.version));
-    let question = question(log, &policy, &mut past, report).await?;
-    let limits = PageLimits { first: 0, rows: report.limit, steps_max: u64::MAX };
-    let mut found = reader.page(&question, limits).await.map_err(failure)?;
-    while found.page.periods.len() < report.limit
-        && let Some(first) = found.page.next
-    {
-        let further = reader.page(&question, PageLimits { first, ..limits }).await.map_err(failure)?;
-        found.page.periods.extend(further.page.periods);
-        found.page.next = further.page.next;
-        found.origins.extend(further.origins);
+    let parts = parts(log, &policy, &mut past, report).await?;
+    let mut at_end = policy.clone();
+    if parts.names_role() && span.last_head != head {
+        at_end = fold_to(log.store(), &span.last_head, |_| ()).await.map_err(|error| tool_failure(&error))?;
     }
+    let question = parts.question(&policy, &at_end).map_err(|error| Failure::error(error.to_string()))?;
+    drop(at_end);
     bar.finish();
-    let names = log.names(app, &policy, users_in_periods(&found)).await?;
-    let mut answer = periods_response(&span, &found, &|user| names.user(user));
+    let bar = app.out.progress("reading the log", Some(span.last_head.offset.get()));
+    let page = reader.read_all(&question, report.limit.limit, |offset| bar.set_position(offset.get())).await;
+    let found = reader.with_origins(page.map_err(failure)?).await.map_err(failure)?;
+    bar.finish();
+    let names = log.names(app, &policy, users_in_periods(&found, &policy)).await?;
+    let mut answer = periods_response(&span, &found, &policy, &|user| names.user(user));
     answer.reused_names = past.reused;
+    answer.role_permissions = question.patterns().iter().map(ToString::to_string).collect();
     report.print(app, answer, found.page.next.is_some())
 }
 
-async fn question(
+async fn parts(
     log: &Log,
     policy: &Policy,
     past: &mut PastNames<'_>,
     report: &PeriodReport,
-) -> Outcome<PeriodQuestion> {
-    if let Some(key) = report.permission.as_ref().filter(|key| !policy.has_had_permission(key)) {
-        return Err(Failure::error(format!("the catalog never had a permission `{key}`")));
-    }
+) -> Outcome<QuestionParts> {
     let scope = match &report.object {
         Some(text) => Some(past.scope(text).map_err(|error| Failure::error(error.to_string()))?),
         None => None,
     };
-    let contents = report.period.contents;
-    let question = match (&report.user, report.permission.clone()) {
-        (Some(text), key) => {
-            PeriodQuestion::what(log.find_user(policy, past, text).await?, key, scope, contents)
-        }
-        (None, Some(key)) => PeriodQuestion::who(key, scope.unwrap_or(Scope::Global), contents),
-        (None, None) => return Err(Failure::usage("give `--user` or `--permission`")),
+    let user = match &report.user {
+        Some(text) => Some(log.find_user(policy, past, text).await?),
+        None => None,
     };
-    Ok(question.with_every_place(report.period.every_place))
+    Ok(QuestionParts {
+        user,
+        permissions: report.permission.clone(),
+        with: report.with.clone(),
+        scope,
+        contents: report.period.contents,
+        every_place: report.period.every_place,
+        eligible: report.eligible,
+    })
 }
 
 fn failure(error: PeriodsError) -> Failure {

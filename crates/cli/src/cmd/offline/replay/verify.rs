@@ -30,6 +30,12 @@ pub(crate) struct Verify {
     /// Verify an exported log or a backup instead of a store; `-` is stdin
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
+    #[command(flatten)]
+    kept: KeptCheckpoints,
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct KeptCheckpoints {
     /// Checkpoint from `charter audit log checkpoint` that was kept elsewhere. Can be repeated. Only a checkpoint
     /// can reveal that the whole log was cut or rewritten
     #[arg(long, value_name = "FILE")]
@@ -43,29 +49,44 @@ pub(super) fn parse_key(text: &str) -> Result<VerifierKey, NoteError> {
     text.parse()
 }
 
-pub(super) async fn run_verify(app: &App, args: Verify) -> Outcome {
-    let files = CheckpointFiles::read(&args.checkpoint)?;
-    if !args.key.is_empty() {
-        files.check(&args.key)?;
+impl KeptCheckpoints {
+    pub(super) fn read(&self) -> Outcome<CheckpointFiles> {
+        let files = CheckpointFiles::read(&self.checkpoint)?;
+        if !self.key.is_empty() {
+            files.check(&self.key)?;
+        }
+        Ok(files)
     }
-    let verified = match &args.file {
-        Some(path) => {
-            args.store.refuse_beside_file(path)?;
-            if args.key.is_empty() && !files.is_empty() {
-                app.out
-                    .warn("The signatures of the checkpoints were not checked. Use `--key` to check them.");
-            }
-            check_file(app, path, &files.checkpoints).await?
+
+    /// Verifies an export or a backup, and prints the result.
+    pub(super) async fn verify_file(
+        &self,
+        app: &App,
+        path: &std::path::Path,
+        files: &CheckpointFiles,
+    ) -> Outcome {
+        if self.key.is_empty() && !files.is_empty() {
+            app.out.warn("The signatures of the checkpoints were not checked. Use `--key` to check them.");
         }
-        None => {
-            let opened = args.store.location()?.open(Access::ReadOnly).await?;
-            let done = check_store(app, &opened, &args, &files).await;
-            opened.close().await;
-            done?
-        }
-    };
+        print_result(app, &check_file(app, path, &files.checkpoints).await?, files)
+    }
+}
+
+pub(super) async fn run_verify(app: &App, args: Verify) -> Outcome {
+    let files = args.kept.read()?;
+    if let Some(path) = &args.file {
+        args.store.refuse_beside_file(path)?;
+        return args.kept.verify_file(app, path, &files).await;
+    }
+    let opened = args.store.location()?.open(Access::ReadOnly).await?;
+    let verified = check_store(app, &opened, &args.kept, &files).await;
+    opened.close().await;
+    print_result(app, &verified?, &files)
+}
+
+fn print_result(app: &App, verified: &VerifiedLog, files: &CheckpointFiles) -> Outcome {
     let of_replaced_keys = files.check_replaced(&verified.replaced_keys)?;
-    print_valid_log(app, &verified, &files.checkpoints)?;
+    print_valid_log(app, verified, &files.checkpoints)?;
     if of_replaced_keys > 0 {
         app.out.warn(&format!(
             "Not current: {} of a key that was replaced since. Trust only those that you saved before the \
@@ -105,7 +126,7 @@ async fn check_file(app: &App, path: &std::path::Path, checkpoints: &[Checkpoint
 async fn check_store(
     app: &App,
     opened: &OpenStore,
-    args: &Verify,
+    args: &KeptCheckpoints,
     files: &CheckpointFiles,
 ) -> Outcome<VerifiedLog> {
     if args.key.is_empty() && !files.is_empty() {

@@ -1,7 +1,9 @@
-//! `charter log`: prints which log a server has, and checkpoints and proofs that reveal a later change of it.
+//! `charter log`: prints which log a server has, and checkpoints and proofs that reveal a later change of it. It also
+//! fetches the log for the offline tools.
 
 use crate::{
     app::App,
+    cmd::offline::replay::fetch,
     exit::{Exit, Outcome},
 };
 use charter_api_types::LogInfo;
@@ -18,11 +20,14 @@ pub(crate) enum Verb {
         /// Offset of the event
         offset: u64,
     },
+    /// Fetch the whole log as an export, and verify it
+    Export(fetch::Args),
 }
 
 pub(crate) async fn run(app: &App, verb: Verb) -> Outcome {
     let client = app.client()?;
     match verb {
+        Verb::Export(args) => return fetch::run(app, &client, args).await,
         Verb::Show => {
             let answer = client.get("/log", &[]).await?;
             let log: LogInfo = answer.parse()?;
