@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "@playwright/test";
 import { get } from "../src/api/requests";
 import type { CharterObject, Grant, GrantCreate, PermissionState } from "../src/api/types";
+import { cellOf, tableOf } from "../src/components/reportColumns";
 import { toCsv } from "../src/components/csv";
 import { memberOf } from "../src/screens/modules/answers";
 import { moduleRequest } from "../src/screens/modules/requests";
@@ -140,6 +141,23 @@ test("an export guards the same formulas as the command line, and also numbers",
   for (const { cell, written } of [...examples, { cell: "00123", written: "'00123" }]) {
     expect(toCsv([[cell]])).toBe(`\uFEFF"${written.replaceAll('"', '""')}"\r\n`);
   }
+});
+
+test("an export reads the columns of a report as the command line reads them", () => {
+  const file = join(SOURCE, "../../crates/api/api-types/report-column-examples.json");
+  const { row, cells } = JSON.parse(readFileSync(file, "utf8")) as {
+    row: unknown;
+    cells: { from: string; cell: string | null }[];
+  };
+  for (const { from, cell } of cells) expect(cellOf(row, from)?.toString() ?? null, from).toBe(cell);
+  const table = tableOf({ report: "groups", first: ["name", "own"], worded: { own: () => "x" } }, [
+    { slug: "ops", name: "Ops", members: 2, id: "g1" },
+  ]);
+  expect(table).toEqual({
+    head: ["name", "own"],
+    appended: ["slug", "members", "id"],
+    rows: [["Ops", "x", "ops", 2, "g1"]],
+  });
 });
 
 test("a name from the address stays in its segment of a route", () => {

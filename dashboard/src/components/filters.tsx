@@ -6,6 +6,7 @@ import { useRead } from "../api/queries";
 import { get } from "../api/requests";
 import type { CharterObject } from "../api/types";
 import { fromLocalInput, toLocalInput } from "../i18n/format";
+import { t } from "../i18n/texts";
 import { useMoment } from "../shell/address";
 import { useCaller } from "../shell/caller";
 import { usePermissions } from "./catalog";
@@ -81,16 +82,25 @@ export function ScopeFilter({ objectsOnly, ...props }: FilterProps & { objectsOn
   );
 }
 
-export function PermissionFilter(props: FilterProps) {
+export function PermissionFilter({ withWildcards, ...props }: FilterProps & { withWildcards?: boolean }) {
   const { permissions, describe } = usePermissions(props.object);
+  const nameOf = (key: string) => (withWildcards && key.endsWith("*") ? wildcardName(key) : describe(key));
+  const wildcards = withWildcards ? ["*", ...new Set(permissions.map(({ key }) => `${key.split(".")[0]}.*`))] : [];
+  const ofWildcards = wildcards.map((id) => ({ id, name: nameOf(id), hint: id }));
   return (
     <Filter
       {...props}
-      name={props.value && describe(props.value)}
-      useChoices={(text) => permissionChoices(permissions, text)}
+      name={props.value && nameOf(props.value)}
+      useChoices={(text) => ({
+        choices: [...matching(ofWildcards, text), ...permissionChoices(permissions, text).choices],
+      })}
     />
   );
 }
+
+/** Names a wildcard in a question, where one of its permissions is enough. */
+export const wildcardName = (pattern: string) =>
+  pattern === "*" ? t("any permission") : t("any permission of {name}", { name: pattern.slice(0, -2) });
 
 /** A field for a time. What is typed stays until the field is left, because a time is incomplete while it is typed. */
 export function TimeFilter({ label, value, onChange }: Pick<FilterProps, "label" | "value" | "onChange">) {

@@ -88,3 +88,22 @@ test("a report about a span with lost events says that it is incomplete", async 
   await ada.inspect("periods-unknown");
   expect((await ada.download("Export")).split("\r\n")[1]).toContain("which were lost");
 });
+
+test("any permission on a place, and the privileged users, are drawn and exported", async ({ site, ada }) => {
+  await haveIncident(site);
+  await site.api("POST", "/roles", { slug: "desk", name: "Desk", scope: "global", permissions: ["core.group.create"] });
+  await site.api("POST", "/eligibilities", { subject: "user:nora", role: "desk", scope: "global" });
+
+  await ada.open("/history/access?permission=*&object=server:lobby");
+  await ada.sees(/users had “any permission” on/);
+  await expect(ada.main).toContainText(/Nora Nagel.*Stop a server/);
+  await ada.inspect("periods-any-permission");
+
+  await ada.page.getByRole("combobox", { name: "Question" }).selectOption("Who was privileged");
+  await ada.sees(/^2 users were privileged/);
+  await expect(ada.main).toContainText(/Nora Nagel.*Could take Desk/);
+  await ada.inspect("periods-privileged");
+  const file = await ada.download("Export");
+  expect(file).toMatch(/with the hash [0-9a-f]{64}/);
+  expect(file).toMatch(/"nora".*"core.group.create".*"escalation.eligibility_given".*"escalate"/);
+});

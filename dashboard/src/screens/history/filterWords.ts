@@ -13,6 +13,7 @@ export const KINDS: Record<string, string> = {
   group: t("Groups"),
   ceiling: t("Ceilings"),
   user: t("Accounts"),
+  movements: t("Joiners, movers and leavers"),
   credential: t("Credentials"),
   factor: t("Second factor"),
   object: t("Objects"),

@@ -7,7 +7,8 @@ import { Change } from "../../changes/Change";
 import { Field, SlugField, slugOf } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
 import { type Column, Heading, PagedTable, Resource, Section, Tabs } from "../../components/layout";
-import { type ExportColumns, ListExport } from "../../components/ListExport";
+import { ListExport } from "../../components/ListExport";
+import type { FileColumns } from "../../components/reportColumns";
 import { GroupLink, ownGroupName, isBuiltIn, UserLink, userName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { Link, useGoTo, useMoment, useSegments } from "../../shell/address";
@@ -20,12 +21,7 @@ import { PeopleHeading, useSearchField } from "./Users";
 
 type Group = Schema<"Group">;
 
-const EXPORTED: ExportColumns<Group> = {
-  slug: (group) => group.slug,
-  name: (group) => group.name,
-  members: (group) => group.members,
-  id: (group) => group.id,
-};
+const EXPORTED: FileColumns<Group> = { report: "groups", first: ["slug", "name", "members", "id"] };
 
 export function NewGroup({ home }: { home?: Group["home"] }) {
   const goTo = useGoTo();

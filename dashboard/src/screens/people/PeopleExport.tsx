@@ -2,19 +2,16 @@
 
 import { get } from "../../api/requests";
 import type { User } from "../../api/types";
-import { type ExportColumns, ListExport } from "../../components/ListExport";
+import { ListExport } from "../../components/ListExport";
+import type { FileColumns } from "../../components/reportColumns";
 import { t } from "../../i18n/texts";
 
 type Query = NonNullable<NonNullable<Parameters<typeof get<"/users">>[1]>["query"]>;
 
-const COLUMNS: ExportColumns<User> = {
-  username: (user) => user.username,
-  name: (user) => user.display_name,
-  email: (user) => user.email,
-  status: (user) => user.status,
-  administrator: (user) => user.administrator?.toString(),
-  created: (user) => user.created_at,
-  id: (user) => user.id,
+const COLUMNS: FileColumns<User> = {
+  report: "accounts",
+  first: ["username", "name", "email", "status", "administrator", "created", "id"],
+  worded: { administrator: (user) => user.administrator?.toString() },
 };
 
 /** `query` is that of the list on the screen, without its cursor. */
@@ -24,7 +21,7 @@ export function PeopleExport({ name, kind, query }: { name: string; kind?: User[
       name={name.toLowerCase()}
       question={t("Who is in the list “{name}”?", { name })}
       filter={{ ...query, kind: undefined, sort: undefined, as_of: undefined }}
-      request={(page) => get("/users", { query: { ...query, ...page } })}
+      request={(page) => get("/users", { query: { ...query, ...page, details: "true" } })}
       // In the past, the server does not filter.
       keep={(user) => !kind || user.kind === kind}
       columns={COLUMNS}

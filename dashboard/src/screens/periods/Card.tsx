@@ -5,7 +5,7 @@ import { Icon, Mark } from "../../components/Icon";
 import { t } from "../../i18n/texts";
 import { Cause } from "./Cause";
 import type { Drawing } from "./drawing";
-import { type Bar, fractionOf, intervalOf, type Period } from "./rows";
+import { type Bar, fractionOf, intervalOf, type Period, roleOf } from "./rows";
 import { originsOf, permissionsOf, remarksOf, sourcesOf } from "./words";
 
 /** The width of the card with its distance from the bar. */
@@ -15,7 +15,7 @@ export const hasTimeLimit = ({ through }: Period) => through.length > 0 && throu
 
 /** The mark where access began, with the letters of its role. */
 export function Disc({ period, drawing }: { period: Period; drawing: Drawing }) {
-  const letters = drawing.roles.get(period.through[0]?.role?.id ?? "")?.letters ?? "+";
+  const letters = drawing.roles.get(roleOf(period)?.id ?? "")?.letters ?? "+";
   return <b className={hasTimeLimit(period) ? "mk mk--time" : "mk"} aria-hidden="true" data-text={letters} />;
 }
 
@@ -36,7 +36,7 @@ function Facts({ period, drawing }: { period: Period; drawing: Drawing }) {
           </p>
         ))}
       </dd>
-      {drawing.isOfUser && (
+      {(drawing.isOfUser || drawing.isOfSeveral) && (
         <>
           <dt>{t("What")}</dt>
           <dd>{permissionsOf(period, drawing.describe)}</dd>

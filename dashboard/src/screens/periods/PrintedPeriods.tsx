@@ -50,6 +50,7 @@ export function PrintedPeriods({ rows, drawing }: { rows: Row[]; drawing: Drawin
                     <>
                       {userName(it.user)}
                       <small>{it.user.username}</small>
+                      {drawing.isOfSeveral && <small>{permissionsOf(it, drawing.describe)}</small>}
                     </>
                   ),
                 },

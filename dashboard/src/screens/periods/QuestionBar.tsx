@@ -12,7 +12,7 @@ import { useAddress } from "../../shell/address";
 import { useCaller } from "../../shell/caller";
 import { PastObjectFilter } from "../history/PastObjectFilter";
 import { namedSpan, OWN_SPAN, spanBetween, spanOptions } from "../history/span";
-import type { Question } from "./report";
+import { PRIVILEGED, type Question } from "./report";
 
 const USUAL_SPAN = "30d";
 
@@ -36,7 +36,7 @@ export function useQuestion() {
   const span = namedSpan(during, now) ?? spanBetween(from, to);
   const types = useCaller().object_types;
   const contents = namesContainer(object, types) ? "true" : undefined;
-  const isComplete = isOfUser ? !!user : !!object && !!permission;
+  const isComplete = isOfUser ? !!user : permission === PRIVILEGED || (!!object && !!permission);
   const question: Question | undefined =
     isComplete && span.from
       ? { user, object, permission, contents, from: span.from, to: span.before ?? span.to }
@@ -74,10 +74,39 @@ function Choose({ label, value, options, onChange }: ChooseProps) {
   );
 }
 
+function PermissionAndObject() {
+  const [{ object }, setAddress] = useAddress();
+  const { isOfUser, permission } = useQuestion();
+  return (
+    <>
+      <PermissionFilter
+        inline
+        withWildcards
+        label={t("Permission")}
+        placeholder={isOfUser ? t("any permission") : t("a permission")}
+        value={permission}
+        onChange={(permission) => setAddress({ permission, bar: undefined })}
+      />
+      <span>{t("on")}</span>
+      <PastObjectFilter
+        inline
+        withPlatform
+        label={t("Object")}
+        placeholder={isOfUser ? t("any object") : t("an object")}
+        value={object}
+        onChange={(object) => setAddress({ object, bar: undefined })}
+      />
+    </>
+  );
+}
+
 export function QuestionBar({ children }: { children: ReactNode }) {
-  const [{ user, object }, setAddress] = useAddress();
+  const [{ user }, setAddress] = useAddress();
   const { isOfUser, permission, during, span, spans } = useQuestion();
   const change: typeof setAddress = (changes) => setAddress({ ...changes, bar: undefined });
+  const isOfPrivileged = permission === PRIVILEGED;
+  const setStart = (start: string) =>
+    change({ start, user: undefined, object: undefined, permission: start === PRIVILEGED ? start : undefined });
   const setSpan = (during: string) =>
     change(
       during === OWN_SPAN ? { during, from: span.from, to: span.before } : { during, from: undefined, to: undefined },
@@ -87,9 +116,9 @@ export function QuestionBar({ children }: { children: ReactNode }) {
       <div className="question timeline-question screen-only">
         <Choose
           label={t("Question")}
-          value={isOfUser ? "person" : ""}
-          options={{ "": t("Who had"), person: t("The access of") }}
-          onChange={(start) => change({ start, user: undefined, object: undefined, permission: undefined })}
+          value={isOfUser ? "person" : isOfPrivileged ? PRIVILEGED : ""}
+          options={{ "": t("Who had"), person: t("The access of"), [PRIVILEGED]: t("Who was privileged") }}
+          onChange={setStart}
         />
         {isOfUser && (
           <UserFilter
@@ -100,22 +129,7 @@ export function QuestionBar({ children }: { children: ReactNode }) {
             onChange={(user) => change({ user, start: "person" })}
           />
         )}
-        <PermissionFilter
-          inline
-          label={t("Permission")}
-          placeholder={isOfUser ? t("any permission") : t("a permission")}
-          value={permission}
-          onChange={(permission) => change({ permission })}
-        />
-        <span>{t("on")}</span>
-        <PastObjectFilter
-          inline
-          withPlatform
-          label={t("Object")}
-          placeholder={isOfUser ? t("any object") : t("an object")}
-          value={object}
-          onChange={(object) => change({ object })}
-        />
+        {!isOfPrivileged && <PermissionAndObject />}
         <Choose label={t("Period")} value={during} options={spans} onChange={setSpan} />
         <div className="actions">{children}</div>
       </div>

@@ -10,7 +10,7 @@ import { axisOf, type Tick } from "./axis";
 import type { Drawing } from "./drawing";
 import { PrintedPeriods } from "./PrintedPeriods";
 import type { Report } from "./report";
-import { arrange, fractionOf, type Interval, lengthOf, placed, type Row } from "./rows";
+import { arrange, fractionOf, type Interval, lengthOf, placed, roleOf, type Row } from "./rows";
 import { CHARACTER_PIXELS, Rows, Track } from "./TimelineRow";
 import { roughly } from "./words";
 
@@ -59,7 +59,7 @@ function Scale({ drawing: { ticks, span, trackPixels, unknown }, captions }: { d
 }
 
 function Part({ title, rows, drawing }: { title: string; rows: Row[]; drawing: Drawing }) {
-  const count = rows.reduce((sum, row) => sum + (row.members?.length ?? 1), 0);
+  const count = new Set(rows.flatMap((row) => row.members ?? row).map((row) => row.periods[0].user.id)).size;
   if (count === 0) return null;
   return (
     <section aria-label={title}>
@@ -84,7 +84,7 @@ const LINES = {
 
 function Legend({ drawing, rows }: { drawing: Drawing; rows: Row[] }) {
   const lines = drawing.unknown.length > 0 ? { ...LINES, "timeline-unknown": t("Not known") } : LINES;
-  const roles = new Set(rows.flatMap((row) => row.periods).map((period) => period.through[0]?.role?.id ?? ""));
+  const roles = new Set(rows.flatMap((row) => row.periods).map((period) => roleOf(period)?.id ?? ""));
   return (
     <ul className="legend timeline-legend" aria-label={t("Legend")}>
       {roles.size > 0 && <li>{t("Began as")}</li>}
@@ -106,12 +106,12 @@ function Legend({ drawing, rows }: { drawing: Drawing; rows: Row[] }) {
   );
 }
 
-function layOut({ periods, span, isOfUser }: Report) {
+function layOut({ periods, span, isOfUser, isOfSeveral }: Report) {
   const users = grouped(periods, (period) => period.user.id).map(([period]) => userName(period.user));
   return {
-    ...arrange(periods, span, isOfUser),
+    ...arrange(periods, span, isOfUser, isOfSeveral),
     ...axisOf(span),
-    roles: lettersOf({ grants: periods.flatMap((period) => period.through.slice(0, 1)) }),
+    roles: lettersOf({ grants: periods.map((period) => ({ role: roleOf(period) })) }),
     sharedNames: new Set(grouped(users, (name) => name).flatMap((names) => names.slice(1))),
   };
 }
@@ -129,7 +129,10 @@ export function Timeline({ report }: { report: Report }) {
   const unknown = report.unknown.reduce((sum, gap) => sum + lengthOf(gap), 0);
   return (
     <>
-      <div className={report.isOfUser ? "timeline timeline--scopes" : "timeline"} onKeyDown={moveBetweenBars}>
+      <div
+        className={report.isOfUser || report.isOfSeveral ? "timeline timeline--scopes" : "timeline"}
+        onKeyDown={moveBetweenBars}
+      >
         <div className="timeline-row timeline-head">
           <p>{report.isOfUser ? t("Where") : t("Person")}</p>
           <p>{t("Through")}</p>

@@ -10,7 +10,7 @@ import { classNames } from "../map/parts";
 import { Card, Disc, hasTimeLimit } from "./Card";
 import type { Drawing } from "./drawing";
 import { type Bar, barsOf, DISC_PIXELS, isDeniedBetween, lengthOf, placed, type Row, totalOf } from "./rows";
-import { endWord, originOf, permissionsOf, roughly } from "./words";
+import { briefOriginsOf, endWord, permissionsOf, roughly } from "./words";
 
 /** About the width of one character of a label. */
 export const CHARACTER_PIXELS = 7;
@@ -105,7 +105,7 @@ interface RowProps {
 }
 
 function Frame({ row, drawing, name, children }: RowProps & { name: ReactNode; children: ReactNode }) {
-  const origins = row.periods.flatMap((period) => period.through).map(originOf);
+  const origins = row.periods.flatMap(briefOriginsOf);
   const through = [...new Set(origins.map((origin) => origin.text))].join(", ");
   return (
     <div className="timeline-row">
@@ -134,6 +134,7 @@ function SingleRow({ row, drawing }: RowProps) {
         <bdi>{name}</bdi>
       </Link>{" "}
       {drawing.sharedNames.has(name) && <code>{period.user.username}</code>}
+      {drawing.isOfSeveral && <small>{permissionsOf(period, drawing.describe, 2)}</small>}
     </>
   );
   const bars = barsOf(row, drawing.span, drawing.trackPixels);
@@ -167,7 +168,16 @@ function FoldedRow({ row, members, drawing }: RowProps & { members: Row[] }) {
   const [period] = row.periods;
   return (
     <>
-      <Frame row={row} drawing={drawing} name={name}>
+      <Frame
+        row={row}
+        drawing={drawing}
+        name={
+          <>
+            {name}
+            {drawing.isOfSeveral && <small>{permissionsOf(period, drawing.describe, 2)}</small>}
+          </>
+        }
+      >
         <span
           className={classNames(
             "period period--continued",

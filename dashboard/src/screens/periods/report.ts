@@ -1,11 +1,12 @@
 // Reads all periods that answer a question, and writes them as a file.
 
-import { scopeReference } from "../../api/references";
 import { get } from "../../api/requests";
 import type { AuditCommand } from "../../components/commands";
 import { type Cell, type Export, readPages, type Stamp } from "../../components/files";
 import { scopeName, userName } from "../../components/names";
 import { actorName } from "../../components/origins";
+import { type FileColumns, tableOf } from "../../components/reportColumns";
+import { t } from "../../i18n/texts";
 import { periodText } from "../history/span";
 import { unknownText } from "../history/unknownText";
 import { clamp, type Interval, type Period } from "./rows";
@@ -16,7 +17,16 @@ export interface Question extends Partial<Record<"user" | "object" | "permission
   contents?: "true";
 }
 
+/** Stands for the permission in the question who was privileged. */
+export const PRIVILEGED = "privileged";
+
 export interface Report {
+  /** Whether the question is about several permissions, so that a user may have several periods at once. */
+  isOfSeveral: boolean;
+  /** The hash of the event at the end of the span. */
+  hash: string;
+  /** The offset of that event. */
+  lastOffset: number;
   /** Whether the question starts from a user, so that the rows are scopes. */
   isOfUser: boolean;
   span: Interval;
@@ -29,15 +39,27 @@ export interface Report {
   stamp: Required<Stamp>;
 }
 
-export async function readReport(question: Question, signal: AbortSignal): Promise<Report> {
+/** `onProgress` is told which fraction of a long log the server has read. */
+export async function readReport(
+  question: Question,
+  signal: AbortSignal,
+  onProgress: (fraction: number) => void,
+): Promise<Report> {
   const request = (cursor?: string) => get("/history/periods", { query: { ...question, commands: "true", cursor } });
-  const { pages, ...stamp } = await readPages(request, { isStable: true, signal });
-  const { from, to, unknown } = pages[0];
+  const { pages, ...stamp } = await readPages(request, {
+    isStable: true,
+    signal,
+    onPage: ({ read_to, to }) => read_to && onProgress(read_to / to.policy_version),
+  });
+  const { from, to, unknown, hash } = pages[0];
   const span = { start: Date.parse(from.at), end: Date.parse(to.at) };
   const names = new Intl.Collator();
   const nameOf = (period: Period) => (question.user ? scopeName(period.scope) : userName(period.user));
   return {
     isOfUser: !!question.user,
+    isOfSeveral: !question.permission || question.permission === PRIVILEGED || question.permission.endsWith("*"),
+    hash: hash ?? "",
+    lastOffset: to.policy_version,
     span,
     period: periodText(from.at, to.at),
     unknown: unknown.map((it) => ({ start: clamp(it.from, span), end: clamp(it.to, span) })),
@@ -47,37 +69,39 @@ export async function readReport(question: Question, signal: AbortSignal): Promi
   };
 }
 
-type Columns = Record<string, (period: Period) => Cell>;
-
-function causeColumns(end: "began" | "ended"): Columns {
+function causeCells(end: "began" | "ended"): Record<string, (period: Period) => Cell> {
   return {
-    [end]: (it) => it[end]?.at,
-    [`${end}_version`]: (it) => it[end]?.policy_version,
     [`${end}_cause`]: (it) => it[end] && (it[end].command?.type ?? "time"),
     [`${end}_by`]: (it) => it[end]?.command && actorName(it[end].command.actor),
-    [`${end}_reason`]: (it) => it[end]?.reason,
   };
 }
 
-const COLUMNS: Columns = {
-  username: (it) => it.user.username,
-  name: (it) => userName(it.user),
-  user_id: (it) => it.user.id,
-  scope: (it) => scopeName(it.scope),
-  scope_id: (it) => scopeReference(it.scope),
-  permissions: (it) => it.permissions.join(" "),
-  ...causeColumns("began"),
-  ...causeColumns("ended"),
-  through: (it) => sourcesOf(it).join("; "),
-  partial: (it) => String(it.partial),
-  clock_corrected: (it) => String(it.clock_corrected),
-  given_by: (it) => originsOf(it).join("; "),
+const COLUMNS: FileColumns<Period> = {
+  report: "periods",
+  first: [
+    ...["username", "name", "user_id", "scope", "scope_id", "permissions"],
+    ...["began", "ended"].flatMap((end) => [end, `${end}_version`, `${end}_cause`, `${end}_by`, `${end}_reason`]),
+    ...["through", "partial", "clock_corrected", "given_by"],
+  ],
+  worded: {
+    scope: (it) => scopeName(it.scope),
+    permissions: (it) => it.permissions.join(" "),
+    ...causeCells("began"),
+    ...causeCells("ended"),
+    through: (it) => sourcesOf(it).join("; "),
+    partial: (it) => String(it.partial),
+    clock_corrected: (it) => String(it.clock_corrected),
+    given_by: (it) => originsOf(it).join("; "),
+  },
 };
 
 export function exportOf(
-  { periods, period, stamp }: Report,
+  { periods, period, stamp, hash, lastOffset }: Report,
   heading: Pick<Export, "question" | "omissions" | "filter">,
 ): Export {
-  const rows = periods.map((it) => Object.values(COLUMNS).map((cell) => cell(it)));
-  return { ...stamp, ...heading, period, name: "periods", head: Object.keys(COLUMNS), rows };
+  const source = t("Made from the history up to offset {offset}, with the hash {hash}.", {
+    offset: String(lastOffset),
+    hash,
+  });
+  return { ...stamp, ...heading, period, source, name: "periods", ...tableOf(COLUMNS, periods) };
 }

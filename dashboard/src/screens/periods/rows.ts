@@ -36,6 +36,9 @@ export function intervalOf({ began, ended }: Period, span: Interval): Interval {
   return { start: began ? clamp(began.at, span) : span.start, end: ended ? clamp(ended.at, span) : span.end };
 }
 
+/** Returns the role with which a period began. */
+export const roleOf = ({ through, eligibility }: Period) => eligibility?.role ?? through[0]?.role;
+
 export const lengthOf = ({ start, end }: Interval) => end - start;
 
 export const totalOf = (row: Row, span: Interval) =>
@@ -47,16 +50,25 @@ function onlyGroupOf({ periods: [{ through }] }: Row): string | undefined {
   return through.every((grant) => grant.group?.id === group) ? group : undefined;
 }
 
-/** Returns a row for each user, or for each scope and set of permissions if the question is about one user. */
-export function arrange(periods: Period[], span: Interval, isOfUser: boolean) {
+/** Returns what a period is of. Two periods of one user and scope that are of the same never overlap. */
+const contentOf = ({ permissions, eligibility }: Period) =>
+  eligibility ? [...permissions, eligibility.id, eligibility.lets] : permissions;
+
+/** Returns a row for each set of permissions of each user, or of each scope if the question is about one user. */
+export function arrange(periods: Period[], span: Interval, isOfUser: boolean, isOfSeveral = isOfUser) {
   const idOf = (period: Period) =>
-    isOfUser ? [scopeReference(period.scope), ...period.permissions].join() : period.user.id;
+    [
+      isOfUser ? scopeReference(period.scope) : period.user.id,
+      ...(isOfUser || isOfSeveral ? contentOf(period) : []),
+    ].join();
   const rows = grouped(periods, idOf).map((own): Row => ({ id: idOf(own[0]), periods: own }));
   const first = (row: Row) => intervalOf(row.periods[0], span);
   const isThroughout = (row: Row) =>
     first(row).start === span.start && !row.periods[0].ended && !row.periods[0].clock_corrected;
   const foldOf = (row: Row) => (isOfUser ? undefined : onlyGroupOf(row)) ?? row.id;
-  const folds = grouped(rows.filter(isThroughout), (row) => `${foldOf(row)} ${String(row.periods[0].partial)}`);
+  const folds = grouped(rows.filter(isThroughout), (row) =>
+    [foldOf(row), row.periods[0].partial, ...contentOf(row.periods[0])].join(),
+  );
   return {
     throughout: folds
       .toSorted((a, b) => b.length - a.length)

@@ -27,7 +27,7 @@ export function roughly(milliseconds: number): string {
 }
 
 /** Returns in a word or two where a grant came from. */
-export function originOf({ kind, group, role, scope }: Grant): { icon: IconName; text: string } {
+function originOf({ kind, group, role, scope }: Grant): { icon: IconName; text: string } {
   if (group) return { icon: "group", text: groupName(group) };
   if (kind === "break_glass") return { icon: "warn", text: t("Break-glass") };
   if (kind === "access_request") return { icon: "ok", text: t("Approved request") };
@@ -36,7 +36,21 @@ export function originOf({ kind, group, role, scope }: Grant): { icon: IconName;
   return { icon: "user", text: scope.kind === "global" && role ? role.name : t("Shared directly") };
 }
 
-export function sourcesOf({ through, through_more }: Period): string[] {
+export function briefOriginsOf({ through, eligibility }: Period): { icon: IconName; text: string }[] {
+  return eligibility ? [{ icon: "clock", text: eligibilityText(eligibility) }] : through.map(originOf);
+}
+
+function eligibilityText({ lets, role: { name: role } }: Schema<"PeriodEligibility">): string {
+  if (lets === "approve") return t("Could approve {role}", { role });
+  return lets === "request" ? t("Could ask for {role}", { role }) : t("Could take {role}", { role });
+}
+
+export function sourcesOf({ through, through_more, eligibility }: Period): string[] {
+  if (eligibility) {
+    const what = eligibilityText(eligibility);
+    const { group } = eligibility;
+    return [group ? t("{what}, as a member of {group}", { what, group: groupName(group) }) : what];
+  }
   const sources = through.map(({ group, role, scope }) => {
     const what = `${role?.name ?? t("Single permissions")} ${onScope(scope)}`;
     return group ? t("{what}, as a member of {group}", { what, group: groupName(group) }) : what;
@@ -45,7 +59,8 @@ export function sourcesOf({ through, through_more }: Period): string[] {
 }
 
 /** Says who gave each grant. The command that began the period may have been about another grant. */
-export function originsOf({ through, memberships = [] }: Period): string[] {
+export function originsOf({ through, eligibility, memberships = [] }: Period): string[] {
+  if (eligibility) return [[givenBy(eligibility.origin), ...memberships.map((it) => addedBy(it.origin))].join(" · ")];
   return through.map(({ group, role, scope, issued_by, issued_at, reason }) => {
     const added = memberships.filter((it) => it.group === group?.id).map((it) => addedBy(it.origin));
     const given = givenBy({ by: issued_by, at: issued_at, reason });

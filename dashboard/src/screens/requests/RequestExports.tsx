@@ -1,11 +1,11 @@
 // The requests, and who may ask, as files.
 
 import { useRead } from "../../api/queries";
-import { subjectReference } from "../../api/references";
 import { get } from "../../api/requests";
 import type { Escalation, Schema } from "../../api/types";
 import { conditions } from "../../components/eligibilities";
-import { type ExportColumns, ListExport } from "../../components/ListExport";
+import { ListExport } from "../../components/ListExport";
+import type { FileColumns } from "../../components/reportColumns";
 import { subjectName } from "../../components/names";
 import { t } from "../../i18n/texts";
 import { useMoment } from "../../shell/address";
@@ -15,33 +15,26 @@ import { requesterName, scopeOf } from "./words";
 const authors = (notes: Schema<"EscalationNote">[]) =>
   notes.flatMap(({ by }) => (by ? (by.username ?? by.id) : [])).join(" ");
 
-const REQUEST_COLUMNS: ExportColumns<Escalation> = {
-  username: (it) => it.user.username,
-  name: requesterName,
-  role: (it) => it.role,
-  scope: scopeOf,
-  scope_id: (it) => it.scope,
-  state: (it) => it.state,
-  break_glass: (it) => String(!!it.rules.break_glass),
-  requested: (it) => it.requested_at,
-  began: (it) => it.activated_at,
-  ends: (it) => it.ends_at,
-  approved_by: (it) => authors(it.approvals),
-  refused_by: (it) => authors(it.denials),
-  reason: (it) => it.reason,
-  ticket: (it) => it.ticket,
-  id: (it) => it.id,
-  direct: (it) => String(!!it.direct),
+const REQUEST_COLUMNS: FileColumns<Escalation> = {
+  report: "requests",
+  first: [
+    ...["username", "name", "role", "scope", "scope_id", "state", "break_glass", "requested", "began", "ends"],
+    ...["approved_by", "refused_by", "reason", "ticket", "id", "direct"],
+  ],
+  worded: {
+    name: requesterName,
+    scope: scopeOf,
+    break_glass: (it) => String(!!it.rules.break_glass),
+    approved_by: (it) => authors(it.approvals),
+    refused_by: (it) => authors(it.denials),
+    direct: (it) => String(!!it.direct),
+  },
 };
 
-const ELIGIBILITY_COLUMNS: ExportColumns<Schema<"Eligibility">> = {
-  name: (it) => subjectName(it.subject),
-  subject: (it) => subjectReference(it.subject),
-  role: (it) => it.role,
-  scope: scopeOf,
-  scope_id: (it) => it.scope,
-  rules: conditions,
-  id: (it) => it.id,
+const ELIGIBILITY_COLUMNS: FileColumns<Schema<"Eligibility">> = {
+  report: "eligibilities",
+  first: ["name", "subject", "role", "scope", "scope_id", "rules", "id"],
+  worded: { name: (it) => subjectName(it.subject), scope: scopeOf, rules: conditions },
 };
 
 export function RequestsExport() {

@@ -2,8 +2,8 @@
 
 import { get } from "../../api/requests";
 import { usePermissions } from "../../components/catalog";
-import { type ExportColumns, ListExport } from "../../components/ListExport";
-import { userName } from "../../components/names";
+import { ListExport } from "../../components/ListExport";
+import type { FileColumns } from "../../components/reportColumns";
 import { t } from "../../i18n/texts";
 import { reportTerms } from "./reportTerms";
 import type { Item, Review } from "./review";
@@ -11,21 +11,20 @@ import { contentOf, holderName, remainingText, termsOf } from "./words";
 
 export function Report({ review }: { review: Review }) {
   const { describe } = usePermissions();
-  const columns: ExportColumns<Item> = {
-    item: (it) => it.number,
-    who: holderName,
-    username: (it) => it.subject.user?.username,
-    effect: (it) => it.effect,
-    // The screen shortens a long list of permissions, and a report must not.
-    has: (it) => it.permissions?.map(describe).join("; ") ?? contentOf(it, describe),
-    terms: (it) => termsOf(it, String),
-    outcome: (it) => it.state,
-    still_has: (it) => it.still_has && remainingText(it.still_has),
-    stayed_because: (it) => it.stayed_because,
-    answered_by: (it) => it.answer && userName(it.answer.by),
-    answered_at: (it) => it.answer?.at,
-    answer_note: (it) => it.answer?.note,
-    role_grew: (it) => it.role_grew?.toString(),
+  const columns: FileColumns<Item> = {
+    report: "review_items",
+    first: [
+      ...["item", "who", "username", "effect", "has", "terms", "outcome", "still_has", "stayed_because"],
+      ...["answered_by", "answered_at", "answer_note", "role_grew"],
+    ],
+    worded: {
+      who: holderName,
+      // The screen shortens a long list of permissions, and a report must not.
+      has: (it) => it.permissions?.map(describe).join("; ") ?? contentOf(it, describe),
+      terms: (it) => termsOf(it, String),
+      still_has: (it) => it.still_has && remainingText(it.still_has),
+      role_grew: (it) => it.role_grew?.toString(),
+    },
   };
   return (
     <ListExport

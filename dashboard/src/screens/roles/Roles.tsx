@@ -7,7 +7,8 @@ import { Change } from "../../changes/Change";
 import { Field, SelectField, SlugField, slugOf } from "../../components/form";
 import { AddGrant, Grants } from "../../components/grants";
 import { Heading, Resource, Section, Table, Tabs } from "../../components/layout";
-import { type ExportColumns, ListExport } from "../../components/ListExport";
+import { ListExport } from "../../components/ListExport";
+import type { FileColumns } from "../../components/reportColumns";
 import { RoleLink } from "../../components/names";
 import { Loaded } from "../../components/states";
 import { t } from "../../i18n/texts";
@@ -23,12 +24,10 @@ const SCOPES: Record<Role["scope"], string> = {
   global: t("Platform-wide"),
 };
 
-const EXPORTED: ExportColumns<Role> = {
-  slug: (role) => role.slug,
-  name: (role) => role.name,
-  scope: (role) => role.scope,
-  permissions: (role) => role.permissions.join(" "),
-  id: (role) => role.id,
+const EXPORTED: FileColumns<Role> = {
+  report: "roles",
+  first: ["slug", "name", "scope", "permissions", "id"],
+  worded: { permissions: (role) => role.permissions.join(" ") },
 };
 
 function useRoleList() {
