@@ -13,19 +13,20 @@ use charter_control::fold_log;
 use charter_events::{Actor, Event, EventMeta, GrantIssued, GrantRevoked, Offset, Scope};
 use charter_policy::{
     Policy,
-    periods::{PageLimits, PeriodQuestion},
+    periods::{PagePosition, Period, PeriodQuestion},
 };
-use charter_replay_tools::periods::{KnownLog, PeriodReader};
+use charter_replay_tools::periods::{KnownLog, PeriodReader, Reading};
 use charter_store::{AsOf, LogStore};
 use charter_store_sqlite::{Access, SqliteStore};
 use charter_testkit::{
     History, ids, to_user,
-    workload::{RbacW, Size},
+    workload::{Aging, RbacW, Size},
 };
 use serde::{Deserialize, Serialize};
 use std::{
     path::{Path, PathBuf},
     process::Command,
+    time::{Duration, Instant},
 };
 
 const PERMISSION: &str = "bench0.resource00.action0";
@@ -34,6 +35,11 @@ const VISITOR: &str = "visitor";
 const GRANTS: usize = 5_000;
 /// So many of the grants are on the object, which makes 100 changes of its access.
 const GRANTS_ON_OBJECT: usize = 50;
+/// The long log has a month of 91,000 events a day at its end.
+const LONG_LOG_EVENTS: u64 = 10_000_000;
+const MONTH_EVENTS: u64 = 2_700_000;
+/// How long a server reads for one page.
+const PAGE_TIME: Duration = Duration::from_secs(5);
 
 /// One measurement.
 #[derive(clap::Args)]
@@ -91,7 +97,44 @@ pub(crate) fn run(report: &mut Report, world: &World<'_>) -> anyhow::Result<()> 
             let share = Spread::of_ratios(&whole.megabytes, &samples.megabytes);
             report.at_most("memory for periods in the whole log", 1.2, limit, share);
         }
+        measure_long_log(report, world, object)?;
     }
+    Ok(())
+}
+
+/// The object is as old as the log, so no event can be skipped.
+fn measure_long_log(report: &mut Report, world: &World<'_>, object: usize) -> anyhow::Result<()> {
+    let data = tempfile::tempdir_in(&world.folder)?;
+    let head = tokio::runtime::Runtime::new()?.block_on(async {
+        let store = SqliteStore::open(data.path(), Access::Server).await?;
+        let aging = Aging::new(&RbacW::new(world.size, world.options.seed));
+        logs::write(store.as_ref(), aging.events(LONG_LOG_EVENTS)).await?;
+        store.close().await;
+        append_commands(data.path(), object).await
+    })?;
+    let mut replay = Samples::default();
+    let mut month = Samples::default();
+    for _ in 0..world.options.repeats {
+        for (samples, from) in [(&mut replay, None), (&mut month, Some(head - MONTH_EVENTS))] {
+            let measured = in_child(data.path(), object, from)?;
+            samples.nanos.push(measured.nanos);
+            samples.megabytes.push(measured.peak_bytes / 1e6);
+        }
+    }
+    let what = "all pages of a month of 2.7 million events, with all causes";
+    report.head(&["in a log of ten million events", "time", "peak memory, MB"]);
+    for (what, samples) in [("a replay", &replay), (what, &month)] {
+        let memory = Spread::of(samples.megabytes.clone()).text(count);
+        report.row(&[what.to_owned(), shown(Spread::of(samples.nanos.clone())), memory]);
+    }
+    report.paragraph("");
+    report.at_most(what, 2.0, "a replay", Spread::of_ratios(&month.nanos, &replay.nanos));
+    report.at_most(
+        "memory for that month",
+        2.0,
+        "that of a replay",
+        Spread::of_ratios(&month.megabytes, &replay.megabytes),
+    );
     Ok(())
 }
 
@@ -144,9 +187,25 @@ async fn read_periods(store: &dyn LogStore, object: usize, from: u64) -> anyhow:
     let from = AsOf::Offset(Offset::new(from).context("no such offset")?);
     let span = log.span(from, None).await?.context("the span ends before it begins")?;
     let question = PeriodQuestion::who(PERMISSION.parse()?, Scope::Object(RbacW::object_id(object)), false);
-    let limits = PageLimits { first: 0, rows: usize::MAX, steps_max: u64::MAX };
-    let page = PeriodReader::from_first_event(log, &span).page(&question, limits).await?.page;
-    let visits = page.periods.iter().filter(|period| period.user == ids::user(VISITOR)).count();
-    ensure!(page.next.is_none() && visits == GRANTS_ON_OBJECT, "the visitor has {visits} periods");
+    let periods = read_in_pages(PeriodReader { log, span: &span }, &question).await?;
+    let visits = periods.iter().filter(|period| period.user == ids::user(VISITOR)).count();
+    ensure!(visits == GRANTS_ON_OBJECT, "the visitor has {visits} periods");
+    ensure!(periods.iter().all(|period| period.began.is_some()), "a period has no cause");
     Ok(())
+}
+
+/// Pauses as a server does between two requests.
+async fn read_in_pages(reader: PeriodReader<'_>, question: &PeriodQuestion) -> anyhow::Result<Vec<Period>> {
+    let first = PagePosition::default();
+    let steps_max = charter_commands::Allowance::Large.query_steps() / 2;
+    let mut reading = reader.begin(question, reader.before_first_event(), first, steps_max)?;
+    loop {
+        let pause_at = Instant::now() + PAGE_TIME;
+        reading = reader.read_on(reading, |_, lacks_steps| lacks_steps || Instant::now() >= pause_at).await?;
+        if let Reading::Finished(list) = &reading {
+            let page = list.page(first, usize::MAX);
+            ensure!(page.next.is_none(), "the answer needs a second reading");
+            return Ok(reader.with_origins(page).await?.page.periods);
+        }
+    }
 }
