@@ -8,7 +8,7 @@ use crate::{
 use anyhow::bail;
 use std::{
     io::{BufRead, BufReader},
-    net::TcpStream,
+    net::{TcpListener, TcpStream},
     path::{Path, PathBuf},
     process::{Child, Command},
     sync::{
@@ -60,6 +60,27 @@ impl Nats {
     pub fn start_in(folder: &Path, port: Option<u16>) -> anyhow::Result<Self> {
         let folder = Some(folder.to_path_buf());
         Self::start_with(NatsSettings { folder, port, ..NatsSettings::default() })
+    }
+
+    /// Starts the three nodes of a cluster. They need some seconds more to find each other and to elect a leader.
+    ///
+    /// # Errors
+    /// As [`Nats::start`].
+    pub fn start_cluster(program: Option<&Path>) -> anyhow::Result<Vec<Self>> {
+        // The listeners are kept until all ports are chosen, so that the ports differ.
+        let listeners = (0..3).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<Vec<_>, _>>()?;
+        let addresses = listeners.iter().map(TcpListener::local_addr).collect::<Result<Vec<_>, _>>()?;
+        drop(listeners);
+        let routes: Vec<String> = addresses.iter().map(|address| format!("nats://{address}")).collect();
+        let routes = routes.join(", ");
+        let start = |address| {
+            Self::start_with(NatsSettings {
+                config: Some(format!("cluster {{ name: trio, listen: \"{address}\", routes: [{routes}] }}")),
+                program: program.map(Path::to_owned),
+                ..NatsSettings::default()
+            })
+        };
+        addresses.into_iter().map(start).collect()
     }
 
     /// Starts a server with these settings.

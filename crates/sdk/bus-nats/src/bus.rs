@@ -4,14 +4,17 @@
 use crate::{
     config::NatsConfig,
     error::{BusError, MESSAGE_BYTES_MAX},
+    refusal::Refusal,
 };
 use async_nats::{
-    Client, ClientError, ConnectError, ConnectErrorKind, ConnectOptions, Event, ServerError,
+    Client, ClientError, ConnectError, ConnectErrorKind, ConnectOptions, Event, HeaderMap, ServerError,
     connection::State, jetstream,
 };
-use jetstream::{ErrorCode, context::RequestErrorKind, response::Response};
+use jetstream::{context::RequestErrorKind, response::Response};
 use serde::{Serialize, de::DeserializeOwned};
 use std::{
+    collections::HashSet,
+    fmt::Display,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
@@ -63,6 +66,8 @@ struct ConnectionStatus {
     inbox_denied: Mutex<Option<String>>,
     /// The last connection error.
     last_error: Mutex<Option<ClientError>>,
+    /// The streams whose number of replicas has caused a warning since the connection was established.
+    reported_replicas: Mutex<HashSet<String>>,
 }
 
 /// A permission that the user lacks.
@@ -70,6 +75,26 @@ struct ConnectionStatus {
 struct PermissionDenied {
     action: &'static str,
     subject: String,
+}
+
+/// Collects the reports of missing permissions, for messages that NATS does not acknowledge.
+#[derive(Debug)]
+pub(crate) struct Denials(broadcast::Receiver<PermissionDenied>);
+
+impl Denials {
+    /// Fails if NATS has refused a message on this subject since the last call.
+    pub(crate) fn require_none(&mut self, subject: &str) -> Result<(), BusError> {
+        let mut result = Ok(());
+        loop {
+            match self.0.try_recv() {
+                Ok(denied) if denied.subject == subject => {
+                    result = Err(BusError::Forbidden { action: denied.action, subject: denied.subject });
+                }
+                Ok(_) | Err(broadcast::error::TryRecvError::Lagged(_)) => {}
+                Err(_) => return result,
+            }
+        }
+    }
 }
 
 impl std::fmt::Debug for Bus {
@@ -105,6 +130,7 @@ impl Bus {
             denied: broadcast::Sender::new(64),
             inbox_denied: Mutex::new(None),
             last_error: Mutex::new(None),
+            reported_replicas: Mutex::default(),
         });
         let event_status = status.clone();
         let options = options
@@ -169,6 +195,26 @@ impl Bus {
         self.connection.replicas
     }
 
+    pub(crate) fn has_reported_replicas(&self, stream: &str) -> bool {
+        lock(&self.connection.status.reported_replicas).contains(stream)
+    }
+
+    pub(crate) fn note_reported_replicas(&self, stream: &str) {
+        lock(&self.connection.status.reported_replicas).insert(stream.to_owned());
+    }
+
+    /// Sends a plain message, which NATS neither stores nor acknowledges.
+    pub(crate) async fn send(
+        &self,
+        subject: &str,
+        headers: HeaderMap,
+        body: Vec<u8>,
+    ) -> Result<(), BusError> {
+        let sent =
+            self.connection.client.publish_with_headers(subject.to_owned(), headers, body.into()).await;
+        sent.map_err(|error| self.unreachable(error.to_string()))
+    }
+
     /// Waits until the connection is established (`true`) or lost (`false`).
     pub(crate) async fn wait_for_connection(&self, connected: bool) {
         let mut state = self.connection.status.connected.subscribe();
@@ -186,19 +232,16 @@ impl Bus {
         let answer =
             self.unless_denied(&subject, self.connection.jetstream.request(name.to_owned(), payload)).await?;
         match answer {
-            Ok(Response::Ok(answer)) => Ok(Response::Ok(answer)),
-            Ok(Response::Err { error }) => match error.error_code() {
-                ErrorCode::JETSTREAM_NOT_ENABLED | ErrorCode::JETSTREAM_NOT_ENABLED_FOR_ACCOUNT => {
-                    Err(self.no_jetstream())
-                }
-                _ => Ok(Response::Err { error }),
-            },
+            Ok(Response::Err { error }) if Refusal::of(&error) == Refusal::NotEnabled => {
+                Err(self.no_jetstream())
+            }
+            Ok(response) => Ok(response),
             Err(error) if error.kind() == RequestErrorKind::NoResponders => Err(self.no_jetstream()),
             Err(error) => {
                 let inbox = lock(&self.connection.status.inbox_denied).clone();
                 Err(match inbox {
                     Some(subject) => BusError::Forbidden { action: "subscribe to", subject },
-                    None => self.unreachable(error.to_string()),
+                    None => self.unanswered(&error),
                 })
             }
         }
@@ -223,6 +266,10 @@ impl Bus {
         async move { wait_for_denial(&mut denied, subject).await }
     }
 
+    pub(crate) fn denials(&self) -> Denials {
+        Denials(self.connection.status.denied.subscribe())
+    }
+
     /// Returns the error for a server that does not answer, with the last connection error if there is one.
     pub(crate) fn unreachable(&self, why: impl Into<String>) -> BusError {
         let url = self.connection.url.clone();
@@ -237,12 +284,18 @@ impl Bus {
         }
     }
 
+    /// Returns the error for a request that JetStream has not answered. On a cluster, that also happens while the
+    /// connected node works.
+    pub(crate) fn unanswered(&self, cause: &dyn Display) -> BusError {
+        if !self.is_connected() {
+            return self.unreachable(cause.to_string());
+        }
+        self.unreachable(format!("one server is connected, but no server answers for the stream: {cause}"))
+    }
+
     pub(crate) fn refused(&self, asked: impl Into<String>, error: &jetstream::Error) -> BusError {
-        match error.error_code() {
-            // Temporary: a cluster without a leader, or a server that is starting.
-            ErrorCode::CLUSTER_NOT_AVAILABLE | ErrorCode::CLUSTER_NOT_LEADER => {
-                self.unreachable(error.to_string())
-            }
+        match Refusal::of(error) {
+            Refusal::Temporary => self.unanswered(error),
             _ => BusError::Refused { asked: asked.into(), why: error.to_string() },
         }
     }
@@ -258,6 +311,7 @@ impl ConnectionStatus {
             Event::Connected => {
                 *lock(&self.last_error) = None;
                 *lock(&self.inbox_denied) = None;
+                lock(&self.reported_replicas).clear();
                 self.connected.send_replace(true);
             }
             Event::Disconnected | Event::Closed => drop(self.connected.send_replace(false)),

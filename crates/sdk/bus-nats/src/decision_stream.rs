@@ -1,13 +1,8 @@
 //! The stream of recorded decisions. Unlike that of the log it forgets, and may lack messages.
 
 use crate::{bus::Bus, error::BusError};
-use async_nats::jetstream::{
-    ErrorCode,
-    response::Response,
-    stream::{Config, DiscardPolicy, StorageType},
-};
+use async_nats::jetstream::stream::{Config, DiscardPolicy, StorageType};
 use charter_events::LogId;
-use serde::de::IgnoredAny;
 use std::{
     sync::atomic::{AtomicBool, Ordering},
     time::Duration,
@@ -27,7 +22,8 @@ pub struct DecisionStream {
 }
 
 impl DecisionStream {
-    /// The stream is created with the first message. One that exists keeps its settings.
+    /// The stream is created with the first message. An existing stream keeps its settings, and only
+    /// gains replicas.
     pub fn new(bus: Bus, log_id: LogId, bytes_max: u64) -> Self {
         Self {
             bus,
@@ -47,45 +43,28 @@ impl DecisionStream {
             return Err(self.bus.unreachable("not connected"));
         }
         if !self.is_known_to_exist.swap(false, Ordering::Relaxed) {
-            self.create().await?;
+            self.ensure().await?;
         }
-        let storing =
-            async { self.bus.jetstream().publish(self.subject.clone(), message.into()).await?.await };
-        let stored = self.bus.unless_denied(&self.subject, storing).await?;
-        stored.map_err(|error| BusError::Refused {
-            asked: "to store decisions".to_owned(),
-            why: error.to_string(),
-        })?;
+        self.bus.append(&self.subject, message).await?;
         self.is_known_to_exist.store(true, Ordering::Relaxed);
         Ok(())
     }
 
-    /// False also if the user may not ask: earlier releases did not need that right.
-    async fn exists(&self) -> bool {
-        let answer = self.bus.api_request::<IgnoredAny>(&format!("STREAM.INFO.{}", self.name), &()).await;
-        matches!(answer, Ok(Response::Ok(_)))
-    }
-
-    async fn create(&self) -> Result<(), BusError> {
+    async fn ensure(&self) -> Result<(), BusError> {
         let config = Config {
             name: self.name.clone(),
             description: Some("The recorded decisions of a Charter installation.".to_owned()),
             subjects: vec![self.subject.clone()],
             storage: StorageType::File,
-            num_replicas: self.bus.replicas(),
             max_age: MESSAGES_KEPT_FOR,
             max_bytes: i64::try_from(self.bytes_max).unwrap_or(i64::MAX),
             discard: DiscardPolicy::Old,
             ..Config::default()
         };
-        match self.bus.api_request::<IgnoredAny>(&format!("STREAM.CREATE.{}", self.name), &config).await? {
-            Response::Ok(_) => Ok(()),
-            Response::Err { error } if error.error_code() == ErrorCode::STREAM_NAME_EXIST => Ok(()),
-            // JetStream reserves the storage of a new stream before it sees that the name exists.
-            Response::Err { .. } if self.exists().await => Ok(()),
-            Response::Err { error } => {
-                Err(self.bus.refused(format!("to make the stream {}", self.name), &error))
-            }
+        match self.bus.ensure_stream(config.clone(), |found| found.config.clone()).await {
+            // Earlier releases did not need the right to describe this stream.
+            Err(BusError::Forbidden { .. }) => self.bus.create_stream(config).await.map(drop),
+            ensured => ensured.map(drop),
         }
     }
 }

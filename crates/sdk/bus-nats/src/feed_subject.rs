@@ -3,19 +3,28 @@
 //! Each message is stored only if it follows the message that its publisher saw last. So neither a repetition nor a
 //! second publisher can store a message twice.
 
-use crate::{bus::Bus, error::BusError};
-use async_nats::jetstream::{
-    ErrorCode,
-    context::PublishErrorKind,
-    message::{PublishMessage, StreamMessage},
-    response::Response,
-    stream::{Info, RawMessage, RetentionPolicy},
+use crate::{
+    bus::{Bus, Denials},
+    error::BusError,
+    feed_limits::StreamRoom,
+    refusal::Refusal,
+};
+use async_nats::{
+    HeaderMap,
+    jetstream::{
+        message::{PublishMessage, StreamMessage},
+        response::Response,
+        stream::{Info, RetentionPolicy},
+    },
 };
 use charter_events::LogId;
-use serde::{Deserialize, de::DeserializeOwned};
+use serde::Deserialize;
 use serde_json::{Value, json};
-use std::str::FromStr;
+use std::{fmt, str::FromStr};
 
+/// Signs of life have another first token than the feed, so that a stream or a subscriber of `access.>` gets none.
+const SIGN_OF_LIFE_PREFIX: &str = "charter-alive.";
+const CONTENT_TYPE: &str = "application/cloudevents+json";
 const SUBJECT_BYTES_MAX: usize = 255;
 
 /// The name of a subject that a feed may be published to.
@@ -55,6 +64,22 @@ impl FromStr for FeedSubjectName {
     }
 }
 
+impl fmt::Display for FeedSubjectName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// A message that a feed's subject holds.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct FeedMessage {
+    /// The message's sequence in its stream.
+    pub sequence: u64,
+    /// The message's body.
+    pub body: Vec<u8>,
+}
+
 /// Publishes CloudEvents in structured mode to one subject of an existing stream.
 #[derive(Debug)]
 pub struct FeedSubject {
@@ -63,16 +88,12 @@ pub struct FeedSubject {
     stream: String,
     /// The sequence of the last message that was read or published, or 0 for an empty subject.
     last_sequence: u64,
+    denials: Denials,
 }
 
 #[derive(Deserialize)]
 struct StreamNames {
     streams: Option<Vec<String>>,
-}
-
-#[derive(Deserialize)]
-struct FoundMessage {
-    message: RawMessage,
 }
 
 impl FeedSubject {
@@ -82,21 +103,26 @@ impl FeedSubject {
     /// [`BusError::Refused`] if no stream has the subject, or if the stream deletes the messages that were consumed.
     pub async fn open(bus: Bus, name: FeedSubjectName) -> Result<Self, BusError> {
         let FeedSubjectName(subject) = name;
-        let names: StreamNames = find(&bus, "STREAM.NAMES", json!({"subject": subject})).await?;
+        let names = match bus.api_request::<StreamNames>("STREAM.NAMES", &json!({"subject": subject})).await?
+        {
+            Response::Ok(names) => names,
+            Response::Err { error } => return Err(bus.refused("to find the stream of the subject", &error)),
+        };
         let Some(stream) = names.streams.unwrap_or_default().pop() else {
             let why = format!(
                 "no stream has this subject. Create a stream with `nats stream add --subjects {subject}`"
             );
             return Err(refused(&subject, why));
         };
-        let info: Info = find(&bus, &format!("STREAM.INFO.{stream}"), json!({})).await?;
-        if info.config.retention != RetentionPolicy::Limits {
+        let opened = Self { denials: bus.denials(), bus, subject, stream, last_sequence: 0 };
+        if opened.stream_info().await?.config.retention != RetentionPolicy::Limits {
+            let stream = &opened.stream;
             let why = format!(
                 "the stream {stream} needs the retention `limits`, so that it keeps the last message"
             );
-            return Err(refused(&subject, why));
+            return Err(refused(&opened.subject, why));
         }
-        Ok(Self { bus, subject, stream, last_sequence: 0 })
+        Ok(opened)
     }
 
     /// Returns the body of the subject's last message, which the next published message has to follow.
@@ -104,22 +130,30 @@ impl FeedSubject {
     /// # Errors
     /// If NATS can't be reached, or refuses.
     pub async fn read_last(&mut self) -> Result<Option<Vec<u8>>, BusError> {
-        let name = format!("STREAM.MSG.GET.{}", self.stream);
-        let request = json!({"last_by_subj": self.subject});
-        match self.bus.api_request::<FoundMessage>(&name, &request).await? {
-            Response::Ok(found) => {
-                let message = StreamMessage::try_from(found.message).map_err(|error| {
-                    refused(&self.subject, format!("the last message can't be read: {error}"))
-                })?;
-                self.last_sequence = message.sequence;
-                Ok(Some(message.payload.to_vec()))
-            }
-            Response::Err { error } if error.error_code() == ErrorCode::NO_MESSAGE_FOUND => {
-                self.last_sequence = 0;
-                Ok(None)
-            }
-            Response::Err { error } => Err(self.bus.refused("to read the last message", &error)),
-        }
+        let last = self.find_message(json!({"last_by_subj": self.subject})).await?;
+        self.last_sequence = last.as_ref().map_or(0, |message| message.sequence);
+        Ok(last.map(|message| message.body))
+    }
+
+    /// Returns the sequence of the last message that was published, or that [`Self::read_last`] has returned.
+    pub const fn last_sequence(&self) -> u64 {
+        self.last_sequence
+    }
+
+    /// Returns the subject's first message at or after a sequence.
+    ///
+    /// # Errors
+    /// If NATS can't be reached, or refuses.
+    pub async fn read_from(&self, sequence: u64) -> Result<Option<FeedMessage>, BusError> {
+        self.find_message(json!({"seq": sequence.max(1), "next_by_subj": self.subject})).await
+    }
+
+    /// Returns the present limits of the stream.
+    ///
+    /// # Errors
+    /// If NATS can't be reached, or refuses, or if the stream was deleted.
+    pub async fn room(&self) -> Result<StreamRoom, BusError> {
+        Ok(StreamRoom::of(&self.stream_info().await?, self.last_sequence > 0))
     }
 
     /// Publishes an event, and returns whether it was stored. It is not stored if the subject has another last message
@@ -129,33 +163,48 @@ impl FeedSubject {
     /// If NATS can't be reached, or refuses. After [`BusError::Away`], the event may have been stored.
     pub async fn publish(&mut self, event: Vec<u8>) -> Result<bool, BusError> {
         let message = PublishMessage::build()
-            .header("Content-Type", "application/cloudevents+json")
+            .header("Content-Type", CONTENT_TYPE)
             .expected_stream(&self.stream)
             .expected_last_subject_sequence(self.last_sequence)
             .payload(event.into());
-        let storing = async { self.bus.jetstream().send_publish(self.subject.clone(), message).await?.await };
-        let stored = self.bus.unless_denied(&self.subject, storing).await?;
-        match stored {
-            Ok(acknowledgement) => {
+        match self.bus.store(&self.subject, message).await? {
+            Response::Ok(acknowledgement) => {
                 self.last_sequence = acknowledgement.sequence;
                 Ok(true)
             }
-            Err(error) => match error.kind() {
-                PublishErrorKind::WrongLastSequence => Ok(false),
-                // A stream also seems to be missing while its server starts.
-                PublishErrorKind::TimedOut
-                | PublishErrorKind::BrokenPipe
-                | PublishErrorKind::StreamNotFound => Err(self.bus.unreachable(error.to_string())),
-                _ => Err(refused(&self.subject, error.to_string())),
-            },
+            Response::Err { error } if Refusal::of(&error) == Refusal::OtherLastMessage => Ok(false),
+            Response::Err { error } => {
+                Err(self.bus.refused(format!("messages on `{}`", self.subject), &error))
+            }
         }
     }
-}
 
-async fn find<T: DeserializeOwned>(bus: &Bus, name: &str, request: Value) -> Result<T, BusError> {
-    match bus.api_request(name, &request).await? {
-        Response::Ok(found) => Ok(found),
-        Response::Err { error } => Err(bus.refused("to find the stream of the subject", &error)),
+    /// Sends an event as a plain message on `charter-alive.<subject>`.
+    ///
+    /// # Errors
+    /// [`BusError::Away`] without a connection, because a sign of life that arrives late would be wrong.
+    /// [`BusError::Forbidden`] if NATS has refused an earlier sign of life, which it reports only afterwards.
+    pub async fn send_sign_of_life(&mut self, event: Vec<u8>) -> Result<(), BusError> {
+        if !self.bus.is_connected() {
+            return Err(self.bus.unreachable("not connected"));
+        }
+        let subject = format!("{SIGN_OF_LIFE_PREFIX}{}", self.subject);
+        let mut headers = HeaderMap::new();
+        headers.insert("Content-Type", CONTENT_TYPE);
+        self.bus.send(&subject, headers, event).await?;
+        self.denials.require_none(&subject)
+    }
+
+    async fn stream_info(&self) -> Result<Info, BusError> {
+        let info = self.bus.stream_info(&self.stream).await?;
+        info.ok_or_else(|| refused(&self.subject, format!("the stream {} was deleted", self.stream)))
+    }
+
+    async fn find_message(&self, request: Value) -> Result<Option<FeedMessage>, BusError> {
+        let Some(raw) = self.bus.find_message(&self.stream, request).await? else { return Ok(None) };
+        let message = StreamMessage::try_from(raw)
+            .map_err(|error| refused(&self.subject, format!("a stored message can't be read: {error}")))?;
+        Ok(Some(FeedMessage { sequence: message.sequence, body: message.payload.to_vec() }))
     }
 }
 

@@ -1,4 +1,4 @@
-//! The JetStream stream of a log: its required configuration, creating it, and reading a message by its sequence. Must
+//! The JetStream stream of a log: its required configuration, trimming it, and reading a message by its sequence. Must
 //! not know when it is checked.
 //!
 //! The stream keeps all events until it is trimmed, in files and in the order of the log. A changed setting is reset
@@ -11,13 +11,13 @@ use crate::{
     message::{StoredMessage, stream_name, subjects},
 };
 use async_nats::jetstream::{
-    self, ErrorCode,
+    self,
     message::StreamMessage,
     response::Response,
     stream::{Config, DiscardPolicy, Info, RawMessage, RetentionPolicy, StorageType},
 };
 use charter_events::LogId;
-use serde::{Deserialize, de::IgnoredAny};
+use serde::de::IgnoredAny;
 use std::{num::NonZeroU64, time::Duration};
 
 /// The entry in the stream's metadata that says how many of its first messages were deleted on purpose.
@@ -37,11 +37,6 @@ pub(crate) struct LogStream {
     duplicate_window: Duration,
     bytes_max: Option<NonZeroU64>,
     allows_trimming: bool,
-}
-
-#[derive(Deserialize)]
-struct MessageResponse {
-    message: RawMessage,
 }
 
 impl LogStream {
@@ -70,42 +65,15 @@ impl LogStream {
 
     /// Returns the stream's configuration and state, or `None` if it does not exist.
     pub(crate) async fn info(&self) -> Result<Option<Info>, BusError> {
-        match self.bus.api_request::<Info>(&format!("STREAM.INFO.{}", self.name), &()).await? {
-            Response::Ok(info) => Ok(Some(info)),
-            Response::Err { error } if error.error_code() == ErrorCode::STREAM_NOT_FOUND => Ok(None),
-            Response::Err { error } => Err(self.refused("to describe", &error)),
-        }
+        self.bus.stream_info(&self.name).await
     }
 
     /// Creates the stream if it does not exist, and resets changed settings.
     pub(crate) async fn ensure(&self) -> Result<Info, BusError> {
-        let Some(info) = self.info().await? else { return self.create().await };
-        let required = self.corrected(&info.config, info.state.bytes);
-        let info = if required == info.config { info } else { self.correct(info.config, &required).await? };
+        let corrected = |found: &Info| self.corrected(&found.config, found.state.bytes);
+        let info = self.bus.ensure_stream(self.config(), corrected).await?;
         self.check_fixed_settings(&info.config)?;
         Ok(info)
-    }
-
-    /// Raises the number of replicas to the configured one. It is never lowered: a server with the default of one must
-    /// not take away what an operator has set. Publishing continues if the cluster refuses.
-    pub(crate) async fn add_replicas(&self, found: &Config) -> Result<(), BusError> {
-        let stream = self.name.as_str();
-        let replicas = self.bus.replicas();
-        if replicas > found.num_replicas {
-            let raised = Config { num_replicas: replicas, ..found.clone() };
-            match self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{stream}"), &raised).await? {
-                Response::Ok(_) => tracing::info!(stream, replicas, "the stream has more replicas now"),
-                Response::Err { error } => {
-                    tracing::warn!(stream, %error, "the stream has fewer replicas than configured")
-                }
-            }
-        } else if replicas > 1 && replicas < found.num_replicas {
-            tracing::warn!(
-                stream,
-                "the stream has more replicas than configured: `nats stream edit` removes some"
-            );
-        }
-        Ok(())
     }
 
     /// Deletes the messages up to a sequence, except the last message.
@@ -132,8 +100,7 @@ impl LogStream {
         // The replicas may have been raised since `info` was read.
         let Some(Info { mut config, .. }) = self.info().await? else { return Ok(()) };
         config.metadata.insert(TRIMMED_ENTRY.to_owned(), up_to.to_string());
-        let answer = self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{}", self.name), &config).await?;
-        if let Response::Err { error } = answer {
+        if let Response::Err { error } = self.bus.update_stream(&config).await? {
             return Err(self.refused("to record the trimming of", &error));
         }
         tracing::info!(stream = self.name, up_to, "the stream was trimmed");
@@ -141,15 +108,7 @@ impl LogStream {
     }
 
     pub(crate) async fn delete(&self) -> Result<(), BusError> {
-        match self
-            .bus
-            .api_request::<IgnoredAny>(&format!("STREAM.DELETE.{}", self.name), &serde_json::json!({}))
-            .await?
-        {
-            Response::Ok(_) => Ok(()),
-            Response::Err { error } if error.error_code() == ErrorCode::STREAM_NOT_FOUND => Ok(()),
-            Response::Err { error } => Err(self.refused("to delete", &error)),
-        }
+        self.bus.remove_stream(&self.name).await
     }
 
     /// Returns the id and the hash of the message at a sequence, or `None` if there is no message.
@@ -163,61 +122,7 @@ impl LogStream {
     }
 
     pub(crate) async fn raw_message(&self, sequence: u64) -> Result<Option<RawMessage>, BusError> {
-        let request = serde_json::json!({ "seq": sequence });
-        let answer = self
-            .bus
-            .api_request::<MessageResponse>(&format!("STREAM.MSG.GET.{}", self.name), &request)
-            .await?;
-        match answer {
-            Response::Ok(found) => Ok(Some(found.message)),
-            Response::Err { error } if error.error_code() == ErrorCode::NO_MESSAGE_FOUND => Ok(None),
-            Response::Err { error } if error.error_code() == ErrorCode::STREAM_NOT_FOUND => Ok(None),
-            Response::Err { error } => Err(self.refused("to read a message of", &error)),
-        }
-    }
-
-    async fn create(&self) -> Result<Info, BusError> {
-        let answer =
-            self.bus.api_request::<Info>(&format!("STREAM.CREATE.{}", self.name), &self.config()).await?;
-        match answer {
-            Response::Ok(info) => {
-                tracing::info!(stream = self.name, "the stream was created: all events are published");
-                Ok(info)
-            }
-            Response::Err { error } if error.error_code() == ErrorCode::STREAM_SUBJECT_OVERLAP => Err(self
-                .stream_error(format!(
-                    "another stream has subjects of `{}`: remove them from its configuration",
-                    subjects(self.log_id)
-                ))),
-            Response::Err { error } if error.error_code() == ErrorCode::STREAM_MAX_BYTES_REQUIRED => {
-                Err(self.limit_required())
-            }
-            Response::Err { error } => Err(self.refused("to make", &error)),
-        }
-    }
-
-    async fn correct(&self, found: Config, required: &Config) -> Result<Info, BusError> {
-        let changed = changes(&found, required).join(", ");
-        let answer = self.bus.api_request::<Info>(&format!("STREAM.UPDATE.{}", self.name), required).await?;
-        match answer {
-            Response::Ok(info) => {
-                tracing::warn!(
-                    stream = self.name,
-                    changed,
-                    "the stream had other settings than Charter needs: they were corrected"
-                );
-                Ok(info)
-            }
-            Response::Err { error } if error.error_code() == ErrorCode::STREAM_MAX_BYTES_REQUIRED => {
-                Err(self.limit_required())
-            }
-            Response::Err { error } if changed == "max_bytes" => {
-                Err(self.refused("the size limit of", &error))
-            }
-            Response::Err { error } => Err(self.stream_error(format!(
-                "its {changed} can't be restored ({error}): delete the stream, and it is created again"
-            ))),
-        }
+        self.bus.find_message(&self.name, serde_json::json!({ "seq": sequence })).await
     }
 
     /// Returns the configuration of a new stream.
@@ -228,7 +133,6 @@ impl LogStream {
             storage: StorageType::File,
             retention: RetentionPolicy::Limits,
             first_sequence: Some(1),
-            num_replicas: self.bus.replicas(),
             ..self.corrected(&config, 0)
         }
     }
@@ -285,10 +189,6 @@ impl LogStream {
         Err(self.stream_error(format!("{fault}{again}")))
     }
 
-    fn limit_required(&self) -> BusError {
-        self.stream_error("the NATS account requires a size limit: set CHARTER_NATS_MAX_BYTES".to_owned())
-    }
-
     fn stream_error(&self, why: String) -> BusError {
         BusError::Stream { stream: self.name.clone(), why }
     }
@@ -296,19 +196,4 @@ impl LogStream {
     fn refused(&self, what: &str, error: &jetstream::Error) -> BusError {
         self.bus.refused(format!("{what} the stream `{}`", self.name), error)
     }
-}
-
-/// Returns the names of the settings that differ, as the server names them.
-fn changes(found: &Config, required: &Config) -> Vec<String> {
-    let members = |config: &Config| match serde_json::to_value(config) {
-        Ok(serde_json::Value::Object(members)) => members,
-        _ => serde_json::Map::new(),
-    };
-    let found = members(found);
-    let required = members(required);
-    let mut names: Vec<String> =
-        required.iter().filter(|(n, v)| found.get(*n) != Some(v)).map(|(n, _)| n.clone()).collect();
-    names.extend(found.keys().filter(|name| !required.contains_key(*name)).cloned());
-    names.sort_unstable();
-    names
 }

@@ -123,10 +123,7 @@ impl<'a> Session<'a> {
             self.bus.check().await?;
         }
         let info = self.stream.ensure().await?;
-        if !self.checked {
-            self.stream.add_replicas(&info.config).await?;
-            self.checked = true;
-        }
+        self.checked = true;
         let last = info.state.last_sequence;
         let first =
             if self.unconfirmed { last.saturating_sub(COMPARED_MESSAGES).max(1) } else { last.max(1) };

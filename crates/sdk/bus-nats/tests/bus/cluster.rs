@@ -2,9 +2,9 @@
 
 use crate::support::*;
 use async_nats::jetstream::{message::PublishMessage, stream::Config};
-use charter_bus_nats::{Consumer, NatsConfig, connect, message_id, stream_name, subject};
-use charter_test_services::{Nats, NatsSettings};
-use std::{net::TcpListener, path::Path, time::Duration};
+use charter_bus_nats::{Consumer, DecisionStream, NatsConfig, connect, message_id, stream_name, subject};
+use charter_test_services::Nats;
+use std::{path::Path, time::Duration};
 
 /// How long a new cluster may take until it has all its members.
 const FORMING_MAX: Duration = Duration::from_secs(30);
@@ -14,7 +14,7 @@ const CLUSTERS_MAX: usize = 3;
 /// and no stream gets three replicas then. Such a cluster is replaced.
 async fn cluster(program: Option<&Path>) -> Vec<Nats> {
     for _ in 0..CLUSTERS_MAX {
-        let servers = start_servers(program);
+        let servers = Nats::start_cluster(program).unwrap();
         if tokio::time::timeout(FORMING_MAX, until_three_members(&servers[0].url())).await.is_ok() {
             return servers;
         }
@@ -29,24 +29,6 @@ async fn until_three_members(url: &str) {
     let probe = Config { name: "PROBE".to_owned(), num_replicas: 3, ..Config::default() };
     until("a stream gets three replicas", || async { admin.create_stream(probe.clone()).await.is_ok() })
         .await;
-}
-
-fn start_servers(program: Option<&Path>) -> Vec<Nats> {
-    // The listeners are kept until all ports are chosen, so that the ports differ.
-    let listeners: Vec<TcpListener> = (0..3).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-    let ports: Vec<u16> = listeners.iter().map(|listener| listener.local_addr().unwrap().port()).collect();
-    drop(listeners);
-    let routes: Vec<String> = ports.iter().map(|port| format!("nats://127.0.0.1:{port}")).collect();
-    let config = |port| {
-        let routes = routes.join(", ");
-        format!("cluster {{ name: trio, listen: \"127.0.0.1:{port}\", routes: [{routes}] }}")
-    };
-    let start = |port| NatsSettings {
-        config: Some(config(port)),
-        program: program.map(Path::to_owned),
-        ..NatsSettings::default()
-    };
-    ports.into_iter().map(|port| Nats::start_with(start(port)).unwrap()).collect()
 }
 
 #[tokio::test]
@@ -150,5 +132,26 @@ async fn replicas_of_an_existing_stream_are_raised_and_never_lowered() {
         })
         .await;
         running.stop().await;
+    }
+}
+
+#[tokio::test]
+#[ignore = "needs NATS: make test SUITE=databases"]
+async fn replicas_of_the_streams_of_heads_and_decisions_are_raised_too() {
+    let servers = cluster(None).await;
+    let config = three_replicas(&servers).await;
+    let admin = admin(&servers[0].url()).await;
+    for replicas in [1, 3] {
+        let bus = connect(&NatsConfig { replicas, ..config.clone() }).await.unwrap();
+        let decisions = DecisionStream::new(bus.clone(), LOG, 1 << 20);
+        until("a head is stored", || async { bus.publish_head(LOG, "head".to_owned()).await.is_ok() }).await;
+        until("a decision is stored", || async { decisions.publish(b"{}".to_vec()).await.is_ok() }).await;
+        for kind in ["HEADS", "DECISIONS"] {
+            until("the stream has its replicas", || async {
+                let found = admin.get_stream(format!("CHARTER_{kind}_{}", LOG.as_uuid().simple())).await;
+                found.is_ok_and(|stream| stream.cached_info().config.num_replicas == replicas)
+            })
+            .await;
+        }
     }
 }
