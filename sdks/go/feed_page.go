@@ -14,6 +14,8 @@ type FeedRow struct {
 	Type     string `json:"type"`
 	// Object is your key of the object.
 	Object string `json:"object"`
+	// Renamed says that only a name has changed: the row is lost and then gained again, and the access continues.
+	Renamed bool `json:"renamed"`
 }
 
 // FeedCause says why access changed.

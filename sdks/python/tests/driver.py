@@ -71,7 +71,10 @@ def describe_page(page: FeedPage) -> list[str]:
     lines = ["reset"] if page.reset else []
     for change in page.changes:
         for sign, rows in (("-", change.lost), ("+", change.gained)):
-            lines += [f"{sign}{row.user} {row.type}:{row.object} {change.cause.kind}" for row in rows if row.user]
+            for row in rows:
+                cause = "renamed" if row.renamed else change.cause.kind
+                if row.user:
+                    lines.append(f"{sign}{row.user} {row.type}:{row.object} {cause}")
     if page.outage:
         lines.append(page.outage.code)
     if page.caught_up:

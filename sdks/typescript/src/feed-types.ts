@@ -19,6 +19,8 @@ export interface FeedRow {
   type: string | undefined;
   /** Your key of the object. */
   object: string | undefined;
+  /** Present if only a name has changed: the row is lost and then gained again, and the access continues. */
+  renamed?: true;
 }
 
 /** Why access changed. */

@@ -153,6 +153,7 @@ function readFeedRow(row: Json): FeedRow {
     objectId: optional(row, "object_id", isString),
     type: optional(row, "type", isString),
     object: optional(row, "object", isString),
+    ...(optional(row, "renamed", isBoolean) ? { renamed: true } : {}),
   };
 }
 

@@ -112,8 +112,8 @@ function describePage(page: FeedPage): string[] {
   const lines = page.reset ? ["reset"] : [];
   for (const change of page.changes) {
     for (const [sign, rows] of Object.entries({ "-": change.lost, "+": change.gained })) {
-      for (const { user, type = "", object = "" } of rows) {
-        if (user) lines.push(`${sign}${user} ${type}:${object} ${change.cause.kind}`);
+      for (const { user, type = "", object = "", renamed } of rows) {
+        if (user) lines.push(`${sign}${user} ${type}:${object} ${renamed ? "renamed" : change.cause.kind}`);
       }
     }
   }

@@ -44,6 +44,7 @@ fn describe(page: &FeedPage) -> Vec<String> {
             let Some(user) = &row.user else { continue };
             let object_type = row.object_type.as_deref().unwrap_or_default();
             let object = row.object.as_deref().unwrap_or_default();
+            let cause = if row.renamed { "renamed" } else { &cause };
             lines.push(format!("{sign}{user} {object_type}:{object} {cause}"));
         }
     }

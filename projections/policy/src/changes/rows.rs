@@ -146,6 +146,14 @@ impl AccessChange {
         AccessRows { rows, next: None }
     }
 
+    /// Returns whether the filter covers a position in both states, and both states allow it.
+    pub fn is_kept(&self, position: RowPosition) -> bool {
+        let scope = scope_of_place(position.place);
+        let user = UserIx(position.user);
+        let comparison = self.comparison(scope, KeyIx(position.permission), self.covering(scope));
+        comparison.before(user).allowed() && comparison.after(user).allowed()
+    }
+
     /// Returns what decided a row. Nothing did if the decision is the same in both states.
     pub fn causes(&self, position: RowPosition) -> RowCauses {
         let scope = scope_of_place(position.place);

@@ -36,8 +36,12 @@ func describePage(page charter.FeedPage) (lines []string) {
 
 func describeRows(sign string, rows []charter.FeedRow, cause charter.FeedCause) (lines []string) {
 	for _, row := range rows {
+		kind := cause.Kind
+		if row.Renamed {
+			kind = "renamed"
+		}
 		if row.User != "" {
-			lines = append(lines, fmt.Sprintf("%s%s %s:%s %s", sign, row.User, row.Type, row.Object, cause.Kind))
+			lines = append(lines, fmt.Sprintf("%s%s %s:%s %s", sign, row.User, row.Type, row.Object, kind))
 		}
 	}
 	return lines

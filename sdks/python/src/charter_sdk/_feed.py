@@ -101,4 +101,5 @@ def read_row(body: object) -> FeedRow:
         object_id=optional(body, "object_id", str),
         type=optional(body, "type", str),
         object=optional(body, "object", str),
+        renamed=optional(body, "renamed", bool) or False,
     )

@@ -13,7 +13,8 @@ FeedStart = Literal["state", "now"]
 class FeedRow:
     """A user and an object. The ids are Charter's, and `user` and `object` are your keys.
 
-    `user` is None for a user whom you may not name. A row about platform-wide access has no object.
+    `user` is None for a user whom you may not name. A row about platform-wide access has no object. With `renamed`,
+    only a name has changed: the row is lost and then gained again, and the access continues.
     """
 
     user_id: str
@@ -21,6 +22,7 @@ class FeedRow:
     object_id: str | None
     type: str | None
     object: str | None
+    renamed: bool = False
 
 
 @dataclass(frozen=True)

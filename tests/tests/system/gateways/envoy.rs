@@ -90,3 +90,25 @@ async fn event_stream_outlasts_the_default_timeout_with_the_setting_of_the_manua
         received.push_str(&String::from_utf8_lossy(&chunk));
     }
 }
+
+#[tokio::test]
+#[ignore = "tests gateways with real proxies and clients: make test SUITE=protocols"]
+async fn quiet_feed_is_answered_within_the_default_timeout() {
+    let installation = Installation::new(DatabaseKind::Sqlite).unwrap();
+    let server = Server::start(&installation).await.unwrap();
+    let admin = server.set_up().await.unwrap();
+    let port = free_port().unwrap();
+    let configuration = envoy_configuration(port, &server.url, &server.url)
+        .replace("                  - FILTER\n", "")
+        .replace("ROUTE_SETTINGS", &format!("timeout: {}s", ROUTE_TIMEOUT.as_secs()));
+    let _envoy = Front::envoy(port, &configuration).await;
+    let feed = "/api/v1/access-changes?permission=core.user.read";
+    let first = admin.get(&format!("{feed}&start=now")).await.unwrap();
+
+    let request = reqwest::Client::new()
+        .get(format!("http://127.0.0.1:{port}{feed}&wait=25&cursor={}", first.text("cursor").unwrap()))
+        .header("Host", "app.example.org")
+        .bearer_auth(admin.secret().unwrap());
+
+    assert_eq!(request.send().await.unwrap().status(), 200);
+}

@@ -26,6 +26,8 @@ use tokio::time::{Instant, sleep_until};
 
 const ROWS_MAX: usize = 1_000;
 const WAIT_SECONDS_MAX: u64 = 25;
+/// A longer wait is cut to this time, because proxies such as Envoy end a request after 15 seconds by default.
+const WAIT_HELD_MAX: Duration = Duration::from_secs(10);
 /// A wait ends so long before the request's time limit, which leaves time for the last page.
 const TIME_RESERVE: Duration = Duration::from_secs(5);
 
@@ -47,7 +49,8 @@ pub(super) const WAIT: Parameter = Parameter::number(
     "wait",
     0,
     Some(WAIT_SECONDS_MAX as i64),
-    "For how many seconds a request with a cursor waits if nothing has changed. The default is 0",
+    "For how many seconds a request with a cursor waits if nothing has changed. The default is 0, and the server \
+     answers after 10 seconds at the latest",
 );
 pub(super) const LIMIT: Parameter =
     Parameter::number("limit", 1, Some(ROWS_MAX as i64), "The most rows on the page. The default is 1,000");
@@ -155,7 +158,7 @@ fn wait(request: &AuthenticatedRequest, start: FeedStart) -> Result<Duration, Pr
         return Err(Problem::invalid_parameter(WAIT.name, format!("must be 0 to {WAIT_SECONDS_MAX}")));
     }
     let time_limit = request.app.config.request_timeout;
-    let wait_max = time_limit.saturating_sub(TIME_RESERVE).max(time_limit / 2);
+    let wait_max = time_limit.saturating_sub(TIME_RESERVE).max(time_limit / 2).min(WAIT_HELD_MAX);
     match start {
         FeedStart::Cursor(_) => Ok(Duration::from_secs(seconds).min(wait_max)),
         FeedStart::State | FeedStart::Now => Ok(Duration::ZERO),
@@ -291,6 +294,7 @@ fn to_row(row: &FeedRow, names: &FeedNames) -> dto::AccessFeedRow {
         object_id: object.map(|object| object.id),
         object_type: object.map(|object| object.object_type.clone()),
         object: object.map(|object| object.key.clone()),
+        renamed: row.is_renamed,
     }
 }
 

@@ -27,6 +27,8 @@ pub struct FeedRow {
     /// Whether the consumer may know the user's name.
     pub may_name_user: bool,
     pub object: Option<FeedObject>,
+    /// Whether the access continues, and the row is only lost and gained again because a name has changed.
+    pub is_renamed: bool,
 }
 
 /// An object, named as the consumer writes it.
@@ -111,7 +113,8 @@ impl Step {
             for row in found.rows.iter().filter(|row| part.delivers(row, &renamed)) {
                 let event = known_command.and_then(|command| deciding_event(command, &difference, part, row));
                 let at = NextRow { position: row.position, ..next };
-                rows.push(FoundRow { row: self.describe(question, part, row), at, event });
+                let is_renamed = part.is_of_renamed() && self.is_kept(question, &difference, row);
+                rows.push(FoundRow { row: self.describe(question, part, row, is_renamed), at, event });
                 if self.kind == ChangeKind::Time {
                     timed_grants.extend(change.causes(row.position).grants);
                 }
@@ -170,8 +173,15 @@ impl Step {
         }
     }
 
+    /// Whether the consumer has a row before and after the step. If the consumer ceases to know the user's name, the row
+    /// counts as lost, because the consumer could not tell later whose access ends.
+    fn is_kept(&self, question: &FeedQuestion, difference: &AccessChange, row: &AccessRow) -> bool {
+        let was_named = question.may_name(self.policy_before(), row.user);
+        was_named == question.may_name(&self.state.policy, row.user) && difference.is_kept(row.position)
+    }
+
     /// Names a row by the state in which the access exists. So a loss reveals nothing of where an object went.
-    fn describe(&self, question: &FeedQuestion, part: Part, row: &AccessRow) -> FeedRow {
+    fn describe(&self, question: &FeedQuestion, part: Part, row: &AccessRow, is_renamed: bool) -> FeedRow {
         let change = if matches!(part, Part::Removed(_)) { DiffChange::Lost } else { row.change };
         let policy = if change == DiffChange::Lost { self.policy_before() } else { &*self.state.policy };
         let caller = question.naming_caller();
@@ -184,7 +194,13 @@ impl Step {
             object_type: policy.type_name_for(&caller, view.object_type.as_str()).to_owned(),
             key: policy.key_of(&caller, &view).map_or_else(|| view.id.to_string(), str::to_owned),
         });
-        FeedRow { change, user: row.user, may_name_user: question.may_name(policy, row.user), object }
+        FeedRow {
+            change,
+            user: row.user,
+            may_name_user: question.may_name(policy, row.user),
+            object,
+            is_renamed,
+        }
     }
 
     fn cause_of_time(&self, question: &FeedQuestion, grants: &BTreeSet<GrantId>) -> FeedCause {
@@ -268,6 +284,13 @@ fn cause_of_command(command: &AppliedCommand, event: Option<&'static str>) -> Fe
 }
 
 impl Part {
+    const fn is_of_renamed(self) -> bool {
+        match self {
+            Self::Removed(selection) | Self::Added(selection) => !matches!(selection, Selection::Everything),
+            Self::Difference => false,
+        }
+    }
+
     /// Whether a row belongs to this part, and not to the parts of a renamed object or user.
     fn delivers(self, row: &AccessRow, renamed: &Renamed) -> bool {
         let is_object_renamed =

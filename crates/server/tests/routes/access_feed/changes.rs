@@ -145,3 +145,42 @@ async fn renamed_object_or_user_loses_its_rows_before_it_gains_them_again() {
     site.api.admin("PATCH", "/users/kim", json!({"external_id": "kimberly"})).await.ok(200);
     assert_eq!(consumer.lines().await, ["-kimberly draft: Outside", "+kimberly draft: Outside"]);
 }
+
+/// Writes each row of a named user like `-kim`, with `renamed` after it if the row has that mark.
+async fn marks(consumer: &mut super::site::Consumer<'_>) -> Vec<String> {
+    let mut marks = Vec::new();
+    for change in consumer.changes().await {
+        let lost = change.lost.iter().map(|row| ('-', row));
+        for (sign, row) in lost.chain(change.gained.iter().map(|row| ('+', row))) {
+            let mark = if row.renamed { " renamed" } else { "" };
+            marks.extend(row.user.as_ref().map(|user| format!("{sign}{user}{mark}")));
+        }
+    }
+    marks
+}
+
+#[tokio::test]
+async fn rows_are_marked_as_renamed_only_if_the_access_continues() {
+    let site = Site::new().await;
+    site.share("user:kim", json!({})).await;
+    site.share("user:alice", json!({})).await;
+    let mut consumer = site.follow_as(&site.token, &format!("{DOCUMENTS}&limit=1")).await;
+
+    site.send("PATCH", "/objects/doc/plan", json!({"external_id": "draft"})).await.ok(200);
+    assert_eq!(
+        marks(&mut consumer).await,
+        ["-kim renamed", "-alice renamed", "+kim renamed", "+alice renamed"]
+    );
+
+    site.apply(json!([{"user": {"external_id": "alice", "username": "alicia"}}])).await;
+    assert_eq!(marks(&mut consumer).await, ["-alice renamed", "+alice renamed"]);
+
+    site.apply(json!([{"user": {"external_id": "alice", "username": "ally", "active": false}}])).await;
+    assert_eq!(marks(&mut consumer).await, ["-alice"], "the same command has suspended the user");
+
+    site.apply(json!([{"user": {"external_id": "alice", "username": "alice", "active": true}}])).await;
+    assert_eq!(marks(&mut consumer).await, ["+alice"]);
+
+    site.api.admin("DELETE", "/groups/staff/members/kim", json!(null)).await.ok(204);
+    assert_eq!(marks(&mut consumer).await, ["-kim"], "a later loss would have no name");
+}
