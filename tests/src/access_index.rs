@@ -6,7 +6,8 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},
-    time::Duration,
+    hash::{DefaultHasher, Hash, Hasher},
+    time::{Duration, Instant},
 };
 
 /// Small pages leave many cursors in the middle of a change.
@@ -26,7 +27,14 @@ pub struct AccessIndex {
     pub rows_by_cause: BTreeMap<String, usize>,
     /// The objects whose rows have changed since a comparison began.
     changed: BTreeSet<String>,
+    /// The same rows as `users`, by their ids.
+    pub rows: RowIds,
+    /// When the index last left each of its earlier states, by the hash of the state's rows.
+    left_at: BTreeMap<u64, Instant>,
 }
+
+/// The id of the user and the id of the object of each row. A platform-wide row has an empty id for the object.
+pub type RowIds = BTreeSet<(String, String)>;
 
 impl AccessIndex {
     pub fn new(permission: &str) -> Self {
@@ -76,6 +84,7 @@ impl AccessIndex {
     /// Deletes all rows, because the present state follows.
     pub fn reset(&mut self) {
         self.users.clear();
+        self.rows.clear();
         self.loads += 1;
     }
 
@@ -84,6 +93,7 @@ impl AccessIndex {
     /// # Errors
     /// Fails if a row contradicts the index.
     pub fn apply(&mut self, change: &Value) -> anyhow::Result<()> {
+        self.left_at.insert(hash_of(&self.rows), Instant::now());
         for side in ["lost", "gained"] {
             for row in list(change, side)? {
                 let object = match row.get("object") {
@@ -92,9 +102,10 @@ impl AccessIndex {
                 };
                 let users = self.users.entry(object.clone()).or_default();
                 let user = text(row, "/user_id")?;
+                let ids = (user.clone(), text(row, "/object_id").unwrap_or_default());
                 let fits = match side {
-                    "lost" => users.remove(&user).is_some(),
-                    _ => users.insert(user, text(row, "/user")?).is_none(),
+                    "lost" => users.remove(&user).is_some() && self.rows.remove(&ids),
+                    _ => users.insert(user, text(row, "/user")?).is_none() && self.rows.insert(ids),
                 };
                 ensure!(fits, "{row} is {side} twice, the second time in {change}");
                 self.changed.insert(object);
@@ -103,6 +114,11 @@ impl AccessIndex {
         }
         self.users.retain(|_, users| !users.is_empty());
         Ok(())
+    }
+
+    /// Returns whether the index had exactly these rows at any time since a moment.
+    pub fn had_since(&self, rows: &RowIds, since: Instant) -> bool {
+        self.rows == *rows || self.left_at.get(&hash_of(rows)).is_some_and(|left_at| *left_at >= since)
     }
 
     /// Compares the index with "who can", on its own objects and on the given objects. An object whose access changes
@@ -144,6 +160,12 @@ impl AccessIndex {
             .map(|it| Ok((text(it, "/user/id")?, text(it, "/user/username")?)))
             .collect()
     }
+}
+
+fn hash_of(rows: &RowIds) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    rows.hash(&mut hasher);
+    hasher.finish()
 }
 
 fn list<'a>(value: &'a Value, member: &str) -> anyhow::Result<&'a Vec<Value>> {

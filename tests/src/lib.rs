@@ -18,7 +18,7 @@ mod server;
 mod stream;
 mod tools;
 
-pub use access_index::AccessIndex;
+pub use access_index::{AccessIndex, RowIds};
 pub use caller::{Caller, Response};
 pub use clock::SettableClock;
 pub use fleet::Fleet;

@@ -1,7 +1,12 @@
 //! Consumers follow the changes of access on real servers, while consumers and servers are killed.
 
+mod cluster;
+mod healing;
 mod publisher;
 mod random_changes;
+mod service;
+mod site;
+mod subscriber;
 
 use anyhow::ensure;
 use charter_test_services::Nats;

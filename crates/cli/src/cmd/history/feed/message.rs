@@ -21,25 +21,94 @@ pub(super) enum Message {
     Started { cursor: String },
     #[serde(rename = "charter.access.changed")]
     Changed(Box<AccessFeedChange>),
+    /// The feed is current up to the message with this id. A sign of life is never stored.
+    #[serde(rename = "charter.access.alive", skip_deserializing)]
+    Alive { last: String },
 }
 
-#[derive(Serialize)]
-struct CloudEvent<'a> {
-    specversion: &'static str,
-    id: String,
+/// What ties a message to the earlier messages of its subject.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub(super) struct Links {
+    /// The id of the message before this message, by which a subscriber notices a gap.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) previous: Option<String>,
+    /// Only publishers read this attribute. Release 0.5.0 did not write it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) beginning: Option<Beginning>,
+}
+
+/// The last reset or start of a subject, without which the later messages don't give the whole state. The attributes of
+/// a CloudEvent can't be objects, so it is written as `SEQUENCE:ID`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub(super) struct Beginning {
+    pub(super) sequence: u64,
+    /// The sequence alone would also match a message of a stream that was created again.
+    pub(super) id: String,
+}
+
+impl From<Beginning> for String {
+    fn from(beginning: Beginning) -> Self {
+        format!("{}:{}", beginning.sequence, beginning.id)
+    }
+}
+
+impl TryFrom<String> for Beginning {
+    type Error = std::num::ParseIntError;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        let (sequence, id) = text.split_once(':').unwrap_or_default();
+        Ok(Self { sequence: sequence.parse()?, id: id.to_owned() })
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct CloudEvent {
+    specversion: String,
+    pub(super) id: String,
     source: String,
     #[serde(flatten)]
-    message: &'a Message,
+    pub(super) links: Links,
+    #[serde(flatten)]
+    pub(super) message: Message,
+}
+
+impl CloudEvent {
+    pub(super) fn new(message: Message, permission: &PermissionKey, links: Links) -> Outcome<Self> {
+        let id = message.id(permission)?.to_string();
+        Ok(Self { specversion: "1.0".to_owned(), id, source: source_of(permission), links, message })
+    }
+
+    pub(super) fn is_about(&self, permission: &PermissionKey) -> bool {
+        self.source == source_of(permission)
+    }
+
+    pub(super) fn to_json(&self) -> Outcome<String> {
+        serde_json::to_string(self).context("write a change of access")
+    }
+}
+
+fn source_of(permission: &PermissionKey) -> String {
+    format!("urn:charter:access:{permission}")
 }
 
 impl Message {
     /// Returns where the feed continues after this message. After a reset, it continues with the present state.
     pub(super) fn cursor(&self) -> Option<&str> {
         match self {
-            Self::Reset => None,
+            Self::Reset | Self::Alive { .. } => None,
             Self::Started { cursor } => Some(cursor),
             Self::Changed(change) => Some(&change.cursor),
         }
+    }
+
+    pub(super) const fn is_beginning(&self) -> bool {
+        matches!(self, Self::Reset | Self::Started { .. })
+    }
+
+    /// Whether access has changed, in contrast to a beginning and to the state that follows a beginning.
+    pub(super) fn is_news(&self) -> bool {
+        matches!(self, Self::Changed(change) if change.cause.kind != AccessFeedCauseKind::State)
     }
 
     /// A change keeps its id when it is sent again, so that a receiver can drop the repetition. A reset and the state
@@ -63,19 +132,9 @@ impl Message {
         let hash = Sha256::digest(serde_json::to_vec(&facts).context("write a change of access")?);
         Ok(Builder::from_custom_bytes(hash.first_chunk().copied().unwrap_or_default()).into_uuid())
     }
-
-    pub(super) fn to_cloud_event(&self, permission: &PermissionKey) -> Outcome<String> {
-        let event = CloudEvent {
-            specversion: "1.0",
-            id: self.id(permission)?.to_string(),
-            source: format!("urn:charter:access:{permission}"),
-            message: self,
-        };
-        serde_json::to_string(&event).context("write a change of access")
-    }
 }
 
-/// Returns one line for each row, with the losses first.
+/// Returns one line for each row, with the losses first. A renamed row has one line, with its new name.
 pub(super) fn lines_of(change: &AccessFeedChange) -> Vec<String> {
     let cause = cause_text(&change.cause);
     let line = |verb: &str, row: &AccessFeedRow| {
@@ -87,8 +146,9 @@ pub(super) fn lines_of(change: &AccessFeedChange) -> Vec<String> {
         format!("{}  {user}  {verb}  {place}  {cause}", change.at)
     };
     let gain = if change.cause.kind == AccessFeedCauseKind::State { "has" } else { "gained" };
-    let losses = change.lost.iter().map(|row| line("lost", row));
-    losses.chain(change.gained.iter().map(|row| line(gain, row))).collect()
+    let losses = change.lost.iter().filter(|row| !row.renamed).map(|row| line("lost", row));
+    let gains = change.gained.iter().map(|row| line(if row.renamed { "keeps" } else { gain }, row));
+    losses.chain(gains).collect()
 }
 
 fn cause_text(cause: &AccessFeedCause) -> String {
