@@ -138,6 +138,21 @@ kill "$sync" || { cat "$work/sync.log"; exit 1; }
 wait "$sync"
 charter user show docs:bob >/dev/null
 
+echo "the unit for feeds is confined, and its command waits for NATS"
+feed_unit=${unit%.service}-feed@.service
+cp "$feed_unit" "${feed_unit%.service}docs.service"
+check_unit "${feed_unit%.service}docs.service"
+rm "${feed_unit%.service}docs.service"
+arguments=$(sed -n 's/^ARGUMENTS=//p' docs/reference/access-feed.md)
+read -ra command < <(unit=$feed_unit setting ExecStart | sed "s/.ARGUMENTS/$arguments/")
+env -i "PATH=$root/usr/bin" "$(unit=$feed_unit setting Environment)" "SSL_CERT_FILE=$work/certificate.pem" \
+  "CHARTER_SERVER=$CHARTER_SERVER" "CHARTER_TOKEN=$token" CHARTER_NATS_URL=nats://127.0.0.1:1 \
+  "${command[@]}" 2>"$work/feed.log" &
+feed=$!
+for _ in {1..300}; do grep -q 'Trying again' "$work/feed.log" && break; sleep 0.1; done
+kill "$feed" || { cat "$work/feed.log"; exit 1; }
+wait "$feed"
+
 echo "the agent of its package enrolls, and reports its runtime"
 crates/modules/agent/deploy/package.sh "$1" "$work" -Znone >/dev/null
 package --install "$work"/charter-agent_*.deb

@@ -1,7 +1,10 @@
 """The server's chart on a real API server, with the values of the manual, and its pods from the image."""
 
+import json
 import os
 import signal
+import socket
+from urllib.parse import urlsplit
 
 import pytest
 
@@ -110,4 +113,33 @@ def test_pod_of_sync_feeds_the_server_from_a_database(node: Node) -> None:
     eventually(lambda: "everything was compared" in pod.log())
     assert "bob" in installation.charter(server, "user show docs:bob")
     assert b"\ncharter_sync_leader 1" in pod.request({"port": "metrics", "path": "/metrics"}).read()
+    pod.stop()
+
+
+def test_pod_of_a_feed_publishes_on_nats(node: Node) -> None:
+    installation = Installation(node, "feed")
+    installation.create_certificate()
+    node.cluster.kubectl(
+        "create", "configmap", "authorities", "--namespace=feed", f"--from-file=ca.crt={node.cluster.authority}"
+    )
+    values = values_in_manual("one-server.yaml") | {"authoritiesConfigMap": "authorities"}
+    feed = {"secret": "docs", "permissions": ["docs.doc.read", "docs.doc.edit"], "subject": "chart.{permission}"}
+    values["feeds"] = {"docs": feed | {"type": "doc"}}
+    installation.helm("install", values)
+    [server] = installation.start(1)
+    assert installation.accepts_code_of(server)
+    catalog = CHECKOUT / "sdks/cases/catalog.yaml"
+    token = installation.charter(server, f"application create docs --folder docs --catalog {catalog}")
+    node.cluster.create_secret("feed", "docs", {"token": token, "nats": os.environ["CHARTER_NATS_URL"]})
+
+    [manifest] = node.cluster.pods("feed", "app.kubernetes.io/component=feed-docs", 1)
+    pod = Pod(node, manifest)
+
+    eventually(lambda: pod.log().count("no stream has this subject") == 2)
+    nats = urlsplit(os.environ["CHARTER_NATS_URL"])
+    stream = json.dumps({"name": "CHART", "subjects": ["chart.>"]})
+    with socket.create_connection((nats.hostname, nats.port)) as connection:
+        request = f"PUB $JS.API.STREAM.CREATE.CHART _INBOX.chart {len(stream)}\r\n{stream}\r\n"
+        connection.sendall(f"CONNECT {{}}\r\n{request}".encode())
+        eventually(lambda: pod.log().count("The feed continues") == 2)
     pod.stop()

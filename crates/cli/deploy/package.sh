@@ -15,7 +15,7 @@ install -D --strip "$binary-module-minetest" "$tree/libexec/charter/charter-modu
 install -D --strip "$binary-module-acl" "$tree/libexec/charter/charter-module-acl"
 install -Dm644 -t "$tree/share/charter/proto" crates/modules/module-protocol/proto/{module,runtime}.proto crates/modules/plugin/proto/*
 install -Dm644 -t "$tree/share/charter/monitoring" "$deploy"/monitoring/*
-install -Dm644 -t "$tree/lib/systemd/system" "$deploy"/{charter,charter-sync@}.service
+install -Dm644 -t "$tree/lib/systemd/system" "$deploy"/{charter,charter-feed@,charter-sync@}.service
 install -Dm644 "$deploy/charter.sysusers" "$tree/lib/sysusers.d/charter.conf"
 install -Dm644 "$deploy/charter.tmpfiles" "$tree/lib/tmpfiles.d/charter.conf"
 install -Dm644 -t "$tree/share/doc/charter" LICENSE "$deploy/charter.toml"

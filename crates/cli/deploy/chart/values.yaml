@@ -67,6 +67,14 @@ gateways:
 #   replicas   1 by default. Further copies wait for the first to fail
 sync: {}
 
+# The publishers of feeds of access on NATS, by name: docs/integrate/feed-on-nats.md. Each has these members:
+#   secret                a Secret with a token of Charter in the key `token`, and the URL of NATS in the key `nats`
+#   permissions           the list of the permissions
+#   subject               such as "access.{permission}"
+#   type, folder, start   optional, as the options of `charter feed`
+#   replicas              1 by default. Several copies store no message twice
+feeds: {}
+
 service:
   type: ClusterIP
   port: 7400

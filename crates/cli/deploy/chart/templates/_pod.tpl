@@ -73,3 +73,14 @@ securityContext:
 - ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]
 {{ toYaml .Values.networkPolicy.egress }}
 {{- end }}
+
+{{- /* The variables of a pod that calls the servers. It takes `root`, and the name of the `secret` with its token. */}}
+{{- define "charter.clientEnv" -}}
+{{- $server := printf "%s.%s.svc:%v" (include "charter.name" .root) .root.Release.Namespace .root.Values.service.port -}}
+- {name: CHARTER_SERVER, value: "{{ include "charter.scheme" .root }}://{{ $server }}"}
+- {name: CHARTER_TOKEN, valueFrom: {{ include "charter.fromSecret" (dict "secret" .secret "key" "token") }}}
+{{- if .root.Values.authoritiesConfigMap }}
+- {name: SSL_CERT_FILE, value: /etc/ssl/certs/ca-certificates.crt}
+- {name: SSL_CERT_DIR, value: /etc/charter/authorities}
+{{- end }}
+{{- end }}

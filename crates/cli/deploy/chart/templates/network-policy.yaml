@@ -16,10 +16,12 @@ spec:
       {{- with .Values.networkPolicy.from }}
       from: {{ toJson . }}
       {{- end }}
-    {{- range $application, $_ := .Values.sync }}
-    {{- $labels := set (include "charter.release" $ | fromYaml) "app.kubernetes.io/component" (print "sync-" $application) }}
+    {{- range $kind, $clients := dict "sync" .Values.sync "feed" .Values.feeds }}
+    {{- range $key, $_ := $clients }}
+    {{- $labels := set (include "charter.release" $ | fromYaml) "app.kubernetes.io/component" (print $kind "-" $key) }}
     - ports: [{port: 7400}]
       from: [{podSelector: {matchLabels: {{ toJson $labels }}}}]
+    {{- end }}
     {{- end }}
     - ports: [{port: 7401}]
       from: [{podSelector: {{ $servers }}}]

@@ -3,7 +3,6 @@
 {{- $name := printf "%s-sync-%s" (include "charter.name" $) $application }}
 {{- $selector := set (include "charter.release" $ | fromYaml) "app.kubernetes.io/component" (print "sync-" $application) }}
 {{- $file := toYaml $sync.file }}
-{{- $server := printf "%s.%s.svc:%v" (include "charter.name" $) $.Release.Namespace $.Values.service.port }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -41,13 +40,8 @@ spec:
             httpGet: {path: /healthz, port: metrics}
             timeoutSeconds: 5
           env:
-            - {name: CHARTER_SERVER, value: "{{ include "charter.scheme" $ }}://{{ $server }}"}
-            - {name: CHARTER_TOKEN, valueFrom: {{ include "charter.fromSecret" (dict "secret" $sync.secret "key" "token") }}}
+            {{- include "charter.clientEnv" (dict "root" $ "secret" $sync.secret) | nindent 12 }}
             - {name: CHARTER_SYNC_DATABASE, valueFrom: {{ include "charter.fromSecret" (dict "secret" $sync.secret "key" "database") }}}
-            {{- if $.Values.authoritiesConfigMap }}
-            - {name: SSL_CERT_FILE, value: /etc/ssl/certs/ca-certificates.crt}
-            - {name: SSL_CERT_DIR, value: /etc/charter/authorities}
-            {{- end }}
           volumeMounts:
             - {name: file, mountPath: /etc/charter/sync, readOnly: true}
             {{- if $.Values.authoritiesConfigMap }}
