@@ -112,6 +112,7 @@ test("the timeline has each user in one row and each period in one bar, and its 
         const ended = end < span.end ? cause(end) : undefined;
         periods.push({
           user: { id },
+          permissions: ["docs.doc.read"],
           began: cause(start),
           ended,
           through: [{ group: { id: `group ${below(2)}` } }],

@@ -5,7 +5,7 @@ import json
 import sys
 import time
 
-import nats
+import nats.aio.msg
 
 
 async def follow(subject: str, urls: list[str]) -> None:

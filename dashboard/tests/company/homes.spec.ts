@@ -69,7 +69,7 @@ test("the manager of a folder gives it a group and a role", async ({ site, compa
   await carl.main.getByRole("checkbox", { name: "Stop a server" }).check();
   await carl.inspect("home-role");
   await carl.press(/^Save 1 change/);
-  await carl.settled();
+  await expect(carl.notice).toContainText("1 change saved.");
   await carl.open("/objects/folder/eu-staging/groups-and-roles");
   await expect(carl.row(/eu-staging\/stopper/)).toContainText(STOP);
   await carl.inspect("home");

@@ -89,11 +89,13 @@ test("long work shows its progress with an estimate, and is stopped and resumed"
   }
   await ada.open("/system");
 
-  await ada.change("Rebuild: audit_history");
   const operation = ada.row(/audit_history\/2/);
-  await expect(operation).toContainText(/Running, [\d,]+ of [\d,]+, about .* left/);
-  await ada.press(/^Stop/, operation);
-  await ada.confirm("Stop");
+  await site.withSlowServer(async () => {
+    await ada.change("Rebuild: audit_history");
+    await expect(operation).toContainText(/Running, [\d,]+ of [\d,]+, about .* left/);
+    await ada.press(/^Stop/, operation);
+    await ada.confirm("Stop");
+  });
   await expect(operation).toContainText("Cancelled");
   await ada.press(/^Resume/, operation);
   await ada.confirm("Resume");

@@ -88,6 +88,12 @@ export class Installation {
     await this.server?.stop();
   }
 
+  /** Keeps long work running while `steps` look at it, even on a fast machine. */
+  async withSlowServer(steps: () => Promise<void>) {
+    if (!this.server) throw new Error("No server runs.");
+    await this.server.slowedDuring(steps);
+  }
+
   /** Starts a server on SQLite again, as if some minutes had passed. */
   async restartLater(minutes: number, options: Record<string, string> = {}) {
     await this.stopServer();

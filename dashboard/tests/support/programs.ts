@@ -87,6 +87,20 @@ export class Process {
     return this.output;
   }
 
+  /** Lets the process run for only a fifth of the time, until `steps` are done. */
+  async slowedDuring(steps: () => Promise<void>) {
+    const done = new AbortController();
+    const slowing = async () => {
+      while (!done.signal.aborted) {
+        this.child.kill("SIGSTOP");
+        await setTimeout(80);
+        this.child.kill("SIGCONT");
+        await setTimeout(20);
+      }
+    };
+    await Promise.all([slowing(), steps().finally(() => done.abort())]);
+  }
+
   /** Ends the process with its children. */
   async stop() {
     if (this.child.pid && this.child.exitCode === null && this.child.signalCode === null)
