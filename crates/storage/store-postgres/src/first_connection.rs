@@ -11,9 +11,12 @@ use crate::{
 use charter_store::StoreError;
 use sqlx::{PgConnection, Row};
 use std::{io, time::Duration};
+use tokio::time::Instant;
 
 /// The time limit for all checks before a store is opened.
 const OPENING_SECONDS_MAX: u64 = 30;
+/// For so long, the first connection is tried again if it takes too long, as on an overloaded machine.
+const WAITING_SECONDS_MAX: u64 = 15;
 
 /// The oldest supported version of PostgreSQL.
 const MAJOR_OLDEST: i32 = 13;
@@ -37,13 +40,21 @@ pub(crate) async fn open(
     access: Access,
 ) -> Result<PgConnection, StoreError> {
     let route = Route::new(url, purpose, access);
-    let connecting = async {
+    let route = &route;
+    let connect = || async move {
         let mut connection = route.connect_without_settings().await?;
-        pooler::require_own_session(&route, &mut connection).await?;
+        pooler::require_own_session(route, &mut connection).await?;
         route.configure(&mut connection).await?;
         Ok(connection)
     };
-    connecting.await.map_err(|error| refused(url, error))
+    let deadline = Instant::now() + Duration::from_secs(WAITING_SECONDS_MAX);
+    loop {
+        match connect().await {
+            Err(sqlx::Error::Io(io)) if io.kind() == io::ErrorKind::TimedOut && Instant::now() < deadline => {
+            }
+            connected => return connected.map_err(|error| refused(url, error)),
+        }
+    }
 }
 
 fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
@@ -63,12 +74,23 @@ fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
                     "nothing answers at `{server}`: check the host and port, and that the database is running"
                 )
             }
-            io::ErrorKind::InvalidData if is_authority_as_server(io) => format!(
-                "the certificate of `{server}` is marked as an authority (`CA:TRUE`), and Charter can't verify such a \
+            io::ErrorKind::InvalidData if has_certificate_fault(io, &webpki::Error::CaUsedAsEndEntity) => {
+                format!(
+                    "the certificate of `{server}` is marked as an authority (`CA:TRUE`), and Charter can't verify such a \
                  certificate: give the database a certificate with `CA:FALSE`, and name it or its issuer in \
                  `sslrootcert`. For a self-signed certificate, add `-addext basicConstraints=critical,CA:FALSE` to \
                  `openssl req -x509`"
-            ),
+                )
+            }
+            io::ErrorKind::InvalidData
+                if has_certificate_fault(io, &webpki::Error::UnsupportedCertVersion) =>
+            {
+                format!(
+                    "the certificate of `{server}` has version 1 of X.509, which Charter can't read: give the database a \
+                 certificate with an extension, such as by adding `-extfile FILE` with a `subjectAltName` to \
+                 `openssl x509 -req`"
+                )
+            }
             io::ErrorKind::InvalidData => tls_failed(io),
             io::ErrorKind::NotFound if !url.is_socket() => {
                 format!("a file of `sslrootcert`, `sslcert` or `sslkey` is missing ({io}): check its path")
@@ -78,7 +100,10 @@ fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
                  `sslcert` and `sslkey`, and check the firewall"
             ),
             io::ErrorKind::TimedOut => {
-                format!("`{server}` does not answer ({io}): check the host, port and firewall")
+                format!(
+                    "`{server}` does not answer, and was tried for {WAITING_SECONDS_MAX} seconds: check whether a machine is \
+                     overloaded, and check the host, port and firewall"
+                )
             }
             _ => format!("`{server}` can't be reached ({io}): check the host and port"),
         },
@@ -102,12 +127,12 @@ fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
     not_a_store(url, why)
 }
 
-/// Whether TLS failed because the server's own certificate is marked as an authority. `openssl req -x509` marks
-/// certificates so by default. `psql` accepts them, but `SQLx` has no option for that.
-fn is_authority_as_server(error: &io::Error) -> bool {
+/// Whether TLS failed for this fault of the server's certificate. OpenSSL makes certificates with some faults by default.
+/// `psql` accepts them, but `SQLx` has no option for that.
+fn has_certificate_fault(error: &io::Error, fault: &webpki::Error) -> bool {
     match error.get_ref().and_then(|cause| cause.downcast_ref()) {
         Some(rustls::Error::InvalidCertificate(rustls::CertificateError::Other(other))) => {
-            other.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity)
+            other.0.downcast_ref() == Some(fault)
         }
         _ => false,
     }

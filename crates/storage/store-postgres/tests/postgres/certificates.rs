@@ -147,3 +147,22 @@ async fn renewed_authority_and_client_certificate_count_after_a_restart_of_the_d
     assert_eq!(append(&*store).await.unwrap(), 2);
     store.head_notifications().await.unwrap();
 }
+
+/// `openssl x509 -req` of OpenSSL 3.0 makes such a certificate, if it gets no extension.
+#[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
+async fn certificate_of_version_1_is_refused_by_its_cause() {
+    let fixture = Fixture::start().await;
+    let key = KeyPair::generate().unwrap();
+    let certificate = CertificateParams::default().self_signed(&key).unwrap();
+    // The first member of the signed part is the version, where 2 means version 3. It is read before any signature.
+    let mut bytes = certificate.der().to_vec();
+    let version = bytes.windows(5).position(|member| member == [0xa0, 3, 2, 1, 2]).unwrap() + 4;
+    bytes[version] = 0;
+    let text = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, bytes);
+    fixture.write("server.crt", &format!("-----BEGIN CERTIFICATE-----\n{text}\n-----END CERTIFICATE-----\n"));
+    fixture.write("server.key", &key.serialize_pem());
+    fixture.turn_tls_on().await;
+
+    fixture.assert_refused("sslmode=require", "has version 1 of X.509").await;
+}

@@ -236,3 +236,21 @@ async fn address_is_displayed_with_database_but_without_password() {
     assert!(shown.contains(&database.name), "{shown}");
     database.remove().unwrap();
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
+async fn opening_waits_for_a_database_that_answers_late() {
+    let db = Db::fresh().await;
+    let (proxy, url) = crate::proxy::proxy_to(&db.database.server_url).await;
+    proxy.set(charter_test_services::ProxyMode::Silent);
+    let url = url.parse().unwrap();
+    let answering_late = async {
+        tokio::time::sleep(std::time::Duration::from_secs(5)).await;
+        proxy.set(charter_test_services::ProxyMode::Pass);
+    };
+
+    let (opened, ()) =
+        tokio::join!(PostgresStore::open(&url, db.folder.path(), Access::Server), answering_late);
+
+    opened.unwrap().close().await;
+}
