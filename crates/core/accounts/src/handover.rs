@@ -1,6 +1,11 @@
 //! Prepares a handover: encrypts the address and the identity that its caller states, and stores the new password.
 
-use crate::{accounts::Accounts, error::IdentityError, secret::SecretText, users::ProfilePatch};
+use crate::{
+    accounts::Accounts,
+    error::IdentityError,
+    secret::SecretText,
+    users::{ProfileEdit, ProfilePatch},
+};
 use charter_commands::HandOver;
 use charter_engine::{Receipt, Request, RequestMeta};
 use charter_events::{Identity, UserId};
@@ -33,7 +38,8 @@ impl Accounts {
             identity: Some(ways.identity),
             ..ProfilePatch::default()
         };
-        let (edit, precondition) = self.edit(user, patch, None).await?;
+        self.require_key(user).await?;
+        let ProfileEdit { command: edit, precondition, .. } = self.edit(user, patch, None).await?;
         let command = HandOver { user, profile: edit.profile, has_password: ways.password.is_some() };
         let request = Request { precondition, ..Request::new(caller, command.into(), meta) };
         let Some(password) = ways.password else {

@@ -5,7 +5,7 @@ use crate::{
     accounts::Accounts,
     error::IdentityError,
     slugs::{slug_candidates, unique_slug},
-    users::{EDIT_ATTEMPTS_MAX, NewUser, PreparedUser, ProfilePatch, identity_at},
+    users::{EDIT_ATTEMPTS_MAX, NewUser, PreparedUser, ProfileEdit, ProfilePatch, identity_at},
 };
 use charter_commands::{
     AddMember, CancelDeletion, Class, Code, Command, CommandBatch, CreateGroup, ReactivateUser, RegisterUser,
@@ -208,7 +208,8 @@ impl Accounts {
             external_id: Some(external_id),
             ..ProfilePatch::default()
         };
-        let (edit, precondition) = self.edit(user, names, self.directory_issuer()).await?;
+        let ProfileEdit { command: edit, precondition, new_key } =
+            self.edit(user, names, self.directory_issuer()).await?;
         let precondition = Some(Precondition::same_suspension(policy, user, precondition));
         let stays_suspended = policy.status_before_deletion(user) == Some(UserStatus::Suspended)
             && !is_by(policy.suspended_only_by(user), &caller);
@@ -218,7 +219,11 @@ impl Accounts {
             SuspendUser { user }.into()
         };
         let batch = CommandBatch::of([CancelDeletion { user }.into(), edit.into(), status]);
-        Ok(self.engine.submit(Request { precondition, ..Request::new(caller, batch.into(), meta) }).await?)
+        let secrets = Vec::from_iter(new_key);
+        Ok(self
+            .engine
+            .submit(Request { secrets, precondition, ..Request::new(caller, batch.into(), meta) })
+            .await?)
     }
 
     async fn register_account(
@@ -281,9 +286,12 @@ impl Accounts {
         meta: RequestMeta,
     ) -> Result<Receipt, IdentityError> {
         let AccountChange { names, active, expected_version } = change;
-        self.require_key_to_return(user, active).await?;
         let has_edits = names.changes_profile() || names.kind.is_some();
-        let (edit, profile_precondition) = self.edit(user, names, self.directory_issuer()).await?;
+        let ProfileEdit { command: edit, precondition: profile_precondition, new_key } =
+            self.edit(user, names, self.directory_issuer()).await?;
+        if new_key.is_none() {
+            self.require_key_to_return(user, active).await?;
+        }
         let changed = edit.changed.clone();
         let policy = self.engine.policy();
         let reactivates = active == Some(true) && is_by(policy.suspended_only_by(user), &caller);
@@ -302,7 +310,8 @@ impl Accounts {
         if reactivates {
             precondition = Some(Precondition::same_suspension(&policy, user, precondition));
         }
-        let request = Request { precondition, ..Request::new(caller, command, meta) };
+        let request =
+            Request { secrets: Vec::from_iter(new_key), precondition, ..Request::new(caller, command, meta) };
         self.require_recent_for_profile(user, &changed, &request).await?;
         Ok(self.engine.submit(request).await?)
     }

@@ -5,7 +5,7 @@ use crate::{
     error::IdentityError,
     integrations::looks_like_another_key,
     slugs::unique_slug,
-    users::{PreparedUser, ProfilePatch},
+    users::{PreparedUser, ProfileEdit, ProfilePatch},
 };
 use charter_commands::{RegisterUser, goals::UserGoal};
 use charter_engine::Precondition;
@@ -36,7 +36,7 @@ pub struct PlannedUser {
     /// The id that the user has, or will have.
     pub user: UserId,
     pub goal: UserGoal,
-    /// The encryption key of a new user.
+    /// The encryption key of a new user, or of a user who had lost their key.
     pub key: Option<SecretWrite>,
 }
 
@@ -57,14 +57,18 @@ impl Accounts {
             return person.map_or_else(|| self.plan_new_user(caller, wanted), Ok);
         };
         let display_name = wanted.display_name;
-        let patch = ProfilePatch { username: wanted.username, display_name, ..ProfilePatch::default() };
-        let (edit, read) = self.edit(user, patch, None).await?;
+        let mut patch = ProfilePatch { username: wanted.username, display_name, ..ProfilePatch::default() };
+        // A profile that can be read has its key, and is usually in the cache.
+        if self.profile(user).await.is_none() && self.may_be_named_again(user).await? {
+            patch.external_id = Some(Some(wanted.external_id));
+        }
+        let ProfileEdit { command: edit, precondition: read, new_key } = self.edit(user, patch, None).await?;
         let compared = match read {
             Some(Precondition::Profile { encrypted, .. }) => encrypted,
             _ => profile.sealed.clone(),
         };
         let edit = edit.profile.is_some().then_some(edit);
-        Ok(PlannedUser { user, goal: UserGoal::Existing { user, compared, edit }, key: None })
+        Ok(PlannedUser { user, goal: UserGoal::Existing { user, compared, edit }, key: new_key })
     }
 
     /// Returns an item that changes nothing, if the key is that of a person whom the caller's integration acts for.

@@ -5,7 +5,6 @@ use crate::{
     authenticate::Authenticated,
     codes,
     error::{IdentityError, no_randomness},
-    missing_keys::lost_key,
     passwords,
     profile_encryption::EncryptError,
     secret::{SESSION_PREFIX, SecretText, new_secret, random_bytes},
@@ -57,6 +56,22 @@ pub struct ProfilePatch {
     pub external_id: Option<Option<ExternalId>>,
     /// The identity at a provider.
     pub identity: Option<Option<Identity>>,
+}
+
+/// The command for a patch, and what has to be submitted with it.
+pub(crate) struct ProfileEdit {
+    pub(crate) command: EditUser,
+    /// The state that the command was built from.
+    pub(crate) precondition: Option<Precondition>,
+    /// The key of a user who had lost theirs.
+    pub(crate) new_key: Option<SecretWrite>,
+}
+
+struct EditedProfile {
+    before: Profile,
+    key: UserKey,
+    is_key_new: bool,
+    precondition: Precondition,
 }
 
 impl ProfilePatch {
@@ -263,29 +278,35 @@ impl Accounts {
     ) -> Result<Receipt, IdentityError> {
         // A service has no password, so a user who becomes one loses it.
         let becomes_service = patch.kind == Some(UserKind::Service);
-        let secrets = becomes_service.then_some(SecretWrite::RemovePassword { user }).into_iter().collect();
-        let (command, precondition) = self.edit(user, patch, None).await?;
+        let ProfileEdit { command, precondition, new_key } = self.edit(user, patch, None).await?;
+        let secrets = becomes_service
+            .then_some(SecretWrite::RemovePassword { user })
+            .into_iter()
+            .chain(new_key)
+            .collect();
         let changed = command.changed.clone();
         let request = Request { secrets, precondition, ..Request::new(caller, command.into(), meta) };
         self.require_recent_for_profile(user, &changed, &request).await?;
         Ok(self.engine.submit(request).await?)
     }
 
-    /// The command for a patch, and the state that it was built from. `directory` is the issuer whose subjects the
-    /// caller's external ids are.
+    /// Returns the command for a patch. `directory` is the issuer whose subjects the caller's external ids are.
     pub(crate) async fn edit(
         &self,
         user: UserId,
         mut patch: ProfilePatch,
         directory: Option<&Issuer>,
-    ) -> Result<(EditUser, Option<Precondition>), IdentityError> {
+    ) -> Result<ProfileEdit, IdentityError> {
         let kind = patch.kind;
         if kind.is_some_and(|kind| self.is_linked_as_another_kind(user, kind)) && patch.identity.is_none() {
             // An identity belongs to a person or to a program, so it ends when the account's kind changes.
             patch.identity = Some(None);
         }
-        let Some((before, key, precondition)) = self.profile_to_edit(user, &patch).await? else {
-            return Ok((EditUser { user, kind, profile: None, changed: Vec::new() }, None));
+        let Some(EditedProfile { before, key, is_key_new, precondition }) =
+            self.profile_to_edit(user, &patch).await?
+        else {
+            let command = EditUser { user, kind, profile: None, changed: Vec::new() };
+            return Ok(ProfileEdit { command, precondition: None, new_key: None });
         };
         let after = self.with_valid_names(patch.apply(&before, directory)?, Some(&before))?;
         let policy = self.engine.policy();
@@ -294,11 +315,21 @@ impl Accounts {
         {
             self.require_no_twin(&policy, integration, &after)?;
         }
-        let changed = changed_fields(&before, &after);
+        let mut changed = changed_fields(&before, &after);
+        if is_key_new {
+            // The earlier display name and address are unknown. The command finds the other changes by their tags.
+            changed = vec![ProfileField::DisplayName];
+            changed.extend(after.email.is_some().then_some(ProfileField::Email));
+        }
         let has_changes = !changed.is_empty();
         let profile = has_changes.then(|| self.profile_cipher.encrypt(user, &key, &after)).transpose()?;
         let profile = profile.map(|encrypted| self.in_space_of(user, &after, encrypted));
-        Ok((EditUser { user, kind, profile, changed }, Some(precondition)))
+        let new_key = is_key_new.then_some(SecretWrite::PutUserKey { user, key });
+        Ok(ProfileEdit {
+            command: EditUser { user, kind, profile, changed },
+            precondition: Some(precondition),
+            new_key,
+        })
     }
 
     /// Whether a user is linked to an identity, and is not of this kind.
@@ -329,18 +360,24 @@ impl Accounts {
         &self,
         user: UserId,
         patch: &ProfilePatch,
-    ) -> Result<Option<(Profile, UserKey, Precondition)>, IdentityError> {
+    ) -> Result<Option<EditedProfile>, IdentityError> {
         let policy = self.engine.policy();
         let encrypted = policy.user(user).and_then(|user| user.profile);
         let Some(encrypted) = encrypted.filter(|_| patch.changes_profile()) else { return Ok(None) };
         let precondition = Precondition::Profile { user, encrypted: encrypted.sealed.clone() };
         let key = self.store.user_key(user).await?;
         match (self.profile(user).await, key) {
-            (Some(profile), Some(key)) => Ok(Some((profile, key, precondition))),
+            (Some(before), Some(key)) => {
+                Ok(Some(EditedProfile { before, key, is_key_new: false, precondition }))
+            }
             (None, Some(_)) => {
                 Err(CommandError::Unavailable { reason: "the user's names can't be read" }.into())
             }
-            (_, None) => Err(lost_key()),
+            (_, None) => {
+                let before = self.profile_to_state_again(user, encrypted, patch).await?;
+                let key = UserKey::new(random_bytes().ok_or_else(no_randomness)?);
+                Ok(Some(EditedProfile { before, key, is_key_new: true, precondition }))
+            }
         }
     }
 

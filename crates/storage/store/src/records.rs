@@ -31,11 +31,13 @@ pub enum RecordKind {
     LostTime,
     /// The names of an erased user, which the installation keeps for its auditors.
     KeptNames,
+    /// A user whom an event has erased that a restore has left out. Their names must not be stated again.
+    KnownErasure,
 }
 
 impl RecordKind {
     /// All kinds.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Factor,
         Self::Challenge,
         Self::Spent,
@@ -47,6 +49,7 @@ impl RecordKind {
         Self::DirectoryRefusal,
         Self::LostTime,
         Self::KeptNames,
+        Self::KnownErasure,
     ];
 
     /// The text that stores save.
@@ -63,6 +66,7 @@ impl RecordKind {
             Self::DirectoryRefusal => "directory_refusal",
             Self::LostTime => "lost_time",
             Self::KeptNames => "kept_names",
+            Self::KnownErasure => "known_erasure",
         }
     }
 

@@ -173,7 +173,9 @@ impl<'a> Goals<'a> {
         let request = self.request;
         let accounts = request.app.control.accounts();
         let planned = accounts.plan_user(&request.policy, &request.caller, wanted).await?;
-        accounts.require_key_to_return(planned.user, item.active).await?;
+        if planned.key.is_none() {
+            accounts.require_key_to_return(planned.user, item.active).await?;
+        }
         self.users_by_key.insert(item.external_id.to_string(), planned.user);
         self.users_by_username.extend(username.map(|username| (username, planned.user)));
         Ok(PlannedGoal { goal: Goal::User { names: planned.goal, active: item.active }, key: planned.key })
