@@ -173,11 +173,11 @@ async fn start_copies_and_features(
     bus: Option<BusConnection>,
 ) -> Result<(Copies, Features)> {
     setup.options.decision_log.start(control, bus.as_ref().map(BusConnection::bus)).await;
-    let backups = setup.options.schedule.start(control, setup.backups.as_ref(), setup.location.is_shared());
+    let backups =
+        setup.options.schedule.start(control, setup.backups.as_ref(), setup.location.is_shared()).await;
+    setup.options.wrapping.warn_if_readable_by_all();
     let publisher = match bus {
-        Some(bus) => {
-            Some(bus.publish(control, setup.options.nats_max_bytes, backups.trimmable.clone()).await?)
-        }
+        Some(bus) => Some(bus.publish(control, setup.options.nats_max_bytes, &backups).await?),
         None => None,
     };
     Ok((

@@ -1,6 +1,7 @@
 //! Publishes the log while the server runs, from connecting to the bus until the last message before the end.
 
 use crate::{
+    backup::RunningBackups,
     banner::StreamEntry,
     error::{Result, ServerError, error_chain},
     loss::{RETRY_PAUSE, examine_stream},
@@ -15,7 +16,7 @@ use std::{
     path::{Path, PathBuf},
     time::Duration,
 };
-use tokio::{sync::watch, task::JoinHandle};
+use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 /// How long publishing the remaining events may take at the end.
@@ -67,17 +68,18 @@ impl BusConnection {
         self,
         control: &ControlPlane,
         bytes_max: Option<NonZeroU64>,
-        trimmable: Option<watch::Receiver<Offset>>,
+        backups: &RunningBackups,
     ) -> Result<RunningPublisher> {
         let bus = self.bus;
         let log_id = control.log_id();
         let mut publisher = Publisher::new(bus.clone(), control.store(), log_id, control.versions())
             .with_stream_bytes_max(bytes_max);
-        if let Some(trimmable) = trimmable {
+        if let Some(trimmable) = backups.trimmable.clone() {
             publisher = publisher.with_trimming(trimmable);
         }
         let error = match self.error {
             Some(error) => Some(error),
+            None if backups.replaced.is_cancelled() => None,
             None => publisher.prepare().await.err(),
         };
         if let Some(error) = &error {
@@ -86,7 +88,8 @@ impl BusConnection {
             }
             tracing::warn!(code = error.code(), "{}", error_chain(error));
         }
-        let stop = CancellationToken::new();
+        // A replaced server would fill the new installation's stream with its own log.
+        let stop = backups.replaced.child_token();
         let stopped = stop.clone();
         let alarmed = control.clone();
         let examined_bus = bus.clone();

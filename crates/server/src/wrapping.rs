@@ -38,6 +38,19 @@ impl WrappingArgs {
     }
 }
 
+impl WrappingArgs {
+    /// Only warns, because earlier releases took such a file, and Kubernetes mounts secrets so by default.
+    pub(crate) fn warn_if_readable_by_all(&self) {
+        #[cfg(unix)]
+        if let Some(path) = &self.wrapping_key_file
+            && let Ok(metadata) = path.metadata()
+            && std::os::unix::fs::PermissionsExt::mode(&metadata.permissions()) & 0o004 != 0
+        {
+            tracing::warn!(path = %path.display(), "every user of this machine can read the wrapping key: use `chmod o-r`");
+        }
+    }
+}
+
 /// Explains that a key can't be unwrapped.
 pub fn missing_wrapping_key(error: &KeyUnavailable) -> ServerError {
     ServerError::new(error.to_string()).hint("name the file that has it with `--wrapping-key-file`")

@@ -10,12 +10,20 @@ use std::{
     path::{Path, PathBuf},
 };
 
+/// The name of a key file that was set aside continues with this text and a number.
+pub(super) const SET_ASIDE_MARK: &str = ".before-restore-";
+
 /// A file in a listing. It has no time, because copying a folder or a bucket changes the times of its files.
 #[derive(Debug, Clone)]
 pub struct ListedFile {
     pub name: String,
     pub bytes: u64,
 }
+
+/// The error of [`Files`] for a file whose content a bucket has moved into an archive.
+#[derive(Debug, thiserror::Error)]
+#[error("the file is archived")]
+pub struct ArchivedFile;
 
 /// A folder or a bucket. The calls may block on a disk.
 #[async_trait]
@@ -81,7 +89,7 @@ impl Files for FolderFiles {
         for entry in if_exists(fs::read_dir(self.0.join(".")))?.into_iter().flatten() {
             let entry = entry?;
             let Ok(name) = entry.file_name().into_string() else { continue };
-            if name.starts_with("charter-")
+            if (name.starts_with("charter-") || name.contains(SET_ASIDE_MARK))
                 && let Some(metadata) = if_exists(fs::metadata(entry.path()))?.filter(fs::Metadata::is_file)
             {
                 files.push(ListedFile { name, bytes: metadata.len() });

@@ -18,8 +18,10 @@ pub struct KeptBackup {
     pub log_id: LogId,
     /// Its last event.
     pub offset: Offset,
-    /// `None` if the beginning of the file is damaged.
+    /// `None` if the beginning of the file is damaged, or can't be read.
     pub made_at: Option<Timestamp>,
+    /// Why the time is not known.
+    pub fault: Option<String>,
     pub(super) hash_digits: String,
 }
 
@@ -31,7 +33,14 @@ impl KeptBackup {
         let offset = Offset::new(parts.next()?.parse().ok()?)?;
         let hash_digits = parts.next().filter(|digits| digits.len() == HASH_DIGITS)?.to_owned();
         let is_renamed = parts.any(|number| number.parse::<u32>().is_err());
-        (!is_renamed).then(|| Self { name: name.to_owned(), log_id, offset, made_at, hash_digits })
+        (!is_renamed).then(|| Self {
+            name: name.to_owned(),
+            log_id,
+            offset,
+            made_at,
+            fault: None,
+            hash_digits,
+        })
     }
 
     /// Whether its last event has this hash.

@@ -2,11 +2,19 @@
 //! wrote the file may replace it.
 
 use super::{
-    BackupError, KeysWritten, Place, UserKeys, format::digest_of_rows, keys::read_first,
-    place_file::PlaceFile, read_keys, timeline::hash_at, write_keys,
+    BackupError, KeysWritten, Place, UserKeys,
+    files::SET_ASIDE_MARK,
+    format::{Row, digest_of_rows},
+    keys::read_first,
+    place::list_files,
+    place_file::PlaceFile,
+    read_keys,
+    timeline::hash_at,
+    write_keys,
 };
 use charter_events::{Hash, LogId, Offset, Timestamp, UserId};
-use charter_store::{EXPORT_ROWS_MAX, Store};
+use charter_store::{EXPORT_ROWS_MAX, Store, UserKey};
+use std::collections::BTreeMap;
 use zeroize::Zeroizing;
 
 /// How often the key file is written in a row while the keys keep changing.
@@ -32,6 +40,44 @@ impl Place {
         let file = self.key_file(log_id);
         let Some(bytes) = file.read().await? else { return Ok(None) };
         read_keys(&mut bytes.as_slice()).map(Some).map_err(|error| keys_at(&file, error))
+    }
+
+    /// Returns the keys in those lines of a damaged key file that can still be read. A key may be wrong.
+    pub async fn salvaged_keys(&self, log_id: LogId) -> Result<BTreeMap<UserId, UserKey>, BackupError> {
+        let file = self.key_file(log_id);
+        let bytes = file.read().await?.ok_or_else(|| file.missing())?;
+        let key_in = |line| match serde_json::from_slice(line) {
+            Ok(Row::UserKey { user, key }) => Some((user, UserKey::new(key.bytes()))),
+            _ => None,
+        };
+        Ok(bytes.split(|byte| *byte == b'\n').filter_map(key_in).collect())
+    }
+
+    /// Sets a damaged key file aside, and writes it again from the store. Returns the address of the damaged file. A file
+    /// whose first line shows another history stays.
+    pub async fn mend_key_file(
+        &self,
+        store: &dyn Store,
+        now: Timestamp,
+    ) -> Result<Option<String>, BackupError> {
+        let log_id = store.head().await?.log_id;
+        if !matches!(self.keys(log_id).await, Err(BackupError::Keys { .. })) {
+            return Ok(None);
+        }
+        self.require_current(store).await?;
+        match self.has_own_key_file(store, log_id).await {
+            Ok(_) | Err(BackupError::Keys { .. }) => self.set_key_file_aside(store, now).await.map(Some),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Returns the addresses of the key files that were set aside. They keep the keys of users who were erased since.
+    pub async fn old_key_files(&self, log_id: LogId) -> Result<Vec<String>, BackupError> {
+        let file = self.key_file(log_id);
+        let prefix = format!("{}{SET_ASIDE_MARK}", file.name);
+        let listing = list_files(file.files).await?;
+        let old_files = listing.iter().filter(|listed| listed.name.starts_with(&prefix));
+        Ok(old_files.map(|listed| file.files.address(&listed.name)).collect())
     }
 
     /// Returns the users whose key is in the key file but not in the store. Fails with [`BackupError::ForeignKeys`] if
@@ -111,7 +157,7 @@ impl Place {
         let old_content = file.read().await?.ok_or_else(|| file.missing())?;
         let copy_at = |seconds: i64| PlaceFile {
             files: file.files,
-            name: format!("{}.before-restore-{seconds}", file.name),
+            name: format!("{}{SET_ASIDE_MARK}{seconds}", file.name),
         };
         let mut seconds = now.as_micros() / 1_000_000;
         while copy_at(seconds).read_start().await?.is_some() {

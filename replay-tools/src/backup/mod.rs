@@ -22,28 +22,33 @@ mod load;
 mod place;
 mod place_file;
 mod read;
+mod restorable;
 mod restore;
 mod secrets_file;
 mod segment;
 mod segment_plan;
 mod segment_writer;
+mod start;
+mod take_over;
 mod timeline;
 mod write;
 
 pub use coverage::Coverage;
-pub use files::{Files, FolderFiles, ListedFile};
+pub use files::{ArchivedFile, Files, FolderFiles, ListedFile};
 pub use folder::{BackupFolder, TakenBackup, WrittenBackup};
 pub use kept::{KeptBackup, outdated_backups};
 pub use keys::{KeysWritten, UserKeys, read_keys, write_keys};
 pub use load::{LoadedBackup, is_backup, load};
-pub use place::{Installation, Place, SegmentPart};
+pub use place::{BadTimeline, Installation, Place, SegmentPart};
 pub(crate) use read::read_events;
 pub use read::{Contents, Verified, check, verify};
+pub use restorable::{Examiner, Restorable};
 pub use restore::require_empty;
 pub(crate) use restore::{Additions, restore_file};
 pub use secrets_file::{Secrets, read_secrets};
 pub use segment::{KeptSegment, Segment, SegmentFile, read_segment, write_segment};
 pub use segment_writer::{Round, SegmentWriter};
+pub use start::{BadFile, BadFiles};
 pub use timeline::{FIRST_TIMELINE, Timeline, Timelines};
 pub use write::{Written, write};
 
@@ -86,10 +91,13 @@ pub enum BackupError {
     /// A segment, a timeline or the secrets file is not as it was written.
     #[error("`{address}` is damaged: {why}")]
     Damaged { address: String, why: String },
+    /// A bucket lists the file, but has moved its content into an archive.
+    #[error("`{0}` is archived, and can't be read until you restore it in the bucket")]
+    Archived(String),
     /// The store's log is not on the newest timeline of the place.
     #[error(
         "a restore has replaced this installation, according to `{0}`: stop this server, or give it another place \
-         with `--backups`"
+         with `--backups`. If this installation is the right one, run `charter system backup take-back`"
     )]
     Replaced(String),
     /// A segment of the current timeline has events that the store lacks.
@@ -171,13 +179,25 @@ pub enum BackupError {
 }
 
 impl BackupError {
+    /// Whether one file is at fault, so that other files may serve. After any other error, a second attempt can succeed.
+    pub const fn is_bad_file(&self) -> bool {
+        matches!(
+            self,
+            Self::Line { .. }
+                | Self::Chain { .. }
+                | Self::Damaged { .. }
+                | Self::Keys { .. }
+                | Self::Archived(_)
+        )
+    }
+
     /// Returns a stable code for logs and clients.
     pub const fn code(&self) -> &'static str {
         match self {
             Self::Store(error) => error.code(),
             Self::File(_) | Self::Folder { .. } => "backup_unwritable",
             Self::Place { .. } | Self::KeysOutdated => "backup_unwritable",
-            Self::Missing(_) | Self::Damaged { .. } => "backup_altered",
+            Self::Missing(_) | Self::Damaged { .. } | Self::Archived(_) => "backup_altered",
             Self::Replaced(_) | Self::Diverged(_) | Self::KeysWouldBeLost(_) => "other_log",
             Self::Busy(_) => "backup_running",
             Self::Cancelled => "cancelled",

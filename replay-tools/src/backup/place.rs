@@ -1,8 +1,8 @@
 //! The place of the backups: what it holds, and reading its files. Each fact comes from a file's name or content.
 
 use super::{
-    BackupError, FIRST_TIMELINE, Files, FolderFiles, KeptBackup, KeptSegment, ListedFile, Secrets, Segment,
-    Timeline, Timelines,
+    BackupError, BadFile, FIRST_TIMELINE, Files, FolderFiles, KeptBackup, KeptSegment, ListedFile, Secrets,
+    Segment, Timeline, Timelines,
     format::{BACKUP, Header, LineReader, LineWriter, Row},
     place_file::PlaceFile,
     read_secrets, read_segment,
@@ -11,15 +11,15 @@ use super::{
 };
 use crate::secrets::Hex;
 use charter_events::{EventJson, Hash, Head, LogId, Offset, Timestamp};
-use charter_store::Store;
+use charter_store::{Store, error_chain};
 use std::{
     cmp::Reverse,
-    collections::BTreeSet,
+    collections::{BTreeSet, HashMap},
     fmt,
     fs::File,
     io::{self, BufReader, Seek},
     path::Path,
-    sync::Arc,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 use uuid::Uuid;
 
@@ -33,6 +33,8 @@ pub struct Place {
     secret_files: Arc<dyn Files>,
     /// The name of the key file, if the operator has chosen it.
     key_file_name: Option<String>,
+    /// What the first line of each whole backup has said, by the backup's name. A backup never changes.
+    known_backups: Arc<Mutex<HashMap<String, KeptBackup>>>,
 }
 
 /// The files of one log in a place.
@@ -44,6 +46,14 @@ pub struct Installation {
     /// The segments of all timelines, by their first event, and the longest first.
     pub segments: Vec<KeptSegment>,
     pub timelines: Timelines,
+    /// The timelines whose own files are bad, oldest first. The newest take-over's timeline is known from its copy.
+    pub bad_timelines: Vec<BadTimeline>,
+}
+
+#[derive(Debug, Clone)]
+pub struct BadTimeline {
+    pub number: u32,
+    pub file: BadFile,
 }
 
 /// The part of a segment that belongs to a timeline.
@@ -64,6 +74,11 @@ impl Installation {
         self.segments.iter().filter_map(part).collect()
     }
 
+    /// Returns the newest timeline's file if it is bad. No one knows then which events its restore has abandoned.
+    pub fn unknown_timeline(&self) -> Option<&BadFile> {
+        self.bad_timelines.last().filter(|bad| bad.number > self.timelines.current()).map(|bad| &bad.file)
+    }
+
     /// Returns the highest offset in any backup or segment.
     pub fn last_offset(&self) -> Offset {
         let of_backups = self.backups.iter().map(|backup| backup.offset);
@@ -79,7 +94,7 @@ impl fmt::Display for Place {
 
 impl Place {
     pub fn new(files: Arc<dyn Files>) -> Self {
-        Self { secret_files: Arc::clone(&files), files, key_file_name: None }
+        Self { secret_files: Arc::clone(&files), files, key_file_name: None, known_backups: Arc::default() }
     }
 
     pub fn in_folder(dir: &Path) -> Self {
@@ -156,30 +171,67 @@ impl Place {
         let mut backups = Vec::new();
         let mut segments = Vec::new();
         let mut timelines = Vec::new();
+        let mut bad_timelines = Vec::new();
         for file in listing {
             if let Some(segment) = KeptSegment::listed(file).filter(|segment| segment.log_id == log_id) {
                 segments.push(segment);
             } else if let Some(backup) =
                 KeptBackup::named(&file.name, None).filter(|backup| backup.log_id == log_id)
             {
-                backups.extend(self.with_time(backup).await?);
-            } else if Timeline::log_of_file(&file.name) == Some(log_id) {
-                timelines.push(self.read_timeline(&file.name).await?);
+                backups.extend(self.with_time(backup).await);
+            } else if let Some(number) = Timeline::number_in_name(&file.name, log_id) {
+                match self.read_timeline(&file.name).await {
+                    Ok(timeline) => timelines.push(timeline),
+                    Err(error) => {
+                        bad_timelines.push(BadTimeline { number, file: BadFile::of(&file.name, error)? })
+                    }
+                }
             }
+        }
+        let take_over_file = self.take_over_file(log_id).name;
+        if listing.iter().any(|file| file.name == take_over_file)
+            && let Some(copy) = self.last_take_over(log_id).await?
+            && timelines.iter().all(|timeline| timeline.number != copy.number)
+        {
+            timelines.push(copy);
         }
         backups.sort_by_key(|backup: &KeptBackup| (backup.offset, backup.made_at));
         segments.sort_by_key(|segment| (segment.first, Reverse(segment.last), Reverse(segment.timeline)));
         timelines.sort_by_key(|timeline| timeline.number);
-        Ok(Installation { log_id, backups, segments, timelines: Timelines(timelines) })
+        bad_timelines.sort_by_key(|bad| bad.number);
+        Ok(Installation { log_id, backups, segments, timelines: Timelines(timelines), bad_timelines })
     }
 
     /// Reads a backup's time from its first line. Returns `None` if the backup was deleted since the listing.
-    async fn with_time(&self, backup: KeptBackup) -> Result<Option<KeptBackup>, BackupError> {
-        let Some(start) = self.file(&backup.name).read_start().await? else { return Ok(None) };
-        let header = LineReader::new(&mut start.as_slice()).first(BACKUP).ok();
+    async fn with_time(&self, backup: KeptBackup) -> Option<KeptBackup> {
+        if let Some(known) = self.known_backups().get(&backup.name) {
+            return Some(known.clone());
+        }
+        let time = self.time_of(&backup).await.transpose()?;
+        let is_lasting = matches!(time, Ok(_) | Err(BackupError::Archived(_)));
+        let backup = match time {
+            Ok(time) => KeptBackup { made_at: Some(time), ..backup },
+            Err(error) => KeptBackup { fault: Some(error_chain(&error)), ..backup },
+        };
+        if is_lasting {
+            self.known_backups().insert(backup.name.clone(), backup.clone());
+        }
+        Some(backup)
+    }
+
+    async fn time_of(&self, backup: &KeptBackup) -> Result<Option<Timestamp>, BackupError> {
+        let file = self.file(&backup.name);
+        let Some(start) = file.read_start().await? else { return Ok(None) };
         let header =
-            header.filter(|header| header.head == backup.offset && backup.ends_with(header.head_hash));
-        Ok(Some(KeptBackup { made_at: header.map(|header| header.made_at), ..backup }))
+            LineReader::new(&mut start.as_slice()).first(BACKUP).map_err(|error| file.invalid(&error))?;
+        if header.head != backup.offset || !backup.ends_with(header.head_hash) {
+            return Err(file.damaged("it has the content of another backup"));
+        }
+        Ok(Some(header.made_at))
+    }
+
+    fn known_backups(&self) -> MutexGuard<'_, HashMap<String, KeptBackup>> {
+        self.known_backups.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn read_timeline(&self, name: &str) -> Result<Timeline, BackupError> {
@@ -203,7 +255,8 @@ impl Place {
         let found = self.segments_and_timelines(fork.log_id).await?;
         // The segments of a timeline may outlast its file, and its number must not be used again then.
         let of_segments = found.segments.iter().map(|segment| segment.timeline);
-        let highest = of_segments.fold(found.timelines.current().max(parent), u32::max);
+        let of_files = found.bad_timelines.iter().map(|bad| bad.number);
+        let highest = of_segments.chain(of_files).fold(found.timelines.current().max(parent), u32::max);
         let timeline = Timeline {
             log_id: fork.log_id,
             number: highest.saturating_add(1),
@@ -221,14 +274,21 @@ impl Place {
     /// Fails with [`BackupError::Replaced`] unless the store's log is on the newest timeline.
     pub async fn require_current(&self, store: &dyn Store) -> Result<(), BackupError> {
         let found = self.segments_and_timelines(store.head().await?.log_id).await?;
-        self.require_newest_of(&found.timelines, store).await
+        self.require_newest_of(&found, store).await
     }
 
     pub(super) async fn require_newest_of(
         &self,
-        timelines: &Timelines,
+        found: &Installation,
         store: &dyn Store,
     ) -> Result<(), BackupError> {
+        if let Some(bad) = found.unknown_timeline() {
+            return Err(self.file(&bad.name).damaged(
+                "it says which installation the place belongs to. If that is this installation, run \
+                 `charter system backup take-back`",
+            ));
+        }
+        let timelines = &found.timelines;
         let Some(newest) = timelines.all().last() else { return Ok(()) };
         if timelines.of_store(store).await? == newest.number {
             return Ok(());
@@ -241,6 +301,7 @@ impl Place {
     }
 
     pub async fn delete_backup(&self, backup: &KeptBackup) -> Result<(), BackupError> {
+        self.known_backups().remove(&backup.name);
         self.file(&backup.name).delete().await
     }
 
@@ -338,7 +399,7 @@ pub(super) fn logs_in(listing: &[ListedFile]) -> BTreeSet<LogId> {
     of_backups.chain(listing.iter().filter_map(|file| Some(KeptSegment::listed(file)?.log_id))).collect()
 }
 
-async fn list_files(files: &dyn Files) -> Result<Vec<ListedFile>, BackupError> {
+pub(super) async fn list_files(files: &dyn Files) -> Result<Vec<ListedFile>, BackupError> {
     files.list().await.map_err(|source| BackupError::Place {
         address: files.to_string(),
         action: "listed",

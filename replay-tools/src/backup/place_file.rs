@@ -1,6 +1,6 @@
 //! One file of a place. Each error names the file and the operation.
 
-use super::{BackupError, Files};
+use super::{ArchivedFile, BackupError, Files};
 use charter_store::{BoxError, error_chain};
 use std::fs::File;
 use zeroize::Zeroizing;
@@ -86,6 +86,9 @@ impl PlaceFile<'_> {
     }
 
     fn failed(&self, action: &'static str, source: BoxError) -> BackupError {
+        if source.is::<ArchivedFile>() {
+            return BackupError::Archived(self.address());
+        }
         BackupError::Place { address: self.address(), action, source }
     }
 }

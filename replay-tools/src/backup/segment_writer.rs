@@ -4,7 +4,7 @@
 //! lost file needs no special handling. Segments are always made from the store, and never from other segments.
 
 use super::{
-    BackupError, KeptSegment, Place, Secrets, SegmentPart, Timelines,
+    BackupError, BadFile, KeptSegment, Place, Secrets, SegmentPart, Timelines,
     format::digest_of_rows,
     key_file::KeyFile,
     place_file::{PlaceFile, START_BYTES},
@@ -40,7 +40,7 @@ pub struct SegmentWriter {
 pub struct Round {
     /// How many segments were written.
     pub segments: usize,
-    /// The new address of a key file that an abandoned history had left.
+    /// The new address of a key file that was damaged, or that an abandoned history had left.
     pub old_key_file: Option<String>,
 }
 
@@ -58,7 +58,13 @@ impl LastWrite {
 
     /// Whether the write had the same rows as `content`, and the file was not replaced or deleted since.
     async fn is_current(&self, file: &PlaceFile<'_>, content: &[u8]) -> Result<bool, BackupError> {
-        Ok(self.rows == digest_of_rows(content) && file.read_start().await?.as_ref() == Some(&self.start))
+        if self.rows != digest_of_rows(content) {
+            return Ok(false);
+        }
+        match file.read_start().await {
+            Err(BackupError::Archived(_)) => Ok(false),
+            start => Ok(start?.as_ref() == Some(&self.start)),
+        }
     }
 }
 
@@ -156,7 +162,29 @@ impl SegmentWriter {
         let Some(segment) = turn.checked_rem(segments.len()).and_then(|index| segments.get(index)) else {
             return Ok(None);
         };
-        self.mend(store, segment).await
+        match self.place.read_segment(segment).await {
+            // An operator archives old segments on purpose.
+            Ok(_) | Err(BackupError::Archived(_)) => Ok(None),
+            Err(_) => self.mend(store, segment).await,
+        }
+    }
+
+    /// Writes the bad segments among these files again, and lets the next round replace the key file and the secrets file.
+    ///
+    /// # Errors
+    /// As [`Self::round`].
+    pub async fn mend_files(&mut self, store: &dyn Store, files: &[BadFile]) -> Result<(), BackupError> {
+        self.key_file = None;
+        self.secrets_file = None;
+        let own = self.list(store).await?;
+        let is_bad = |name: &str| files.iter().any(|file| file.name == name);
+        for segment in own.segments.iter().filter(|segment| is_bad(&segment.name)) {
+            self.mend(store, segment).await?;
+        }
+        for timeline in own.timelines.all().iter().filter(|timeline| is_bad(&timeline.file_name())) {
+            self.place.file(&timeline.file_name()).put(&timeline.write()?).await?;
+        }
+        Ok(())
     }
 
     async fn mend(
@@ -166,7 +194,7 @@ impl SegmentWriter {
     ) -> Result<Option<BackupError>, BackupError> {
         match self.place.read_segment(segment).await {
             Ok(_) => Ok(None),
-            Err(damage @ BackupError::Damaged { .. }) => {
+            Err(damage) if damage.is_bad_file() => {
                 self.write(store, segment.timeline, Span { after: segment.previous(), last: segment.last })
                     .await?;
                 self.place.read_segment(segment).await?;
@@ -178,7 +206,7 @@ impl SegmentWriter {
 
     async fn list(&mut self, store: &dyn Store) -> Result<OwnSegments, BackupError> {
         let found = self.place.segments_and_timelines(store.head().await?.log_id).await?;
-        self.place.require_newest_of(&found.timelines, store).await?;
+        self.place.require_newest_of(&found, store).await?;
         let timeline = found.timelines.current();
         let mut segments = Vec::new();
         let parts = found.segments_of(timeline);
@@ -228,6 +256,10 @@ impl SegmentWriter {
     ) -> Result<Option<String>, BackupError> {
         let missing = match self.place.keys_missing(store).await {
             Ok(missing) => missing,
+            Err(BackupError::Keys { .. }) => return self.place.mend_key_file(store, now).await,
+            Err(BackupError::Archived(_)) if has_all_keys(store, policy).await? => {
+                return self.place.key_file(store.head().await?.log_id).delete().await.map(|()| None);
+            }
             Err(foreign @ BackupError::ForeignKeys { .. }) => {
                 let Some(restore) = timelines.all().last() else { return Err(foreign) };
                 let keys = self.place.keys(restore.log_id).await?;
@@ -296,6 +328,18 @@ impl SegmentWriter {
         }
         Ok(segments)
     }
+}
+
+/// Whether the store has the key of every user, so that no key file can have a key that it lacks.
+async fn has_all_keys(store: &dyn Store, policy: &Policy) -> Result<bool, BackupError> {
+    let named: Vec<UserId> =
+        policy.users().filter(|user| user.profile.is_some()).map(|user| user.id).collect();
+    for users in named.chunks(charter_store::SECRET_WRITES_MAX) {
+        if store.user_keys(users).await?.len() < users.len() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 async fn head_at(store: &dyn Store, offset: Offset) -> Result<Head, BackupError> {

@@ -45,10 +45,10 @@ impl Timeline {
         format!("charter-{}-t{:04}.timeline", self.log_id, self.number)
     }
 
-    /// Returns the log id in the name of a timeline's file, and `None` for other names.
-    pub(super) fn log_of_file(name: &str) -> Option<LogId> {
-        let (log_id, rest) = split_name(name, ".timeline")?;
-        rest.strip_prefix('t')?.parse::<u32>().is_ok().then_some(log_id)
+    /// Returns the number in the name of a timeline's file of this log, and `None` for other names.
+    pub(super) fn number_in_name(name: &str, log_id: LogId) -> Option<u32> {
+        let (_, rest) = split_name(name, ".timeline").filter(|(named, _)| *named == log_id)?;
+        rest.strip_prefix('t')?.parse().ok()
     }
 
     pub(super) fn first(&self) -> Offset {

@@ -3,8 +3,8 @@
 use super::{
     differences::{Difference, beside_access, is_usable},
     grant_times::GrantTimes,
-    region::{Changes, Region, Search},
-    states::{later_than, with_active_accounts},
+    region::{Changes, Later, Region, Search},
+    states::with_active_accounts,
 };
 use crate::ToolError;
 use charter_events::Timestamp;
@@ -25,14 +25,9 @@ impl Comparison {
     /// # Errors
     /// [`ToolError::Fold`] if the accounts of a state contradict its rules.
     pub fn new(lacking: &Policy, having: &Policy, now: Timestamp) -> Result<Self, ToolError> {
-        let mut first = with_active_accounts(lacking)?;
-        let mut second = with_active_accounts(having)?;
-        if lacking.version() > having.version() {
-            first = later_than(&second, &first)?;
-        } else {
-            second = later_than(&first, &second)?;
-        }
-        let changes = Changes::between(&first, &second, now);
+        let later = if lacking.version() > having.version() { Later::First } else { Later::Second };
+        let changes =
+            Changes::between(&with_active_accounts(lacking)?, &with_active_accounts(having)?, later, now);
         let mut differences = beside_access(lacking, having, now);
         differences.extend(changes.gains.into_iter().map(Difference::Access));
         Ok(Self { lacking: lacking.clone(), having: having.clone(), differences, is_cut: changes.is_cut })

@@ -14,6 +14,11 @@ pub struct DifferenceRow {
     pub kind: &'static str,
     pub text: String,
     pub users: Vec<UserId>,
+    /// All permissions and places of a difference in access, of which the text may name only some.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub permissions: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub places: Vec<String>,
 }
 
 struct Describer<'a> {
@@ -93,7 +98,7 @@ impl Describer<'_> {
     }
 
     fn of_user(&self, kind: &'static str, user: UserId, what: &str) -> DifferenceRow {
-        DifferenceRow { kind, text: format!("{} {what}", self.user(user)), users: vec![user] }
+        DifferenceRow { users: vec![user], ..of_thing(kind, format!("{} {what}", self.user(user))) }
     }
 
     fn of_rules(&self, id: EligibilityId) -> DifferenceRow {
@@ -124,7 +129,13 @@ impl Describer<'_> {
         }
         text.extend(region.from.map(|time| format!(", from {time}")));
         text.extend(region.until.map(|time| format!(", until {time}")));
-        DifferenceRow { kind, text, users: region.users.clone() }
+        DifferenceRow {
+            kind,
+            text,
+            users: region.users.clone(),
+            permissions: region.permissions.iter().map(ToString::to_string).collect(),
+            places: region.places.iter().map(|place| self.place(*place)).collect(),
+        }
     }
 
     fn user(&self, id: UserId) -> String {
@@ -157,7 +168,7 @@ impl Describer<'_> {
 }
 
 const fn of_thing(kind: &'static str, text: String) -> DifferenceRow {
-    DifferenceRow { kind, text, users: Vec::new() }
+    DifferenceRow { kind, text, users: Vec::new(), permissions: Vec::new(), places: Vec::new() }
 }
 
 fn listed<T>(items: &[T], name: impl Fn(&T) -> String) -> String {

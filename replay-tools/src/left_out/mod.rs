@@ -6,6 +6,7 @@
 //! [`Judgement::append`].
 
 mod candidates;
+mod commands;
 mod comparison;
 mod describe;
 mod differences;
@@ -16,6 +17,8 @@ mod states;
 mod taking;
 mod words;
 
+pub use commands::LeftOutCommand;
+pub(crate) use commands::commands_after;
 pub use comparison::Comparison;
 pub use describe::DifferenceRow;
 pub use judgement::{Fate, Judgement, LeftOut};

@@ -39,16 +39,22 @@ pub(super) struct Changes {
     pub(super) is_cut: bool,
 }
 
+/// Which of two states follows from the other. Their versions don't show that, because activating accounts raises them.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Later {
+    First,
+    Second,
+}
+
 impl Changes {
-    /// One of the states must follow from the other state.
-    pub(super) fn between(first: &Policy, second: &Policy, now: Timestamp) -> Self {
+    pub(super) fn between(first: &Policy, second: &Policy, later: Later, now: Timestamp) -> Self {
         let options = SummaryOptions {
             filter: DiffFilter::default(),
             looks_ahead: true,
             applicable_only: false,
             steps_max: SUMMARY_STEPS_MAX,
         };
-        let summary = first.summarize(now, second, now, &options);
+        let summary = first.summarize_in_order(now, second, now, later == Later::First, &options);
         let regions =
             |change| summary.lines().filter(|line| line.change() == change).map(Region::of).collect();
         Self {

@@ -2,8 +2,7 @@
 
 use crate::ToolError;
 use charter_events::{
-    Actor, BackupTaken, Event, EventMeta, Hash, Offset, UserDeletionCancelled, UserReactivated,
-    UserRegistered,
+    Actor, Event, EventMeta, Offset, UserDeletionCancelled, UserReactivated, UserRegistered,
 };
 use charter_policy::{Policy, UserStatus};
 
@@ -37,14 +36,4 @@ pub(super) fn with_active_accounts(policy: &Policy) -> Result<Policy, ToolError>
         }
     }
     applied(&undeleted, &activations)
-}
-
-/// Returns the same state with a higher version than `earlier`. A summary takes its ids from the state with the higher
-/// version, and activating the accounts can have raised the version of the earlier state further.
-pub(super) fn later_than(earlier: &Policy, later: &Policy) -> Result<Policy, ToolError> {
-    let no_change =
-        Event::from(BackupTaken { head: Offset::ZERO, hash: Hash::ZERO, digest: Hash::ZERO, asked_by: None });
-    let fillers: Vec<Event> =
-        (later.version().get()..=earlier.version().get()).map(|_| no_change.clone()).collect();
-    applied(later, &fillers)
 }

@@ -3,7 +3,7 @@
 use super::{
     candidates::{Candidate, Risk, States},
     grant_times::GrantTimes,
-    region::{Changes, Search},
+    region::{Changes, Later, Search},
     states::{applied, with_active_accounts},
 };
 use crate::ToolError;
@@ -91,7 +91,7 @@ impl Taking {
     fn is_safe(&mut self, candidate: &Candidate, decided: &Decided) -> Result<bool, ToolError> {
         let before = with_active_accounts(&self.policy)?;
         let after = applied(&before, &decided.commands.concat())?;
-        let changes = Changes::between(&before, &after, self.now);
+        let changes = Changes::between(&before, &after, Later::Second, self.now);
         let shared = Search {
             allowing: &[&before, &self.lost],
             denying: &after,
@@ -109,7 +109,7 @@ impl Taking {
         let Some(unrestricted) = self.decided(&self.unrestricted, &candidate.commands)? else {
             return Ok(false);
         };
-        let hidden = Changes::between(&self.unrestricted, &unrestricted.after, self.now);
+        let hidden = Changes::between(&self.unrestricted, &unrestricted.after, Later::Second, self.now);
         let takes_nothing = changes.losses.is_empty() && hidden.losses.is_empty();
         if hidden.is_cut
             || !hidden.gains.is_empty()

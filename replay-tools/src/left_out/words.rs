@@ -1,8 +1,8 @@
 //! Says what a later event did. The names are those of the backup, or of the later event that created a thing.
 
 use charter_events::{
-    Content, Effect, Event, GrantId, GroupId, IntegrationResource, Namespace, ObjectId, Pattern, RoleId,
-    Scope, SealedProfile, SlugInHome, StoredEvent, Subject, UserId,
+    Actor, Content, Effect, Event, GrantId, GroupId, IntegrationResource, Namespace, ObjectId, Pattern,
+    RoleId, Scope, SealedProfile, SlugInHome, StoredEvent, Subject, UserId,
 };
 use charter_policy::{ContentView, Policy};
 use std::collections::HashMap;
@@ -39,6 +39,15 @@ impl<'a> Words<'a> {
         match stored.decode() {
             Ok(event) => self.describe_decoded(&event),
             Err(_) => type_in_words(&stored.type_name),
+        }
+    }
+
+    /// Names who has sent a command.
+    pub fn actor(&self, actor: &Actor) -> String {
+        match actor {
+            Actor::User(user) | Actor::Service(user) => self.user(*user),
+            Actor::Module(name) => format!("the module {name}"),
+            Actor::System => "the system".to_owned(),
         }
     }
 

@@ -6,32 +6,36 @@ use super::{
     proof::{TrustedHead, Witness},
     timelines::start_of,
 };
-use crate::backup::{BackupError, Installation, KeptBackup, KeptSegment, Place, Timeline, read_events};
+use crate::backup::{
+    BackupError, BadFile, BadFiles, Installation, KeptBackup, KeptSegment, Place, ProgressCallback, Timeline,
+    Verified, read_events, verify,
+};
 use charter_events::Timestamp;
-use charter_store::AsOf;
 use std::{
     cmp::Reverse,
+    fs::File,
     io::{self, BufReader},
 };
 
-/// Returns the newest backup that is not after the goal's end. It is of the current timeline, unless the operator
-/// has chosen the head of another timeline.
+/// The verified backup with which a restore begins.
+pub struct Start {
+    pub name: String,
+    pub file: File,
+    pub verified: Verified,
+}
+
+/// Returns the newest intact backup that is not after the goal's end, and adds the newer bad backups to `bad`. It is of
+/// the current timeline, unless the operator has chosen the head of another timeline.
 ///
 /// # Errors
-/// If a backup can't be read.
-pub async fn choose_backup<'a>(
+/// If the place does not answer, or this build can't apply an event.
+pub async fn choose_backup(
     place: &Place,
-    installation: &'a Installation,
+    installation: &Installation,
     goal: &Goal,
-) -> Result<Option<&'a KeptBackup>, BackupError> {
-    let is_early_enough = |backup: &&KeptBackup| match goal.until {
-        None => true,
-        Some(AsOf::Offset(offset)) => backup.offset <= offset,
-        Some(AsOf::Time(time)) => backup.made_at.is_some_and(|made_at| made_at <= time),
-    };
-    let mut backups: Vec<_> = installation.backups.iter().filter(is_early_enough).collect();
-    // A backup whose time can't be read may be the newest. It is chosen, so that its damage is reported.
-    backups.sort_by_key(|backup| Reverse((backup.made_at.is_none(), backup.made_at, backup.offset)));
+    bad: &mut BadFiles,
+    progress: ProgressCallback<'_>,
+) -> Result<Option<Start>, BackupError> {
     let timelines = &installation.timelines;
     let mut chosen = timelines.current();
     for &hash in &goal.trusted_hashes {
@@ -41,30 +45,73 @@ pub async fn choose_backup<'a>(
             chosen = place.backup_timeline(backup, timelines).await?;
         }
     }
-    for backup in backups {
-        let timeline = place.backup_timeline(backup, timelines).await?;
-        if backup.offset <= timelines.last_shared(chosen, timeline) {
-            return Ok(Some(backup));
+    for backup in installation.backups_to_try(goal.until) {
+        let opening = async {
+            let Some(file) = place.open_backup_of(installation, chosen, backup).await? else {
+                return Ok(None);
+            };
+            let verified = verify(&mut BufReader::new(&file), &mut *progress)?;
+            Ok(Some(Start { name: backup.name.clone(), file, verified }))
+        };
+        match opening.await {
+            Ok(Some(start)) => return Ok(Some(start)),
+            Ok(None) => {}
+            Err(error) => bad.add_backup(installation, backup, error)?,
         }
     }
     Ok(None)
 }
 
-/// Whether a file itself is at fault. After any other error, a second attempt could restore more.
-const fn is_damage(error: &BackupError) -> bool {
-    matches!(error, BackupError::Line { .. } | BackupError::Chain { .. } | BackupError::Damaged { .. })
-}
-
 impl Sources {
-    /// Adds the timelines, and the segments of all timelines. The place is read before any other source of events.
+    /// Adds the key file. Of a damaged file, it adds the keys that can still be read.
     ///
     /// # Errors
-    /// If the place does not answer, or the events can't be kept. A damaged segment is only noted.
-    pub async fn read_segments(
+    /// If the file is missing or archived, or the place does not answer.
+    pub async fn read_key_file(&mut self, place: &Place) -> Result<(), BackupError> {
+        let log_id = self.backup.contents.head.log_id;
+        match place.keys(log_id).await {
+            Ok(Some(keys)) => self.add_key_file(keys),
+            Ok(None) => Err(BackupError::Missing(place.key_file_address(log_id))),
+            Err(damage @ BackupError::Keys { .. }) => {
+                self.user_keys.extend(place.salvaged_keys(log_id).await?);
+                self.keys_head = Some(Default::default());
+                self.lost_files.push(damage.to_string());
+                Ok(())
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Adds the timelines, the segments of all timelines, and the secrets file. `bad` has the backups that were passed
+    /// over. The place is read before any other source of events.
+    ///
+    /// # Errors
+    /// If the place does not answer, or the events can't be kept. A bad file is only noted.
+    pub async fn read_place(
         &mut self,
         place: &Place,
         installation: &Installation,
+        bad: BadFiles,
     ) -> Result<(), BackupError> {
+        self.bad_files = bad;
+        self.lost_files.extend(installation.unknown_timeline().map(|file| file.why.clone()));
+        self.read_segments(place, installation).await?;
+        match place.secrets(installation.log_id).await {
+            Ok(Some(secrets)) => self.add_secrets(secrets),
+            Ok(None) if installation.segments.is_empty() => {}
+            Ok(None) => {
+                let missing = BackupError::Missing(place.secrets_file_address(installation.log_id));
+                self.lost_files.push(missing.to_string());
+            }
+            Err(error) if error.is_bad_file() || matches!(error, BackupError::OtherKeys { .. }) => {
+                self.lost_files.push(error.to_string());
+            }
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    async fn read_segments(&mut self, place: &Place, installation: &Installation) -> Result<(), BackupError> {
         // The numbers give the order of timelines, even if a clock was wrong.
         let mut earliest = Timestamp::MIN;
         for timeline in installation.timelines.all() {
@@ -76,15 +123,10 @@ impl Sources {
         let mut segments: Vec<_> = installation.segments.iter().filter(|kept| kept.last >= base).collect();
         segments.sort_by_key(|kept| (kept.timeline, kept.first, Reverse(kept.last)));
         for kept in segments {
-            match self.read_segment(place, kept).await {
-                Err(error) if is_damage(&error) => {
-                    let timelines = &installation.timelines;
-                    self.add_unreadable(
-                        kept.last.min(timelines.last_shared(timelines.current(), kept.timeline)),
-                    );
-                    self.unread.push(error.to_string());
-                }
-                read => read?,
+            if let Err(error) = self.read_segment(place, kept).await {
+                let timelines = &installation.timelines;
+                let last = kept.last.min(timelines.last_shared(timelines.current(), kept.timeline));
+                self.bad_files.add(BadFile::of(&kept.name, error)?, last);
             }
         }
         Ok(())
@@ -115,7 +157,7 @@ impl Sources {
     /// Adds the events of the backups that go further than the restored backup and the segments.
     ///
     /// # Errors
-    /// As [`Self::read_segments`].
+    /// As [`Self::read_place`].
     pub async fn read_later_backups(
         &mut self,
         place: &Place,
@@ -126,18 +168,18 @@ impl Sources {
                 continue;
             }
             let first_new_head = self.heads.len();
-            let mut input = BufReader::new(place.open_backup(kept).await?);
-            let read = read_events(&mut input, |event| {
-                self.trust_if_restore(&event);
-                self.add_event(&event)
+            let read = place.open_backup(kept).await.and_then(|file| {
+                read_events(&mut BufReader::new(file), |event| {
+                    self.trust_if_restore(&event);
+                    self.add_event(&event)
+                })
             });
             match read {
                 Ok(contents) => self.trust_file(&kept.name, contents.head.into(), contents.made_at)?,
-                Err(error) if is_damage(&error) => {
+                Err(error) => {
                     self.heads.truncate(first_new_head);
-                    self.unread.push(format!("`{}`: {error}", kept.name));
+                    self.bad_files.add_backup(installation, kept, error)?;
                 }
-                Err(error) => return Err(error),
             }
         }
         Ok(())

@@ -30,7 +30,9 @@ impl Sources {
     }
 
     async fn read_secrets_of(&mut self, store: &dyn Store, now: Timestamp) -> Result<(), BackupError> {
-        self.secrets.push(Secrets::of_store(store, FIRST_TIMELINE, now).await?);
+        let secrets = Secrets::of_store(store, FIRST_TIMELINE, now).await?;
+        self.keys_head = self.keys_head.max(Some(secrets.head));
+        self.secrets.push(secrets);
         let mut after = None;
         loop {
             let page = store.user_keys_after(after, EXPORT_ROWS_MAX).await?;

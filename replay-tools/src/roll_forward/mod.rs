@@ -20,9 +20,10 @@ mod signed_heads;
 mod sources;
 mod spool;
 mod timelines;
+mod verdict;
 
 pub use chains::Link;
-pub use from_place::choose_backup;
+pub use from_place::{Start, choose_backup};
 pub use goal::{EarlierRestore, Goal};
 pub use proof::{TrustedHead, Witness};
 pub use recovery::{Advance, Judgements, Recovery};
@@ -30,6 +31,7 @@ pub use remainder::Remainder;
 pub use restore::{RestoreRecord, record_timeline};
 pub use secrets::{ChosenSecrets, Kept, MissingSecret};
 pub use sources::Sources;
+pub use verdict::{Choices, Missing};
 
 use crate::backup::BackupError;
 use charter_events::{Hash, Offset};
@@ -45,6 +47,13 @@ pub enum RecoveryError {
     Disagreement(Box<[TrustedHead; 2]>),
     #[error("no trusted source and no valid signed head has the hash {0}")]
     UnknownHead(Hash),
+    #[error(
+        "the signed head {} names event {}, but the log can only be restored up to event {last}: events between them are \
+         missing, or an earlier restore has continued without them",
+        head.hash,
+        head.offset
+    )]
+    HeadNotFollowed { head: Link, last: Offset },
     #[error("the backup already ends at offset {0}, after the requested end")]
     EndsBeforeBackup(Offset),
     #[error("the requested end is after offset {last}, the last known event of this history")]

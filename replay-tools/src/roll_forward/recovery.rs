@@ -11,10 +11,10 @@ use super::{
 use crate::{
     ToolError,
     backup::{BackupError, Secrets, Verified},
-    left_out::{Comparison, Judgement, LeftOut},
+    left_out::{Comparison, Judgement, LeftOut, LeftOutCommand, commands_after},
     replay::{self, NotApplied},
 };
-use charter_events::{Head, Offset, StoredEvent, Timestamp, UserId};
+use charter_events::{Head, Offset, SealedProfile, StoredEvent, Timestamp, UserId};
 use charter_policy::Policy;
 use charter_store::{AsOf, StoreError, UserKey, as_of::follows_lost_time, chain::Verifier};
 use std::{
@@ -37,6 +37,8 @@ pub struct Judgements {
     pub unproven: Judgement,
     /// For all left-out events, if the operator has abandoned any.
     pub abandoned: Option<Judgement>,
+    /// The commands that the operator has abandoned, in their order.
+    pub abandoned_commands: Vec<LeftOutCommand>,
 }
 
 pub struct Recovery {
@@ -59,7 +61,7 @@ pub struct Recovery {
     pub beyond_declined: Option<Comparison>,
     /// The restored events that concern secrets.
     pub(super) secret_events: Vec<StoredEvent>,
-    sources: Sources,
+    pub(super) sources: Sources,
     restored: Path,
 }
 
@@ -83,6 +85,7 @@ impl Sources {
         backup_file.rewind()?;
         self.look_into_backup(&mut BufReader::new(backup_file))?;
         let course = self.course(goal)?;
+        self.require_followed(goal, &course.restored)?;
         let abandoned_heads = self.abandoned_heads(&course)?;
         self.require_time_in_history(goal, &course, &abandoned_heads)?;
         let is_deliberate = self.is_deliberate(goal, &course);
@@ -97,7 +100,7 @@ impl Sources {
             Some(until) => remainder.abandon_after(until),
             // A repeated run must not take over what the first run has abandoned, even if it lacks `--until`.
             None if is_deliberate && goal.earlier.is_some() => {
-                remainder.last_wanted = course.restored.end.offset;
+                remainder.want_no_more_than(course.restored.end.offset);
             }
             None => {}
         }
@@ -284,8 +287,19 @@ impl Recovery {
     }
 
     /// Returns what could not be read, each with the reason.
-    pub fn unread(&self) -> &[String] {
-        &self.sources.unread
+    pub fn unread(&self) -> Vec<String> {
+        let Sources { bad_files, lost_files, unread, .. } = &self.sources;
+        bad_files.files.iter().map(|file| &file.why).chain(lost_files).chain(unread).cloned().collect()
+    }
+
+    /// Forgets each key that does not fit its user's names. A damaged key file can have such a key, and so can a user who
+    /// got a new key after the restored events.
+    pub fn keep_fitting_keys(&mut self, fits: impl Fn(UserId, &UserKey, &SealedProfile) -> bool) {
+        let policy = &self.policy;
+        let profile_of = |user| policy.user(user).and_then(|account| account.profile);
+        self.sources
+            .user_keys
+            .retain(|user, key| profile_of(*user).is_none_or(|names| fits(*user, key, names)));
     }
 
     /// Reads the proven events that follow the backup.
@@ -352,6 +366,7 @@ impl Recovery {
             ..wanted
         };
         let abandoned = (remainder.last_wanted < remainder.last_known).then(|| Judgement::new(&all));
-        Ok(Judgements { unproven, abandoned: abandoned.transpose()? })
+        let abandoned_commands = commands_after(&all, remainder.last_wanted);
+        Ok(Judgements { unproven, abandoned: abandoned.transpose()?, abandoned_commands })
     }
 }

@@ -33,6 +33,8 @@ pub struct Remainder {
     pub(super) forked_secret_events: Vec<StoredEvent>,
     /// The last event that any source has seen, including the sources without events.
     pub(super) last_seen: Offset,
+    /// The last event that the operator wants back, as far as any source has seen events.
+    pub(super) last_expected: Offset,
     pub(super) evidence: Vec<Piece>,
 }
 
@@ -71,8 +73,8 @@ impl Remainder {
     }
 
     fn find_ends(&mut self, sources: &Sources, proof: &Proof, left_out: &[Piece], end: Offset) {
-        self.last_known =
-            left_out.iter().map(|piece| piece.last).fold(end.max(sources.last_unreadable), Ord::max);
+        let last_unreadable = sources.last_unreadable.max(sources.bad_files.last_event);
+        self.last_known = left_out.iter().map(|piece| piece.last).fold(end.max(last_unreadable), Ord::max);
         for traced in &proof.current {
             let offset = traced.head.link.offset;
             match traced.head.witness {
@@ -83,6 +85,7 @@ impl Remainder {
         }
         self.last_seen = self.last_seen.max(self.last_known);
         self.last_wanted = self.last_known;
+        self.last_expected = self.last_seen;
         let mut pieces = left_out.to_vec();
         pieces.sort_by_key(|piece| piece.after);
         let mut covered = end.get();
@@ -129,11 +132,16 @@ impl Remainder {
             AsOf::Time(time) => event.recorded_at > time,
         };
         if let Some(event) = self.left_out.iter().find(is_too_late) {
-            self.last_wanted = before_command(event);
+            self.want_no_more_than(before_command(event));
         }
         if let AsOf::Offset(offset) = until {
-            self.last_wanted = self.last_wanted.min(offset);
+            self.want_no_more_than(offset);
         }
+    }
+
+    pub(super) fn want_no_more_than(&mut self, last: Offset) {
+        self.last_wanted = self.last_wanted.min(last);
+        self.last_expected = self.last_expected.min(last);
     }
 
     /// Returns the left-out events that only lack proof.

@@ -2,7 +2,9 @@
 //! restore.
 
 use super::{ChosenSecrets, Recovery, timelines::start_of};
-use crate::backup::{Additions, BackupError, FIRST_TIMELINE, Place, ProgressCallback, restore_file};
+use crate::backup::{
+    Additions, BackupError, FIRST_TIMELINE, Place, ProgressCallback, Timeline, restore_file,
+};
 use charter_commands::{Command, Context, Limits, RecordRestore, RevokeAgent, decide};
 use charter_events::{BackupRestored, CommandId, CommandMeta, Hash, Head, StoredEvent, Timestamp, Via};
 use charter_policy::{Caller, Policy};
@@ -93,7 +95,8 @@ impl Recovery {
     }
 }
 
-/// Records that the history continues with the event `first_hash`, unless the place says so already.
+/// Records that the history continues with the event `first_hash`, unless the place says so already. Returns the
+/// timeline.
 ///
 /// # Errors
 /// If the place can't be read or written.
@@ -102,16 +105,16 @@ pub async fn record_timeline(
     recovery: &Recovery,
     first_hash: Hash,
     now: Timestamp,
-) -> Result<(), BackupError> {
+) -> Result<Timeline, BackupError> {
     let timelines = place.installation(recovery.head.log_id).await?.timelines;
     let mut parent = FIRST_TIMELINE;
     for timeline in timelines.all() {
         if timeline.first_hash == first_hash {
-            return Ok(());
+            return Ok(*timeline);
         }
         if recovery.has(start_of(timeline))? {
             parent = parent.max(timeline.number);
         }
     }
-    place.record_timeline(parent, recovery.head, first_hash, recovery.is_deliberate, now).await.map(drop)
+    place.record_timeline(parent, recovery.head, first_hash, recovery.is_deliberate, now).await
 }

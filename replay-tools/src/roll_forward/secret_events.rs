@@ -1,4 +1,4 @@
-//! Says which secrets an event ends or replaces.
+//! Says which secrets an event makes, ends or replaces.
 
 use charter_events::{AgentId, Event, FactorId, KeyPurpose, StoredEvent, TokenId, UserId, UserKind};
 
@@ -45,6 +45,21 @@ pub(super) fn secret_ended_by(stored: &StoredEvent) -> Option<Secret> {
     })
 }
 
+pub(super) fn secret_made_by(stored: &StoredEvent) -> Option<Secret> {
+    if !AREAS.iter().any(|area| stored.type_name.starts_with(area)) {
+        return None;
+    }
+    Some(match stored.decode().ok()? {
+        Event::UserInvited(it) => Secret::UserKey(it.user),
+        Event::UserRegistered(it) => Secret::UserKey(it.user),
+        Event::CredentialPasswordChanged(it) => Secret::Password(it.user),
+        Event::CredentialTokenIssued(it) => Secret::Token(it.token),
+        Event::CredentialTokenRenewed(it) => Secret::Token(it.token),
+        Event::FactorAdded(it) => Secret::Factor(it.factor),
+        _ => return None,
+    })
+}
+
 pub(super) fn concerns_secrets(stored: &StoredEvent) -> bool {
-    secret_ended_by(stored).is_some()
+    secret_ended_by(stored).or_else(|| secret_made_by(stored)).is_some()
 }

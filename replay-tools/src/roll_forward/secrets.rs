@@ -3,14 +3,14 @@
 
 use super::{
     Recovery,
-    secret_events::{Secret, secret_ended_by},
+    secret_events::{Secret, secret_ended_by, secret_made_by},
 };
 use crate::backup::Secrets;
 use charter_events::{AgentId, FactorId, KeyPurpose, Offset, StoredEvent, Timestamp, TokenId, UserId};
-use charter_store::{Key32, PasswordHash, Record, RecordKind, SecretWrite};
+use charter_store::{Key32, PasswordHash, Record, RecordKind, RecordValue, SecretWrite};
 use serde::Serialize;
 use std::{
-    collections::{BTreeMap, BTreeSet, HashSet},
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
     io,
 };
 use uuid::Uuid;
@@ -46,9 +46,35 @@ pub enum MissingSecret {
     },
 }
 
+impl MissingSecret {
+    const fn owner_and_secret(self) -> (UserId, Secret) {
+        match self {
+            Self::Key { user } => (user, Secret::UserKey(user)),
+            Self::Password { user } => (user, Secret::Password(user)),
+            Self::Factor { user, factor } => (user, Secret::Factor(factor)),
+            Self::Token { user, token } => (user, Secret::Token(token)),
+        }
+    }
+}
+
+fn known_erasure(user: UserId, created_at: Timestamp) -> SecretWrite {
+    SecretWrite::PutRecord(Record {
+        kind: RecordKind::KnownErasure,
+        id: user.as_uuid(),
+        user: None,
+        created_at,
+        expires_at: None,
+        value: RecordValue::new(Vec::new()),
+    })
+}
+
 #[derive(Debug, Default)]
 pub struct ChosenSecrets {
     pub missing: Vec<MissingSecret>,
+    /// The missing secrets that the lost installation still had, and that the operator has asked for.
+    pub lost: Vec<MissingSecret>,
+    /// The users without a key whom a left-out event has erased.
+    pub erased_later: Vec<UserId>,
     /// The users whose names can be decrypted.
     pub users_with_key: BTreeSet<UserId>,
     pub password_count: u64,
@@ -123,10 +149,56 @@ impl Recovery {
         let agents = self.policy.agents().map(|agent| agent.id);
         chosen.ended_agents = agents.filter(|agent| unrestored.contains(&Secret::Agent(*agent))).collect();
         chosen.keeps_agents = kept == Kept::Credentials && !unrestored.contains(&Secret::AllAgents);
+        let token_source = newest_file.map(|file| file.head);
+        chosen.lost = self.lost_among(&chosen.missing, kept, newest.head, token_source, &unrestored);
+        self.note_known_erasures(&mut chosen, &unrestored);
         // A cursor may name a version that a left-out event had, so cursors stay valid only if nothing is left out.
         chosen.cursor_key =
             newest_file.filter(|_| self.leaves_nothing_out()).map(|file| file.cursor_key.clone());
         Ok(chosen)
+    }
+
+    /// A secret that is older than its source, and is not in that source, was already missing before the failure.
+    fn lost_among(
+        &self,
+        missing: &[MissingSecret],
+        kept: Kept,
+        source: Offset,
+        token_source: Option<Offset>,
+        unrestored: &HashSet<Secret>,
+    ) -> Vec<MissingSecret> {
+        let made = self.secret_events.iter().filter_map(|event| Some((secret_made_by(event)?, event.offset)));
+        let made_at: HashMap<Secret, Offset> = made.collect();
+        let is_newer =
+            |secret: Secret, source: Offset| made_at.get(&secret).is_some_and(|offset| *offset > source);
+        let backup_end = self.backup().contents.head.offset;
+        let is_lost = |missing: &&MissingSecret| {
+            let (user, secret) = missing.owner_and_secret();
+            let was_wanted = match secret {
+                Secret::UserKey(_) => {
+                    self.sources.keys_head.is_some_and(|head| head < backup_end || is_newer(secret, head))
+                }
+                Secret::Password(_) => kept >= Kept::Passwords && is_newer(secret, source),
+                Secret::Token(_) => {
+                    kept == Kept::Credentials && token_source.is_none_or(|source| is_newer(secret, source))
+                }
+                _ => is_newer(secret, source),
+            };
+            was_wanted && !unrestored.contains(&secret) && !unrestored.contains(&Secret::UserKey(user))
+        };
+        missing.iter().filter(is_lost).copied().collect()
+    }
+
+    /// The restored log lacks these erasures, so a record keeps the users' names from being stated again.
+    fn note_known_erasures(&self, chosen: &mut ChosenSecrets, unrestored: &HashSet<Secret>) {
+        for missing in &chosen.missing {
+            if let MissingSecret::Key { user } = *missing
+                && unrestored.contains(&Secret::UserKey(user))
+            {
+                chosen.erased_later.push(user);
+                chosen.writes.push(known_erasure(user, self.head.recorded_at));
+            }
+        }
     }
 
     /// Returns the changes that remove ended secrets from a store that an earlier run has restored. That run may have
@@ -137,6 +209,7 @@ impl Recovery {
         let removals = |secret| match secret {
             Secret::UserKey(user) => vec![
                 SecretWrite::DestroyUserKey { user },
+                known_erasure(user, self.head.recorded_at),
                 SecretWrite::RemovePassword { user },
                 SecretWrite::RemoveCredentialsOf { user, kind: None },
             ],

@@ -1,7 +1,7 @@
 //! Verifies the signed heads from NATS, and finds the head that proves the most.
 
 use super::{
-    Goal, Sources,
+    Goal, RecoveryError, Sources,
     chains::{Chains, Link, Path},
     proof::Proof,
 };
@@ -29,6 +29,23 @@ impl Sources {
             .filter(|head| replaced_at.is_none_or(|offset| head.offset < offset))
             .map(|head| Link { offset: head.offset, hash: head.hash })
             .collect())
+    }
+
+    /// Refuses a signed head that the operator has named, and that the restored events don't lead to.
+    pub(super) fn require_followed(&self, goal: &Goal, restored: &Path) -> Result<(), RecoveryError> {
+        for head in
+            self.verified_heads(restored)?.into_iter().filter(|head| goal.trusted_hashes.contains(&head.hash))
+        {
+            let is_cut_short =
+                goal.until.is_some() && self.spool.passes(&self.spool.trace(head)?, restored.end)?;
+            if head.offset > self.spool.base().offset
+                && !is_cut_short
+                && !self.spool.passes(restored, head)?
+            {
+                return Err(RecoveryError::HeadNotFollowed { head, last: restored.end.offset });
+            }
+        }
+        Ok(())
     }
 
     /// Returns the head that the operator trusts, or else the last head, among those that continue the history.

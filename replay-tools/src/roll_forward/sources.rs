@@ -6,7 +6,7 @@ use super::{
     secret_events::concerns_secrets,
     spool::Spool,
 };
-use crate::backup::{BackupError, Secrets, Timeline, UserKeys, Verified, read_events};
+use crate::backup::{BackupError, BadFiles, Secrets, Timeline, UserKeys, Verified, read_events};
 use charter_events::{Event, KeyRotated, Offset, StoredEvent, Timestamp, UserId};
 use charter_store::UserKey;
 use std::{
@@ -40,7 +40,13 @@ pub struct Sources {
     /// The last event that a source should have had, and that could not be read.
     pub(super) last_unreadable: Offset,
     pub(super) old_store_head: Option<Link>,
-    /// What could not be read, each with the reason.
+    /// The segments and whole backups that were passed over.
+    pub(super) bad_files: BadFiles,
+    /// Why files are unusable that no other file makes up for: the key file, the secrets file or a timeline.
+    pub(super) lost_files: Vec<String>,
+    /// The last event whose users' keys a source has. `None` if the operator has given no keys.
+    pub(super) keys_head: Option<Offset>,
+    /// What else could not be read, each with the reason.
     pub unread: Vec<String>,
 }
 
@@ -65,6 +71,9 @@ impl Sources {
             place_end: head.offset,
             last_unreadable: Offset::ZERO,
             old_store_head: None,
+            bad_files: BadFiles::default(),
+            lost_files: Vec::new(),
+            keys_head: None,
             unread: Vec::new(),
         };
         sources.trust(Witness::Backup, "the backup", head.into(), made_at);
@@ -132,6 +141,7 @@ impl Sources {
             Link { offset: file.head, hash: file.head_hash },
             file.made_at,
         );
+        self.keys_head = self.keys_head.max(Some(file.head));
         self.user_keys.extend(file.keys);
         Ok(())
     }

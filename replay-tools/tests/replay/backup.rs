@@ -286,8 +286,14 @@ async fn factors_spent_proofs_and_keys_are_restored_unless_their_user_was_erased
     restored(&copy, &file, &Options { keys: keys_of(&store).await, ..Options::default() }).await.unwrap();
 
     for kind in RecordKind::ALL {
-        let is_backed_up =
-            matches!(kind, RecordKind::Factor | RecordKind::Spent | RecordKind::Key | RecordKind::LostTime);
+        let is_backed_up = matches!(
+            kind,
+            RecordKind::Factor
+                | RecordKind::Spent
+                | RecordKind::Key
+                | RecordKind::LostTime
+                | RecordKind::KnownErasure
+        );
         // No factor of the log has the record without a user.
         let first = usize::from(kind == RecordKind::Factor);
         let expected = &records_of(kind)[first..if is_backed_up { 2 } else { 0 }];

@@ -201,7 +201,12 @@ fn restore_log_only(installation: &Installation, saved: &Path) {
             std::fs::copy(installation.data_folder(0).join("head.json"), second.join("head.json")).unwrap();
             installation.database().unwrap().sql("DROP SCHEMA log CASCADE").unwrap();
             installation.run_ok(&["migrate"]).unwrap();
-            installation.run_ok(&["restore", text(saved), "--reason", "drill"]).unwrap();
+            let restored = installation.run(&["restore", text(saved), "--reason", "drill"]).unwrap();
+            assert_eq!(
+                restored.status.code(),
+                Some(3),
+                "the data folder knows of later events: {restored:?}"
+            );
             installation.run_ok(&["recover-admin", "--username", ADMIN]).unwrap();
         }
     }

@@ -92,6 +92,18 @@ pub enum BackupFailed {
 }
 
 impl ControlPlane {
+    /// Records whether a restore would now fail, or would lack more than the schedule allows.
+    pub fn report_backups(&self, have_stopped: bool) {
+        self.inner.have_backups_stopped.store(have_stopped, std::sync::atomic::Ordering::Relaxed);
+    }
+
+    /// Describes stopped backups for `/readyz`. Anyone can read that route, so the text names no file.
+    pub fn backup_warning(&self) -> Option<String> {
+        let warning =
+            "backups_stopped: a restore would fail or lack changes, and `charter system doctor` says why";
+        self.inner.have_backups_stopped.load(std::sync::atomic::Ordering::Relaxed).then(|| warning.to_owned())
+    }
+
     /// Starts a backup. The caller's permission must have been checked before. The operation reports progress and the
     /// result. Once the file is written, an event with the reason of the request records it.
     ///

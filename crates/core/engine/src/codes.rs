@@ -44,6 +44,8 @@ error_codes! {
     LOG_INCONSISTENT 503 "log_inconsistent";
     /// The log lacks events that it once had.
     EVENTS_LOST 503 "events_lost";
+    /// A restore has replaced this installation.
+    INSTALLATION_REPLACED 503 "installation_replaced";
     /// The log has an event that this release can't read.
     EVENT_UNKNOWN 503 "event_unknown";
     /// The server's clock differs too much from the database's clock.

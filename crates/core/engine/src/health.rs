@@ -24,6 +24,12 @@ pub enum NotReady {
         /// The last event that is known to be lost.
         last: Offset,
     },
+    /// A restore with `--take-over` has continued the log in another store. Commands are refused.
+    #[error(
+        "a restore has replaced this installation: stop this server. If that was a mistake, \
+         `charter system backup take-back` reverses it"
+    )]
+    Replaced,
     /// The log holds an event that this build can't read. The policy ends before it.
     #[error("this version of Charter does not know the event at offset {offset}: upgrade the server")]
     UnknownEvent { offset: Offset },
@@ -33,7 +39,9 @@ pub enum NotReady {
     #[error("the database can't be reached")]
     StoreUnavailable,
     /// The store answers reads, and has not taken a write since the last write failed.
-    #[error("the database takes no writes: it may be read-only, or its disk may be full")]
+    #[error(
+        "the database takes no writes: it may be read-only, have no free connection, or have a full disk"
+    )]
     StoreUnwritable,
     /// The writer's task has panicked.
     #[error("the writer has failed: restart the server")]
@@ -67,6 +75,7 @@ impl NotReady {
         match self {
             Self::Damaged { .. } => codes::LOG_DAMAGED,
             Self::EventsLost { .. } => codes::EVENTS_LOST,
+            Self::Replaced => codes::INSTALLATION_REPLACED,
             Self::UnknownEvent { .. } => codes::EVENT_UNKNOWN,
             Self::Inconsistent { .. } => codes::LOG_INCONSISTENT,
             Self::StoreUnavailable => codes::STORE_UNAVAILABLE,
@@ -84,6 +93,7 @@ impl NotReady {
         match self {
             Self::Damaged { .. } => "the log is damaged",
             Self::EventsLost { .. } => "the log has lost events",
+            Self::Replaced => "a restore has replaced this installation",
             Self::UnknownEvent { .. } => "the log has an event that this version of Charter does not know",
             Self::Inconsistent { .. } => "the log contradicts itself",
             Self::StoreUnavailable => "the database can't be reached",
@@ -114,6 +124,7 @@ impl NotReady {
             | Self::Inconsistent { .. }
             | Self::Damaged { .. }
             | Self::EventsLost { .. }
+            | Self::Replaced
             | Self::WriterEnded
             | Self::FollowerEnded => 3,
         }

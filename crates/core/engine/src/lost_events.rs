@@ -10,4 +10,9 @@ impl Engine {
         self.inner.connectivity.record_lost_events();
         self.inner.health.fail(NotReady::EventsLost { first, last });
     }
+
+    /// Reports that a restore has continued the log elsewhere. Commands are refused until the server is restarted.
+    pub fn report_replacement(&self) {
+        self.inner.health.fail(NotReady::Replaced);
+    }
 }

@@ -32,6 +32,9 @@ pub enum Error {
     OtherSequence { expected: u64, found: u64 },
     #[error("the bucket does not exist: check the name and the endpoint in its address, or create it")]
     NoSuchBucket,
+    /// The bucket lists the object, but has moved its content into an archive.
+    #[error("the object is archived: restore it in the bucket first")]
+    Archived,
     /// A conditional write has certainly not happened, and never will.
     #[error("the bucket refused a write as too frequent (429), so nothing was written")]
     Throttled,

@@ -1,8 +1,8 @@
 //! Backups in a bucket, which has to offer only put, get, list and delete. These calls block.
 
 use async_trait::async_trait;
-use charter_deploy_bucket::Bucket;
-use charter_replay_tools::backup::{BackupError, Files, ListedFile, WrittenBackup, check};
+use charter_deploy_bucket::{Bucket, Error};
+use charter_replay_tools::backup::{ArchivedFile, BackupError, Files, ListedFile, WrittenBackup, check};
 use charter_store::{BoxError, snapshot_files::make_dir};
 use std::{
     fmt,
@@ -83,7 +83,7 @@ impl Files for BucketFiles {
     }
 
     async fn read(&self, name: &str, bytes_max: u64) -> Result<Option<Vec<u8>>, BoxError> {
-        Ok(self.bucket.get_start(name, bytes_max).await?)
+        self.bucket.get_start(name, bytes_max).await.map_err(read_failure)
     }
 
     /// Returns a copy that has no name, and so disappears with the process.
@@ -91,7 +91,7 @@ impl Files for BucketFiles {
         // A preview of a restore must not create the data folder.
         let folder = if self.work_folder.is_dir() { self.work_folder.clone() } else { std::env::temp_dir() };
         let mut file = tempfile::tempfile_in(folder)?;
-        self.bucket.download(name, &mut file).await?;
+        self.bucket.download(name, &mut file).await.map_err(read_failure)?;
         file.rewind()?;
         Ok(file)
     }
@@ -103,4 +103,8 @@ impl Files for BucketFiles {
     async fn delete(&self, name: &str) -> Result<(), BoxError> {
         Ok(self.bucket.delete(name).await?)
     }
+}
+
+fn read_failure(error: Error) -> BoxError {
+    if error == Error::Archived { ArchivedFile.into() } else { error.into() }
 }

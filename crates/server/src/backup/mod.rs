@@ -3,6 +3,7 @@
 mod in_bucket;
 mod options;
 mod place;
+mod replacement;
 mod schedule;
 mod segments;
 #[cfg(test)]
@@ -10,4 +11,5 @@ mod tests;
 
 pub use options::PlaceArgs;
 pub use place::BackupPlace;
+pub use replacement::REPLACEMENT_CHECKED_EVERY;
 pub(crate) use schedule::{RunningBackups, ScheduleArgs};

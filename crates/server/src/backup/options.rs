@@ -70,7 +70,7 @@ impl PlaceArgs {
             Some(Target::Bucket(bucket)) => beside_backups.with_secrets_in(Arc::new(bucket)),
         };
         let further_records = self.backup_include.iter().flat_map(|it| it.record_kinds()).collect();
-        Ok(Some(BackupPlace { place, target, further_records }))
+        Ok(Some(BackupPlace { place, target, further_records, is_foreign: false }))
     }
 
     /// Returns where backups are kept; it is an error if there is no such place.

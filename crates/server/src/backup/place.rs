@@ -2,7 +2,9 @@
 
 use super::in_bucket::{BucketFiles, Scratch};
 use async_trait::async_trait;
-use charter_control::{BackupResult, BackupWatch, Backups, CompletedBackup, KeyFileStatus};
+use charter_control::{
+    BackupResult, BackupWatch, Backups, Clock, CompletedBackup, KeyFileStatus, SystemClock,
+};
 use charter_events::{LogId, Offset, Timestamp};
 use charter_replay_tools::{
     Progress,
@@ -19,6 +21,8 @@ pub struct BackupPlace {
     pub(super) place: Place,
     pub(super) target: Target,
     pub(super) further_records: Vec<RecordKind>,
+    /// Whether a backup leaves the key file alone, because the place still belongs to another history.
+    pub(super) is_foreign: bool,
 }
 
 /// What an address in the settings names.
@@ -38,6 +42,12 @@ impl BackupPlace {
     /// Returns the place for reading its files.
     pub fn place(&self) -> Place {
         self.place.clone()
+    }
+
+    /// Returns the place for the one backup that precedes [`Place::take_back`].
+    #[must_use]
+    pub fn before_taking_back(&self) -> Self {
+        Self { is_foreign: true, ..self.clone() }
     }
 
     /// Whether the place is a folder that the first backup has yet to create.
@@ -77,8 +87,12 @@ impl BackupPlace {
         };
         let folder = BackupFolder::new(dir, None).with_records(self.further_records.clone());
         let backup = folder.take_without_keys(store, now, progress).await?;
-        let keys = match self.place.replace_keys(store, now).await {
-            Ok(written) => written.keys,
+        let written = match self.is_foreign {
+            true => Ok(0),
+            false => self.place.replace_keys(store, now).await.map(|written| written.keys),
+        };
+        let keys = match written {
+            Ok(keys) => keys,
             Err(error) => {
                 fs::remove_file(&backup.file)?;
                 return Err(error.into());
@@ -119,9 +133,18 @@ impl Backups for BackupPlace {
     }
 
     async fn key_file_status(&self, store: Arc<dyn Store>) -> Result<KeyFileStatus, BoxError> {
+        if self.is_foreign {
+            return Ok(KeyFileStatus::ThisInstallation { missing: Vec::new() });
+        }
         let place = self.place();
         run_blocking(async move {
             place.require_current(store.as_ref()).await?;
+            if let Some(path) = place.mend_key_file(store.as_ref(), SystemClock.now()).await? {
+                tracing::warn!(
+                    path,
+                    "a damaged key file was set aside: delete it once you have checked the users"
+                );
+            }
             match place.keys_missing(store.as_ref()).await {
                 Ok(missing) => Ok(KeyFileStatus::ThisInstallation { missing }),
                 Err(error @ BackupError::ForeignKeys { .. }) => {

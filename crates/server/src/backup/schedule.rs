@@ -5,7 +5,8 @@
 
 use super::{
     place::{BackupPlace, report_failure, run_blocking},
-    segments::{Segments, takes_backups},
+    replacement,
+    segments::{Pace, Segments, takes_backups},
 };
 use crate::{
     error::{Result, ServerError, error_chain},
@@ -13,22 +14,30 @@ use crate::{
 };
 use charter_control::{BackupError, ControlPlane, OperationError, PeriodicWork, RequestMeta};
 use charter_events::{Offset, Timestamp, Via};
-use charter_replay_tools::backup::{Coverage, KeptBackup, Place, check, outdated_backups};
+use charter_replay_tools::backup::{Coverage, Examiner, KeptBackup, Place, check, outdated_backups};
 use charter_store::BoxError;
-use std::{io::BufReader, time::Duration};
-use tokio::{sync::watch, time::Instant};
+use std::{io::BufReader, sync::Arc, time::Duration};
+use tokio::{
+    sync::{Mutex, watch},
+    time::Instant,
+};
+use tokio_util::sync::CancellationToken;
 
 /// The place is read at least this often.
 const READ_SECONDS_MAX: u32 = 60;
 /// A backup that has failed is tried again after this time, or at its next turn if that is sooner.
 const RETRY_SECONDS_MAX: u32 = 15 * 60;
+/// Backups count as stopped once they are twice their interval and this time behind.
+const LATE_SECONDS_MAX: u32 = 60;
 
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct ScheduleArgs {
-    /// Back up new events and changed secrets this often, such as `30s`. A restore needs no other backup then
+    /// Back up new events and changed secrets only this often, such as `30s`. With `--backup-every`, the default is
+    /// within seconds of a change
     #[arg(long, env = "CHARTER_BACKUP_CHANGES_EVERY", value_name = "LENGTH", value_parser = parse_seconds)]
     backup_changes_every: Option<u32>,
-    /// Take a backup whenever the last backup is this old, such as `1d` or `6h`, and delete old backups
+    /// Take a backup whenever the last backup is this old, such as `1d` or `6h`, back up the changes in between, and
+    /// delete old backups
     #[arg(long, env = "CHARTER_BACKUP_EVERY", value_name = "LENGTH", value_parser = parse_seconds)]
     backup_every: Option<u32>,
     /// For how many days `--backup-every` keeps backups: one a day for a week, and then one a week. The three newest
@@ -59,16 +68,17 @@ impl ScheduleArgs {
     }
 
     /// Starts the backups that are configured. The metrics follow the place even without a schedule.
-    pub(crate) fn start(
+    pub(crate) async fn start(
         &self,
         control: &ControlPlane,
         place: Option<&BackupPlace>,
         is_store_shared: bool,
     ) -> RunningBackups {
         let place = place.map(BackupPlace::place);
-        let segments = place.clone().zip(self.backup_changes_every);
-        let segments =
-            segments.map(|(place, seconds)| Segments::new(control, place, seconds, is_store_shared));
+        let replaced = replacement::watch(control, place.clone()).await;
+        let pace = self.backup_changes_every.map(Pace::every).or(self.backup_every.map(|_| Pace::SOON));
+        let segments = place.clone().zip(pace);
+        let segments = segments.map(|(place, pace)| Segments::new(control, place, pace, is_store_shared));
         if let Some(segments) = segments.clone() {
             control.spawn(segments.repeat_until(control.stop_signal().clone()));
         }
@@ -79,6 +89,8 @@ impl ScheduleArgs {
             place,
             is_store_shared,
             started_at: control.now(),
+            segments: segments.clone(),
+            examiner: Arc::default(),
             coverage: None,
             read_after: None,
             next_read: Instant::now(),
@@ -88,20 +100,22 @@ impl ScheduleArgs {
         };
         schedule.record_metrics();
         control.spawn(schedule.repeat_until(control.stop_signal().clone()));
-        RunningBackups { trimmable: self.nats_trim.then_some(trimmable), segments }
+        RunningBackups { trimmable: self.nats_trim.then_some(trimmable), replaced, segments }
     }
 }
 
 pub(crate) struct RunningBackups {
     /// The offset up to which the stream may be trimmed, if trimming is on.
     pub(crate) trimmable: Option<watch::Receiver<Offset>>,
+    /// Is cancelled once a restore has replaced this installation.
+    pub(crate) replaced: CancellationToken,
     segments: Option<Segments>,
 }
 
 impl RunningBackups {
     /// Backs up the last events, after the server has completed its commands.
     pub(crate) async fn finish(self) {
-        if let Some(segments) = self.segments {
+        if let Some(segments) = self.segments.filter(|_| !self.replaced.is_cancelled()) {
             segments.finish().await;
         }
     }
@@ -113,6 +127,8 @@ struct Schedule {
     place: Option<Place>,
     is_store_shared: bool,
     started_at: Timestamp,
+    segments: Option<Segments>,
+    examiner: Arc<Mutex<Examiner>>,
     /// What the place had when it could last be read.
     coverage: Option<Coverage>,
     /// The log's last backup when the place was read. A later backup is only a reason to read the place again.
@@ -133,8 +149,9 @@ impl PeriodicWork for Schedule {
             self.read_after = recorded_backup;
             let intervals = [self.args.backup_every, self.args.backup_changes_every];
             self.next_read = in_seconds(intervals.into_iter().flatten().fold(READ_SECONDS_MAX, u32::min));
-            let read = self.read(place.clone()).await;
+            let read = self.read_and_mend(&place).await;
             self.record_metrics();
+            self.control.report_backups(self.segments.is_some() && (read.is_err() || self.has_stopped()));
             match read {
                 Ok(backups) => self.tidy(&place, &backups).await,
                 Err(error) => {
@@ -155,12 +172,55 @@ impl PeriodicWork for Schedule {
 }
 
 impl Schedule {
+    async fn read_and_mend(&mut self, place: &Place) -> Result<Vec<KeptBackup>, BoxError> {
+        let backups = self.read(place.clone()).await?;
+        let Some(restorable) = self.coverage.as_ref().map(|coverage| &coverage.restorable) else {
+            return Ok(backups);
+        };
+        let Some(segments) = &self.segments else { return Ok(backups) };
+        // A bad whole backup stays as it is, and the next backup takes its place.
+        let has_work = !restorable.faults().is_empty()
+            || restorable.bad_files.iter().any(|file| KeptBackup::named(&file.name, None).is_none());
+        if !has_work
+            || !self.control.accepts_commands()
+            || !takes_backups(&self.control, self.is_store_shared).await
+        {
+            return Ok(backups);
+        }
+        if let Err(error) = segments.mend(restorable.bad_files.clone()).await {
+            report_failure("check", "the bad files of the place can't be written again", &error);
+        }
+        self.read(place.clone()).await
+    }
+
+    fn has_stopped(&self) -> bool {
+        let Some(coverage) = self.coverage.as_ref().filter(|_| !self.control.accounts().setup_is_open())
+        else {
+            return false;
+        };
+        let pause = self.segments.as_ref().map_or(0, |segments| segments.pace.after_change.as_secs());
+        let is_late = |last: Option<Timestamp>, every_seconds: u32| {
+            let allowed = every_seconds.saturating_mul(2).saturating_add(LATE_SECONDS_MAX);
+            last.unwrap_or(self.started_at).plus_seconds(allowed) < self.control.now()
+        };
+        coverage.fault().is_some()
+            || is_late(coverage.restorable_until(), u32::try_from(pause).unwrap_or(u32::MAX))
+            || self.args.backup_every.is_some_and(|seconds| is_late(coverage.last_whole_backup_at(), seconds))
+    }
+
     /// Reads the place, and returns the whole backups of this history. A backup of a history that a restore has
     /// replaced is evidence, and is left alone.
     async fn read(&mut self, place: Place) -> Result<Vec<KeptBackup>, BoxError> {
         let store = self.control.store();
         let now = self.control.now();
-        let coverage = run_blocking(async move { Ok(place.coverage(store.as_ref(), now).await?) }).await?;
+        let mut examiner = Arc::clone(&self.examiner).lock_owned().await;
+        let coverage =
+            run_blocking(async move { Ok(examiner.coverage(&place, store.as_ref(), now).await?) }).await?;
+        let known_files =
+            self.coverage.as_ref().map(|known| known.restorable.bad_files.as_slice()).unwrap_or_default();
+        for file in coverage.restorable.bad_files.iter().filter(|file| !known_files.contains(file)) {
+            report_failure("check", "a restore could not use a file of the place", &file.why.as_str().into());
+        }
         if self.coverage.is_none() {
             for log_id in &coverage.other_logs {
                 tracing::warn!(
@@ -197,7 +257,7 @@ impl Schedule {
             None => self.control.policy().last_backup_at(),
         };
         metrics::gauge!("charter_last_backup_timestamp_seconds").set(restorable_until.map_or(0.0, seconds));
-        if self.args.backup_changes_every.is_some() {
+        if self.segments.is_some() {
             let lag = seconds(self.control.now()) - seconds(restorable_until.unwrap_or(self.started_at));
             metrics::gauge!("charter_backup_lag_seconds").set(lag.max(0.0));
         }

@@ -1,8 +1,9 @@
-//! Backs up new events as segments at a short interval, and once more when the server stops.
+//! Backs up new events as segments, soon after a change or at a set interval, and once more when the server stops.
 
 use super::place::{report_failure, run_blocking};
 use charter_control::{ControlPlane, PeriodicWork};
-use charter_replay_tools::backup::{BackupError, Place, SegmentWriter};
+use charter_events::Offset;
+use charter_replay_tools::backup::{BackupError, BadFile, Place, SegmentWriter};
 use charter_store::BoxError;
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::Mutex, time::Instant};
@@ -14,26 +15,55 @@ const RETRY_PAUSE: Duration = Duration::from_secs(10);
 /// How long a stopping server waits for its last segment.
 const LAST_ROUND_MAX: Duration = Duration::from_secs(5);
 
+/// The times between the beginnings of two rounds.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Pace {
+    pub(super) after_change: Duration,
+    without_change: Duration,
+}
+
+impl Pace {
+    /// The short pause bounds the requests of a busy installation. A round without new events finds deleted files, and
+    /// the few secrets that change without an event.
+    pub(super) const SOON: Self =
+        Self { after_change: Duration::from_secs(3), without_change: Duration::from_secs(60) };
+
+    pub(super) fn every(seconds: u32) -> Self {
+        let pause = Duration::from_secs(seconds.into());
+        Self { after_change: pause, without_change: pause }
+    }
+}
+
 #[derive(Clone)]
 pub(super) struct Segments {
     control: ControlPlane,
     writer: Arc<Mutex<SegmentWriter>>,
     is_store_shared: bool,
-    every: Duration,
-    next_round: Instant,
+    pub(super) pace: Pace,
+    /// When the next round begins if the log has grown, and when it begins otherwise.
+    due_after_change: Instant,
+    due_without_change: Instant,
+    /// The policy's version at the beginning of the last round.
+    version: Offset,
     rounds: usize,
 }
 
 impl PeriodicWork for Segments {
-    const PAUSE: Duration = Duration::from_millis(250);
+    const PAUSE: Duration = Duration::from_millis(100);
 
     async fn round(&mut self) {
-        if Instant::now() < self.next_round || !takes_backups(&self.control, self.is_store_shared).await {
+        let version = self.control.version();
+        let due = if version == self.version { self.due_without_change } else { self.due_after_change };
+        if Instant::now() < due || !takes_backups(&self.control, self.is_store_shared).await {
             return;
         }
-        self.next_round = Instant::now() + self.every;
+        self.version = version;
+        self.due_after_change = Instant::now() + self.pace.after_change;
+        self.due_without_change = Instant::now() + self.pace.without_change;
         if let Err(error) = self.write().await {
-            self.next_round = self.next_round.min(Instant::now() + RETRY_PAUSE);
+            let retry_at = Instant::now() + RETRY_PAUSE;
+            self.due_after_change = self.due_after_change.min(retry_at);
+            self.due_without_change = self.due_without_change.min(retry_at);
             return report_failure("segment", "new events can't be backed up", &error);
         }
         self.rounds = self.rounds.wrapping_add(1);
@@ -48,21 +78,18 @@ impl PeriodicWork for Segments {
 }
 
 impl Segments {
-    pub(super) fn new(
-        control: &ControlPlane,
-        place: Place,
-        every_seconds: u32,
-        is_store_shared: bool,
-    ) -> Self {
+    pub(super) fn new(control: &ControlPlane, place: Place, pace: Pace, is_store_shared: bool) -> Self {
         // Rounds are counted from the clock, so that a server that restarts often does not check the same segments.
-        let rounds = control.now().as_micros() / 1_000_000 / i64::from(every_seconds);
+        let seconds = u64::try_from(control.now().as_micros() / 1_000_000).unwrap_or_default();
         Self {
             control: control.clone(),
             writer: Arc::new(Mutex::new(SegmentWriter::new(place))),
             is_store_shared,
-            every: Duration::from_secs(every_seconds.into()),
-            next_round: Instant::now(),
-            rounds: usize::try_from(rounds).unwrap_or_default(),
+            pace,
+            due_after_change: Instant::now(),
+            due_without_change: Instant::now(),
+            version: Offset::ZERO,
+            rounds: usize::try_from(seconds / pace.after_change.as_secs()).unwrap_or_default(),
         }
     }
 
@@ -77,6 +104,14 @@ impl Segments {
         }
     }
 
+    /// Writes bad files again from the store, and fills the gaps between the segments.
+    pub(super) async fn mend(&self, files: Vec<BadFile>) -> Result<(), BoxError> {
+        let store = self.control.store();
+        let mut writer = Arc::clone(&self.writer).lock_owned().await;
+        run_blocking(async move { Ok(writer.mend_files(store.as_ref(), &files).await?) }).await?;
+        self.write().await
+    }
+
     async fn write(&self) -> Result<(), BoxError> {
         let control = self.control.clone();
         let mut writer = Arc::clone(&self.writer).lock_owned().await;
@@ -89,7 +124,10 @@ impl Segments {
                 round = writer.round(store.as_ref(), &policy, control.now()).await;
             }
             if let Some(path) = round?.old_key_file {
-                tracing::warn!(path, "the key file from before a restore or a loss was set aside: delete it once you have checked the users");
+                tracing::warn!(
+                    path,
+                    "a damaged or outdated key file was set aside: delete it once you have checked the users"
+                );
             }
             Ok(())
         })

@@ -176,6 +176,7 @@ impl AccessChange {
         PolicyPair {
             before: PolicyAt { policy: &self.before.policy, now: self.before.now },
             after: PolicyAt { policy: &self.after.policy, now: self.after.now },
+            is_reversed: self.before.policy.version() > self.after.policy.version(),
         }
     }
 

@@ -90,6 +90,7 @@ impl Policy {
         let states = PolicyPair {
             before: PolicyAt { policy: self, now: at_before },
             after: PolicyAt { policy: after, now: at_after },
+            is_reversed: self.version() > after.version(),
         };
         let Some(resolved) = states.resolve(filter) else { return Diff::default() };
         let mut budget = Budget::new(bounds.steps_max);

@@ -123,9 +123,24 @@ impl Policy {
         at_after: Timestamp,
         options: &SummaryOptions,
     ) -> Summary<'p> {
+        self.summarize_in_order(at_before, after, at_after, self.version() > after.version(), options)
+    }
+
+    /// Like [`Self::summarize`], for states whose versions don't show their order. `is_reversed` says that this state
+    /// follows from `after`.
+    #[doc(hidden)]
+    pub fn summarize_in_order<'p>(
+        &'p self,
+        at_before: Timestamp,
+        after: &'p Self,
+        at_after: Timestamp,
+        is_reversed: bool,
+        options: &SummaryOptions,
+    ) -> Summary<'p> {
         let pair = PolicyPair {
             before: PolicyAt { policy: self, now: at_before },
             after: PolicyAt { policy: after, now: at_after },
+            is_reversed,
         };
         let mut summary = Summary {
             totals: Totals::default(),

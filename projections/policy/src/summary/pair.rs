@@ -33,6 +33,8 @@ pub(crate) struct PolicyAt<'p> {
 pub(crate) struct PolicyPair<'p> {
     pub(crate) before: PolicyAt<'p>,
     pub(crate) after: PolicyAt<'p>,
+    /// Whether `before` follows from `after`, so that the comparison looks back in time.
+    pub(crate) is_reversed: bool,
 }
 
 /// Selects one of the two states.
@@ -73,11 +75,7 @@ impl<'p> PolicyPair<'p> {
 
     /// Returns the later state, which knows every user, key and type of the other.
     pub(crate) fn later(self) -> &'p Policy {
-        if self.before.policy.version() > self.after.policy.version() {
-            self.before.policy
-        } else {
-            self.after.policy
-        }
+        if self.is_reversed { self.before.policy } else { self.after.policy }
     }
 
     /// Returns the id of a grant that either state has.

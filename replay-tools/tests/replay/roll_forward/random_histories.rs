@@ -22,18 +22,18 @@ struct Version {
     digest: [u8; 32],
 }
 
-struct Run {
-    site: Site,
-    rng: Rng,
+pub(super) struct Run {
+    pub(super) site: Site,
+    pub(super) rng: Rng,
     steps: Vec<Step>,
     versions: Vec<Version>,
-    has_segments: bool,
+    pub(super) has_segments: bool,
     /// How many events the place has.
     backed_up: usize,
 }
 
 impl Run {
-    async fn new(seed: u64) -> Self {
+    pub(super) async fn new(seed: u64) -> Self {
         let history = History::long(seed, STEPS);
         let mut rng = Rng::new(seed);
         let has_segments = rng.percent(70);
@@ -65,7 +65,7 @@ impl Run {
         self.note_version(done + 1);
     }
 
-    async fn back_up(&mut self, is_whole: bool) {
+    pub(super) async fn back_up(&mut self, is_whole: bool) {
         if is_whole {
             self.site.whole_backup().await;
         } else {
@@ -74,7 +74,7 @@ impl Run {
         self.backed_up = self.versions.last().unwrap().events;
     }
 
-    async fn work(&mut self, steps: usize) {
+    pub(super) async fn work(&mut self, steps: usize) {
         for _ in 0..steps {
             self.step().await;
             if self.rng.percent(4) {
@@ -109,7 +109,7 @@ impl Run {
         }
     }
 
-    async fn lose_and_restore(&mut self, seed: u64) {
+    pub(super) async fn lose_and_restore(&mut self, seed: u64) {
         let lost = self.site.log().await;
         let mut goal = Goal::default();
         let (survivors, proven) = self.lose(&mut goal).await;

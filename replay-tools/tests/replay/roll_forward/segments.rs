@@ -3,7 +3,7 @@
 use super::site::{Site, Survivors};
 use charter_events::Offset;
 use charter_replay_tools::{
-    backup::{BackupError, SegmentWriter, outdated_backups, read_segment},
+    backup::{BackupError, BadFiles, Examiner, SegmentWriter, outdated_backups, read_segment},
     roll_forward::{Goal, Kept, choose_backup},
 };
 use charter_store::{AsOf, SecretStore, SecretWrite, UserKey};
@@ -31,7 +31,7 @@ impl Site {
 
     async fn segments_end(&mut self) -> Offset {
         let now = self.now();
-        self.place().coverage(&self.store, now).await.unwrap().segments_end
+        Examiner::default().coverage(&self.place(), &self.store, now).await.unwrap().restorable.last
     }
 }
 
@@ -132,9 +132,8 @@ async fn times_of_copied_files_change_neither_the_choice_nor_the_retention() {
 
     let after = place.list().await.unwrap().remove(0);
 
-    assert_eq!(
-        choose_backup(&place, &after, &Goal::default()).await.unwrap().unwrap().offset,
-        site.head().await.offset
-    );
+    let start =
+        choose_backup(&place, &after, &Goal::default(), &mut BadFiles::default(), &mut |_| true).await;
+    assert_eq!(start.unwrap().unwrap().verified.contents.head, site.head().await);
     assert_eq!(outdated_backups(&after.backups, 90), outdated_backups(&before.backups, 90));
 }

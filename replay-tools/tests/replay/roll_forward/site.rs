@@ -1,10 +1,11 @@
 //! An installation with a folder for its backups, and the steps of `charter system restore` without the command line.
 
+use super::archive::with_archive;
 use crate::backup::events;
 use charter_events::{Event, Head, StoredEvent, Timestamp};
 use charter_policy::Policy;
 use charter_replay_tools::{
-    backup::{BackupFolder, Place, SegmentWriter, verify},
+    backup::{BackupError, BackupFolder, BadFiles, Place, SegmentWriter, verify},
     roll_forward::{
         ChosenSecrets, Goal, Kept, Recovery, RecoveryError, Sources, Witness, choose_backup, record_timeline,
     },
@@ -23,6 +24,8 @@ pub(super) struct Site {
     pub(super) store: MemoryStore,
     pub(super) policy: Policy,
     pub(super) writer: SegmentWriter,
+    /// The names of the files that are listed, but can't be read.
+    pub(super) archived: Vec<String>,
     now: Timestamp,
 }
 
@@ -51,11 +54,16 @@ impl Site {
         let store = MemoryStore::default();
         store.write_secrets(&[SecretWrite::PutSigningKey { key: Key32::new(SIGNING_KEY) }]).await.unwrap();
         let writer = SegmentWriter::new(Place::in_folder(folder.path()));
-        Self { folder, store, policy: Policy::new(), writer, now }
+        Self { folder, store, policy: Policy::new(), writer, archived: Vec::new(), now }
     }
 
     pub(super) fn place(&self) -> Place {
-        Place::in_folder(self.folder.path())
+        let folder = Place::in_folder(self.folder.path());
+        if self.archived.is_empty() {
+            folder
+        } else {
+            with_archive(self.folder.path(), self.archived.clone())
+        }
     }
 
     /// Returns the paths of the files with this ending, in the order of their names.
@@ -116,19 +124,26 @@ impl Site {
         goal: &Goal,
     ) -> Result<Recovered, RecoveryError> {
         let place = self.place();
-        let installation = place.list().await?.pop().unwrap();
+        let installation =
+            place.list().await?.pop().ok_or_else(|| BackupError::Missing("a backup".to_owned()))?;
         let log_id = installation.log_id;
-        let secrets = place.secrets(log_id).await?;
-        let mut file = match choose_backup(&place, &installation, goal).await? {
-            Some(backup) => place.open_backup(backup).await?,
-            None => place.first_backup(&installation, secrets.as_ref().unwrap()).await?,
+        let mut bad = BadFiles::default();
+        let (mut file, verified) = match choose_backup(&place, &installation, goal, &mut bad, &mut |_| true)
+            .await?
+        {
+            Some(start) => (start.file, start.verified),
+            None => {
+                let secrets =
+                    place.secrets(log_id).await?.ok_or_else(|| BackupError::Missing("secrets".to_owned()))?;
+                let file = place.first_backup(&installation, &secrets).await?;
+                let verified = verify(&mut BufReader::new(&file), &mut |_| true)?;
+                (file, verified)
+            }
         };
-        let mut sources =
-            Sources::new(verify(&mut BufReader::new(&file), &mut |_| true)?, self.folder.path())?;
-        sources.add_key_file(place.keys(log_id).await?.unwrap())?;
-        sources.read_segments(&place, &installation).await?;
+        let mut sources = Sources::new(verified, self.folder.path())?;
+        sources.read_key_file(&place).await?;
+        sources.read_place(&place, &installation, bad).await?;
         sources.read_later_backups(&place, &installation).await?;
-        secrets.into_iter().for_each(|secrets| sources.add_secrets(secrets));
         if let Some(head) = survivors.head_file {
             sources.trust(Witness::HeadFile, "`head.json`", head.into(), head.recorded_at);
         }

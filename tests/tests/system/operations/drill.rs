@@ -8,7 +8,7 @@ use charter_tests::{
     ADMIN, Caller, DatabaseKind, Installation, Log, PASSWORD, Server, Stream, on_both_databases,
 };
 use serde_json::{Value, json};
-use std::{path::Path, process::Output};
+use std::path::Path;
 
 const LOSERS: [&str; 4] = ["revoked", "suspended", "member", "denied"];
 const TAKE_OVER: &str = "restore --take-over --admin ada";
@@ -57,11 +57,6 @@ async fn back_up_and_take_access_away(installation: &Installation, admin: &Calle
     allow("user:late").await;
 }
 
-fn needing_operator(output: &Output) -> Value {
-    assert_eq!(output.status.code(), Some(3), "{output:?}");
-    serde_json::from_slice(&output.stdout).unwrap()
-}
-
 fn with_outcome<'a>(report: &'a Value, outcome: &str) -> Vec<&'a str> {
     let events = report["later_events"].as_array().unwrap().iter();
     events.filter(|event| event["outcome"] == outcome).map(|event| event["text"].as_str().unwrap()).collect()
@@ -108,13 +103,16 @@ async fn events_without_consent_only_take_access_away(lost: Installation) {
 
     let preview = printed(&on_host(&new, "restore --preview --trust-head none"));
     assert!(!new.data_folder(0).join("lost").exists());
-    let report = needing_operator(&on_host(&new, TAKE_OVER));
+    let without_answer = on_host(&new, TAKE_OVER);
+    assert_eq!(without_answer.status.code(), Some(2), "a script stops for consent: {without_answer:?}");
+    assert!(!new.data_folder(0).join("lost").exists() && !new.data_folder(0).join("charter.db").exists());
+    let signed_head = printed(&on_host(&new, "restore --preview"))["signed_head"].clone();
+    let report = incomplete(&on_host(&new, &format!("{TAKE_OVER} --trust-head none")));
     // The stream is deleted now, but a restore on another machine finds its events beside the backups.
     let unproven = printed(&on_host(&second, "restore --preview --trust-head none"));
     assert_eq!(unproven["unproven"]["commands"], report["unproven"]["commands"]);
-    let consent =
-        format!("restore --preview --trust-head {}", report["signed_head"]["hash"].as_str().unwrap());
-    assert_eq!(printed(&on_host(&second, &consent))["restored"], report["signed_head"]["offset"]);
+    let consent = format!("restore --preview --trust-head {}", signed_head["hash"].as_str().unwrap());
+    assert_eq!(printed(&on_host(&second, &consent))["restored"], signed_head["offset"]);
     let server = Server::start(&new).await.unwrap();
 
     let repeated = [
@@ -129,7 +127,7 @@ async fn events_without_consent_only_take_access_away(lost: Installation) {
     // The foreign message may have been an event.
     assert!(report["missing_events"] == 1 && report["unproven"]["gap_at"].is_number(), "{report}");
     assert_eq!(report["unproven"]["remaining"]["items"], json!([]));
-    assert!(report["signed_head"]["gains"].to_string().contains("late can use core.folder.read"), "{report}");
+    assert!(signed_head["gains"].to_string().contains("late can use core.folder.read"), "{signed_head}");
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     assert_no_access_is_back(&admin).await;
     assert!(!may_read(&admin, "late").await);
@@ -139,8 +137,11 @@ async fn events_without_consent_only_take_access_away(lost: Installation) {
     server.stop().unwrap();
 
     // A further run has only the evidence, repeats nothing twice, and leaves the new stream alone.
-    let again = printed(&on_host(&new, "restore --take-over"));
+    let again = incomplete(&on_host(&new, "restore --take-over"));
     assert_eq!(again["unproven"]["commands"], json!([]), "{again}");
+    // The new installation has continued without the signed events, so their head is followed or refused.
+    let named = on_host(&second, &consent);
+    assert!(!named.status.success() || printed(&named)["restored"] == signed_head["offset"], "{named:?}");
     stream.check_equals(&restored).await.unwrap();
 }
 
@@ -275,7 +276,7 @@ async fn restore_names_the_user_of_an_application_by_their_key() {
     server.stop().unwrap();
 
     let report =
-        needing_operator(&on_host(&new, &format!("restore --take-over --keep-credentials --until {shared}")));
+        incomplete(&on_host(&new, &format!("restore --take-over --keep-credentials --until {shared}")));
 
     assert!(report["abandoned"]["additional"].to_string().contains("docs:customer-4711"), "{report}");
     assert!(!report.to_string().contains("user-0"), "{report}");
@@ -303,13 +304,13 @@ async fn restore_stops_before_a_faulty_script_and_no_later_restore_brings_the_sc
     server.stop().unwrap();
 
     // The offset lies within the first deletion.
-    let report = needing_operator(&on_host(
+    let report = printed(&on_host(
         &first,
         &format!("restore --take-over --keep-credentials --until {}", last_good + 1),
     ));
     assert_eq!(report["restored"], last_good);
     assert!(report["abandoned"]["additional"].to_string().contains("folder:one"), "{report}");
-    assert_eq!(needing_operator(&on_host(&first, "restore --take-over"))["unproven"]["commands"], json!([]));
+    assert_eq!(printed(&on_host(&first, "restore --take-over"))["unproven"]["commands"], json!([]));
     let server = Server::start(&first).await.unwrap();
     let admin = server.sign_in(ADMIN, PASSWORD).await.unwrap();
     let log = Log::read(&admin, last_good).await.unwrap();
@@ -375,7 +376,7 @@ async fn later_run_removes_a_password_that_was_changed_after_the_backup() {
     server.stop().unwrap();
 
     printed(&on_host(&new, "restore --keep-passwords"));
-    printed(&on_host(&new, &format!("restore --take-over --old-store {}", address_of(&old))));
+    incomplete(&on_host(&new, &format!("restore --take-over --old-store {}", address_of(&old))));
 
     let server = Server::start(&new).await.unwrap();
     server.sign_in(ADMIN, PASSWORD).await.unwrap();

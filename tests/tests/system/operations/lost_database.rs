@@ -1,5 +1,5 @@
 //! An application is at work when the database and the server's machine are lost. Only the bucket survives, and NATS
-//! if the installation has it. The segments are written as often as in the example for production.
+//! if the installation has it. With NATS the segments are 30 seconds apart, so that the stream has to prove itself.
 
 use super::site::*;
 use charter_test_services::{Database, Nats, NatsSettings, S3, free_port};
@@ -11,8 +11,7 @@ use std::time::{Duration, Instant};
 use tokio::{sync::watch, time::sleep};
 
 const READ: &str = "docs.doc.read";
-const LOSS_WITH_NATS_MAX: Duration = Duration::from_secs(5);
-const LOSS_WITH_BUCKET_MAX: Duration = Duration::from_secs(60);
+const LOSS_MAX: Duration = Duration::from_secs(5);
 /// For how long the application makes changes that have to survive.
 const PROTECTED_WORK: Duration = Duration::from_secs(8);
 const PAUSE_BETWEEN_DOCUMENTS: Duration = Duration::from_millis(250);
@@ -33,10 +32,14 @@ struct Site {
 
 impl Site {
     fn configure(&self, installation: Installation) -> Installation {
+        let (schedule, every) = match self.nats {
+            Some(_) => ("CHARTER_BACKUP_CHANGES_EVERY", "30s"),
+            None => ("CHARTER_BACKUP_EVERY", "1d"),
+        };
         let installation = installation
             .with_nats(self.nats.as_ref().map_or_else(|| "none".to_owned(), Nats::url))
             .with_env("CHARTER_BACKUPS", self.s3.address("backups"))
-            .with_env("CHARTER_BACKUP_CHANGES_EVERY", "30s");
+            .with_env(schedule, every);
         self.s3.credentials().into_iter().fold(installation, |all, (name, value)| all.with_env(&name, value))
     }
 
@@ -52,10 +55,10 @@ impl Site {
         let consent = preview["signed_head"]["hash"].as_str().map(|hash| format!(" --trust-head {hash}"));
         let restored =
             on_host(&new, &format!("restore --take-over --keep-credentials{}", consent.unwrap_or_default()));
-        // The last second may lack a signed head. The exit code is then 3 if the operator has something left to do.
-        let has_remainder = self.nats.is_some() && restored.status.code() == Some(3);
-        assert!(restored.status.success() || has_remainder, "{restored:?}");
+        // A source may know of the last second, which no source proves.
         let report: Value = serde_json::from_slice(&restored.stdout).unwrap();
+        let is_complete = report["verdict"]["complete"] == true;
+        assert_eq!(restored.status.code(), Some(if is_complete { 0 } else { 3 }), "{restored:?}");
         assert_eq!(report["complete"], false, "only the old store can prove that nothing is lost");
         new
     }
@@ -116,7 +119,7 @@ async fn assert_as_acknowledged(application: &Caller, documents: &[Document]) {
     }
 }
 
-async fn drill(lost: Installation, nats: Option<Nats>, loss_max: Duration) {
+async fn drill(lost: Installation, nats: Option<Nats>) {
     let site = Site { s3: S3::start().unwrap(), nats };
     let kind = lost.kind();
     let lost = site.configure(lost);
@@ -130,7 +133,7 @@ async fn drill(lost: Installation, nats: Option<Nats>, loss_max: Duration) {
     let (sender, documents) = watch::channel(Vec::new());
     let working = tokio::spawn(run_application(application.clone(), sender));
 
-    sleep(PROTECTED_WORK + loss_max).await;
+    sleep(PROTECTED_WORK + LOSS_MAX).await;
     let failed_at = Instant::now();
     let lost_log = Log::read(&admin, 0).await.unwrap();
     server.kill().unwrap();
@@ -147,7 +150,7 @@ async fn drill(lost: Installation, nats: Option<Nats>, loss_max: Duration) {
     working.await.unwrap();
 
     let protected =
-        before_failure.partition_point(|document| document.acknowledged_at + loss_max <= failed_at);
+        before_failure.partition_point(|document| document.acknowledged_at + LOSS_MAX <= failed_at);
     assert_as_acknowledged(&application, &before_failure[..protected]).await;
     assert_as_acknowledged(&application, &after_restore).await;
     let log = Log::read(&server.sign_in(ADMIN, PASSWORD).await.unwrap(), 0).await.unwrap();
@@ -167,17 +170,17 @@ async fn drill(lost: Installation, nats: Option<Nats>, loss_max: Duration) {
 }
 
 async fn nats_keeps_what_was_acknowledged_five_seconds_earlier(lost: Installation) {
-    drill(lost, Some(Nats::start().unwrap()), LOSS_WITH_NATS_MAX).await;
+    drill(lost, Some(Nats::start().unwrap())).await;
 }
 
-async fn bucket_alone_keeps_what_was_acknowledged_a_minute_earlier(lost: Installation) {
-    drill(lost, None, LOSS_WITH_BUCKET_MAX).await;
+async fn bucket_alone_keeps_what_was_acknowledged_five_seconds_earlier(lost: Installation) {
+    drill(lost, None).await;
 }
 
 on_both_databases!(
     ignore = "needs SeaweedFS: make test SUITE=operations",
     nats_keeps_what_was_acknowledged_five_seconds_earlier,
-    bucket_alone_keeps_what_was_acknowledged_a_minute_earlier,
+    bucket_alone_keeps_what_was_acknowledged_five_seconds_earlier,
 );
 
 #[tokio::test(flavor = "multi_thread")]

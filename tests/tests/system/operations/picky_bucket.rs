@@ -24,6 +24,10 @@ pub(super) struct Contents {
     pub(super) fails_slowly: bool,
     /// The status with which an upload that has a checksum is refused. Without it, an upload needs a checksum.
     pub(super) refuses_checksums: Option<StatusCode>,
+    /// The objects that are listed, but can't be read.
+    pub(super) archived: Vec<String>,
+    /// How many requests have arrived, by their method. A listing counts as `LIST`.
+    pub(super) requests: BTreeMap<String, usize>,
 }
 
 #[derive(Clone)]
@@ -76,6 +80,11 @@ async fn answer(
         return refusal(StatusCode::INTERNAL_SERVER_ERROR, "InternalError");
     }
     let mut contents = bucket.contents.lock().unwrap();
+    let kind = if name.is_empty() { "LIST" } else { method.as_str() };
+    *contents.requests.entry(kind.to_owned()).or_default() += 1;
+    if method == Method::GET && contents.archived.contains(&name) {
+        return refusal(StatusCode::FORBIDDEN, "InvalidObjectState");
+    }
     if contents.forbidden.as_ref() == Some(&method) {
         return refusal(StatusCode::FORBIDDEN, "AccessDenied");
     }

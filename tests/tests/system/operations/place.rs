@@ -14,8 +14,7 @@ async fn metric(admin: &Caller, name: &str) -> f64 {
 }
 
 fn doctor_on_backups(installation: &Installation) -> Value {
-    let rows: Vec<Value> = serde_json::from_slice(&on_host(installation, "doctor").stdout).unwrap();
-    rows.into_iter().find(|row| row["check"] == "backups").unwrap()
+    doctor_on(installation, "backups").remove(0)
 }
 
 #[tokio::test(flavor = "multi_thread")]

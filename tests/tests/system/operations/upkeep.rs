@@ -93,3 +93,33 @@ async fn links_of_accounts_without_a_password_end_after_a_leak() {
         assert_eq!(used.code(), "invalid_link", "{used:?}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: make test SUITE=databases"]
+async fn doctor_fails_on_a_read_only_database() {
+    let site = Installation::new(DatabaseKind::Postgres).unwrap();
+    assert_eq!(doctor_on(&site, "writes")[0]["result"], "ok");
+    let database = site.database().unwrap();
+
+    database
+        .sql(&format!("ALTER ROLE {} SET default_transaction_read_only = on", database.server_role))
+        .unwrap();
+
+    let output = on_host(&site, "doctor");
+    assert!(
+        !output.status.success() && String::from_utf8_lossy(&output.stdout).contains("read-only"),
+        "{output:?}"
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn server_warns_of_a_wrapping_key_that_everyone_can_read() {
+    let site = Installation::new(DatabaseKind::Sqlite).unwrap();
+    let file = site.secret_file("wrapping.key", &"a".repeat(64)).unwrap();
+    std::fs::set_permissions(&file, std::os::unix::fs::PermissionsExt::from_mode(0o644)).unwrap();
+    let site = site.with_env("CHARTER_WRAPPING_KEY_FILE", file.to_str().unwrap());
+
+    let server = Server::start(&site).await.unwrap();
+
+    server.wait_for_output("can read the wrapping key").await.unwrap();
+}

@@ -43,6 +43,7 @@ pub(crate) async fn readyz(request: PublicRequest) -> ApiResult<dto::Health> {
         Vec::from_iter(readiness.not_ready.map(|reason| format!("{}: {reason}", reason.code())));
     degraded.extend(request.app.control.projector().degraded());
     degraded.extend(request.app.control.clock_warnings());
+    degraded.extend(request.app.control.backup_warning());
     Ok(ApiResponse::ok(readiness.version, dto::Health { status: "ready".to_owned(), degraded }))
 }
 

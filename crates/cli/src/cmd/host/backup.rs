@@ -2,6 +2,7 @@
 //! the backups.
 
 mod list;
+mod take_back;
 
 use crate::{
     app::App,
@@ -13,7 +14,7 @@ use charter_control::{BackupFailed, BackupResult, BackupWatch, Config, ControlPl
 use charter_events::Via;
 use charter_replay_tools::{
     Progress,
-    backup::{BackupError, Contents, UserKeys, Verified, read_keys, verify},
+    backup::{BackupError, Contents, ProgressCallback, UserKeys, Verified, read_keys, verify},
 };
 use charter_server::{
     ErrorKind,
@@ -50,6 +51,9 @@ enum Verb {
     /// List the backups, segments and timelines in the place of the backups. No server has to run
     #[command(alias = "list")]
     Ls(list::Args),
+    /// Reverse a mistaken `restore --take-over`: give the place of the backups and the stream back to this store. Stop
+    /// the servers of both installations first
+    TakeBack(Box<take_back::Args>),
 }
 
 #[derive(Debug, clap::Args)]
@@ -80,6 +84,7 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     match args.verb {
         Some(Verb::Verify(args)) => verify_file(app, &args),
         Some(Verb::Ls(args)) => list::run(app, &args).await,
+        Some(Verb::TakeBack(args)) => take_back::run(app, &args).await,
         None if args.take.offline => take_offline(app, &args.take).await,
         None => take_at_server(app, args.take.no_wait).await,
     }
@@ -244,6 +249,20 @@ pub(crate) fn verify_open(app: &App, file: &mut File, path: &Path) -> Outcome<Ve
         bar.finish();
     }
     verified.map_err(|error| not_a_backup(path, &error))
+}
+
+/// Shows the progress of work that verifies backups.
+pub(crate) async fn while_verifying<T>(app: &App, work: impl AsyncFnOnce(ProgressCallback<'_>) -> T) -> T {
+    let mut bar = None;
+    let mut report_progress = |Progress { at, end }| {
+        bar.get_or_insert_with(|| app.out.progress("verifying", Some(end.get()))).set_position(at.get());
+        true
+    };
+    let result = work(&mut report_progress).await;
+    if let Some(bar) = bar {
+        bar.finish();
+    }
+    result
 }
 
 /// Reads a file of user keys.

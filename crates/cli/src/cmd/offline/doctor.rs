@@ -142,16 +142,21 @@ async fn check_location(findings: &mut Findings, location: &StoreLocation) -> Ou
     // Opens the store like a server does, so that a missing privilege is reported by name.
     if location.is_shared() {
         let opened = location.open(Access::Server).await;
+        let opened = match opened {
+            Ok(opened) => opened,
+            Err(failure) => {
+                findings.push("rights", Err(failure.message));
+                return Ok(());
+            }
+        };
+        findings.push("rights", Ok("the role has all that a server needs".to_owned()));
+        // Locking the log writes nothing, but a read-only database refuses it.
+        let locked = opened.store.append().await.map(|_| "the database takes writes".to_owned());
         findings.push(
-            "rights",
-            match opened {
-                Ok(opened) => {
-                    opened.close().await;
-                    Ok("the role has all that a server needs".to_owned())
-                }
-                Err(failure) => Err(failure.message),
-            },
+            "writes",
+            locked.map_err(|error| format!("the database takes no writes: {}", error_chain(&error))),
         );
+        opened.close().await;
     }
     Ok(())
 }

@@ -330,6 +330,7 @@ fn parse_key(key: &str) -> Result<Key> {
 fn failure_of(error: object_store::Error) -> Error {
     match Refused::behind(&error) {
         Some(Refused::NoSuchBucket) => Error::NoSuchBucket,
+        Some(Refused::Archived) => Error::Archived,
         Some(Refused::TooManyRequests { after_other_failure: false }) => Error::Throttled,
         _ if matches!(error, object_store::Error::PermissionDenied { .. }) => denied("s3:ListBucket", &error),
         _ => unavailable(error),

@@ -33,6 +33,8 @@ pub(super) enum Refused {
     },
     #[error("it answered NoSuchBucket")]
     NoSuchBucket,
+    #[error("it answered InvalidObjectState")]
+    Archived,
     #[error("it answered {status} to an upload with a checksum: {body}")]
     UploadWithChecksum { status: u16, body: String },
 }
@@ -75,7 +77,7 @@ impl HttpService for Transport {
         loop {
             let response = self.0.execute(request.clone()).await?;
             match response.status().as_u16() {
-                404 => return require_bucket(response).await,
+                403 | 404 => return refused_by_code(response).await,
                 400 | 501 if has_checksum(&request) => return refused_upload(response).await,
                 429 if began.elapsed() < RETRY_TIME_MAX => tokio::time::sleep(THROTTLED_PAUSE).await,
                 429 => return Err(Refused::TooManyRequests { after_other_failure }.into()),
@@ -99,14 +101,15 @@ async fn refused_upload(response: HttpResponse) -> Result<HttpResponse, HttpErro
     Err(Refused::UploadWithChecksum { status: head.status.as_u16(), body }.into())
 }
 
-/// A missing key and a missing bucket have the same status.
-async fn require_bucket(not_found: HttpResponse) -> Result<HttpResponse, HttpError> {
-    let (head, body) = not_found.into_parts();
+/// A missing bucket has the status of a missing key, and an archived object has the status of a missing right.
+async fn refused_by_code(response: HttpResponse) -> Result<HttpResponse, HttpError> {
+    let (head, body) = response.into_parts();
     let text = error_text(body).await?;
-    if error_code(&text) == Some("NoSuchBucket") {
-        return Err(Refused::NoSuchBucket.into());
+    match error_code(&text) {
+        Some("NoSuchBucket") => Err(Refused::NoSuchBucket.into()),
+        Some("InvalidObjectState") => Err(Refused::Archived.into()),
+        _ => Ok(HttpResponse::from_parts(head, text.into())),
     }
-    Ok(HttpResponse::from_parts(head, text.into()))
 }
 
 async fn error_text(body: HttpResponseBody) -> Result<String, HttpError> {

@@ -38,7 +38,7 @@ fn problem_with_detail(error: &Error, detail: String) -> Problem {
             );
         }
         // The cause names the bucket's address, which is for operators.
-        Error::Unavailable(_) => {
+        Error::Unavailable(_) | Error::Archived => {
             tracing::error!(%error, "the bucket can't be reached");
             return Problem::overloaded(
                 codes::BUCKET_UNAVAILABLE,

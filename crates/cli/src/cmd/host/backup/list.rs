@@ -2,11 +2,12 @@
 
 use crate::{
     app::App,
+    cmd::shared::times::now,
     exit::{Exit, Failure, Outcome, error_chain},
     output::{TableLayout, as_sent, column},
 };
 use charter_events::Offset;
-use charter_replay_tools::backup::{BackupError, Installation, KeptSegment, Place};
+use charter_replay_tools::backup::{BackupError, Examiner, Installation, KeptSegment, Place, Restorable};
 use charter_server::{backup::PlaceArgs, store::StoreArgs};
 use serde_json::{Value, json};
 
@@ -41,44 +42,66 @@ struct Run<'a> {
 
 pub(super) async fn run(app: &App, args: &Args) -> Outcome {
     let place = args.place.required_place(&args.store.location()?)?.place();
-    let rows = rows(&place).await.map_err(|error| Failure::error(error_chain(&error)))?;
+    let mut rows = Vec::new();
+    let mut answers = Vec::new();
+    let reading = async {
+        for installation in place.list().await? {
+            let restorable = Examiner::default().examine(&place, installation.log_id, now()).await?;
+            rows.extend(rows_of(&place, &installation, &restorable).await?);
+            let bad_files =
+                restorable.bad_files.iter().map(|file| format!("A restore can't use a file: {}.", file.why));
+            answers.extend(bad_files);
+            answers.push(format!("Log {}: {restorable}.", installation.log_id));
+        }
+        Ok::<_, BackupError>(())
+    };
+    reading.await.map_err(|error| Failure::error(error_chain(&error)))?;
     app.out.rows(&LAYOUT, &rows)?;
+    answers.iter().for_each(|answer| app.out.warn(answer));
     Ok(Exit::Done)
 }
 
-async fn rows(place: &Place) -> Result<Vec<Value>, BackupError> {
+async fn rows_of(
+    place: &Place,
+    installation: &Installation,
+    restorable: &Restorable,
+) -> Result<Vec<Value>, BackupError> {
     let mut rows = Vec::new();
-    for installation in place.list().await? {
-        let log_id = installation.log_id;
-        for backup in &installation.backups {
-            let note = backup.made_at.is_none().then_some("its first line is damaged");
-            rows.push(json!({
-                "log_id": log_id, "kind": "backup", "first": 1, "last": backup.offset, "time": backup.made_at,
-                "note": note, "name": backup.name,
-            }));
-        }
-        for Run { first, last, count } in runs(&installation) {
-            let end = match place.segment_end(last).await {
-                Err(error @ BackupError::Place { .. }) => return Err(error),
-                end => end,
-            };
-            let note = match &end {
-                Ok(_) => format!("{count} on timeline {}", last.timeline),
-                Err(error) => error_chain(error),
-            };
-            rows.push(json!({
-                "log_id": log_id, "kind": "segments", "first": first, "last": last.last,
-                "time": end.ok().map(|head| head.recorded_at), "note": note, "name": last.name,
-            }));
-        }
-        for timeline in installation.timelines.all() {
-            let note =
-                format!("a restore continued timeline {} after event {}", timeline.parent, timeline.fork);
-            rows.push(json!({
-                "log_id": log_id, "kind": "timeline", "first": timeline.fork.plus(1), "last": null,
-                "time": timeline.made_at, "note": note, "name": timeline.file_name(),
-            }));
-        }
+    let log_id = installation.log_id;
+    for backup in &installation.backups {
+        let bad_file = restorable.bad_files.iter().find(|file| file.name == backup.name);
+        let note = bad_file.map(|file| &file.why).or(backup.fault.as_ref());
+        rows.push(json!({
+            "log_id": log_id, "kind": "backup", "first": 1, "last": backup.offset, "time": backup.made_at,
+            "note": note, "name": backup.name,
+        }));
+    }
+    for Run { first, last, count } in runs(installation) {
+        let end = match place.segment_end(last).await {
+            Err(error @ BackupError::Place { .. }) => return Err(error),
+            end => end,
+        };
+        let note = match &end {
+            Ok(_) => format!("{count} on timeline {}", last.timeline),
+            Err(error) => error_chain(error),
+        };
+        rows.push(json!({
+            "log_id": log_id, "kind": "segments", "first": first, "last": last.last,
+            "time": end.ok().map(|head| head.recorded_at), "note": note, "name": last.name,
+        }));
+    }
+    for timeline in installation.timelines.all() {
+        let note = format!("a restore continued timeline {} after event {}", timeline.parent, timeline.fork);
+        rows.push(json!({
+            "log_id": log_id, "kind": "timeline", "first": timeline.fork.plus(1), "last": null,
+            "time": timeline.made_at, "note": note, "name": timeline.file_name(),
+        }));
+    }
+    for name in place.old_key_files(log_id).await? {
+        rows.push(json!({
+            "log_id": log_id, "kind": "old key file", "first": null, "last": null, "time": null,
+            "note": "it keeps the keys of users who were erased since: delete it", "name": name,
+        }));
     }
     Ok(rows)
 }

@@ -5,7 +5,7 @@ use crate::{
     example::example,
     exit::{Failure, Outcome},
 };
-use charter_events::{Hash, LogId, Slug};
+use charter_events::{Hash, LogId, Slug, Timestamp};
 use charter_replay_tools::roll_forward::{Goal, Kept};
 use charter_server::{
     backup::PlaceArgs,
@@ -20,6 +20,7 @@ use std::path::PathBuf;
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = example(&[
+    "charter system restore",
     "charter system restore --trial trial",
     "charter system restore --preview",
     "charter system restore --take-over --keep-credentials",
@@ -39,10 +40,13 @@ pub(crate) struct Args {
     /// `none` ignores signed heads
     #[arg(long, value_parser = parse_trusted_head, value_name = "HASH")]
     trust_head: Vec<TrustHead>,
-    /// Replace the lost installation: take away the access that events without proof took away, and replace an outdated
-    /// stream and key file. After an interruption, run the command again
+    /// Replace the lost installation: stop its servers, take away the access that events without proof took away, and
+    /// replace an outdated stream and key file. After an interruption, run the command again
     #[arg(long)]
     pub(super) take_over: bool,
+    /// Take over although the old installation still makes changes. Those changes are lost
+    #[arg(long, requires = "take_over")]
+    pub(super) even_if_running: bool,
     /// Make this user an administrator, with a new password from `CHARTER_PASSWORD` or a prompt
     #[arg(long, value_parser = parse_username, value_name = "USERNAME", requires = "take_over")]
     pub(super) admin: Option<Slug>,
@@ -56,10 +60,10 @@ pub(crate) struct Args {
     /// backup because they had leaked
     #[arg(long)]
     keep_passwords: bool,
-    /// Restore the passwords, tokens and agents that no known event has ended. Tokens need `--backup-changes-every` or
+    /// Restore the passwords, tokens and agents that no known event has ended. Tokens need scheduled backups or
     /// `--old-store`
     #[arg(long)]
-    keep_credentials: bool,
+    pub(super) keep_credentials: bool,
     #[command(flatten)]
     pub(super) wrapping: WrappingArgs,
     /// Restore although the wrapping key is lost. No server starts before `charter system recover-admin --after-leak`
@@ -102,6 +106,22 @@ impl Args {
             trusted_hashes: self.trust_head.iter().filter_map(hash_of).collect(),
             ignores_signed_heads: self.trust_head.contains(&TrustHead::NoSignedHead),
             earlier: None,
+        }
+    }
+
+    /// Agrees to a head, or with `None` to no signed head, as `--trust-head` does.
+    pub(super) fn trust(&mut self, hash: Option<Hash>) {
+        self.trust_head.push(hash.map_or(TrustHead::NoSignedHead, TrustHead::Hash));
+    }
+
+    /// A time in the future is usually a local time that was written with `Z`, and would abandon nothing.
+    pub(super) fn require_past_end(&self, now: Timestamp) -> Outcome<()> {
+        match self.until {
+            Some(AsOf::Time(time)) if time > now => {
+                Err(Failure::usage(format!("`--until {time}` is in the future: it is now {now}"))
+                    .hint("`Z` means UTC, and a local time needs its distance from UTC, such as `+02:00`"))
+            }
+            _ => Ok(()),
         }
     }
 

@@ -1,15 +1,15 @@
 //! Finds and verifies the backup to begin with, its key file, and the place that may have later events.
 
-use super::args::Args;
+use super::{args::Args, questions};
 use crate::{
     app::App,
-    cmd::host::backup::{open_verified, read_keys_file, verify_open},
-    exit::{Exit, Failure, Outcome, error_chain},
+    cmd::host::backup::{open_verified, verify_open, while_verifying},
+    exit::{Failure, Outcome, error_chain},
 };
 use charter_events::LogId;
 use charter_replay_tools::{
-    backup::{BackupError, Installation, KeptBackup, Place, UserKeys, Verified},
-    roll_forward::{Kept, choose_backup},
+    backup::{BackupError, BadFiles, Installation, KeptBackup, Place, Verified},
+    roll_forward::{Kept, Start, choose_backup},
 };
 use std::{fs::File, path::Path};
 
@@ -17,13 +17,14 @@ pub(super) struct BackupFiles {
     pub(super) name: String,
     pub(super) file: File,
     pub(super) verified: Verified,
-    pub(super) keys: Option<UserKeys>,
+    /// Whether the backup was found in the place, and so has its key file beside it.
+    pub(super) is_from_place: bool,
+    /// The newer backups that were passed over.
+    pub(super) bad_files: BadFiles,
     /// The configured place, if it has backups or segments of this installation.
     pub(super) place: Option<FilesInPlace>,
     /// Why the configured place could not be read, although the backup could.
     pub(super) place_failure: Option<String>,
-    /// Why the key file beside the backup could not be opened.
-    missing_keys: Option<Failure>,
 }
 
 pub(super) struct FilesInPlace {
@@ -33,22 +34,24 @@ pub(super) struct FilesInPlace {
 
 impl BackupFiles {
     pub(super) async fn open(app: &App, args: &Args) -> Outcome<Self> {
-        let is_bare_name =
-            |path: &Path| KeptBackup::named(&path.to_string_lossy(), None).is_some() && !path.exists();
-        let is_log_id = |path: &Path| path.to_string_lossy().parse::<LogId>().is_ok() && !path.exists();
-        let mut backup = match args.file.as_deref().filter(|path| !is_bare_name(path) && !is_log_id(path)) {
-            Some(path) => Self::at_path(app, args, path).await?,
-            None => Self::from_place(app, args).await?,
-        };
-        if let Some(path) = &args.keys {
-            backup.keys = Some(read_keys_file(path)?);
+        let Some(path) = args.file.as_deref() else { return Self::from_place(app, args, None).await };
+        match name_in_place(path) {
+            Some(name) => Self::from_place(app, args, Some(&name)).await,
+            None => Self::at_path(app, args, path).await,
         }
-        let log_id = backup.log_id();
-        if let Some(keys) = backup.keys.as_ref().filter(|keys| keys.log_id != log_id) {
-            let error = BackupError::OtherKeys { keys: keys.log_id, backup: log_id };
-            return Err(Failure::new(Exit::Conflict, error_chain(&error)));
+    }
+
+    fn new(start: Start) -> Self {
+        let Start { name, file, verified } = start;
+        Self {
+            name,
+            file,
+            verified,
+            is_from_place: false,
+            bad_files: BadFiles::default(),
+            place: None,
+            place_failure: None,
         }
-        Ok(backup)
     }
 
     pub(super) const fn log_id(&self) -> LogId {
@@ -57,9 +60,7 @@ impl BackupFiles {
 
     async fn at_path(app: &App, args: &Args, path: &Path) -> Outcome<Self> {
         let (file, verified) = open_verified(app, path)?;
-        let name = path.display().to_string();
-        let mut backup =
-            Self { name, file, verified, keys: None, place: None, place_failure: None, missing_keys: None };
+        let mut backup = Self::new(Start { name: path.display().to_string(), file, verified });
         let Some(place) = args.place.place(&args.store.location()?)?.map(|it| it.place()) else {
             return Ok(backup);
         };
@@ -76,53 +77,47 @@ impl BackupFiles {
         Ok(backup)
     }
 
-    async fn from_place(app: &App, args: &Args) -> Outcome<Self> {
+    async fn from_place(app: &App, args: &Args, given: Option<&str>) -> Outcome<Self> {
         let place = args.place.required_place(&args.store.location()?)?.place();
-        let given = args.file.as_deref().map(Path::to_string_lossy);
-        let installation = choose_installation(&place, given.as_deref()).await?;
-        let chosen =
-            match installation.backups.iter().find(|backup| Some(backup.name.as_str()) == given.as_deref()) {
-                Some(named) => Some(named),
-                None => choose_backup(&place, &installation, &args.goal())
-                    .await
-                    .map_err(|error| unreadable(&error))?,
-            };
-        let first_segment = installation.segments.first().map(|segment| &segment.name);
-        let name = chosen.map(|backup| &backup.name).or(first_segment).cloned().unwrap_or_default();
-        let mut file = match chosen {
-            Some(backup) => place.open_backup(backup).await.map_err(|error| unreadable(&error))?,
-            None => beginning_of_segments(&place, &installation).await?,
-        };
-        let verified = verify_open(app, &mut file, Path::new(&name))?;
-        let mut backup =
-            Self { name, file, verified, keys: None, place: None, place_failure: None, missing_keys: None };
-        if args.keys.is_none() {
-            let log_id = installation.log_id;
-            let found = place.keys(log_id).await;
-            match found
-                .and_then(|keys| keys.ok_or_else(|| BackupError::Missing(place.key_file_address(log_id))))
-            {
-                Ok(keys) => backup.keys = Some(keys),
-                Err(error) => backup.missing_keys = Some(unreadable(&error)),
+        let installation = choose_installation(app, args, &place, given).await?;
+        let mut bad_files = BadFiles::default();
+        let start = match installation.backups.iter().find(|backup| Some(backup.name.as_str()) == given) {
+            Some(named) => {
+                let file = place.open_backup(named).await.map_err(|error| unreadable(&error))?;
+                verified_start(app, &named.name, file)?
             }
-        }
-        backup.place = Some(FilesInPlace { place, installation });
-        Ok(backup)
+            None => {
+                let goal = args.goal();
+                let choosing = while_verifying(app, async |progress| {
+                    choose_backup(&place, &installation, &goal, &mut bad_files, progress).await
+                });
+                match choosing.await.map_err(|error| unreadable(&error))? {
+                    Some(start) => start,
+                    None => beginning_of_segments(app, &place, &installation).await.map_err(|failure| {
+                        bad_files.files.iter().map(|file| file.why.clone()).fold(failure, Failure::hint)
+                    })?,
+                }
+            }
+        };
+        Ok(Self {
+            is_from_place: true,
+            bad_files,
+            place: Some(FilesInPlace { place, installation }),
+            ..Self::new(start)
+        })
     }
 
-    /// A restore without keys loses all names for good, so it must not happen by accident.
-    pub(super) fn require_keys(&mut self, args: &Args) -> Outcome<()> {
-        if let Some(failure) = self.missing_keys.take() {
-            return Err(failure
-                .hint("name the key file with `--keys`")
-                .hint("if it is lost, give the backup as a path: users then have no names"));
-        }
+    pub(super) const fn has_key_file(&self, args: &Args) -> bool {
+        self.is_from_place || args.keys.is_some()
+    }
+
+    pub(super) fn require_keys(&self, args: &Args) -> Outcome<()> {
         let option = match args.kept() {
             Kept::Nothing => return Ok(()),
             Kept::Passwords => "--keep-passwords",
             Kept::Credentials => "--keep-credentials",
         };
-        if self.keys.is_none() {
+        if !self.has_key_file(args) {
             return Err(
                 Failure::usage(format!("`{option}` needs the key file")).hint("name it with `--keys`")
             );
@@ -131,8 +126,27 @@ impl BackupFiles {
     }
 }
 
+/// Returns the name of a backup or the id of a log, unless the argument is the path of a file. The address that a backup
+/// in a bucket was reported with counts as its name.
+fn name_in_place(argument: &Path) -> Option<String> {
+    let text = argument.to_string_lossy();
+    let name = if text.contains("://") { text.split('?').next()?.rsplit('/').next()? } else { &text };
+    let is_name = KeptBackup::named(name, None).is_some() || name.parse::<LogId>().is_ok();
+    (is_name && !argument.exists()).then(|| name.to_owned())
+}
+
+fn verified_start(app: &App, name: &str, mut file: File) -> Outcome<Start> {
+    let verified = verify_open(app, &mut file, Path::new(name))?;
+    Ok(Start { name: name.to_owned(), file, verified })
+}
+
 /// `given` is the name of a backup, or the id of a log.
-async fn choose_installation(place: &Place, given: Option<&str>) -> Outcome<Installation> {
+async fn choose_installation(
+    app: &App,
+    args: &Args,
+    place: &Place,
+    given: Option<&str>,
+) -> Outcome<Installation> {
     let mut installations = place.list().await.map_err(|error| unreadable(&error))?;
     if let Some(given) = given {
         installations.retain(|it| {
@@ -140,12 +154,18 @@ async fn choose_installation(place: &Place, given: Option<&str>) -> Outcome<Inst
         });
     }
     if installations.len() > 1 {
-        let failure = Failure::usage(format!(
-            "`{place}` has backups of several installations: name the log to restore"
-        ));
-        let described =
-            installations.iter().map(|it| format!("`{}` has {} events", it.log_id, it.last_offset()));
-        return Err(described.fold(failure, Failure::hint));
+        let describe = |it: &Installation| format!("`{}` has {} events", it.log_id, it.last_offset());
+        let situation = format!("`{place}` has backups of several installations");
+        if questions::can_ask(app, args) {
+            return questions::choose(
+                app,
+                &format!("{situation}. Which log shall be restored?"),
+                installations,
+                describe,
+            );
+        }
+        let failure = Failure::usage(format!("{situation}: name the log to restore"));
+        return Err(installations.iter().map(describe).fold(failure, Failure::hint));
     }
     installations.pop().ok_or_else(|| {
         let what = if given.is_some() { "no backup of that name" } else { "no backup" };
@@ -153,21 +173,22 @@ async fn choose_installation(place: &Place, given: Option<&str>) -> Outcome<Inst
     })
 }
 
-async fn beginning_of_segments(place: &Place, installation: &Installation) -> Outcome<File> {
+async fn beginning_of_segments(app: &App, place: &Place, installation: &Installation) -> Outcome<Start> {
     let log_id = installation.log_id;
-    if installation.segments.is_empty() {
+    let Some(first_segment) = installation.segments.first() else {
         return Err(Failure::error(format!(
-            "`{place}` has no backup of the current history that is old enough"
+            "`{place}` has no intact backup of the current history that is old enough"
         ))
         .hint("`charter system backup ls` shows the backups"));
-    }
+    };
     let secrets = place.secrets(log_id).await;
     let secrets = secrets
         .and_then(|found| found.ok_or_else(|| BackupError::Missing(place.secrets_file_address(log_id))));
     let secrets = secrets.map_err(|error| {
         unreadable(&error).hint("without a whole backup, only this file has the installation's keys")
     })?;
-    place.first_backup(installation, &secrets).await.map_err(|error| unreadable(&error))
+    let file = place.first_backup(installation, &secrets).await.map_err(|error| unreadable(&error))?;
+    verified_start(app, &first_segment.name, file)
 }
 
 pub(super) fn unreadable(error: &BackupError) -> Failure {

@@ -8,8 +8,10 @@ mod args;
 mod backup_files;
 mod evidence;
 mod plan;
+mod questions;
 mod replaced_keys;
 mod report;
+mod signs_of_life;
 mod sources;
 mod take_over;
 mod target;
@@ -25,21 +27,34 @@ use backup_files::BackupFiles;
 use charter_replay_tools::roll_forward::record_timeline;
 use plan::{Plan, Start};
 use report::Report;
+use signs_of_life::Watch;
 use take_over::TakeOver;
 
-pub(crate) async fn run(app: &App, args: Args) -> Outcome {
+pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
+    args.require_past_end(now())?;
     let location = args.target()?;
     let mut backup = BackupFiles::open(app, &args).await?;
+    questions::complete_args(app, &mut args, &backup)?;
     let earlier_run = target::examine(&location, &backup.verified, &args).await?;
     if earlier_run.is_none() {
         backup.require_keys(&args)?;
     }
-    let plan = Plan::make(app, &args, &location, &mut backup, earlier_run).await?;
+    let watch = match args.take_over && !args.even_if_running && !app.is_preview() {
+        true => Some(Watch::begin(&args, &location, &backup).await),
+        false => None,
+    };
+    let plan = Plan::make(app, &mut args, &location, &mut backup, earlier_run).await?;
     if app.is_preview() {
-        Report { app, args: &args, location: &location, backup: &backup, plan: &plan, head: None }.print()?;
+        let report =
+            Report { app, args: &args, location: &location, backup: &backup, plan: &plan, head: None };
+        report.print()?;
+        report.print_verdict()?;
         return Ok(Exit::Done);
     }
     let take_over = TakeOver::prepare(app, &args, &plan)?;
+    if let Some(watch) = watch {
+        watch.require_standstill(&args, &location, &backup).await?;
+    }
 
     let opened = target::open(app, &location, &args).await?;
     let written = async {
@@ -69,8 +84,8 @@ pub(crate) async fn run(app: &App, args: Args) -> Outcome {
     if let Some(take_over) = take_over {
         take_over.run(app, &args, &location, &plan).await.map_err(unfinished)?;
     }
-    report.print_next_steps()?;
-    Ok(if args.take_over && plan.needs_operator() { Exit::Denied } else { Exit::Done })
+    report.print_verdict()?;
+    Ok(if plan.missing.is_empty() { Exit::Done } else { Exit::Denied })
 }
 
 /// The timeline comes before the store. Otherwise a crash could leave a restored store whose abandoned events a later
@@ -88,8 +103,11 @@ async fn begin_timeline(app: &App, args: &Args, backup: &BackupFiles, plan: &Pla
         Start::New(record) => record.first_hash,
         Start::Earlier(run) => run.record.hash,
     };
-    let recorded = record_timeline(&files.place, &plan.recovery, first_hash, now()).await;
-    recorded.map_err(|error| {
+    let recording = async {
+        let timeline = record_timeline(&files.place, &plan.recovery, first_hash, now()).await?;
+        if args.take_over { files.place.record_take_over(&timeline).await } else { Ok(()) }
+    };
+    recording.await.map_err(|error| {
         Failure::error(format!("the new timeline can't be recorded: {}", error_chain(&error)))
     })
 }

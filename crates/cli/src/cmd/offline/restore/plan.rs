@@ -4,6 +4,8 @@ use super::{
     args::Args,
     backup_files::{BackupFiles, unreadable},
     evidence::Evidence,
+    questions,
+    report::gains_of,
     sources::{Search, Searcher},
     target::EarlierRun,
 };
@@ -11,15 +13,17 @@ use crate::{
     app::App,
     cmd::shared::times::now,
     exit::{Exit, Failure, Outcome, error_chain},
-    prompts::is_at_terminal,
 };
 use charter_control::{KeyRing, decrypt_profile};
 use charter_events::{Namespace, SealedProfile, UserId};
 use charter_http_core::views::printed_name;
 use charter_policy::Policy;
-use charter_replay_tools::roll_forward::{
-    Advance, ChosenSecrets, EarlierRestore, Goal, Judgements, Kept, Recovery, RecoveryError, RestoreRecord,
-    TrustedHead, Witness,
+use charter_replay_tools::{
+    backup::Examiner,
+    roll_forward::{
+        Choices, ChosenSecrets, EarlierRestore, Goal, Judgements, Kept, Missing, Recovery, RecoveryError,
+        RestoreRecord, TrustedHead, Witness,
+    },
 };
 use charter_server::{
     store::{StoreLocation, store_failure},
@@ -33,8 +37,8 @@ pub(super) struct Plan {
     pub(super) judgements: Judgements,
     pub(super) search: Search,
     pub(super) evidence: Evidence,
-    /// What a signed head would have proved, if the operator had agreed to it.
-    pub(super) unused_signed_head: Option<Advance>,
+    /// The verdict: what the restore is known to lack.
+    pub(super) missing: Vec<Missing>,
 }
 
 pub(super) enum Start {
@@ -46,28 +50,34 @@ pub(super) enum Start {
 impl Plan {
     pub(super) async fn make(
         app: &App,
-        args: &Args,
+        args: &mut Args,
         location: &StoreLocation,
         backup: &mut BackupFiles,
         earlier_run: Option<EarlierRun>,
     ) -> Outcome<Self> {
         let evidence = Evidence::new(location.data_folder(), backup.verified.contents.head);
-        let Searcher { sources, search, .. } =
-            Searcher::run(args, location, backup, earlier_run.as_ref(), &evidence).await?;
         let earlier = earlier_run.as_ref().map(|run| EarlierRestore {
             record: run.record.clone(),
             head: run.head,
             was_deliberate: evidence.has_abandoned_events(),
         });
-        let mut goal = Goal { earlier, ..args.goal() };
-        let mut recovery = sources.recover(&mut backup.file, &goal, now()).map_err(failure)?;
-        let mut unused_signed_head = None;
+        let goal = |args: &Args| Goal { earlier: earlier.clone(), ..args.goal() };
+        let (mut recovery, search) = loop {
+            let Searcher { sources, search, .. } =
+                Searcher::run(args, location, backup, earlier_run.as_ref(), &evidence).await?;
+            match sources.recover(&mut backup.file, &goal(args), now()) {
+                Ok(recovery) => break (recovery, search),
+                Err(error) => choose_history(app, args, error)?,
+            }
+        };
         if recovery.needs_consent && !app.is_preview() {
-            unused_signed_head = recovery.by_signed_head.take();
-            require_decision(unused_signed_head.as_ref())?;
-            goal.ignores_signed_heads = true;
-            recovery = recovery.with_goal(&mut backup.file, &goal, now()).map_err(failure)?;
+            ask_for_consent(app, args, &recovery)?;
+            recovery = recovery.with_goal(&mut backup.file, &goal(args), now()).map_err(failure)?;
         }
+        let log_id = recovery.head.log_id;
+        recovery.keep_fitting_keys(|user, key, names| {
+            decrypt_profile(log_id, user, key, &names.sealed).is_some()
+        });
 
         let secrets = recovery.choose_secrets(args.kept())?;
         if !args.lost_wrapping_key {
@@ -84,30 +94,18 @@ impl Plan {
             }
         };
         let judgements = recovery.judge(start.policy(), now())?;
-        Ok(Self { recovery, secrets, start, judgements, search, evidence, unused_signed_head })
-    }
-
-    pub(super) fn username(
-        &self,
-        user: UserId,
-        profile: &SealedProfile,
-        integration: Option<&Namespace>,
-    ) -> Option<String> {
-        let key = self.recovery.user_key(user)?;
-        Some(printed_name(
-            &decrypt_profile(self.recovery.head.log_id, user, key, &profile.sealed)?,
-            integration,
-            true,
-        ))
-    }
-
-    /// Whether the restored installation may allow more than the lost installation did, even after `--take-over`.
-    pub(super) fn needs_operator(&self) -> bool {
-        let Judgements { unproven, abandoned } = &self.judgements;
-        unproven.needs_operator()
-            || abandoned.as_ref().is_some_and(|judgement| judgement.needs_operator())
-            || self.recovery.beyond_declined.as_ref().is_some_and(|comparison| !comparison.is_empty())
-            || self.recovery.has_newer_rival()
+        let choices = Choices {
+            is_trial: args.trial.is_some(),
+            passes_newer_backup: search.newer_backup.is_some(),
+            has_only_backup_file: backup.place.is_none(),
+            ignores_signed_heads: args.goal().ignores_signed_heads,
+            takes_over: args.take_over,
+        };
+        let mut missing = recovery.missing(&secrets, &judgements, choices);
+        if missing.is_empty() {
+            missing = faults_of_tried_place(args, backup).await?;
+        }
+        Ok(Self { recovery, secrets, start, judgements, search, evidence, missing })
     }
 
     /// Whether the stream ends with a message that the restored log does not have.
@@ -129,15 +127,58 @@ impl Start {
     }
 }
 
-/// At a terminal, an operator who has forgotten the option would lose events. A script goes on without the signed head.
-fn require_decision(advance: Option<&Advance>) -> Outcome<()> {
-    let Some(advance) = advance.filter(|_| is_at_terminal()) else { return Ok(()) };
-    Err(Failure::usage(format!(
-        "nothing was changed: the events after {} give access, and only a signed head proves them",
-        advance.after
-    ))
-    .hint(format!("read what `--preview` lists, and agree with `--trust-head {}`", advance.head.hash))
-    .hint("if a backup may have leaked, leave these events out with `--trust-head none`"))
+pub(super) fn username(
+    recovery: &Recovery,
+    user: UserId,
+    profile: &SealedProfile,
+    integration: Option<&Namespace>,
+) -> Option<String> {
+    let names = decrypt_profile(recovery.head.log_id, user, recovery.user_key(user)?, &profile.sealed)?;
+    Some(printed_name(&names, integration, true))
+}
+
+/// Lets the operator choose between two sources that disagree, and returns any other error.
+fn choose_history(app: &App, args: &mut Args, error: RecoveryError) -> Outcome<()> {
+    match error {
+        RecoveryError::Disagreement(heads)
+            if questions::can_ask(app, args) && heads.iter().all(|head| head.witness != Witness::Backup) =>
+        {
+            let describe = |head: &TrustedHead| {
+                format!("{}, which had event {} at {}", head.name, head.link.offset, head.seen_at)
+            };
+            let question = "These sources belong to different histories. Which history shall be restored?";
+            let chosen = questions::choose(app, question, heads.to_vec(), describe)?;
+            args.trust(Some(chosen.link.hash));
+            Ok(())
+        }
+        error => Err(failure(error)),
+    }
+}
+
+/// Either answer can do harm, so a script without an answer stops before anything is written.
+fn ask_for_consent(app: &App, args: &mut Args, recovery: &Recovery) -> Outcome<()> {
+    let Some(advance) = &recovery.by_signed_head else { return Ok(()) };
+    if !questions::can_ask(app, args) {
+        return Err(Failure::usage(format!(
+            "nothing was changed: the events after {} give access, and only a signed head proves them",
+            advance.after
+        ))
+        .hint(format!("read what `--preview` lists, and agree with `--trust-head {}`", advance.head.hash))
+        .hint("if a backup may have leaked, leave these events out with `--trust-head none`"));
+    }
+    app.out.warn(&gains_of(recovery, advance));
+    let question = "Anyone who has a backup can sign a head. Do you recognise this access, and want these events restored?";
+    args.trust(questions::agrees(app, question)?.then_some(advance.head.hash));
+    Ok(())
+}
+
+/// A trial of the whole place also fails by whatever the doctor and the servers would report.
+async fn faults_of_tried_place(args: &Args, backup: &BackupFiles) -> Outcome<Vec<Missing>> {
+    let tries_place =
+        args.trial.is_some() && !args.names_backup() && args.until.is_none() && args.keys.is_none();
+    let Some(files) = backup.place.as_ref().filter(|_| tries_place) else { return Ok(Vec::new()) };
+    let restorable = Examiner::default().examine(&files.place, backup.log_id(), now()).await;
+    Ok(restorable.map_err(|error| unreadable(&error))?.faults().into_iter().map(Missing::File).collect())
 }
 
 /// Only the first run writes secrets. A server on that store would replace the secrets file, which has their last copy.
@@ -188,6 +229,8 @@ fn failure(error: RecoveryError) -> Failure {
         RecoveryError::UnknownHead(_) => {
             Failure::usage(message).hint("take the hash from the output of `--preview`")
         }
+        RecoveryError::HeadNotFollowed { .. } => Failure::new(Exit::Conflict, message)
+            .hint("with `--preview` and without `--trust-head`, the command says which histories it can restore"),
         RecoveryError::OtherEnd(_) | RecoveryError::Superseded => {
             Failure::new(Exit::Conflict, message).hint("restore into an empty folder or database")
         }

@@ -8,13 +8,13 @@ use super::{
     target::EarlierRun,
 };
 use crate::{
-    cmd::shared::times::now,
-    exit::{Failure, Outcome, ResultExt, error_chain},
+    cmd::{host::backup::read_keys_file, shared::times::now},
+    exit::{Exit, Failure, Outcome, ResultExt, error_chain},
 };
 use charter_bus_nats::{Bus, NatsConfig, StreamState, connect};
 use charter_events::{LogId, Offset};
 use charter_replay_tools::{
-    backup::BackupError,
+    backup::{BackupError, BadFiles},
     roll_forward::{Link, Sources, Witness},
 };
 use charter_server::{
@@ -64,20 +64,21 @@ impl Searcher {
     pub(super) async fn run(
         args: &Args,
         location: &StoreLocation,
-        backup: &mut BackupFiles,
+        backup: &BackupFiles,
         earlier_run: Option<&EarlierRun>,
         evidence: &Evidence,
     ) -> Outcome<Self> {
         let mut sources = Sources::new(backup.verified.clone(), location.data_folder())
             .context("create a temporary file")?;
         sources.unread.extend(backup.place_failure.clone());
-        if let Some(keys) = backup.keys.take() {
-            sources.add_key_file(keys).map_err(|error| unreadable(&error))?;
-        }
+        read_keys(args, backup, &mut sources, earlier_run.is_none()).await?;
         let backup_end = backup.verified.contents.head.offset;
         let mut searcher = Self { sources, search: Search::default(), log_id: backup.log_id(), backup_end };
         if let Some(files) = &backup.place {
-            searcher.read_place(args, files).await.map_err(|error| unreadable(&error))?;
+            searcher
+                .read_place(args, files, backup.bad_files.clone())
+                .await
+                .map_err(|error| unreadable(&error))?;
         }
         if args.trial.is_some() {
             return Ok(searcher);
@@ -102,11 +103,15 @@ impl Searcher {
         Ok(searcher)
     }
 
-    async fn read_place(&mut self, args: &Args, files: &FilesInPlace) -> Result<(), BackupError> {
+    async fn read_place(
+        &mut self,
+        args: &Args,
+        files: &FilesInPlace,
+        bad: BadFiles,
+    ) -> Result<(), BackupError> {
         let FilesInPlace { place, installation } = files;
-        self.sources.read_segments(place, installation).await?;
-        let has_segments = !installation.segments.is_empty();
-        if has_segments {
+        self.sources.read_place(place, installation, bad).await?;
+        if !installation.segments.is_empty() {
             self.search.searched.push("the segments");
         }
         // An operator who names a backup may do so because the newer backups have a fault.
@@ -115,18 +120,6 @@ impl Searcher {
         } else {
             let newer = installation.backups.iter().rfind(|backup| backup.offset > self.sources.place_end());
             self.search.newer_backup = newer.map(|backup| backup.name.clone());
-        }
-        match place.secrets(self.log_id).await {
-            Ok(Some(secrets)) => self.sources.add_secrets(secrets),
-            Ok(None) if has_segments => self
-                .sources
-                .unread
-                .push(BackupError::Missing(place.secrets_file_address(self.log_id)).to_string()),
-            Ok(None) => {}
-            Err(error @ (BackupError::Damaged { .. } | BackupError::OtherKeys { .. })) => {
-                self.sources.unread.push(error_chain(&error))
-            }
-            Err(error) => return Err(error),
         }
         Ok(())
     }
@@ -143,14 +136,11 @@ impl Searcher {
     }
 
     async fn read_old_store(&mut self, address: &str, target: &StoreLocation) -> Outcome<()> {
-        let location = if address.contains("://") {
-            let url = Box::new(database_url(address, "--old-store")?);
-            StoreLocation::Database { url, data: target.data_folder().to_owned() }
-        } else {
+        let location = old_store_location(address, target)?;
+        if let StoreLocation::Folder(folder) = &location {
             // This file is trusted only as much as the store beside it, so the preview shows who gains by it too.
-            self.read_head_file(Path::new(address), Witness::OldStore);
-            StoreLocation::Folder(address.into())
-        };
+            self.read_head_file(folder, Witness::OldStore);
+        }
         let opened = location.open(Access::ReadOnly).await?;
         let read = self.read_open_store(opened.store.as_ref()).await;
         opened.close().await;
@@ -208,5 +198,34 @@ impl Searcher {
             self.sources.add_unreadable(Offset::new(state.last).unwrap_or(Offset::MAX));
         }
         Ok(())
+    }
+}
+
+pub(super) fn old_store_location(address: &str, target: &StoreLocation) -> Outcome<StoreLocation> {
+    if !address.contains("://") {
+        return Ok(StoreLocation::Folder(address.into()));
+    }
+    let url = Box::new(database_url(address, "--old-store")?);
+    Ok(StoreLocation::Database { url, data: target.data_folder().to_owned() })
+}
+
+/// A restore without keys loses all names for good, so it must not happen by accident.
+async fn read_keys(
+    args: &Args,
+    backup: &BackupFiles,
+    sources: &mut Sources,
+    writes_keys: bool,
+) -> Outcome<()> {
+    if let Some(path) = &args.keys {
+        let added = sources.add_key_file(read_keys_file(path)?);
+        return added.map_err(|error| Failure::new(Exit::Conflict, error_chain(&error)));
+    }
+    let Some(files) = backup.place.as_ref().filter(|_| backup.is_from_place) else { return Ok(()) };
+    match sources.read_key_file(&files.place).await {
+        Err(error) if writes_keys => Err(unreadable(&error)
+            .hint("name the key file with `--keys`")
+            .hint("if it is lost, give the backup as a path: users then have no names")),
+        // An earlier run may have set the file aside.
+        Ok(()) | Err(_) => Ok(()),
     }
 }

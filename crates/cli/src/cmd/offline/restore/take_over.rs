@@ -4,6 +4,7 @@
 use super::{
     args::Args,
     plan::{Plan, Start},
+    questions,
     sources::Stream,
 };
 use crate::{
@@ -14,11 +15,14 @@ use crate::{
 use charter_control::{Backups, Config, ControlPlane, KeyFileStatus, PASSWORD_CHARS_MIN, SecretText};
 use charter_events::{LogId, Offset};
 use charter_server::{
-    backup::BackupPlace,
+    backup::{BackupPlace, REPLACEMENT_CHECKED_EVERY},
     store::{Access, StoreLocation},
 };
 use charter_store::{BoxError, Store};
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
+
+/// How long a server may need to read the record of the take-over, and to stop its publisher.
+const STOPPING_TAKES: Duration = Duration::from_secs(1);
 
 pub(super) struct TakeOver {
     password: Option<SecretText>,
@@ -32,10 +36,14 @@ impl TakeOver {
             return Ok(None);
         }
         if let Some(why) = &plan.search.stream_failure {
-            return Err(Failure::error(format!(
-                "nothing was changed, because the stream can't be read: {why}"
-            ))
-            .hint("it may have later events; if it is lost too, add `--nats-url none`"));
+            let question =
+                format!("The stream may have later events, but it can't be read: {why}. Is it lost too?");
+            if !questions::can_ask(app, args) || !questions::agrees(app, &question)? {
+                return Err(Failure::error(format!(
+                    "nothing was changed, because the stream can't be read: {why}"
+                ))
+                .hint("it may have later events; if it is lost too, add `--nats-url none`"));
+            }
         }
         let password = args.admin.as_ref().map(|_| app.password(false, true)).transpose()?;
         if password.as_ref().is_some_and(|password| password.expose().chars().count() < PASSWORD_CHARS_MIN) {
@@ -69,7 +77,11 @@ impl TakeOver {
         if let Some(stream) = &plan.search.stream
             && !continues(store.as_ref(), stream).await?
         {
-            delete_streams(app, stream, store.head().await?.log_id).await?;
+            if self.place.is_some() {
+                // A server that has not seen the take-over yet would fill the new stream with its own log.
+                tokio::time::sleep(REPLACEMENT_CHECKED_EVERY + STOPPING_TAKES).await;
+            }
+            delete_streams(app, args, stream, store.head().await?.log_id).await?;
             app.out.note("The old stream is deleted. The first server publishes the restored log. Restart the followers then.");
         }
         if let Some(place) = &self.place {
@@ -102,8 +114,10 @@ async fn continues(store: &dyn Store, stream: &Stream) -> Outcome<bool> {
     Ok(store.hashes(before, 1).await?.first() == Some(&last.hash))
 }
 
-async fn delete_streams(app: &App, stream: &Stream, log_id: LogId) -> Outcome<()> {
-    if stream.bus.stream_state(log_id).await?.is_some_and(|state| state.last != stream.state.last) {
+async fn delete_streams(app: &App, args: &Args, stream: &Stream, log_id: LogId) -> Outcome<()> {
+    let has_grown =
+        stream.bus.stream_state(log_id).await?.is_some_and(|state| state.last != stream.state.last);
+    if has_grown && !args.even_if_running {
         return Err(Failure::new(
             Exit::Conflict,
             "the stream has grown since it was read, so it was not deleted",

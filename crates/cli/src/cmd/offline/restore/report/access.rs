@@ -1,9 +1,10 @@
 //! Reports who gains access by each source of proof, and what the restored state allows beyond the left-out events.
 
-use super::{Report, listing};
+use super::{FEW_LINES, LINES_MAX, Report, listing};
+use crate::cmd::offline::restore::plan::username;
 use charter_replay_tools::{
     left_out::{Comparison, DifferenceRow, Judgement, Words},
-    roll_forward::Advance,
+    roll_forward::{Advance, Recovery},
 };
 use serde_json::{Map, Value, json};
 
@@ -22,10 +23,8 @@ impl Report<'_> {
                 "gains": self.comparison_json(&advance.gains),
             })
         };
-        let used_head =
+        let signed_head =
             recovery.by_signed_head.as_ref().map(|advance| of_advance(advance, recovery.needs_consent));
-        let signed_head = used_head
-            .or_else(|| self.plan.unused_signed_head.as_ref().map(|advance| of_advance(advance, true)));
         let members = [
             ("old_store", recovery.by_old_store.as_ref().map(|advance| of_advance(advance, false))),
             ("signed_head", signed_head),
@@ -40,7 +39,7 @@ impl Report<'_> {
     }
 
     fn comparison_json(&self, comparison: &Comparison) -> Value {
-        json!({"complete": !comparison.is_cut, "items": self.rows(comparison)})
+        json!({"complete": !comparison.is_cut, "items": rows(&self.plan.recovery, comparison)})
     }
 
     fn judgement_json(&self, judgement: &Judgement) -> Value {
@@ -55,12 +54,11 @@ impl Report<'_> {
     pub(super) fn access_paragraphs(&self) -> Vec<String> {
         let recovery = &self.plan.recovery;
         let judgements = &self.plan.judgements;
-        let of_advance = |source: &str, advance: &Advance| {
-            let heading =
-                format!("Only {source} proves the events after {}. They give this access:", advance.after);
-            self.paragraph(&heading, &advance.gains)
+        // A preview is read in order to decide, and a restore only tells what it did.
+        let told_max = if self.app.is_preview() { LINES_MAX } else { FEW_LINES };
+        let of_advance = |source, advance: &Advance| {
+            paragraph(recovery, &gains_heading(source, advance), &advance.gains, told_max)
         };
-        let signed_head = recovery.by_signed_head.as_ref().or(self.plan.unused_signed_head.as_ref());
         let unproven = &judgements.unproven;
         let commands = self.commands(unproven);
         let taking = if self.takes_over() {
@@ -68,36 +66,23 @@ impl Report<'_> {
         } else {
             "`--take-over` takes access away with these changes:"
         };
+        let additional = "Without the events that lack proof, the restored log allows this in addition:";
         let paragraphs = [
             recovery.by_old_store.as_ref().and_then(|advance| of_advance("the old store", advance)),
-            signed_head.and_then(|advance| of_advance("a signed head", advance)),
-            self.paragraph("Without the events that lack proof, the restored log allows this in addition:", &unproven.additional),
-            (!commands.is_empty()).then(|| listing(taking, &commands)),
-            self.paragraph("`--take-over` can't take this away safely, so it needs you:", &unproven.remaining),
-            judgements.abandoned.as_ref().and_then(|judgement| {
-                self.paragraph("Without the abandoned events, the restored log allows this in addition:", &judgement.additional)
-            }),
+            recovery.by_signed_head.as_ref().and_then(|advance| of_advance("a signed head", advance)),
+            paragraph(recovery, additional, &unproven.additional, LINES_MAX).filter(|_| !self.takes_over()),
+            (!commands.is_empty()).then(|| listing(taking, &commands, told_max)),
+            paragraph(recovery, "`--take-over` can't take this away safely, so it needs you:", &unproven.remaining, LINES_MAX),
             recovery.beyond_declined.as_ref().and_then(|comparison| {
-                self.paragraph("Compared with the history that you decided against, the restored log allows this in addition:", comparison)
+                let heading = "Compared with the history that you decided against, the restored log allows this in addition:";
+                paragraph(recovery, heading, comparison, LINES_MAX)
             }),
         ];
         paragraphs.into_iter().flatten().collect()
     }
 
-    fn paragraph(&self, heading: &str, comparison: &Comparison) -> Option<String> {
-        let first_line = comparison.is_cut.then(|| IS_CUT.to_owned());
-        let lines: Vec<String> =
-            first_line.into_iter().chain(self.rows(comparison).into_iter().map(|row| row.text)).collect();
-        (!lines.is_empty()).then(|| listing(heading, &lines))
-    }
-
-    fn rows(&self, comparison: &Comparison) -> Vec<DifferenceRow> {
-        comparison.rows(&|user, profile, integration| self.plan.username(user, profile, integration))
-    }
-
     fn commands(&self, judgement: &Judgement) -> Vec<String> {
-        let usernames =
-            |user, profile: &_, integration: Option<&_>| self.plan.username(user, profile, integration);
+        let usernames = self.usernames();
         let mut words = Words::new(self.plan.start.policy(), &usernames);
         judgement
             .commands()
@@ -105,4 +90,30 @@ impl Report<'_> {
             .map(|event| words.describe_decoded(event))
             .collect()
     }
+}
+
+/// Lists the access that the events give which only a signed head proves.
+pub(in crate::cmd::offline::restore) fn gains_of(recovery: &Recovery, advance: &Advance) -> String {
+    paragraph(recovery, &gains_heading("a signed head", advance), &advance.gains, LINES_MAX)
+        .unwrap_or_default()
+}
+
+fn gains_heading(source: &str, advance: &Advance) -> String {
+    format!("Only {source} proves the events after {}. They give this access:", advance.after)
+}
+
+fn paragraph(
+    recovery: &Recovery,
+    heading: &str,
+    comparison: &Comparison,
+    lines_max: usize,
+) -> Option<String> {
+    let first_line = comparison.is_cut.then(|| IS_CUT.to_owned());
+    let lines: Vec<String> =
+        first_line.into_iter().chain(rows(recovery, comparison).into_iter().map(|row| row.text)).collect();
+    (!lines.is_empty()).then(|| listing(heading, &lines, lines_max))
+}
+
+fn rows(recovery: &Recovery, comparison: &Comparison) -> Vec<DifferenceRow> {
+    comparison.rows(&|user, profile, integration| username(recovery, user, profile, integration))
 }

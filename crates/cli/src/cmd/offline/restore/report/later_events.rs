@@ -18,8 +18,7 @@ pub(super) struct LaterEvents {
 impl Report<'_> {
     pub(super) fn later_events(&self) -> Outcome<LaterEvents> {
         let recovery = &self.plan.recovery;
-        let usernames =
-            |user, profile: &_, integration: Option<&_>| self.plan.username(user, profile, integration);
+        let usernames = self.usernames();
         let mut restored: Vec<StoredEvent> =
             recovery.events().rev().take(RESTORED_EVENTS_MAX).collect::<Result<_, _>>()?;
         restored.reverse();
@@ -58,8 +57,7 @@ impl Report<'_> {
 
     /// Describes the left-out events that were not folded.
     pub(super) fn unjudged_events(&self) -> Vec<String> {
-        let usernames =
-            |user, profile: &_, integration: Option<&_>| self.plan.username(user, profile, integration);
+        let usernames = self.usernames();
         let mut words = Words::new(&self.plan.recovery.policy, &usernames);
         let judgements = &self.plan.judgements;
         let fates = &judgements.abandoned.as_ref().unwrap_or(&judgements.unproven).fates;

@@ -1,16 +1,29 @@
 //! Says what a restore did or would do, and what is left for the operator.
 
+mod abandoned;
 mod access;
 mod later_events;
 mod secrets;
+mod verdict;
 mod warnings;
 
-use super::{args::Args, backup_files::BackupFiles, plan::Plan};
+pub(super) use access::gains_of;
+
+use super::{
+    args::Args,
+    backup_files::BackupFiles,
+    plan::{Plan, username},
+};
 use crate::{app::App, exit::Outcome};
-use charter_events::{Head, Timestamp};
+use charter_events::{Head, Namespace, SealedProfile, StoredEvent, Timestamp, UserId};
 use charter_policy::AccessReview;
 use charter_server::store::StoreLocation;
 use serde_json::json;
+
+/// How many items a list has that the operator must act on, or that they read in order to decide.
+const LINES_MAX: usize = 200;
+/// How many items a list has that only tells what was done.
+const FEW_LINES: usize = 3;
 
 pub(super) struct Report<'a> {
     pub(super) app: &'a App,
@@ -27,8 +40,10 @@ impl Report<'_> {
         let Plan { recovery, secrets, .. } = self.plan;
         let contents = self.backup.verified.contents;
         let later = self.later_events()?;
+        let abandoned = self.abandoned_commands();
         let if_written = |count: u64| self.head.map(|_| count);
         let mut value = json!({
+            "verdict": self.verdict_json()?,
             "backup": self.backup.name,
             "log_id": contents.head.log_id,
             "restored": recovery.head.offset,
@@ -47,19 +62,23 @@ impl Report<'_> {
             "unread": recovery.unread(),
             "later_events": later.rows,
             "later_events_omitted": later.omitted,
+            "abandoned_commands": abandoned,
             "open_reviews": self.open_reviews().map(AccessReview::id).collect::<Vec<_>>(),
         });
         if let Some(members) = value.as_object_mut() {
             members.extend(self.access_members());
         }
         self.warn_of_unknown_changes();
-        self.app
-            .out
-            .value(&value, || [vec![self.headline()], self.access_paragraphs()].concat().join("\n\n"))?;
+        let paragraphs =
+            || [vec![self.headline()], self.access_paragraphs(), abandoned::paragraphs(&abandoned)];
+        self.app.out.value(&value, || paragraphs().concat().join("\n"))?;
         self.warn_of_missing_secrets()?;
         if self.args.trial.is_none() {
             self.warn_of_what_is_not_restored();
             self.warn_of_what_is_left_out();
+            if !self.app.is_preview() {
+                self.tell_of_credentials();
+            }
         }
         Ok(())
     }
@@ -99,9 +118,15 @@ impl Report<'_> {
 
     fn unknown_after(&self) -> Timestamp {
         let recovery = &self.plan.recovery;
-        let last_known =
-            recovery.remainder.left_out.last().map_or(recovery.head.recorded_at, |event| event.recorded_at);
-        last_known.max(self.backup.verified.contents.made_at)
+        let follows_without_gap = |(offset, event): &(u64, &StoredEvent)| event.offset.get() <= *offset;
+        let left_out = (recovery.head.offset.get() + 1..).zip(&recovery.remainder.left_out);
+        let last_known = left_out.take_while(follows_without_gap).last();
+        let time = last_known.map_or(recovery.head.recorded_at, |(_, event)| event.recorded_at);
+        time.max(self.backup.verified.contents.made_at)
+    }
+
+    fn usernames(&self) -> impl Fn(UserId, &SealedProfile, Option<&Namespace>) -> Option<String> {
+        |user, profile, integration| username(&self.plan.recovery, user, profile, integration)
     }
 
     fn open_reviews(&self) -> impl Iterator<Item = &AccessReview> {
@@ -120,20 +145,18 @@ impl Report<'_> {
 
 /// Returns a heading with an indented line for each item. Control characters are replaced, because a forged event can
 /// put them into names.
-fn listing(heading: &str, items: &[String]) -> String {
-    /// The JSON output has all items.
-    const LINES_MAX: usize = 200;
+fn listing(heading: &str, items: &[String], lines_max: usize) -> String {
     let mut lines = vec![heading.to_owned()];
-    if items.len() > LINES_MAX {
+    if items.len() > lines_max {
         lines.push(format!(
-            "  These are the first {LINES_MAX} of {}. `-o json` has all of them.",
+            "  These are the first {lines_max} of {}. `-o json` has all of them.",
             items.len()
         ));
     }
     lines.extend(
         items
             .iter()
-            .take(LINES_MAX)
+            .take(lines_max)
             .map(|item| format!("  {}", crate::output::text_of(&item.as_str().into()))),
     );
     lines.join("\n")

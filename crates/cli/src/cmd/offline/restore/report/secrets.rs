@@ -1,8 +1,11 @@
 //! Reports the secrets that the restored installation lacks, and how to replace them.
 
-use super::{Report, listing};
+use super::{LINES_MAX, Report, listing};
 use crate::{
-    cmd::offline::restore::{plan::Start, replaced_keys},
+    cmd::{
+        offline::restore::{plan::Start, replaced_keys},
+        shared::values::counted,
+    },
     exit::Outcome,
 };
 use charter_events::UserId;
@@ -42,7 +45,7 @@ impl Report<'_> {
             let profile = policy.user(user).and_then(|it| it.profile);
             let integration = policy.integration_of_user(user).map(|it| &it.name);
             profile
-                .and_then(|profile| self.plan.username(user, profile, integration))
+                .and_then(|profile| self.usernames()(user, profile, integration))
                 .unwrap_or_else(|| user.to_string())
         };
         match *missing {
@@ -58,18 +61,24 @@ impl Report<'_> {
 
     pub(super) fn warn_of_missing_secrets(&self) -> Outcome<()> {
         let out = &self.app.out;
-        let count = self.users_without_key().count();
-        if count > 0 {
-            let named: Vec<String> =
-                self.users_without_key().take(NAMED_USERS_MAX).map(|user| user.to_string()).collect();
-            let more = if named.len() == count { "" } else { ", …" };
+        let erased = &self.plan.secrets.erased_later;
+        let nameless: Vec<UserId> = self.users_without_key().filter(|user| !erased.contains(user)).collect();
+        if !nameless.is_empty() {
             out.warn(&format!(
-                "{count} users have no key, so their names stay encrypted: {}{more}. A user has no key if they were \
-                 created after the key file was written, or were erased later. Delete the erased accounts again.",
-                named.join(", ")
+                "No key was found for {}, whose names stay encrypted until an application or an administrator states them \
+                 again: {}.",
+                counted(nameless.len(), "user"),
+                some_ids(&nameless)
             ));
         }
-        // The next steps say that all secrets of a kind have ended, if the operator has not kept that kind.
+        if !erased.is_empty() {
+            out.warn(&format!(
+                "A later event has erased {}, whose accounts are back without names. Erase them again: {}.",
+                counted(erased.len(), "user"),
+                some_ids(erased)
+            ));
+        }
+        // One sentence says that all secrets of a kind have ended, if the operator has not kept that kind.
         let is_expected = |missing: &&MissingSecret| match missing {
             MissingSecret::Key { .. } => false,
             MissingSecret::Password { .. } => self.args.kept() >= Kept::Passwords,
@@ -82,6 +91,7 @@ impl Report<'_> {
             out.warn(&listing(
                 "These secrets are not restored, because no backup has them or a later event has ended them:",
                 &missing,
+                LINES_MAX,
             ));
         }
         let keys: Vec<&str> =
@@ -96,41 +106,24 @@ impl Report<'_> {
         Ok(())
     }
 
-    pub(in crate::cmd::offline::restore) fn print_next_steps(&self) -> Outcome<()> {
-        let out = &self.app.out;
-        if self.args.trial.is_some() {
-            out.note(&format!(
-                "The trial succeeded. Delete `{}`: it has the secrets of the backup.",
-                self.location
-            ));
-            return Ok(());
-        }
-        if self.args.admin.is_none()
-            && (self.args.kept() == Kept::Nothing || !self.plan.secrets.missing.is_empty())
-        {
-            out.note("`charter system recover-admin` gives an administrator a password.");
-        }
-        if !self.args.take_over && self.plan.has_outdated_stream()? {
-            out.warn("Servers publish nothing until `--take-over` has replaced the stream.");
-        }
-        if !self.knows_secrets() {
-            out.note(
-                "Start the servers. `charter account token ls --everyone` shows which tokens the earlier run has not kept.",
-            );
+    pub(super) fn tell_of_credentials(&self) {
+        let text = if !self.knows_secrets() {
+            "`charter account token ls --everyone` shows which tokens the earlier run has not kept."
         } else if self.args.kept() != Kept::Credentials {
-            out.note(
-                "All sessions and tokens ended, also the token of your monitoring. Start the servers, sign in, and run:\n  \
-                 charter account token replace --everyone\n  \
-                 charter user reset-link --everyone",
-            );
-        } else if self.plan.secrets.missing.is_empty() {
-            out.note("Tokens and passwords work as before, and all sessions ended. Start the servers.");
+            "All sessions and tokens ended, also the token of your monitoring. Once you have signed in, replace them with \
+             `charter account token replace --everyone` and `charter user reset-link --everyone`."
+        } else if self.plan.secrets.missing.iter().all(|missing| matches!(missing, MissingSecret::Key { .. }))
+        {
+            "Tokens and passwords work as before, and all sessions ended."
         } else {
-            out.note(
-                "All sessions ended. Start the servers. `charter account token replace --everyone` replaces the missing \
-                 tokens, and `charter user reset-link USER` replaces a missing password.",
-            );
-        }
-        Ok(())
+            "All sessions ended. `charter account token replace --everyone` replaces the missing tokens, `charter user \
+             reset-link USER` replaces a missing password, and `charter system recover-admin` that of an administrator."
+        };
+        self.app.out.note(text);
     }
+}
+
+fn some_ids(users: &[UserId]) -> String {
+    let named: Vec<String> = users.iter().take(NAMED_USERS_MAX).map(UserId::to_string).collect();
+    format!("{}{}", named.join(", "), if named.len() == users.len() { "" } else { ", …" })
 }

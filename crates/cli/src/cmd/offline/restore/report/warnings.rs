@@ -1,6 +1,6 @@
 //! Warns of what a restore does not know, and of what it does not bring back.
 
-use super::{Report, listing};
+use super::{LINES_MAX, Report, listing};
 use crate::{
     cmd::{
         offline::restore::plan::{Start, choice_of},
@@ -23,12 +23,6 @@ impl Report<'_> {
         }
         if let Some(why) = &search.stream_failure {
             out.warn(&format!("The stream was not searched for later events: {why}."));
-        }
-        let missing = recovery.remainder.missing_count;
-        if missing > 0 && (self.args.trial.is_none() || !recovery.unread().is_empty()) {
-            out.warn(&format!(
-                "Later events that are missing or unreadable, and may have taken access away: {missing}."
-            ));
         }
         if self.args.trial.is_some() {
             return;
@@ -76,6 +70,7 @@ impl Report<'_> {
             out.warn(&listing(
                 "These events were not judged. Check them, and repeat those that took access away:",
                 &unjudged,
+                LINES_MAX,
             ));
         }
         if remainder.contradicting_count > 0 {
@@ -103,19 +98,9 @@ impl Report<'_> {
         let recovery = &self.plan.recovery;
         if let Some(advance) = recovery.by_signed_head.as_ref().filter(|_| recovery.needs_consent) {
             self.app.out.warn(&format!(
-                "Anyone who has a backup can sign a head. If you recognise the access above, add `--trust-head {}`. Without \
-                 that option, the events after {} are left out.",
-                advance.head.hash, advance.after
-            ));
-        }
-        if let Some(advance) = &self.plan.unused_signed_head {
-            let is_kept_in_place = self.backup.place.is_some() && self.args.take_over;
-            let copy =
-                if is_kept_in_place { "" } else { " Copy the folder `lost` into its data folder first." };
-            self.app.out.warn(&format!(
-                "The events after {} are left out, because only a signed head proves them. To keep them, restore into an \
-                 empty store with `--trust-head {}`.{copy}",
-                advance.after, advance.head.hash
+                "Anyone who has a backup can sign a head. If you don't recognise the access above, `--trust-head none` \
+                 leaves out the events after {}.",
+                advance.after
             ));
         }
     }
@@ -137,13 +122,14 @@ impl Report<'_> {
                  same place below its `--module-folder`. The module stays stopped without it."
             ));
         }
-        for (kind, name) in [(RecordKind::Decisions, "recorded decisions"), (RecordKind::SignIn, "sign-ins")]
-        {
-            if !self.backup.verified.record_kinds.contains(&kind) {
-                out.note(&format!(
-                    "This backup has no {name}. `--backup-include` adds them to later backups."
-                ));
-            }
+        let kinds = [(RecordKind::Decisions, "recorded decisions"), (RecordKind::SignIn, "sign-ins")];
+        let lacking = kinds.into_iter().filter(|(kind, _)| !self.backup.verified.record_kinds.contains(kind));
+        let names: Vec<&str> = lacking.map(|(_, name)| name).collect();
+        if !names.is_empty() {
+            out.note(&format!(
+                "This backup has no {}. `--backup-include` adds them to later backups.",
+                names.join(" and no ")
+            ));
         }
     }
 }
