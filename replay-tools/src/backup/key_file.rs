@@ -53,8 +53,8 @@ impl Place {
         Ok(bytes.split(|byte| *byte == b'\n').filter_map(key_in).collect())
     }
 
-    /// Sets a damaged key file aside, and writes it again from the store. Returns the address of the damaged file. A file
-    /// whose first line shows another history stays.
+    /// Sets a damaged key file aside, and writes it again from the store. Returns the address of the damaged file. A
+    /// file whose first line shows another history stays.
     pub async fn mend_key_file(
         &self,
         store: &dyn Store,

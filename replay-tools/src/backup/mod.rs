@@ -11,6 +11,7 @@
 //! Must not know when backups are taken, nor how results are shown.
 
 mod after_loss;
+mod bad_file;
 mod coverage;
 mod files;
 mod folder;
@@ -33,6 +34,7 @@ mod take_over;
 mod timeline;
 mod write;
 
+pub use bad_file::BadFile;
 pub use coverage::Coverage;
 pub use files::{ArchivedFile, Files, FolderFiles, ListedFile};
 pub use folder::{BackupFolder, TakenBackup, WrittenBackup};
@@ -48,7 +50,7 @@ pub(crate) use restore::{Additions, restore_file};
 pub use secrets_file::{Secrets, read_secrets};
 pub use segment::{KeptSegment, Segment, SegmentFile, read_segment, write_segment};
 pub use segment_writer::{Round, SegmentWriter};
-pub use start::{BadFile, BadFiles};
+pub use start::BadFiles;
 pub use timeline::{FIRST_TIMELINE, Timeline, Timelines};
 pub use write::{Written, write};
 
@@ -179,7 +181,8 @@ pub enum BackupError {
 }
 
 impl BackupError {
-    /// Whether one file is at fault, so that other files may serve. After any other error, a second attempt can succeed.
+    /// Whether one file is at fault, so that other files may serve. After any other error, a second attempt can
+    /// succeed.
     pub const fn is_bad_file(&self) -> bool {
         matches!(
             self,

@@ -10,7 +10,8 @@ use std::{collections::HashMap, fmt, io::BufReader};
 
 /// A segment or a whole backup never changes, so it is read again only after this time.
 const TRUSTED_SECONDS: u32 = 24 * 3_600;
-/// A key file with more keys than this is read only once in [`LARGE_FILES_TRUSTED_SECONDS`], and so is its secrets file.
+/// A key file with more keys than this is read only once in [`LARGE_FILES_TRUSTED_SECONDS`], and so is its secrets
+/// file.
 const SMALL_FILE_KEYS_MAX: usize = 10_000;
 const LARGE_FILES_TRUSTED_SECONDS: u32 = 3_600;
 /// A server writes the key file and the secrets file first, and their segment within this time.
@@ -25,7 +26,8 @@ pub struct Restorable {
     pub last: Offset,
     /// The last event that any file of the current history has, or has had.
     pub last_known: Offset,
-    /// The last event that the key file or the secrets file has seen. The events up to there may not be due for a backup.
+    /// The last event that the key file or the secrets file has seen. The events up to there may not be due for a
+    /// backup.
     pub last_seen: Offset,
     /// All bad files that the restore would meet, also those that another file makes up for.
     pub bad_files: Vec<BadFile>,

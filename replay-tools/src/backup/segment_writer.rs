@@ -169,7 +169,8 @@ impl SegmentWriter {
         }
     }
 
-    /// Writes the bad segments among these files again, and lets the next round replace the key file and the secrets file.
+    /// Writes the bad segments among these files again, and lets the next round replace the key file and the secrets
+    /// file.
     ///
     /// # Errors
     /// As [`Self::round`].

@@ -1,29 +1,9 @@
 //! Finds the whole backup with which a restore begins, and notes the bad files that it passes over.
 
-use super::{BackupError, Installation, KeptBackup, Place};
+use super::{BackupError, BadFile, Installation, KeptBackup, Place};
 use charter_events::{Offset, Timestamp};
-use charter_store::{AsOf, error_chain};
+use charter_store::AsOf;
 use std::{cmp::Reverse, fs::File};
-
-/// A file that is damaged or archived.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct BadFile {
-    pub name: String,
-    /// A sentence that names the file.
-    pub why: String,
-}
-
-impl BadFile {
-    /// Returns the error itself if a second attempt could succeed.
-    pub(crate) fn of(name: &str, error: BackupError) -> Result<Self, BackupError> {
-        let why = match &error {
-            BackupError::Line { .. } | BackupError::Chain { .. } => format!("`{name}` is damaged: {error}"),
-            _ if error.is_bad_file() => error_chain(&error),
-            _ => return Err(error),
-        };
-        Ok(Self { name: name.to_owned(), why })
-    }
-}
 
 /// The files that were passed over.
 #[derive(Debug, Clone, Default)]
@@ -76,8 +56,8 @@ impl Installation {
         backups
     }
 
-    /// A backup without a time is taken to be as new as the newest shorter backup. So a restore reports a damaged newest
-    /// backup, and never asks for an old archived backup.
+    /// A backup without a time is taken to be as new as the newest shorter backup. So a restore reports a damaged
+    /// newest backup, and never asks for an old archived backup.
     fn likely_time(&self, backup: &KeptBackup) -> Option<Timestamp> {
         let shorter = self.backups.iter().filter(|other| other.offset <= backup.offset);
         backup.made_at.or_else(|| shorter.filter_map(|other| other.made_at).max())

@@ -292,8 +292,8 @@ impl Recovery {
         bad_files.files.iter().map(|file| &file.why).chain(lost_files).chain(unread).cloned().collect()
     }
 
-    /// Forgets each key that does not fit its user's names. A damaged key file can have such a key, and so can a user who
-    /// got a new key after the restored events.
+    /// Forgets each key that does not fit its user's names. A damaged key file can have such a key, and so can a user
+    /// who got a new key after the restored events.
     pub fn keep_fitting_keys(&mut self, fits: impl Fn(UserId, &UserKey, &SealedProfile) -> bool) {
         let policy = &self.policy;
         let profile_of = |user| policy.user(user).and_then(|account| account.profile);

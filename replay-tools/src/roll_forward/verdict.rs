@@ -65,7 +65,8 @@ impl Recovery {
     fn missing_events(&self, choices: Choices) -> Option<Missing> {
         let remainder = &self.remainder;
         let are_all_declined = choices.ignores_signed_heads && remainder.missing_count == 0;
-        // Each backup replaces the key file, so a later key file only says that the operator has chosen an older backup.
+        // Each backup replaces the key file, so a later key file only says that the operator has chosen an older
+        // backup.
         let is_older_file =
             choices.has_only_backup_file && Some(remainder.last_expected) <= self.sources.keys_head;
         if choices.passes_newer_backup || is_older_file || are_all_declined {

@@ -63,8 +63,8 @@ pub struct AccessFeedRow {
     /// The external id that the object had at the time of the change, or its id if it had no external id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub object: Option<String>,
-    /// Whether only a name has changed, so that the access continues. Such a row is lost, and is gained again at the same
-    /// version.
+    /// Whether only a name has changed, so that the access continues. Such a row is lost, and is gained again at the
+    /// same version.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub renamed: bool,
 }

@@ -173,8 +173,8 @@ pub(crate) fn mark_verbatim(columns: &mut [Column]) {
     }
 }
 
-/// Skips the columns that Charter's own lists have for auditors. Their `id` is Charter's id, and would otherwise be read
-/// as an external id.
+/// Skips the columns that Charter's own lists have for auditors. Their `id` is Charter's id, and would otherwise be
+/// read as an external id.
 pub(crate) fn skip_report_columns(columns: &mut [Column]) {
     let has = |heading: &str| columns.iter().any(|column| column.heading == heading);
     let skipped = if has("username") && has("group_ids") {

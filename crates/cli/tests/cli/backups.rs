@@ -81,7 +81,7 @@ fn folder_backup_restores_with_and_without_names() {
     assert_usable(&home, &home.path("there"), &[], Some("Grace Hopper"));
     let without_keys = home.run(&format!("restore {file} --data sealed")).done();
     assert!(
-        without_keys.stderr.contains("2 users have no key, so their names stay encrypted"),
+        without_keys.stderr.contains("No key was found for 2 users, whose names stay encrypted"),
         "{without_keys:?}"
     );
     assert_usable(&home, &home.path("sealed"), &[], None);

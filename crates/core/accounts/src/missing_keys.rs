@@ -1,6 +1,6 @@
 //! Accounts that a restore has brought back without the key of their names. Either the user was erased after the
-//! backup, or their key was in no backup yet. Stating their names again gives them a new key, unless the restore knew of
-//! their erasure.
+//! backup, or their key was in no backup yet. Stating their names again gives them a new key, unless the restore knew
+//! of their erasure.
 
 use crate::{
     accounts::Accounts, error::IdentityError, name_index::encrypted_profile_of, slugs::unique_slug,

@@ -40,7 +40,8 @@ impl Bus {
         }
     }
 
-    /// Returns the message that a request of `STREAM.MSG.GET` selects, or `None` if the message or its stream is missing.
+    /// Returns the message that a request of `STREAM.MSG.GET` selects, or `None` if the message or its stream is
+    /// missing.
     pub(crate) async fn find_message(
         &self,
         stream: &str,

@@ -127,8 +127,8 @@ fn refused(url: &SecretUrl, error: sqlx::Error) -> StoreError {
     not_a_store(url, why)
 }
 
-/// Whether TLS failed for this fault of the server's certificate. OpenSSL makes certificates with some faults by default.
-/// `psql` accepts them, but `SQLx` has no option for that.
+/// Whether TLS failed for this fault of the server's certificate. OpenSSL makes certificates with some faults by
+/// default. `psql` accepts them, but `SQLx` has no option for that.
 fn has_certificate_fault(error: &io::Error, fault: &webpki::Error) -> bool {
     match error.get_ref().and_then(|cause| cause.downcast_ref()) {
         Some(rustls::Error::InvalidCertificate(rustls::CertificateError::Other(other))) => {

@@ -48,7 +48,7 @@ impl Fold<'_> {
 
     fn present_names(&self, user: UserId) -> Option<Vec<NameKey>> {
         let facts = self.policy.users.get(self.policy.user_ix(user)?)?;
-        facts.profile.as_ref().map(|profile| names_of(profile))
+        facts.profile.as_ref().map(names_of)
     }
 
     fn note_slug(&mut self, group: GroupId, slug: Option<&str>) {

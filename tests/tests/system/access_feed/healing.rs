@@ -42,7 +42,7 @@ async fn revocation_that_vanished_from_the_stream_is_made_good_by_a_reset() -> a
         let mut config = in_memory.clone();
         match loss {
             "purge" => purge(&site).await?,
-            "deletion" => drop(site.streams.delete_stream(STREAM).await?),
+            "deletion" => assert!(site.streams.delete_stream(STREAM).await?.success),
             "restart" => site.nats.restart()?,
             "count" => config.max_messages = 3,
             _ => config = Config { max_age, duplicate_window: max_age, ..config },

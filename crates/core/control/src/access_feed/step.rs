@@ -173,8 +173,8 @@ impl Step {
         }
     }
 
-    /// Whether the consumer has a row before and after the step. If the consumer ceases to know the user's name, the row
-    /// counts as lost, because the consumer could not tell later whose access ends.
+    /// Whether the consumer has a row before and after the step. If the consumer ceases to know the user's name, the
+    /// row counts as lost, because the consumer could not tell later whose access ends.
     fn is_kept(&self, question: &FeedQuestion, difference: &AccessChange, row: &AccessRow) -> bool {
         let was_named = question.may_name(self.policy_before(), row.user);
         was_named == question.may_name(&self.state.policy, row.user) && difference.is_kept(row.position)

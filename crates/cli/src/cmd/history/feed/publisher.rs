@@ -193,7 +193,8 @@ impl<'a> Publisher<'a> {
         Ok(page.is_caught_up)
     }
 
-    /// Returns false if the subject has refused the message, because its last message is no longer the expected message.
+    /// Returns false if the subject has refused the message, because its last message is no longer the expected
+    /// message.
     async fn publish(
         &mut self,
         subject: &mut FeedSubject,

@@ -41,8 +41,8 @@ impl<'a> Retries<'a> {
         }
     }
 
-    /// Waits until the next attempt, or fails if the command ends. A permanent failure ends the command only when all its
-    /// feeds have failed, so that one deleted folder or permission does not stop the other feeds.
+    /// Waits until the next attempt, or fails if the command ends. A permanent failure ends the command only when all
+    /// its feeds have failed, so that one deleted folder or permission does not stop the other feeds.
     pub(super) async fn wait_after(&mut self, interruption: Interruption) -> Outcome<()> {
         let is_permanent = matches!(interruption, Interruption::Permanent(_));
         let (Interruption::Temporary(mut failure) | Interruption::Permanent(mut failure)) = interruption;

@@ -24,7 +24,7 @@ use std::path::PathBuf;
     "charter system restore --trial trial",
     "charter system restore --preview",
     "charter system restore --take-over --keep-credentials",
-    "charter system restore --take-over --admin ada --until 2027-03-01T09:30:00Z",
+    "charter system restore --take-over --admin ada --until 2026-03-01T09:30:00Z",
 ]))]
 pub(crate) struct Args {
     /// The backup file, or its name or log id among the server's backups [default: the newest of the server's backups]

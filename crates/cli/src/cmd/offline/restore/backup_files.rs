@@ -126,8 +126,8 @@ impl BackupFiles {
     }
 }
 
-/// Returns the name of a backup or the id of a log, unless the argument is the path of a file. The address that a backup
-/// in a bucket was reported with counts as its name.
+/// Returns the name of a backup or the id of a log, unless the argument is the path of a file. The address that a
+/// backup in a bucket was reported with counts as its name.
 fn name_in_place(argument: &Path) -> Option<String> {
     let text = argument.to_string_lossy();
     let name = if text.contains("://") { text.split('?').next()?.rsplit('/').next()? } else { &text };

@@ -7,6 +7,7 @@
 mod args;
 mod backup_files;
 mod evidence;
+mod lists;
 mod plan;
 mod questions;
 mod replaced_keys;
@@ -34,7 +35,8 @@ pub(crate) async fn run(app: &App, mut args: Args) -> Outcome {
     args.require_past_end(now())?;
     let location = args.target()?;
     let mut backup = BackupFiles::open(app, &args).await?;
-    questions::complete_args(app, &mut args, &backup)?;
+    let has_key_file = backup.has_key_file(&args);
+    questions::complete_args(app, &mut args, has_key_file)?;
     let earlier_run = target::examine(&location, &backup.verified, &args).await?;
     if earlier_run.is_none() {
         backup.require_keys(&args)?;

@@ -4,8 +4,8 @@ use super::{
     args::Args,
     backup_files::{BackupFiles, unreadable},
     evidence::Evidence,
+    lists::gains_of,
     questions,
-    report::gains_of,
     sources::{Search, Searcher},
     target::EarlierRun,
 };
@@ -15,8 +15,6 @@ use crate::{
     exit::{Exit, Failure, Outcome, error_chain},
 };
 use charter_control::{KeyRing, decrypt_profile};
-use charter_events::{Namespace, SealedProfile, UserId};
-use charter_http_core::views::printed_name;
 use charter_policy::Policy;
 use charter_replay_tools::{
     backup::Examiner,
@@ -125,16 +123,6 @@ impl Start {
             Self::Earlier(run) => &run.policy,
         }
     }
-}
-
-pub(super) fn username(
-    recovery: &Recovery,
-    user: UserId,
-    profile: &SealedProfile,
-    integration: Option<&Namespace>,
-) -> Option<String> {
-    let names = decrypt_profile(recovery.head.log_id, user, recovery.user_key(user)?, &profile.sealed)?;
-    Some(printed_name(&names, integration, true))
 }
 
 /// Lets the operator choose between two sources that disagree, and returns any other error.

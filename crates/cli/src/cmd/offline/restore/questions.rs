@@ -1,6 +1,6 @@
 //! Asks an operator at a terminal for the choices that a script makes with options.
 
-use super::{args::Args, backup_files::BackupFiles};
+use super::args::Args;
 use crate::{
     app::App,
     cmd::shared::names::parse_username,
@@ -15,7 +15,7 @@ pub(super) fn can_ask(app: &App, args: &Args) -> bool {
 }
 
 /// Asks what the restore is for, unless the options say so.
-pub(super) fn complete_args(app: &App, args: &mut Args, backup: &BackupFiles) -> Outcome<()> {
+pub(super) fn complete_args(app: &App, args: &mut Args, has_key_file: bool) -> Outcome<()> {
     if !can_ask(app, args) {
         return Ok(());
     }
@@ -26,7 +26,7 @@ pub(super) fn complete_args(app: &App, args: &mut Args, backup: &BackupFiles) ->
     if args.kept() != Kept::Nothing || args.admin.is_some() {
         return Ok(());
     }
-    if backup.has_key_file(args) {
+    if has_key_file {
         args.keep_credentials =
             agrees(app, "Shall passwords and tokens go on working? Say no if a backup has leaked.")?;
     }

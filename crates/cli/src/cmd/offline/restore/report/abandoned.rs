@@ -1,7 +1,10 @@
 //! Lists the commands that `--until` abandons, beginning with the commands that took access away.
 
-use super::{FEW_LINES, LINES_MAX, Report, listing};
-use crate::cmd::shared::values::counted;
+use super::Report;
+use crate::cmd::{
+    offline::restore::lists::{FEW_LINES, LINES_MAX, listing},
+    shared::values::counted,
+};
 use charter_events::{Offset, Timestamp};
 use charter_replay_tools::left_out::Words;
 use serde::Serialize;

@@ -1,14 +1,12 @@
 //! Reports who gains access by each source of proof, and what the restored state allows beyond the left-out events.
 
-use super::{FEW_LINES, LINES_MAX, Report, listing};
-use crate::cmd::offline::restore::plan::username;
+use super::Report;
+use crate::cmd::offline::restore::lists::{FEW_LINES, LINES_MAX, gains_heading, listing, paragraph, rows};
 use charter_replay_tools::{
-    left_out::{Comparison, DifferenceRow, Judgement, Words},
-    roll_forward::{Advance, Recovery},
+    left_out::{Comparison, Judgement, Words},
+    roll_forward::Advance,
 };
 use serde_json::{Map, Value, json};
-
-const IS_CUT: &str = "The comparison reached its limit, so this list may lack entries.";
 
 impl Report<'_> {
     pub(super) fn access_members(&self) -> Map<String, Value> {
@@ -90,30 +88,4 @@ impl Report<'_> {
             .map(|event| words.describe_decoded(event))
             .collect()
     }
-}
-
-/// Lists the access that the events give which only a signed head proves.
-pub(in crate::cmd::offline::restore) fn gains_of(recovery: &Recovery, advance: &Advance) -> String {
-    paragraph(recovery, &gains_heading("a signed head", advance), &advance.gains, LINES_MAX)
-        .unwrap_or_default()
-}
-
-fn gains_heading(source: &str, advance: &Advance) -> String {
-    format!("Only {source} proves the events after {}. They give this access:", advance.after)
-}
-
-fn paragraph(
-    recovery: &Recovery,
-    heading: &str,
-    comparison: &Comparison,
-    lines_max: usize,
-) -> Option<String> {
-    let first_line = comparison.is_cut.then(|| IS_CUT.to_owned());
-    let lines: Vec<String> =
-        first_line.into_iter().chain(rows(recovery, comparison).into_iter().map(|row| row.text)).collect();
-    (!lines.is_empty()).then(|| listing(heading, &lines, lines_max))
-}
-
-fn rows(recovery: &Recovery, comparison: &Comparison) -> Vec<DifferenceRow> {
-    comparison.rows(&|user, profile, integration| username(recovery, user, profile, integration))
 }

@@ -7,23 +7,12 @@ mod secrets;
 mod verdict;
 mod warnings;
 
-pub(super) use access::gains_of;
-
-use super::{
-    args::Args,
-    backup_files::BackupFiles,
-    plan::{Plan, username},
-};
+use super::{args::Args, backup_files::BackupFiles, lists::username, plan::Plan};
 use crate::{app::App, exit::Outcome};
 use charter_events::{Head, Namespace, SealedProfile, StoredEvent, Timestamp, UserId};
 use charter_policy::AccessReview;
 use charter_server::store::StoreLocation;
 use serde_json::json;
-
-/// How many items a list has that the operator must act on, or that they read in order to decide.
-const LINES_MAX: usize = 200;
-/// How many items a list has that only tells what was done.
-const FEW_LINES: usize = 3;
 
 pub(super) struct Report<'a> {
     pub(super) app: &'a App,
@@ -141,23 +130,4 @@ impl Report<'_> {
             with_data.map(|(name, _)| self.location.data_folder().join(format!("modules/{name}/data")));
         folders.map(|folder| folder.display().to_string()).collect()
     }
-}
-
-/// Returns a heading with an indented line for each item. Control characters are replaced, because a forged event can
-/// put them into names.
-fn listing(heading: &str, items: &[String], lines_max: usize) -> String {
-    let mut lines = vec![heading.to_owned()];
-    if items.len() > lines_max {
-        lines.push(format!(
-            "  These are the first {lines_max} of {}. `-o json` has all of them.",
-            items.len()
-        ));
-    }
-    lines.extend(
-        items
-            .iter()
-            .take(lines_max)
-            .map(|item| format!("  {}", crate::output::text_of(&item.as_str().into()))),
-    );
-    lines.join("\n")
 }

@@ -1,9 +1,13 @@
 //! Reports the secrets that the restored installation lacks, and how to replace them.
 
-use super::{LINES_MAX, Report, listing};
+use super::Report;
 use crate::{
     cmd::{
-        offline::restore::{plan::Start, replaced_keys},
+        offline::restore::{
+            lists::{LINES_MAX, listing},
+            plan::Start,
+            replaced_keys,
+        },
         shared::values::counted,
     },
     exit::Outcome,

@@ -1,9 +1,12 @@
 //! Warns of what a restore does not know, and of what it does not bring back.
 
-use super::{LINES_MAX, Report, listing};
+use super::Report;
 use crate::{
     cmd::{
-        offline::restore::plan::{Start, choice_of},
+        offline::restore::{
+            lists::{LINES_MAX, listing},
+            plan::{Start, choice_of},
+        },
         shared::values::counted,
     },
     output::text_of,
