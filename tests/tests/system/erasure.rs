@@ -350,7 +350,7 @@ async fn check_restored_backup(environment: &Environment, id: &str) {
     let done = other.run(&restore).unwrap();
     let output = String::from_utf8(done.stderr).unwrap();
     assert!(
-        done.status.success() && output.contains("1 users have no key") && output.contains(id),
+        done.status.success() && output.contains("No key was found for 1 user") && output.contains(id),
         "{output}"
     );
     let server = Server::start(&other).await.unwrap();

@@ -70,7 +70,7 @@ impl Report<'_> {
         if !nameless.is_empty() {
             out.warn(&format!(
                 "No key was found for {}, whose names stay encrypted until an application or an administrator states them \
-                 again: {}.",
+                 again: {}. If a user was erased after the restored events, erase the account again.",
                 counted(nameless.len(), "user"),
                 some_ids(&nameless)
             ));
