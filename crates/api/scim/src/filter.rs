@@ -406,11 +406,17 @@ impl<'a> Parser<'a> {
     fn literal(&mut self, field: Field, op: CompareOp) -> Result<Literal, Problem> {
         let text = if self.rest.starts_with('"') {
             Some(self.quoted_string()?)
+        } else if field == Field::Members {
+            self.unquoted_id()
         } else {
             self.unquoted_name(field, op)
         };
         if let Some(text) = text {
             return match field.value_type() {
+                // A provider that stores ids as UUIDs may send them back in capitals.
+                ValueType::CaseExact if field == Field::Members => {
+                    Ok(Literal::Text(text.to_ascii_lowercase()))
+                }
                 ValueType::CaseExact => Ok(Literal::Text(text)),
                 ValueType::CaseInsensitive => Ok(Literal::Text(comparable(&text))),
                 ValueType::Time if !matches!(op, CompareOp::Co | CompareOp::Sw | CompareOp::Ew) => {
@@ -449,6 +455,16 @@ impl<'a> Parser<'a> {
             serde_json::from_str(quoted).map_err(|_| self.error("the text is not a valid JSON string"))?;
         self.rest = rest;
         Ok(text)
+    }
+
+    /// Reads the id of a member without quotes, or in single quotes.
+    fn unquoted_id(&mut self) -> Option<String> {
+        let mut ahead = Self { rest: self.rest, ..*self };
+        let is_quoted = ahead.take_char('\'');
+        let id = uuid::Uuid::try_parse(ahead.word()).ok()?;
+        (!is_quoted || ahead.take_char('\'')).then_some(())?;
+        self.rest = ahead.rest;
+        Some(id.to_string())
     }
 
     /// authentik looks a resource up as `userName eq ada@example.org`, without quotes. This is accepted only as the

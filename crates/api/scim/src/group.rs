@@ -52,9 +52,8 @@ impl<'a> GroupResource<'a> {
             // Users that an earlier operation of this patch added are members too.
             None => policy.members(self.view.id).chain(change.added()).collect(),
         };
-        change.remove(
-            candidates.into_iter().filter(is_person).filter(|user| matches(filter, &Member(*user))).collect(),
-        );
+        let is_selected = |user: &UserId| filter.single_member().is_some() || matches(filter, &Member(*user));
+        change.remove(candidates.into_iter().filter(is_person).filter(is_selected).collect());
     }
 
     pub(crate) fn etag(&self) -> String {

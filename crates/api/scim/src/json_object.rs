@@ -85,6 +85,8 @@ pub(crate) fn blank_as_null(value: Value) -> Value {
 pub(crate) fn boolean(name: &str, value: &Value) -> Result<bool, Problem> {
     match value {
         Value::Bool(value) => Ok(*value),
+        // Directories on SQL databases have no other value for false.
+        _ if *value == 0 || *value == "0" => Ok(false),
         Value::String(text) if text.trim().eq_ignore_ascii_case("true") => Ok(true),
         Value::String(text) if text.trim().eq_ignore_ascii_case("false") => Ok(false),
         _ => Err(bad_request(ErrorType::Value, format!("`{name}` must be `true` or `false`"))),

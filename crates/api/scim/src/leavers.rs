@@ -3,10 +3,10 @@
 
 use crate::{
     filter::ResourceType,
-    group::{self, GroupResource},
+    group::GroupResource,
     json_object::{self, JsonObject},
     patch::{self, Operation},
-    refusals, user,
+    refusals,
     user_update::PatchOp,
 };
 use charter_commands::LockOut;
@@ -79,13 +79,6 @@ fn operations_on(
         let mut operations = patch::readable_operations(kind, message);
         operations.retain(|operation| operation.name == attribute && operation.part.is_none());
         return operations;
-    }
-    let schema = match kind {
-        ResourceType::User => user::SCHEMA,
-        ResourceType::Group => group::SCHEMA,
-    };
-    if json_object::require_schema(&mut message, schema).is_err() {
-        return Vec::new();
     }
     let replace = |value| Operation {
         name: attribute.to_owned(),

@@ -1,6 +1,8 @@
 //! Parses patches (RFC 7644, 3.5.2) into a list of operations, each on one attribute. The resource types apply them
 //! (`UserUpdate`, `GroupUpdate`), and all operations together result in one change.
 
+mod dialects;
+
 use crate::{
     error::{ErrorType, bad_request},
     filter::{Filter, Parser, ResourceType},
@@ -85,17 +87,19 @@ pub(crate) fn operations(
     Ok(operations)
 }
 
-/// Returns the operations of a message that can be read, however many they are, and skips the others.
+/// Returns the operations of a message that can be read, however many they are and whatever its schema is, and skips the
+/// others.
 pub(crate) fn readable_operations(kind: ResourceType, mut message: JsonObject) -> Vec<Operation> {
-    if json_object::require_schema(&mut message, SCHEMA).is_err() {
-        return Vec::new();
-    }
     let read = |one: Value| {
         let mut operations = Vec::new();
         read_operation(kind, json_object::object("Operations", one).ok()?, &mut operations).ok()?;
         Some(operations)
     };
-    let sent = json_object::into_list(message.take("operations").unwrap_or_default());
+    let sent = match message.take("operations") {
+        Some(operations) => json_object::into_list(operations),
+        // SCIM 1.1 sends the changed attributes themselves.
+        None => vec![json!({"op": "add", "value": Map::from_iter(message.into_rest())})],
+    };
     sent.into_iter().flat_map(|one| split_by_attribute(kind, one)).filter_map(read).flatten().collect()
 }
 
@@ -127,6 +131,8 @@ fn read_operation(kind: ResourceType, mut one: JsonObject, into: &mut Vec<Operat
     let op = one.take("op").map(|value| json_object::string("op", value)).transpose()?.flatten();
     let path = one.take("path").map(|value| json_object::string("path", value)).transpose()?.flatten();
     let value = one.take("value");
+    // Microsoft's examples give each operation a name, such as `removeMember`.
+    one.take("name");
     if let Some((name, _)) = one.into_rest().first() {
         return Err(bad_request(
             ErrorType::Syntax,
@@ -138,6 +144,9 @@ fn read_operation(kind: ResourceType, mut one: JsonObject, into: &mut Vec<Operat
         "add" => PatchOp::Add,
         "replace" => PatchOp::Replace,
         "remove" => {
+            let names_members = |value: &Value| value.get("members").is_some_and(Value::is_array);
+            let path =
+                path.or_else(|| value.as_ref().is_some_and(names_members).then(|| "members".to_owned()));
             let path = path.ok_or_else(|| bad_request(ErrorType::NoTarget, "`remove` needs a `path`"))?;
             // Some providers send the list elements to remove in `value`.
             let op = value.filter(|value| !value.is_null()).map_or(PatchOp::Remove, PatchOp::RemoveValues);
@@ -221,6 +230,6 @@ fn read_path(kind: ResourceType, path: &str, op: PatchOp, into: &mut Vec<Operati
     if name.is_empty() || part.as_deref() == Some("") {
         return Err(bad_request(ErrorType::Path, "the path contains no attribute"));
     }
-    into.push(Operation { name: name.to_owned(), filter, part, op });
+    into.extend(dialects::standard(kind, Operation { name: name.to_owned(), filter, part, op }));
     Ok(())
 }
