@@ -1,20 +1,19 @@
 //! How the program explains itself: the overview of its verbs, and what to type instead of a mistake. Must not know
 //! what the verbs do.
 
+mod guesses;
+mod meanings;
 mod overview;
 #[cfg(test)]
 mod reference;
 mod serve_options;
+mod tips;
 
 use crate::{
     cli::Cli,
     verb_groups::{with_groups, without_group},
 };
-use charter_events::Pattern;
-use clap::{
-    Arg, ArgAction, ArgMatches, Command, CommandFactory, Error,
-    error::{ContextKind, ContextValue, ErrorKind},
-};
+use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory, error::ErrorKind};
 
 /// What other programs call these verbs. The names are accepted where no other verb has them, and not shown.
 const OTHER_NAMES: [(&str, &[&str]); 7] = [
@@ -25,35 +24,6 @@ const OTHER_NAMES: [(&str, &[&str]); 7] = [
     ("mv", &["move"]),
     ("rm", &["delete", "remove"]),
     ("revoke", &["rm", "delete"]),
-];
-
-/// What to use instead of verbs that do not exist.
-const NO_VERBS: [(&str, &[&str], &str); 2] = [
-    (
-        "charter grant",
-        &["create", "add", "new", "give", "issue"],
-        "`charter grant allow` and `charter grant deny` create grants",
-    ),
-    (
-        " catalog",
-        &["edit"],
-        "`charter application catalog apply` deprecates each permission that the file no longer has",
-    ),
-];
-
-/// The verbs that take `-p` for each permission.
-const WITH_PERMISSIONS: [&str; 3] = ["charter grant allow", "charter grant deny", "charter role create"];
-
-/// Verbs that people expect, and what Charter calls them.
-const EXPECTED_VERBS: [(&str, &str); 8] = [
-    ("history", "`charter audit` shows the history"),
-    ("share", "`charter grant allow USER --role ROLE --on OBJECT` shares an object"),
-    ("invite", "`charter user invite` invites a person"),
-    ("offboard", "`charter user offboard` ends a person's access"),
-    ("ask", "`charter request ask` asks for access"),
-    ("approve", "`charter request approve` approves a request"),
-    ("revoke", "`charter grant revoke` ends a grant"),
-    ("can", "`charter check` says whether a user may do something"),
 ];
 
 /// Returns all verbs without their groups, with their other names and with `--yes` everywhere.
@@ -101,53 +71,17 @@ pub(crate) fn parse(arguments: Command) -> ArgMatches {
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => error.exit(),
         _ => {
             // A usage line shows what was given. What a variable gives would look as if it were required.
-            let typed = hide_variables(presented(command())).try_get_matches().err();
-            with_tips(typed.unwrap_or(error)).exit()
+            let program = hide_variables(presented(command()));
+            let typed = program.clone().try_get_matches().err();
+            let words: Vec<_> = std::env::args_os().skip(1).collect();
+            let words: Vec<&str> = words.iter().filter_map(|word| word.to_str()).collect();
+            tips::with_tips(typed.unwrap_or(error), &program, &words).exit()
         }
     })
 }
 
 fn hide_variables(command: Command) -> Command {
     command.mut_args(|arg| arg.env(None::<&str>)).mut_subcommands(hide_variables)
-}
-
-/// Adds what to type instead.
-fn with_tips(mut error: Error) -> Error {
-    let text = |kind| match error.get(kind) {
-        Some(ContextValue::String(text)) => text.clone(),
-        Some(ContextValue::StyledStr(text)) => text.to_string(),
-        _ => String::new(),
-    };
-    let usage = text(ContextKind::Usage);
-    let argument = text(ContextKind::InvalidArg);
-    let verb = text(ContextKind::InvalidSubcommand);
-    let tip = match error.kind() {
-        ErrorKind::InvalidSubcommand if usage.contains("charter [OPTIONS]") => {
-            EXPECTED_VERBS.iter().find(|(expected, _)| *expected == verb).map(|(_, tip)| *tip)
-        }
-        ErrorKind::InvalidSubcommand => NO_VERBS
-            .iter()
-            .find(|(path, names, _)| is_usage_of(&usage, path) && names.contains(&verb.as_str()))
-            .map(|(_, _, tip)| *tip),
-        ErrorKind::UnknownArgument => {
-            let takes_permissions = WITH_PERMISSIONS.iter().any(|path| is_usage_of(&usage, path));
-            let is_permission = argument.contains('.') && argument.parse::<Pattern>().is_ok();
-            (takes_permissions && is_permission).then_some("repeat `-p` for each permission")
-        }
-        _ => return error,
-    };
-    if let Some(tip) = tip {
-        error.remove(ContextKind::SuggestedSubcommand);
-        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
-    } else if argument.starts_with("--") {
-        // The tip to pass it as a value is of no use for a mistyped flag.
-        error.remove(ContextKind::Suggested);
-    }
-    error
-}
-
-fn is_usage_of(usage: &str, path: &str) -> bool {
-    usage.split_once(path).is_some_and(|(_, rest)| !rest.starts_with('-'))
 }
 
 #[cfg(test)]
@@ -168,30 +102,6 @@ mod tests {
             }
         }
         visit(&presented(command()), "charter");
-    }
-
-    #[test]
-    fn mistakes_get_tips() {
-        let explain = |line: &str| {
-            let error =
-                hide_variables(presented(command())).try_get_matches_from(line.split(' ')).unwrap_err();
-            with_tips(error).to_string()
-        };
-        for (line, tip) in [
-            ("charter grant create", "`charter grant allow` and `charter grant deny`"),
-            ("charter application catalog edit minecraft", "`charter application catalog apply` deprecates"),
-            ("charter grant allow bob -p a.b.c a.b.d", "repeat `-p`"),
-            ("charter grant allow bob -p a.b.c,a.b.d", "repeat `-p`"),
-            ("charter role create ops -p a.*,a.b.d", "repeat `-p`"),
-            ("charter object mv server:s1", "--top"),
-            ("charter check bob server:s1 a.b.c", "comes before the object"),
-            ("charter history", "`charter audit`"),
-            ("charter share", "`charter grant allow"),
-            ("charter chek bob a.b.c", "'check'"),
-        ] {
-            assert!(explain(line).contains(tip), "{line}: {}", explain(line));
-        }
-        assert!(!explain("charter user suspend bob --nothing").contains("as a value"));
     }
 
     #[test]
